@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { stringify } from 'yaml'
 import { customResourceDefinition, KINDS, type Kind } from './definition.ts'
 import { GROUP } from './common/names.ts'
-import { REASONS } from './reasons.ts'
+import { REASONS } from './problems/problems.ts'
 import { withFields, withReasons } from './reference.ts'
 
 export const customResourceDefinitionFile = (kind: Kind): string => `${GROUP}_${kind.plural}.yaml`

@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { KINDS, type Kind } from './definition.ts'
-import { REASONS } from './reasons.ts'
+import { warning } from './problems/advice.ts'
+import { REASONS } from './problems/problems.ts'
 import { withFields, withReasons } from './reference.ts'
 import { rule, validations } from './common/rules.ts'
 
@@ -70,18 +71,19 @@ describe('field tables in docs/reference/api.md', () => {
 
 it("shows each reason's conditions in the reason tables, and lists the reasons that need no action", () => {
   const page = '<!-- reasons Pump -->\nold\n<!-- end -->\n'
+  const advice = warning('Pump {name} is dry.', 'Raise spec.valves[0].flow (docs/guides/pumps.md).')
   const reasons = {
     Pump: {
-      Dry: { conditions: ['Ready', 'Filled'], meaning: 'Fill it.' },
-      Running: { conditions: ['Ready'] },
+      Dry: { conditions: { Ready: 'None', Filled: 'Warning' }, advice, note: 'It stops.' },
+      Running: { conditions: { Ready: 'None' } },
     },
-  }
+  } as const
   expect(withReasons(page, reasons).split('\n')).toEqual([
     '<!-- reasons Pump -->',
     '',
     '| reason | conditions | meaning and remedy |',
     '|---|---|---|',
-    '| `Dry` | `Ready`, `Filled` | Fill it. |',
+    '| `Dry` | `Ready`, `Filled` | Pump NAME is dry. It stops. Raise `spec.valves[0].flow` ([guides/pumps.md](../guides/pumps.md)). |',
     '',
     'No action is needed for `Running`.',
     '',

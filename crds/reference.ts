@@ -1,6 +1,7 @@
 // Generates the field and reason tables in docs/reference/api.md, leaving the text around them unchanged.
 import { openApiSchema, type Kind } from './definition.ts'
-import type { Row } from './reasons.ts'
+import { type Advice, fillText } from './problems/advice.ts'
+import type { Rows } from './problems/row.ts'
 import type { Rule } from './common/rules.ts'
 
 interface Field {
@@ -32,21 +33,18 @@ const KUBERNETES_FIELDS = new Set([
 const END = '<!-- end -->'
 
 /** Replaces the tables between `<!-- reasons KIND -->` and `<!-- end -->` in the page. */
-export function withReasons(
-  page: string,
-  reasons: Readonly<Record<string, Readonly<Record<string, Row>>>>,
-): string {
+export function withReasons(page: string, reasons: Readonly<Record<string, Rows>>): string {
   return Object.entries(reasons).reduce(
     (text, [kind, rows]) => replaceSection(text, `reasons ${kind}`, renderReasonTable(rows)),
     page,
   )
 }
 
-function renderReasonTable(rows: Readonly<Record<string, Row>>): string[] {
-  const table = Object.entries(rows).flatMap(([reason, { conditions, meaning }]) =>
-    meaning === undefined ? [] : [`| ${code([reason])} | ${code(conditions)} | ${meaning} |`],
+function renderReasonTable(rows: Rows): string[] {
+  const table = Object.entries(rows).flatMap(([reason, { conditions, advice, note }]) =>
+    advice ? `| ${code([reason])} | ${code(Object.keys(conditions))} | ${explain(advice, note)} |` : [],
   )
-  const good = Object.keys(rows).filter((reason) => rows[reason]?.meaning === undefined)
+  const good = Object.keys(rows).filter((reason) => !rows[reason]?.advice)
   return [
     '| reason | conditions | meaning and remedy |',
     '|---|---|---|',
@@ -55,6 +53,18 @@ function renderReasonTable(rows: Readonly<Record<string, Row>>): string[] {
     `No action is needed for ${code(good)}.`,
   ]
 }
+
+function explain({ cause, next, byCondition = {} }: Advice, note?: string): string {
+  const others = Object.entries(byCondition).map(([type, advice]) => `In \`${type}\`: ${explain(advice)}`)
+  return [toMarkdown(cause), note ?? [], toMarkdown(next), others].flat().join(' ')
+}
+
+/** Advice is written for a terminal, so it marks neither fields nor links. */
+const toMarkdown = (text: string): string =>
+  fillText(text, {}).replaceAll(
+    /docs\/([\w/-]+\.md)|\b[a-z]\w+(?:\.[a-z][\w[\]]*)+/g,
+    (field, page?: string) => (page ? `[${page}](../${page})` : `\`${field}\``),
+  )
 
 const code = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ')
 

@@ -1,8 +1,8 @@
 // The output of the diagnosis. All strings are plain text, and may quote the cluster: escape them for display.
 
-/** Most urgent first. Critical: work has stopped. Warning: it continues, but degraded. Info: an expected wait. */
-export const SEVERITIES = ['Critical', 'Warning', 'Info'] as const
-export type Severity = (typeof SEVERITIES)[number]
+import { SEVERITIES, type Severity } from '#crds/problems/advice.ts'
+
+export { SEVERITIES, type Severity }
 
 export type ObjectKind = 'FederatedRound' | 'EdgeModel' | 'DeviceProfile'
 

@@ -1,7 +1,7 @@
 // Checks that REASONS has no unused entries. The types already ensure that every reason in use is listed.
 import { globSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { REASONS } from '#crds/reasons.ts'
+import { REASONS } from '#crds/problems/problems.ts'
 
 it('uses every reason listed in REASONS', () => {
   const files = globSync(['**/*.ts', '../hub/**/*.ts', '../federation/trainer/report.ts'], {

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
 import { API_VERSION } from '#crds/common/names.ts'
-import { REASONS } from '#crds/reasons.ts'
+import { REASONS } from '#crds/problems/problems.ts'
 import { campaign, condition, metadata, model, NOW, profile } from '#insights/testing/objects.ts'
 import type { Fleet } from '../cluster/fleet.ts'
 import { formatStatus } from './format.ts'
 import { summarizeFleet } from './summary.ts'
 
-const FAILURES = Object.entries<{ conditions: readonly string[]; meaning?: string }>(REASONS.FederatedRound)
-  .filter(([, { conditions, meaning }]) => meaning && conditions.includes('Failed'))
+const FAILURES = Object.entries<{ conditions: object; advice?: object }>(REASONS.FederatedRound)
+  .filter(([, { conditions, advice }]) => advice && 'Failed' in conditions)
   .map(([reason]) => reason)
 
 function times<T extends object>(count: number, kind: string, build: (index: number) => T) {

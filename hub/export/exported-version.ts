@@ -1,6 +1,6 @@
 // Types shared by the exporters.
 import type { KeyObject } from 'node:crypto'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { HasFormat } from '#federation/artifact/model-format.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'

@@ -1,5 +1,5 @@
 // Turns an error of the storage clients into a reason for the Published condition, with the remedy in a cluster.
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { StorageLocation } from '#federation/storage/export-layout.ts'
 import { StorageError, type StorageErrorKind } from '#federation/storage/storage-error.ts'
 import { REGISTRY_SECRET, S3_SECRET_VALUE } from './credentials.ts'

@@ -1,9 +1,10 @@
 // Follows a campaign's problem to its root: the hub, the model, a profile or the nodes.
 import { findCondition } from '#crds/common/find-condition.ts'
+import { type Advice, critical } from '#crds/problems/advice.ts'
+import { LIST_NODES } from '#crds/problems/commands.ts'
 import type { Finding } from '../finding.ts'
 import { isShortageReason } from '../participation.ts'
 import type { Campaign, Profile } from '../snapshot.ts'
-import { type Advice, critical, LIST_NODES } from './advice/advice.ts'
 import { type Context, escalate, findRoot, toNeighborKey } from './context.ts'
 import { MODEL_BLOCKERS } from './model.ts'
 import type { NodeProblem } from './node-groups.ts'

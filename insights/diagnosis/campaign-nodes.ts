@@ -1,9 +1,9 @@
 // Ranks and rates the problem nodes of a campaign. The status also lists offline nodes that the round did not select.
 import { findCondition } from '#crds/common/find-condition.ts'
+import { DESCRIBE_POD, PARTICIPANT_ADVICE, WEAK_REASONS } from '#crds/problems/nodes.ts'
 import type { Severity } from '../finding.ts'
 import { isExclusionReason, isShortageReason } from '../participation.ts'
 import type { Campaign } from '../snapshot.ts'
-import { DESCRIBE_POD, PARTICIPANT_ADVICE, WEAK_REASONS } from './advice/nodes.ts'
 import { getLastProgress } from './campaign-progress.ts'
 import { listNodeProblems, MAX_LISTED, type NodeProblem } from './node-groups.ts'
 

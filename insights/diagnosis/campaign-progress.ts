@@ -1,9 +1,10 @@
 // Finds the problems of a running campaign that no condition reports.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
+import { critical } from '#crds/problems/advice.ts'
+import { OPERATOR_LOG } from '#crds/problems/commands.ts'
+import { REASONS } from '#crds/problems/problems.ts'
 import type { Campaign } from '../snapshot.ts'
-import { critical, OPERATOR_LOG } from './advice/advice.ts'
-import { CAMPAIGN_ADVICE } from './advice/campaigns.ts'
 import type { Problem } from './symptom.ts'
 
 /** Time for the hub to close a round and for the operator to write the status. */
@@ -38,12 +39,10 @@ function checkRound(campaign: Campaign, now: number): Problem | undefined {
   const { message } = progressing
   const since = getLastProgress(campaign)
   if (now > getDueTime(campaign) + GRACE_MS) return { reason: 'CampaignStuck', advice: STUCK, message, since }
-  const advice = CAMPAIGN_ADVICE.RetryingRound
+  const { advice } = REASONS.FederatedRound.RetryingRound
   const isRepeating = attempt > 1 && campaign.status?.history?.[0]?.round !== round
   const isCollecting = campaign.status?.roundDeadline !== undefined
-  return isRepeating && isCollecting && advice
-    ? { reason: 'RetryingRound', advice, message, since }
-    : undefined
+  return isRepeating && isCollecting ? { reason: 'RetryingRound', advice, message, since } : undefined
 }
 
 /** When the last round ended, or the campaign started or resumed. */

@@ -1,12 +1,12 @@
 // Diagnoses a FederatedRound. A finished campaign's status is frozen, so its findings lose urgency with time.
 import { findCondition } from '#crds/common/find-condition.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
+import { warning } from '#crds/problems/advice.ts'
+import { DESCRIBE_CAMPAIGN } from '#crds/problems/commands.ts'
+import { withoutPod } from '#crds/problems/nodes.ts'
 import type { Severity } from '../finding.ts'
 import { isExclusionReason, isShortageReason } from '../participation.ts'
 import type { Campaign } from '../snapshot.ts'
-import { warning } from './advice/advice.ts'
-import { CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN } from './advice/campaigns.ts'
-import { withoutPod } from './advice/nodes.ts'
 import {
   type Case,
   findOuterCause,
@@ -101,7 +101,7 @@ function checkClamping({ status }: Campaign): Problem[] {
 }
 
 function listConditionProblems({ status }: Campaign): ConditionProblem[] {
-  return listProblems(status?.conditions, CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN)
+  return listProblems(status?.conditions, 'FederatedRound', DESCRIBE_CAMPAIGN)
 }
 
 function withSeverity<P extends Problem>(problem: P, severity: Severity): P {
@@ -114,7 +114,7 @@ function diagnoseFailure(
   { isOld, successor }: { isOld: boolean; successor: Campaign | undefined },
 ): Symptom[] {
   const { campaign, scope } = subject
-  const [failure] = listProblems([outcome], CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN)
+  const [failure] = listProblems([outcome], 'FederatedRound', DESCRIBE_CAMPAIGN)
   if (!failure) return []
   const nodeProblems = isCausedByNodes(failure) ? listParticipantProblems(campaign) : []
   const [likely] = nodeProblems.map((problem) =>

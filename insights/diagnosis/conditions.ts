@@ -1,6 +1,7 @@
 // Finds the problems in an object's conditions, also those with reasons of a newer operator.
 import type { Condition } from '#crds/common/kubernetes.ts'
-import { type Advice, type AdviceTable, findAdvice } from './advice/advice.ts'
+import { type Advice, findRow } from '#crds/problems/advice.ts'
+import { findReason, type ReasonKind } from '#crds/problems/problems.ts'
 import type { Problem } from './symptom.ts'
 
 export interface ConditionProblem extends Problem {
@@ -15,7 +16,7 @@ const BAD_WHEN_TRUE = [...FATAL_TYPES, 'Reconciling', 'Misconfigured', 'ShortNam
 /** Reports each problem once, from its most specific condition. */
 export function listProblems(
   conditions: readonly Condition[] | undefined = [],
-  table: AdviceTable,
+  kind: ReasonKind,
   describeCommand: string,
 ): ConditionProblem[] {
   const problems = new Map<Advice | string, ConditionProblem>()
@@ -24,11 +25,11 @@ export function listProblems(
   for (const condition of conditions.toSorted((a, b) => Number(isSummary(a)) - Number(isSummary(b)))) {
     const { type, reason, message, lastTransitionTime: since } = condition
     if (isSummary(condition) && seen.has(reason)) continue
-    const known = findAdvice(table, reason)
-    const advice = known === undefined ? guessAdvice(condition, conditions, describeCommand) : known
+    const row = findReason(kind, reason)
+    const advice = row ? row.advice : guessAdvice(condition, conditions, describeCommand)
     if (!advice) continue
     seen.add(reason)
-    const specific = findAdvice(advice.byCondition ?? {}, type)
+    const specific = findRow(advice.byCondition ?? {}, type)
     const key = specific ?? reason
     if (!problems.has(key)) problems.set(key, { type, reason, message, since, advice: specific ?? advice })
   }

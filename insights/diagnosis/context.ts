@@ -1,4 +1,5 @@
 // What the diagnosis of one object knows about the others.
+import type { Values } from '#crds/problems/advice.ts'
 import {
   compareSeverity,
   type Finding,
@@ -8,7 +9,6 @@ import {
   toSubjectKey,
 } from '../finding.ts'
 import type { Metadata, Profile } from '../snapshot.ts'
-import type { Values } from './advice/advice.ts'
 import { type Problem, type Scope, type Symptom, toSymptom } from './symptom.ts'
 import type { SystemDiagnosis } from './system.ts'
 

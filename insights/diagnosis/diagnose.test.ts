@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { REASONS } from '#crds/reasons.ts'
+import { REASONS } from '#crds/problems/problems.ts'
 import { profileWithSensor } from '#crds/testing/manifests.ts'
 import { type RoundState } from '#federation/wire/generated/tributary.ts'
 import { aCampaign, aHubState, aNode, aRoundState, T0 } from '#operator/testing/builders.ts'
@@ -43,14 +43,14 @@ it('gives every problem reason of every kind exactly one finding', () => {
     DeviceProfile: (conditions: typeof HEALTHY) => ({ profiles: [profile({ conditions })] }),
   }
   for (const kind of ['FederatedRound', 'EdgeModel', 'DeviceProfile'] as const)
-    for (const [reason, row] of Object.entries<{ conditions: readonly string[] }>(REASONS[kind]))
-      for (const type of row.conditions) {
-        const own = condition(type, type === 'Failed' && 'meaning' in row ? 'True' : 'False', reason)
+    for (const [reason, row] of Object.entries<{ conditions: object }>(REASONS[kind]))
+      for (const type of Object.keys(row.conditions)) {
+        const own = condition(type, type === 'Failed' && 'advice' in row ? 'True' : 'False', reason)
         const findings = diagnose(fleet(build[kind]([{ ...own, type: 'Ready' }, own])))
         expect(
           findings.map((finding) => finding.reason),
           `${kind} ${type}`,
-        ).toEqual('meaning' in row ? [reason] : [])
+        ).toEqual('advice' in row ? [reason] : [])
       }
 })
 

@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
-import { REASONS, type Row } from '#crds/reasons.ts'
+import { REASONS } from '#crds/problems/problems.ts'
+import type { Row } from '#crds/problems/row.ts'
 import { deriveEvents as deriveProfileEvents } from '#operator/device-profile/decide.ts'
 import { deriveEvents as deriveModelEvents } from '#operator/edge-model/status.ts'
 import { deriveEvents as deriveCampaignEvents } from '#operator/federated-round/status/events.ts'
@@ -50,7 +51,7 @@ const KINDS = {
     objects: { profiles: [profile({ conditions })] },
   }),
   PrivacyBudget: (conditions: Condition[]) => ({
-    events: conditionEvents(undefined, conditions, { warnWhenFalse: ['Ready', 'AccountComplete'] }),
+    events: conditionEvents('PrivacyBudget', undefined, conditions),
     objects: {
       budgets: [
         { metadata: metadata('digits'), spec: BUDGET, status: { observedGeneration: 1, conditions } },
@@ -72,8 +73,8 @@ function getStatus(kind: string, type: string, reason: string, isProblem: boolea
 it.each(Object.entries(KINDS))('gives each reason of %s its recorded event and advice', async (kind, use) => {
   const rows = Object.entries<Row>(REASONS[kind as keyof typeof KINDS]).sort(([a], [b]) => (a < b ? -1 : 1))
   const lines = rows.flatMap(([reason, row]) =>
-    row.conditions.flatMap((type) => {
-      const status = getStatus(kind, type, reason, row.meaning !== undefined)
+    Object.keys(row.conditions).flatMap((type) => {
+      const status = getStatus(kind, type, reason, row.advice !== undefined)
       const { events, objects } = use([condition(type, status, reason, 'MESSAGE')])
       return [
         `${reason} in ${type}`,

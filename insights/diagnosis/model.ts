@@ -1,8 +1,8 @@
 // Diagnoses an EdgeModel.
+import { type Advice, info } from '#crds/problems/advice.ts'
+import { DESCRIBE_MODEL, SHOW_ROLLOUT } from '#crds/problems/commands.ts'
+import { AGENT_ADVICE, DESCRIBE_AGENT } from '#crds/problems/nodes.ts'
 import type { Model } from '../snapshot.ts'
-import { type Advice, info } from './advice/advice.ts'
-import { DESCRIBE_MODEL, MODEL_ADVICE } from './advice/models.ts'
-import { AGENT_ADVICE, DESCRIBE_AGENT } from './advice/nodes.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'
 import { type Context, createScope, toHubOrOwnSymptom } from './context.ts'
 import { listNodeProblems } from './node-groups.ts'
@@ -22,7 +22,7 @@ export const MODEL_BLOCKERS = [
 
 export function diagnoseModel(model: Model, context: Context): Symptom[] {
   const scope = createScope('EdgeModel', model.metadata, context, {})
-  const problems = listProblems(model.status?.conditions, MODEL_ADVICE, DESCRIBE_MODEL)
+  const problems = listProblems(model.status?.conditions, 'EdgeModel', DESCRIBE_MODEL)
   const isAdmitted = !problems.some(({ type }) => type === 'Admitted')
   // Until admission, what the status says of rollouts and agents is a consequence, or stale.
   const shown = isAdmitted
@@ -88,7 +88,7 @@ function explainRollback({ spec, status }: Model, { reason, advice, message = ''
     return info(
       `Version ${version} ${event} on request. ${outcome}`,
       'Publish the next version, or use rollout retry for this one.',
-      MODEL_ADVICE.RolledBack?.command,
+      SHOW_ROLLOUT,
     )
   const what =
     event === 'failed on' ? 'on more nodes than maxFailedNodes allows' : `the gate ${event.slice(7)}`
@@ -99,5 +99,5 @@ function explainSkip({ spec, status }: Pick<Model, 'spec' | 'status'>, outcome: 
   const newest = status?.rollout?.refusedVersions?.at(-1)
   if (newest === undefined || !spec.recovery?.skipVersions?.includes(newest)) return undefined
   const cause = `Version ${newest} was lost, and skipped on request. ${outcome}`
-  return info(cause, 'Publish the next version.', MODEL_ADVICE.RolledBack?.command)
+  return info(cause, 'Publish the next version.', SHOW_ROLLOUT)
 }

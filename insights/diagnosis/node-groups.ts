@@ -1,7 +1,7 @@
 // Groups the problem nodes of a status by reason.
+import { type Advice, findRow, warning } from '#crds/problems/advice.ts'
+import { WEAK_REASONS } from '#crds/problems/nodes.ts'
 import type { NodeGroup } from '../finding.ts'
-import { type Advice, findAdvice, warning } from './advice/advice.ts'
-import { WEAK_REASONS } from './advice/nodes.ts'
 import { countOf, type Problem } from './symptom.ts'
 
 /** The length at which the operator cuts off the lists. */
@@ -35,8 +35,7 @@ export function listNodeProblems(
   return groupNodes(issues).map((group) => {
     const { reason, nodes } = group
     const advice =
-      findAdvice(table, reason) ??
-      warning('The pod reports a problem.', 'Follow the message.', fallbackCommand)
+      findRow(table, reason) ?? warning('The pod reports a problem.', 'Follow the message.', fallbackCommand)
     const total = Object.hasOwn(totals, reason) ? totals[reason] : undefined
     const isCutOff = total === undefined && issues.length >= MAX_LISTED
     const count = `${isCutOff ? 'at least ' : ''}${countOf(total ?? nodes.length, 'node')}`

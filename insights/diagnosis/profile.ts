@@ -1,9 +1,9 @@
 // Diagnoses a DeviceProfile.
 import { listReports } from '#crds/device-profile/twins.ts'
+import { critical, info } from '#crds/problems/advice.ts'
+import { COLLECTOR_LOGS, DESCRIBE_PROFILE } from '#crds/problems/commands.ts'
 import type { Finding, NodeGroup } from '../finding.ts'
 import type { Profile } from '../snapshot.ts'
-import { critical, info } from './advice/advice.ts'
-import { COLLECTOR_LOGS, DESCRIBE_PROFILE, PROFILE_ADVICE } from './advice/profiles.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'
 import { type Context, createScope, escalate, findRoot, toHubOrOwnSymptom, toNeighborKey } from './context.ts'
 import { MODEL_BLOCKERS } from './model.ts'
@@ -29,7 +29,7 @@ export function diagnoseProfile(profile: Profile, context: Context): Symptom[] {
     ...listOfferedModels(profile),
   ]
   const scope = createScope('DeviceProfile', metadata, context, { model: models[0] })
-  const problems = listProblems(status?.conditions, PROFILE_ADVICE, DESCRIBE_PROFILE).map((problem) => ({
+  const problems = listProblems(status?.conditions, 'DeviceProfile', DESCRIBE_PROFILE).map((problem) => ({
     ...problem,
     nodes: listNodes(profile, [problem.reason]),
   }))

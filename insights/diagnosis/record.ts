@@ -1,8 +1,8 @@
 // Explains the failure of a campaign that was deleted. Its record has the reason, but no message and no nodes.
+import { info } from '#crds/problems/advice.ts'
+import { findReason } from '#crds/problems/problems.ts'
 import type { CampaignRecord } from '../campaign-source.ts'
 import type { Finding } from '../finding.ts'
-import { findAdvice, info } from './advice/advice.ts'
-import { CAMPAIGN_ADVICE } from './advice/campaigns.ts'
 import { toFinding } from './symptom.ts'
 
 export function diagnoseRecord({ metadata, spec }: CampaignRecord): Finding[] {
@@ -10,7 +10,7 @@ export function diagnoseRecord({ metadata, spec }: CampaignRecord): Finding[] {
   const { campaign, outcome, reason = 'Failed', endedAt } = spec
   if (outcome !== 'Failed') return []
   const advice = info(
-    findAdvice(CAMPAIGN_ADVICE, reason)?.cause ?? 'The campaign has failed.',
+    findReason('FederatedRound', reason)?.advice?.cause ?? 'The campaign has failed.',
     'No action is needed: the campaign was deleted. Its record keeps the rounds that it finished.',
     'kubectl tributary compare -n {namespace} {name}',
   )

@@ -1,7 +1,8 @@
 // Finds the objects whose status cannot be trusted, because the operator or the hub is not working on them.
+import { info, warning } from '#crds/problems/advice.ts'
+import { OPERATOR_LOG } from '#crds/problems/commands.ts'
 import type { ObjectKind } from '../finding.ts'
 import type { Metadata } from '../snapshot.ts'
-import { info, OPERATOR_LOG, warning } from './advice/advice.ts'
 import { type Context, createScope } from './context.ts'
 import { type Symptom, toSymptom } from './symptom.ts'
 

@@ -1,7 +1,6 @@
 // A symptom is one problem of one object, together with its root cause.
+import { type Advice, fillCommand, fillText, type Values } from '#crds/problems/advice.ts'
 import { type Effect, type Finding, type NodeGroup, type Subject, toSubjectKey } from '../finding.ts'
-import { type Advice, fillCommand, fillText, type Values } from './advice/advice.ts'
-import { withImmutableNote } from './advice/immutable.ts'
 
 export interface Symptom {
   /** The object and what its own status says. */
@@ -34,7 +33,7 @@ export function toFinding({ object, values }: Scope, problem: Problem): Finding 
     reason,
     cause: fillText(advice.cause, all),
     detail: message,
-    next: fillText(withImmutableNote(advice.next), all),
+    next: fillText(advice.next, all),
     command: advice.command && fillCommand(advice.command, all),
     since,
     nodes,

@@ -1,4 +1,7 @@
 // Diagnoses the hub and the operator. Their pods and the lease sharpen the result, but are not required.
+import { type Advice, critical } from '#crds/problems/advice.ts'
+import { DESCRIBE_NODE, HUB_LOG, OPERATOR_LOG } from '#crds/problems/commands.ts'
+import { HUB_ADVICE } from '#crds/problems/hub.ts'
 import type { Finding } from '../finding.ts'
 import {
   DEFAULT_SYSTEM_NAMESPACE,
@@ -6,8 +9,6 @@ import {
   type SystemPod,
   type SystemState,
 } from '../snapshot.ts'
-import { type Advice, critical, DESCRIBE_NODE, HUB_LOG, OPERATOR_LOG } from './advice/advice.ts'
-import { HUB_ADVICE } from './advice/hub.ts'
 import { type Problem, type Scope, toFinding } from './symptom.ts'
 
 export interface SystemDiagnosis {

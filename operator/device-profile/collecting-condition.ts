@@ -1,6 +1,6 @@
 // Computes the Collecting condition: whether a profile's sensors deliver readings and, if not, why.
 import type { Sensor } from '#crds/device-profile/sensors.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
 import type { ConditionState } from '../runtime/conditions.ts'

@@ -126,10 +126,5 @@ export function deriveEvents(
   before: DeviceProfileStatus | undefined,
   after: DeviceProfileStatus,
 ): StatusEvent[] {
-  const rules = {
-    warnWhenFalse: ['Ready', 'Collecting', 'Reporting', 'ModelsOffered'],
-    warnWhenTrue: ['Misconfigured', 'OutsideGuarantee'],
-    normalWhenTrue: ['Collecting', 'Reporting', 'ModelsOffered'],
-  }
-  return conditionEvents(before?.conditions, after.conditions, rules)
+  return conditionEvents('DeviceProfile', before?.conditions, after.conditions)
 }

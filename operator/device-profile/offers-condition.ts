@@ -1,6 +1,6 @@
 // Computes the ModelsOffered condition: whether the nodes announce their models to microcontrollers and, if not, why.
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'

@@ -1,7 +1,7 @@
 // Computes the Reporting condition: whether the hub gets predictions for the data sets with `report` and, if not, why.
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import { type ReportedDataset, listReports } from '#crds/device-profile/twins.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { TwinsState } from '#federation/wire/generated/tributary.ts'
 import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
 import { matchesSelector } from '../runtime/selector.ts'

@@ -1,6 +1,7 @@
 // Computes an EdgeModel's conditions and phase from the hub's state and the state of the agent pods.
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
+import { findReason } from '#crds/problems/problems.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { hubUnreachable, buildKstatusConditions } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
@@ -173,29 +174,5 @@ function lacksAgents({ updated, behind }: AgentSummary): boolean {
 export function derivePhase(conditions: ConditionInput[]): string {
   const ready = conditions.find((condition) => condition.type === 'Ready')
   if (ready?.status === 'True') return ready.reason === 'RolledBack' ? 'RolledBack' : 'Ready'
-  const phases: Record<string, string> = {
-    ModelRefused: 'Refused',
-    Admitting: 'Admitting',
-    AwaitingPush: 'AwaitingPush',
-    HubDataLost: 'Recovering',
-    AdoptionRequired: 'Recovering',
-    SourceUnreachable: 'Waiting',
-    HubUnreachable: 'Waiting',
-    NodesNotReady: 'RollingOut',
-    RollingOut: 'RollingOut',
-    Soaking: 'RollingOut',
-    CanariesLost: 'RollingOut',
-    NoMatchingNodes: 'RollingOut',
-    Measuring: 'RollingOut',
-    NoPredictions: 'RollingOut',
-    WaitingForWindow: 'RollingOut',
-    AwaitingConfirmation: 'RollingOut',
-    AwaitingPin: 'RollingOut',
-    ProgressDeadlineExceeded: 'RollingOut',
-    Paused: 'Paused',
-    RollingBack: 'RollingBack',
-    AgentsNotConnected: 'NotConnected',
-    AgentsFailing: 'Degraded',
-  }
-  return phases[ready?.reason ?? ''] ?? 'Waiting'
+  return findReason('EdgeModel', ready?.reason ?? '')?.phase ?? 'Waiting'
 }

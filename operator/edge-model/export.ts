@@ -1,6 +1,6 @@
 // Handles spec.publishTo: builds the hub's export plan and the Published condition. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { PlaceState, PublishingPlan } from '#federation/wire/generated/tributary.ts'
 import {
   type ConditionInput,

@@ -87,11 +87,8 @@ export function sourceEvents(before: EdgeModelStatus | undefined, after: EdgeMod
   )
   // The same reason for another source is a new event.
   const earlier = before?.source?.id === after.source?.id ? before?.conditions : []
-  const rules = {
-    warnReasons: { [TYPE]: ['SourceRejected', 'SourceUnreachable', 'SourceNotRead'] },
-    normalReasons: { [TYPE]: ['AlreadyInLineage'] },
-  }
-  return [...warnings, ...conditionEvents(earlier, after.conditions, rules)]
+  const own = after.conditions?.filter(({ type }) => type === TYPE)
+  return [...warnings, ...conditionEvents('EdgeModel', earlier, own)]
 }
 
 /** The hub's state may still describe the previous source. */

@@ -1,6 +1,6 @@
 // Maps the hub's state of a staged rollout to conditions and status fields. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import { ModelVersion } from '#federation/wire/generated/tributary.ts'
 import type { GateState, ModelState, RolloutState } from '#federation/wire/generated/tributary.ts'
 import { hashRollout } from '#federation/rollout-digest.ts'

@@ -146,37 +146,10 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
       before?.phase === 'Recovering' ? [...BENIGN_REASONS, 'NoAgent'] : BENIGN_REASONS,
     ),
     ...nodeEvents(before?.personalization?.rejections, after.personalization?.rejections, []),
-    ...conditionEvents(before?.conditions, after.conditions, {
-      normalWhenTrue: ['Admitted', 'RolledOut', 'Published'],
-      normalReasons: { RolledOut: ['AwaitingConfirmation', 'AwaitingPin', 'Paused'] },
-      warnReasons: {
-        StorageAvailable: ['VolumeAlmostFull'],
-        RolledOut: [
-          'ProgressDeadlineExceeded',
-          'CanariesLost',
-          'NoPredictions',
-          'NoMatchingNodes',
-          'RollingBack',
-          'RolledBack',
-          'VersionNotFound',
-          'DiskFull',
-          'InternalError',
-          'HubOutdated',
-        ],
-        GatesPassed: ['GateFailed'],
-        ThreadsApplied: ['HubOutdated'],
-        Published: ['CredentialsMissing', 'PublishDenied', 'VersionTaken', 'PublishFailed', 'HubOutdated'],
-      },
-      warnWhenFalse: ['HubTrusted', 'RetrainingReady', 'FitsMemory', 'SettingsSupported', 'TfliteAvailable'],
-      warnWhenTrue: ['ShortNameAmbiguous', 'OutsideGuarantee'],
-    }),
     ...conditionEvents(
-      before?.conditions?.filter((condition) => condition.type === 'Admitted'),
-      after.conditions?.filter(
-        (condition) =>
-          condition.type === 'Admitted' && !['Admitting', 'AwaitingPush'].includes(condition.reason),
-      ),
-      { warnWhenFalse: ['Admitted'] },
+      'EdgeModel',
+      before?.conditions,
+      after.conditions?.filter(({ type }) => type !== 'SourceImported'),
     ),
   ]
 }

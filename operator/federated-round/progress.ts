@@ -1,6 +1,6 @@
 // Reads a campaign's progress from the hub's state. Pure.
 import { getBestMetric, getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type {
   CampaignState,
   Divergence,

@@ -4,7 +4,7 @@
 //   hub unreachable → HubUnreachable       model missing / not admitted → Waiting
 //   round open → Running                   round done → Publishing → Completed, or the next round
 //   too few usable nodes → Waiting         attempt below quorum → retry, then Failed
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'

@@ -1,5 +1,5 @@
 // The situation of a campaign that cannot start its next round yet. Pure.
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import { formatTimestamp } from '../runtime/conditions.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import type { Shortage } from './planner/shortage.ts'

@@ -1,6 +1,6 @@
 // The metrics of an EdgeModel, its rollout and its gates. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { EdgeModelResource } from '../runtime/custom-resources.ts'
 import type { ObjectSample } from './gauges.ts'
 import { findTopReasons, getReadyReason, type ReasonCount } from './labels.ts'

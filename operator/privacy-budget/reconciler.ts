@@ -36,8 +36,7 @@ export function privacyBudgetReconciler(
     },
     subject: ({ budget }) => budget,
     decide: decideBudget,
-    transitions: (before, after) =>
-      conditionEvents(before?.conditions, after.conditions, { warnWhenFalse: ['Ready', 'AccountComplete'] }),
+    transitions: (before, after) => conditionEvents('PrivacyBudget', before?.conditions, after.conditions),
     act: (action) => writeAccount(client, action),
   }
 }

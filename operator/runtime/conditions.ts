@@ -1,7 +1,7 @@
 // Pure helpers for status conditions. lastTransitionTime changes only with a condition's status, so an unchanged
 // observation produces an identical status and no write.
 import type { Condition } from '#crds/common/kubernetes.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 
 export interface ConditionInput {
   type: string

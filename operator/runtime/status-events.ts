@@ -1,20 +1,11 @@
 // Derives Kubernetes events from status changes. Pure; operator/kube records the events.
 import type { Condition } from '#crds/common/kubernetes.ts'
+import { findReason, type ReasonKind } from '#crds/problems/problems.ts'
 
 export interface StatusEvent {
   type: 'Normal' | 'Warning'
   reason: string
   note: string
-}
-
-export interface ConditionEventRules {
-  warnWhenFalse?: string[]
-  normalWhenTrue?: string[]
-  warnWhenTrue?: string[]
-  /** Reasons, by condition type, that emit a Warning event when they appear. */
-  warnReasons?: Record<string, string[]>
-  /** Reasons, by condition type, that emit a Normal event when they appear. */
-  normalReasons?: Record<string, string[]>
 }
 
 interface NodeIssue {
@@ -38,25 +29,16 @@ export function nodeEvents(
     .map(({ node, reason, message }) => ({ type: 'Warning', reason, note: `${node}: ${message}` }))
 }
 
-/** Returns an event for each condition that matches a rule and has a new status or reason. */
+/** Returns an event for each condition that has a new status or reason, if the reason's row asks for one. */
 export function conditionEvents(
+  kind: ReasonKind,
   before: Condition[] | undefined,
   after: Condition[] | undefined,
-  rules: ConditionEventRules,
 ): StatusEvent[] {
-  return (after ?? []).flatMap((condition) => {
-    const previous = before?.find((entry) => entry.type === condition.type)
-    if (previous?.status === condition.status && previous.reason === condition.reason) return []
-    const type = eventType(condition, rules)
-    return type ? [{ type, reason: condition.reason, note: condition.message }] : []
+  return (after ?? []).flatMap(({ type, status, reason, message }) => {
+    const previous = before?.find((entry) => entry.type === type)
+    if (previous?.status === status && previous.reason === reason) return []
+    const event = findReason(kind, reason)?.conditions[type] ?? 'None'
+    return event === 'None' ? [] : [{ type: event, reason, note: message }]
   })
-}
-
-function eventType(condition: Condition, rules: ConditionEventRules): StatusEvent['type'] | undefined {
-  const { type, status, reason } = condition
-  if (status === 'True' && rules.warnWhenTrue?.includes(type)) return 'Warning'
-  if (status === 'True' && rules.normalWhenTrue?.includes(type)) return 'Normal'
-  if (status === 'False' && rules.warnWhenFalse?.includes(type)) return 'Warning'
-  if (rules.warnReasons?.[type]?.includes(reason)) return 'Warning'
-  return rules.normalReasons?.[type]?.includes(reason) ? 'Normal' : undefined
 }

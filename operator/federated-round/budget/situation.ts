@@ -1,6 +1,6 @@
 // What a campaign's budgets mean for its situation and conditions. Pure.
 import { findCondition } from '#crds/common/find-condition.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import { findOpenRound } from '../progress.ts'

@@ -1,6 +1,6 @@
 // Checks that a campaign's DeviceProfiles exist and declare the data sets and link bandwidth that it needs.
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { DataProfile } from '#operator/runtime/types.ts'
 import { findDatasetConflict } from '../privacy-conflicts.ts'
 import type { Observation } from '../types.ts'

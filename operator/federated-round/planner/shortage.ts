@@ -1,5 +1,5 @@
 // Sums up whether enough nodes are left for a round and, if not, whether waiting helps. Pure.
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import { memoize } from '#lib/memoize.ts'

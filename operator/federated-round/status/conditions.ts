@@ -1,5 +1,5 @@
 // Computes a FederatedRound's conditions from the observation and the assessed situation. Pure.
-import { isValidReason, type Reason } from '#crds/reasons.ts'
+import { isValidReason, type Reason } from '#crds/problems/problems.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'

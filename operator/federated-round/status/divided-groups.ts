@@ -1,7 +1,7 @@
 // Under `privacy`, nodes withhold their note about groups on both sides of the split. This warning replaces it, and reads
 // only the manifests. Pure.
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { Observation } from '../types.ts'
 
 export function checkPrivateGroups({

@@ -1,6 +1,6 @@
 // Warns if an Evaluation task measures another model than the nodes serve. Pure.
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { Observation } from '../types.ts'
 
 export function checkEvaluatedModel({

@@ -1,12 +1,9 @@
 // Derives a FederatedRound's events from two consecutive statuses. A crash may lose events, not conditions.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import type { Condition } from '#crds/common/kubernetes.ts'
-import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import type { StatusEvent } from '#operator/runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '#operator/runtime/status-events.ts'
 import { rejectionEvents } from './rejections.ts'
-import { WARNING_TYPES } from './warnings.ts'
 
 export function deriveEvents(
   before: FederatedRoundStatus | undefined,
@@ -26,22 +23,8 @@ export function deriveEvents(
     ...dataDroppedEvents(before, after),
     ...outlierEvents(before, after),
     ...controllerReplacedEvents(before, after),
-    ...conditionEvents(before?.conditions, after.conditions?.filter(isNoteworthy), {
-      warnWhenFalse: ['ParticipantsAvailable', 'ControllersAvailable', 'BudgetAvailable', ...WARNING_TYPES],
-      normalWhenTrue: ['Complete'],
-      warnWhenTrue: ['Failed'],
-      warnReasons: {
-        Progressing: ['HubUnreachable', 'PodsGivenUp', 'DiskFull', 'PodsRejected', 'HubOutdated'],
-        ModelReady: ['ModelNotFound'],
-      },
-      normalReasons: { Progressing: ['Suspended', 'OutsideWindow', 'DataAllowanceUsed', 'LowCharge'] },
-    }),
+    ...conditionEvents('FederatedRound', before?.conditions, after.conditions),
   ]
-}
-
-/** A pause is no problem, and Progressing already reports it. */
-function isNoteworthy({ type, reason }: Condition): boolean {
-  return type !== 'ParticipantsAvailable' || !isPauseReason(reason)
 }
 
 function restartEvents(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): StatusEvent[] {

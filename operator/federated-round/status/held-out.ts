@@ -1,6 +1,6 @@
 // Warns that a campaign cannot rank its rounds, because their held-out samples differ. Pure.
 import { listUnrankedEffects } from '#crds/federated-round/spec-access.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import type { Observation } from '../types.ts'
 
 /** Sensors change the samples in every round, so this warns only if a setting is affected. */

@@ -5,7 +5,7 @@ import {
   type PrivacyStatus,
   type RoundClipping,
 } from '#crds/federated-round/privacy-status.ts'
-import type { Reason } from '#crds/reasons.ts'
+import type { Reason } from '#crds/problems/problems.ts'
 import { epsilonOf } from '#federation/privacy/accountant.ts'
 import { campaignCurve } from '#federation/privacy/mechanism.ts'
 import type { Guarantee } from '#federation/privacy/settings.ts'

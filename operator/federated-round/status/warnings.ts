@@ -9,7 +9,7 @@ import {
   isTrainingSpec,
 } from '#crds/federated-round/spec-access.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
-import type { Reason } from '#crds/reasons.ts'
+import { isWarningType, type Reason, type WarningType } from '#crds/problems/problems.ts'
 import { findMetric, isBetter, MEAN_METRICS } from '#federation/metrics/settings.ts'
 import { describeUnreported, NO_STATISTICS } from '#federation/metrics/trainer.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
@@ -38,25 +38,8 @@ import { checkCoverage, checkGroups, checkNoiseLevel } from './privacy.ts'
 import { listFlaws } from './statistics.ts'
 import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
 
-/** These conditions are False when present. */
-export const WARNING_TYPES = [
-  'Evaluated',
-  'BetterThanBaseline',
-  'PersonalizationServed',
-  'SplitRepresentative',
-  'RoundsComparable',
-  'LocalStateIntact',
-  'TrainerCompatible',
-  'CompiledCleanly',
-  'FitsMemory',
-  'StatisticsComplete',
-  'NoiseTolerable',
-  'UpdatesHidden',
-  'GuaranteeApplies',
-] as const
-
 export const listWarnings = (status: FederatedRoundStatus | undefined): Condition[] =>
-  (status?.conditions ?? []).filter(({ type }) => WARNING_TYPES.some((each) => each === type))
+  (status?.conditions ?? []).filter(({ type }) => isWarningType(type))
 
 /** For use while the hub's state is missing, so that warnings neither disappear nor repeat their events. */
 export function keepWarnings({ campaign }: Observation): ConditionInput[] {
@@ -75,7 +58,7 @@ export function buildWarnings(
   { evaluation, data, statistics }: Pick<FederatedRoundStatus, 'evaluation' | 'data' | 'statistics'>,
   isComplete: boolean,
 ): ConditionInput[] {
-  const warnings: Record<(typeof WARNING_TYPES)[number], Warning> = {
+  const warnings: Record<WarningType, Warning> = {
     Evaluated:
       checkFinite(observed) ?? checkGuaranteeMetric(observed) ?? checkEvaluated(observed, evaluation),
     BetterThanBaseline: isComplete && evaluation ? checkBaseline(observed, evaluation) : undefined,

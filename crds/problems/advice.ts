@@ -1,5 +1,8 @@
-// The format of the advice tables. Texts may contain the placeholders of `Values`, such as {name}.
-import type { Severity } from '../../finding.ts'
+// What `tributary why` and the reference say about a problem. Texts may contain the placeholders of `Values`, such as {name}.
+
+/** Most urgent first. Critical: work has stopped. Warning: it continues, but degraded. Info: an expected wait. */
+export const SEVERITIES = ['Critical', 'Warning', 'Info'] as const
+export type Severity = (typeof SEVERITIES)[number]
 
 export interface Advice {
   readonly severity: Severity
@@ -11,9 +14,6 @@ export interface Advice {
   /** Replaces the advice where the reason means something else, by condition type. */
   readonly byCondition?: Readonly<Record<string, Advice>>
 }
-
-/** Null marks a healthy state. A reason without an entry is a type error. */
-export type AdviceTable<Reason extends string = string> = Readonly<Record<Reason, Advice | null>>
 
 export type Values = Partial<
   Record<
@@ -30,14 +30,8 @@ export const critical = withSeverity('Critical')
 export const warning = withSeverity('Warning')
 export const info = withSeverity('Info')
 
-export const HUB_LOG = 'kubectl logs -n {system} statefulset/tributary-hub --tail=50'
-export const OPERATOR_LOG = 'kubectl logs -n {system} deployment/tributary-operator --tail=50'
-export const DESCRIBE_NODE = 'kubectl describe node {node}'
-export const VERSIONS = 'kubectl tributary versions -n {namespace} {name}'
-export const LIST_NODES = 'kubectl get nodes --show-labels'
-
 /** Returns undefined for a reason that this release does not know. */
-export function findAdvice(table: AdviceTable, reason: string): Advice | null | undefined {
+export function findRow<T>(table: Readonly<Record<string, T>>, reason: string): T | undefined {
   return Object.hasOwn(table, reason) ? table[reason] : undefined
 }
 

@@ -1,5 +1,6 @@
 // Advice for the reasons whose cause is the hub, whichever kind reports them.
-import { type Advice, critical, HUB_LOG, warning } from './advice.ts'
+import { type Advice, critical, warning } from './advice.ts'
+import { HUB_LOG } from './commands.ts'
 
 const SHOW_VOLUME = 'kubectl get persistentvolumeclaim -n {system} data-tributary-hub-0'
 const MAKE_ROOM =

@@ -1,6 +1,6 @@
 // Advice for the reasons in status.participants and status.agents. {node} is the first node with the reason.
-import { type Advice, DESCRIBE_NODE, HUB_LOG, info, VERSIONS, warning } from './advice.ts'
-import { DESCRIBE_CAMPAIGN } from './campaigns.ts'
+import { type Advice, info, warning } from './advice.ts'
+import { DESCRIBE_CAMPAIGN, DESCRIBE_NODE, HUB_LOG, VERSIONS } from './commands.ts'
 
 const ON_NODE = '--field-selector spec.nodeName={node}'
 const POD = `-n {namespace} -l tributary.dev/federated-round={uid},app.kubernetes.io/component=training ${ON_NODE}`
@@ -20,7 +20,9 @@ const OUTDATED_POD = warning(
   DELETE_POD,
 )
 const trainerProblem = (cause: string): Advice => warning(cause, "Read the trainer's log.", POD_LOG)
-const outOfMemory = (cause: string, field: string): Advice => warning(cause, `Raise ${field}.`, DESCRIBE_POD)
+const outOfMemory = (cause: string, field: string, note = ''): Advice =>
+  warning(cause, `Raise ${field}.${note}`, DESCRIBE_POD)
+const NEW_TRAINER = ' To change spec.trainer, create another FederatedRound.'
 const POD_MEMORY = 'spec.template.resources.limits.memory'
 
 /** A campaign's pods are deleted when it ends, except those that a container trainer's message points to. */
@@ -91,11 +93,11 @@ export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
   ),
   Late: info(
     'The update did not arrive before the round closed.',
-    'Raise spec.completion.deadlineSeconds, or set spec.lateUpdates.',
+    'Raise spec.completion.deadlineSeconds, or set spec.lateUpdates. To change spec.lateUpdates, create another FederatedRound.',
   ),
   ColumnsDiffer: warning(
     "The node's columns differ from those of most nodes.",
-    'Correct its data, or list the columns in spec.inputs of EdgeModel {model}.',
+    'Correct its data, or list the columns in spec.inputs of EdgeModel {model}. To change spec.inputs, create another EdgeModel.',
   ),
   SummaryRefused: warning('The hub rejected invalid data statistics.', "Check the node's data.", POD_LOG),
   EvaluationRefused: warning('The hub rejected invalid metrics.', "Check the node's data.", POD_LOG),
@@ -127,12 +129,13 @@ export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
   ),
   TrainerNotStarted: warning(
     'The container trainer cannot start.',
-    "Check its image and command in spec.trainer.container, and that the data set's file exists.",
+    "Check its image and command in spec.trainer.container, and that the data set's file exists. To change spec.trainer, create another FederatedRound.",
     DESCRIBE_POD,
   ),
   TrainerOutOfMemory: outOfMemory(
     'The container trainer ran out of memory.',
     'spec.trainer.container.resources.limits.memory',
+    NEW_TRAINER,
   ),
   TrainerExited: trainerProblem('The container trainer exited, or keeps crashing.'),
   DatasetUnreadable: warning(
@@ -142,11 +145,11 @@ export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
   ),
   DatasetMismatch: warning(
     'Data set {dataset} does not fit the model.',
-    "Make the columns and labels in the profile's spec.datasets agree with spec.inputs and spec.outputs of EdgeModel {model}.",
+    "Make the columns and labels in the profile's spec.datasets agree with spec.inputs and spec.outputs of EdgeModel {model}. To change spec.inputs or spec.outputs, create another EdgeModel.",
   ),
   TrainingDiverged: warning(
     'The loss or a parameter became infinite or NaN.',
-    "Lower spec.training.optimizer.learningRate, or scale the columns in the EdgeModel's spec.inputs.",
+    "Lower spec.training.optimizer.learningRate, or scale the columns in the EdgeModel's spec.inputs. To change spec.training, create another FederatedRound. To change spec.inputs, create another EdgeModel.",
   ),
   GraphsUnusable: warning(
     'The training pod cannot load the compiled model.',
@@ -155,7 +158,7 @@ export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
   ),
   DatasetTooSmall: warning(
     'The node has fewer training samples than the Rows guarantee assumes.',
-    'Add data, or start a campaign with a lower spec.privacy.guarantee.rows.minRows.',
+    'Add data, or start a campaign with a lower spec.privacy.guarantee.rows.minRows. To change spec.privacy, create another FederatedRound.',
   ),
   DatasetNotProtected: warning(
     "A Rows guarantee cannot cover the node's data set.",
@@ -168,7 +171,7 @@ export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
   ),
   GpuUnusable: warning(
     'The training pod finds no GPU, or the GPU fails with this model.',
-    'Give the pod a GPU in spec.template, or set spec.training.device to Auto.',
+    'Give the pod a GPU in spec.template, or set spec.training.device to Auto. To change spec.training, create another FederatedRound.',
   ),
   BlobRefused: warning(
     'The hub does not provide a file that the round needs.',
@@ -189,6 +192,7 @@ export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
   TrainerCrashed: outOfMemory(
     'Training crashed, usually for lack of memory.',
     `${POD_MEMORY}, or that of spec.trainer.container`,
+    NEW_TRAINER,
   ),
   TrainerFailed: trainerProblem('The container trainer reported an error.'),
   TrainerResultInvalid: trainerProblem("The container trainer's result does not match the model."),

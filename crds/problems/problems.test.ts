@@ -1,38 +1,21 @@
-// The types report a condition reason without an entry. These tests report an entry that does not help.
+// The types report a condition reason without a row. These tests report a row that does not help.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { describe, expect, it } from 'vitest'
-import { KINDS, openApiSchema } from '#crds/definition.ts'
-import { REASONS, type Row } from '#crds/reasons.ts'
-import { type Advice, type AdviceTable, fillCommand, fillText } from './advice.ts'
-import { CAMPAIGN_ADVICE } from './campaigns.ts'
-import { IMMUTABLE_FIELDS, withImmutableNote } from './immutable.ts'
-import { MODEL_ADVICE } from './models.ts'
+import { expect, it } from 'vitest'
+import { KINDS, openApiSchema } from '../definition.ts'
+import { type Advice, fillCommand, fillText } from './advice.ts'
 import { AGENT_ADVICE, PARTICIPANT_ADVICE } from './nodes.ts'
-import { PROFILE_ADVICE } from './profiles.ts'
+import { REASONS } from './problems.ts'
+import type { Rows } from './row.ts'
 
-const TABLES = { FederatedRound: CAMPAIGN_ADVICE, EdgeModel: MODEL_ADVICE, DeviceProfile: PROFILE_ADVICE }
-const ALL: Advice[] = [...Object.values(TABLES), PARTICIPANT_ADVICE, AGENT_ADVICE]
-  .flatMap((table: AdviceTable) => Object.values(table))
-  .flatMap((advice) => (advice ? [advice, ...Object.values(advice.byCondition ?? {})] : []))
+const ALL: Advice[] = [
+  ...Object.values(REASONS).flatMap((rows: Rows) =>
+    Object.values(rows).flatMap(({ advice }) => advice ?? []),
+  ),
+  ...[PARTICIPANT_ADVICE, AGENT_ADVICE].flatMap((table) => Object.values(table)),
+].flatMap((advice) => [advice, ...Object.values(advice.byCondition ?? {})])
 const TEXT = ALL.flatMap(({ cause, next, command = '' }) => [cause, next, command]).join('\n')
-const read = (file: string): string => readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8')
-
-describe('condition reasons', () => {
-  it.each(Object.keys(TABLES) as (keyof typeof TABLES)[])(
-    'of %s have advice unless they are healthy',
-    (kind) => {
-      const rows: Record<string, Row> = REASONS[kind]
-      const table: AdviceTable = TABLES[kind]
-      const advised = Object.keys(table).filter((reason) => table[reason])
-      expect(advised.sort()).toEqual(
-        Object.keys(rows)
-          .filter((reason) => rows[reason]?.meaning)
-          .sort(),
-      )
-    },
-  )
-})
+const read = (file: string): string => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8')
 
 it.each([
   ['a node', PARTICIPANT_ADVICE],
@@ -68,18 +51,14 @@ it('names only fields that exist', () => {
   expect([...new Set(unknown)]).toEqual(['spec.nodeName'])
 })
 
-it.each(Object.entries(IMMUTABLE_FIELDS))('knows which fields of %s cannot be edited', (kind, fields) => {
+it.each(['FederatedRound', 'EdgeModel'])('never asks to edit an immutable field of a %s', (kind) => {
   const crd = read(`crds/yaml/tributary.dev_${kind.toLowerCase()}s.yaml`)
-  const immutable = crd.match(/(?<![.\w])\w+(?= cannot be changed: )/g)
-  expect([...new Set(immutable)].sort()).toEqual(fields)
-})
-
-it.each([
-  ['Lower spec.training.epochs.', ' To change spec.training, create another FederatedRound.'],
-  ["Correct the profile's spec.datasets, or raise spec.rounds.", ''],
-  ['Recreate the campaign with the right spec.dataset.', ''],
-])('adds to "%s" how to change an immutable field', (next, note) => {
-  expect(withImmutableNote(next)).toBe(next + note)
+  const immutable = new Set(crd.match(/(?<![.\w])\w+(?= cannot be changed: )/g))
+  const naming = ALL.map(({ next }) => next).filter((next) =>
+    next.match(/(?<=\bspec\.)\w+/g)?.some((field) => immutable.has(field)),
+  )
+  expect(naming.length).toBeGreaterThan(1)
+  expect(naming.filter((next) => !/recreate/i.test(next) && !next.includes(`another ${kind}`))).toEqual([])
 })
 
 it('names only chart values and pages that exist', () => {

@@ -1,0 +1,42 @@
+// The reasons of a PrivacyBudget.
+import { critical, warning } from './advice.ts'
+import { LIST_BUDGETS, OPERATOR_LOG } from './commands.ts'
+import type { Rows } from './row.ts'
+
+export const ACCOUNT = {
+  WithinLimit: { conditions: { Ready: 'None' } },
+  LimitExceeded: {
+    conditions: { Ready: 'Warning' },
+    advice: warning(
+      'Campaigns on data set {dataset} have reserved or spent more than the limit, so no round starts.',
+      'Raise spec.epsilon, or lower spec.rounds of the running campaigns.',
+      LIST_BUDGETS,
+    ),
+    note: 'The limit was lowered, or campaigns ran before the budget existed.',
+  },
+  DatasetUnknown: {
+    conditions: { Ready: 'Warning' },
+    advice: warning(
+      'No DeviceProfile has data set {dataset}, so the budget limits nothing.',
+      'If the name is misspelled, recreate the budget with the right spec.dataset.',
+      LIST_BUDGETS,
+    ),
+  },
+  RoundsUncounted: {
+    conditions: { AccountComplete: 'Warning' },
+    advice: warning(
+      'The account lacks rounds that published versions state, so it understates the privacy loss of data set {dataset}.',
+      'Restore the budget from a backup, or lower spec.epsilon by what the version states (docs/guides/privacy-budgets.md).',
+      LIST_BUDGETS,
+    ),
+    note: 'The budget was created after those campaigns were deleted, or does not admit their guarantee.',
+  },
+  AccountTooNew: {
+    conditions: { Ready: 'Warning' },
+    advice: critical(
+      'A newer release wrote the account, so no round starts on data set {dataset}.',
+      'Upgrade the operator.',
+      OPERATOR_LOG,
+    ),
+  },
+} satisfies Rows

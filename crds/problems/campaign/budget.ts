@@ -1,0 +1,51 @@
+// The reasons of a campaign that concern a PrivacyBudget.
+import { critical } from '../advice.ts'
+import { LIST_BUDGETS, OPERATOR_LOG } from '../commands.ts'
+import type { Rows } from '../row.ts'
+
+export const BUDGET = {
+  PrivacyBudgetExceeded: {
+    conditions: { BudgetAvailable: 'Warning' },
+    advice: critical(
+      'The rounds do not fit into the PrivacyBudget of data set {dataset}.',
+      "Lower spec.rounds to what fits, wait for other campaigns to return rounds, or ask the data's owner to raise the limit.",
+      LIST_BUDGETS,
+    ),
+  },
+  GuaranteeMissing: {
+    conditions: { BudgetAvailable: 'Warning', Failed: 'Warning' },
+    advice: critical(
+      'A PrivacyBudget protects the data, and the campaign has no guarantee that it admits.',
+      'Recreate the campaign with the spec.privacy.guarantee.type that the message names: see docs/guides/privacy-budgets.md.',
+      LIST_BUDGETS,
+    ),
+    note: 'A task cannot have a guarantee.',
+  },
+  BudgetUnreadable: {
+    conditions: { BudgetAvailable: 'Warning' },
+    advice: critical(
+      'The operator cannot read the PrivacyBudgets, so it starts no round.',
+      "Upgrade the chart, which includes the operator's ClusterRole.",
+      OPERATOR_LOG,
+    ),
+  },
+  ReservationRejected: {
+    conditions: { BudgetAvailable: 'Warning' },
+    advice: critical(
+      'The API server does not let the operator reserve rounds in the PrivacyBudget.',
+      "Allow the operator to patch PrivacyBudgets: check admission policies and the operator's ClusterRole.",
+      OPERATOR_LOG,
+    ),
+    note: 'The operator retries once a minute.',
+  },
+  WaitingForBudget: {
+    conditions: { Progressing: 'None' },
+    advice: critical(
+      'The campaign is waiting for a PrivacyBudget.',
+      'Read the condition BudgetAvailable.',
+      LIST_BUDGETS,
+    ),
+  },
+  Reserved: { conditions: { BudgetAvailable: 'None' } },
+  NotLimited: { conditions: { BudgetAvailable: 'None' } },
+} satisfies Rows

@@ -1,0 +1,175 @@
+// The reasons for which a campaign has or lacks its model and its nodes.
+import { critical, info } from '../advice.ts'
+import {
+  DESCRIBE_CAMPAIGN,
+  EDIT_PROFILE,
+  HUB_LOG,
+  LIST_NODES,
+  LIST_VERSIONS,
+  WHY_MODEL,
+} from '../commands.ts'
+import type { Rows } from '../row.ts'
+
+export const PREREQUISITES = {
+  ModelNotFound: {
+    conditions: { ModelReady: 'Warning' },
+    advice: critical(
+      'EdgeModel {model} does not exist in this namespace.',
+      'Create it, or recreate the campaign with the right spec.modelRef.name.',
+      'kubectl get em -n {namespace}',
+    ),
+  },
+  ProfileNotFound: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    advice: critical(
+      'A DeviceProfile that the campaign names does not exist in this namespace.',
+      'Create it, or correct spec.participants.profiles.',
+      'kubectl get devprof -n {namespace}',
+    ),
+  },
+  DatasetNotFound: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    advice: critical(
+      'No DeviceProfile of the campaign declares data set {dataset}, or the data set of its labels.',
+      "Add it to the profile's spec.datasets, or recreate the campaign with the right spec.dataset.",
+      EDIT_PROFILE,
+    ),
+  },
+  DataMismatch: {
+    conditions: { ParticipantsAvailable: 'Warning', Failed: 'Warning' },
+    advice: critical(
+      'Data set {dataset}, the model and spec.training.augmentation do not fit together.',
+      'Correct the field that the message names.',
+    ),
+  },
+  PrivacyConflict: {
+    conditions: { ParticipantsAvailable: 'Warning', Failed: 'Warning' },
+    advice: critical(
+      'The privacy settings cannot hold with this model, data set or epsilon.',
+      'Make the change that the message names (docs/guides/privacy.md).',
+    ),
+  },
+  TrainerNotAllowed: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    advice: critical(
+      'The container trainer is not allowed to run, or to read the data set.',
+      "Add its image to the chart's trainers.allowed, and set allowTrainers on the profile's data set.",
+      EDIT_PROFILE,
+    ),
+  },
+  LinkUnknown: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    advice: critical(
+      'spec.transfer.linkFraction needs a bandwidth that a DeviceProfile does not state.',
+      'Set spec.link.bandwidth in the profiles that the message names.',
+      EDIT_PROFILE,
+    ),
+  },
+  ModelNotReady: {
+    conditions: { ModelReady: 'None' },
+    advice: info('The hub has not admitted EdgeModel {model} yet.', 'Check the model.', WHY_MODEL),
+  },
+  ModelCompiling: {
+    conditions: { ModelReady: 'None' },
+    advice: info(
+      'The hub is compiling the model to learn its size.',
+      "If this lasts, read the hub's log.",
+      HUB_LOG,
+    ),
+    note: 'With `participants.selection` or `link.bytesPerDay`, the size decides which nodes are asked.',
+  },
+  ModelRefused: {
+    conditions: { ModelReady: 'None', Failed: 'Warning' },
+    advice: critical(
+      'The hub rejected EdgeModel {model}.',
+      "Correct the model's spec.source, or push another file.",
+      WHY_MODEL,
+    ),
+  },
+  TrainingNotPossible: {
+    conditions: { ModelReady: 'None', Failed: 'Warning' },
+    advice: critical(
+      'The hub cannot compile the model for training with these settings.',
+      'Change the field of spec.training or the memory limit that the message names. To change spec.training, create another FederatedRound.',
+    ),
+  },
+  VersionNotFound: {
+    conditions: { ModelReady: 'None', Failed: 'Warning' },
+    advice: critical(
+      'The hub does not have the version to evaluate.',
+      'Set spec.task.evaluation.version to a version that exists. To change spec.task, create another FederatedRound.',
+      LIST_VERSIONS,
+    ),
+  },
+  NotEnoughNodes: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    advice: critical(
+      'Fewer nodes can take part than a round needs.',
+      "Label more nodes to match the profile's spec.nodeSelector, or lower spec.completion.minUpdates.",
+      LIST_NODES,
+    ),
+    note: '`status.participants` gives the reasons.',
+  },
+  TooSlow: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    advice: critical(
+      'Too few nodes have a link that can make the deadline.',
+      'Raise spec.completion.deadlineSeconds, or recreate the campaign with the codec that the message names in spec.transfer.',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
+  DataAllowanceUsed: {
+    conditions: { ParticipantsAvailable: 'None', Progressing: 'Normal' },
+    advice: info(
+      'The campaign is waiting for the data allowance of its nodes.',
+      "Wait until status.nextStart, or raise the DeviceProfile's spec.link.bytesPerDay. If nextStart keeps moving, another campaign uses the allowance first: suspend it.",
+    ),
+  },
+  DataAllowanceTooSmall: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    advice: critical(
+      'One round needs more data than the nodes may use in a day.',
+      "Raise the DeviceProfile's spec.link.bytesPerDay, or recreate the campaign with a smaller codec in spec.transfer.",
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
+  TooManyRefusals: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    advice: critical(
+      'Too few nodes are left, because the updates of the others kept being rejected.',
+      'Fix the cause that status.rejections names. Then raise spec.participants.maxRefusals, or list the nodes in spec.participants.readmit.',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
+  LowCharge: {
+    conditions: { ParticipantsAvailable: 'None', Progressing: 'Normal' },
+    advice: info(
+      'The campaign is waiting for its nodes to charge.',
+      'Connect the nodes to mains power, or lower spec.participants.minCharge.',
+    ),
+  },
+  OutsideWindow: {
+    conditions: { ParticipantsAvailable: 'None', Progressing: 'Normal' },
+    advice: info(
+      'The campaign is waiting for its next window.',
+      'Wait until status.nextStart, or change spec.participants.windows.',
+    ),
+  },
+  WindowInvalid: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    advice: critical(
+      'A window of the campaign can never open.',
+      'Correct the entry of spec.participants.windows that the message names.',
+    ),
+    note: 'Its time zone is unknown, or its schedule never fires.',
+  },
+  StartDeadlineExceeded: {
+    conditions: { ParticipantsAvailable: 'Warning', Failed: 'Warning' },
+    advice: critical(
+      'The campaign waited too long for its model or its nodes.',
+      'Provide what the message names, or raise spec.startDeadlineSeconds.',
+    ),
+  },
+  ModelReady: { conditions: { ModelReady: 'None' } },
+  EnoughNodes: { conditions: { ParticipantsAvailable: 'None' } },
+} satisfies Rows

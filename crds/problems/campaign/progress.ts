@@ -1,0 +1,173 @@
+// The reasons that describe a campaign's rounds, edge controllers and end.
+import { critical, info, warning } from '../advice.ts'
+import { DESCRIBE_CAMPAIGN, LIST_NODES, LIST_PODS, LIST_VERSIONS, WHY_MODEL } from '../commands.ts'
+import { HUB_ADVICE } from '../hub.ts'
+import type { Rows } from '../row.ts'
+
+export const PROGRESS = {
+  HubUnreachable: {
+    conditions: {
+      ModelReady: 'None',
+      ParticipantsAvailable: 'None',
+      ControllersAvailable: 'None',
+      Progressing: 'Warning',
+    },
+    advice: HUB_ADVICE.HubUnreachable,
+    note: "The message describes the problem with the hub's pod or node.",
+  },
+  WaitingForModel: {
+    conditions: { Progressing: 'None' },
+    advice: warning('The campaign is waiting for EdgeModel {model}.', 'Check the model.', WHY_MODEL),
+  },
+  ModelReplaced: {
+    conditions: { Failed: 'Warning' },
+    advice: critical(
+      'EdgeModel {model} was deleted and created again while the campaign ran.',
+      'Check that the new model is the intended one.',
+      LIST_VERSIONS,
+    ),
+  },
+  WaitingForNodes: {
+    conditions: { Progressing: 'None' },
+    advice: warning(
+      'The campaign is waiting for nodes or DeviceProfiles.',
+      'Read the condition ParticipantsAvailable.',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
+  DeadlineExceeded: {
+    conditions: { Failed: 'Warning' },
+    advice: critical(
+      'The campaign did not finish in the time allowed.',
+      'Raise spec.activeDeadlineSeconds, or lower spec.rounds.',
+    ),
+  },
+  RetryingRound: {
+    conditions: { Progressing: 'None' },
+    advice: warning(
+      'The round received too few updates and is being repeated.',
+      'Check the training pods. If they are only slow, raise spec.completion.deadlineSeconds.',
+      LIST_PODS,
+    ),
+    note: 'The next attempt starts after 10 s. The backoff doubles each time, up to 10 minutes.',
+  },
+  QuorumNotReached: {
+    conditions: { Failed: 'Warning' },
+    advice: critical(
+      'No attempt at a round received enough updates.',
+      'Raise spec.completion.deadlineSeconds, or lower spec.completion.minUpdates.',
+      DESCRIBE_CAMPAIGN,
+    ),
+    note: 'The reason also applies if the strategy cannot merge the number of updates.',
+  },
+  BaseReplaced: {
+    conditions: { Failed: 'Warning' },
+    advice: critical(
+      'An imported version replaced the one that the campaign started from, so its result was not published.',
+      'Check that the imported version is the one to continue from.',
+      LIST_VERSIONS,
+    ),
+  },
+  MergeDiverged: {
+    conditions: { Failed: 'Warning' },
+    advice: critical(
+      'The merged parameters became infinite or NaN.',
+      'Check the data of the nodes in status.outliers, or lower spec.training.optimizer.learningRate. To change spec.training, create another FederatedRound.',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
+  DiskFull: {
+    conditions: { ControllersAvailable: 'Warning', Progressing: 'Warning' },
+    advice: {
+      ...HUB_ADVICE.DiskFull,
+      byCondition: {
+        ControllersAvailable: critical(
+          "An edge controller's disk is full, so its zone accepts no updates.",
+          'Free space on the node that status.tiers names. The round then resumes.',
+          DESCRIBE_CAMPAIGN,
+        ),
+      },
+    },
+  },
+  HubDataLost: {
+    conditions: { Failed: 'Warning' },
+    advice: HUB_ADVICE.HubDataLost,
+  },
+  ControllersStarting: {
+    conditions: { ControllersAvailable: 'None' },
+    advice: info('Edge controllers are starting.', 'Wait, or check their pods.', LIST_PODS),
+  },
+  ControllersMissing: {
+    conditions: { ControllersAvailable: 'Warning' },
+    advice: warning(
+      'Some zones have no working edge controller. Their nodes wait, or use the hub directly.',
+      'Check the controllers that status.tiers lists.',
+      LIST_PODS,
+    ),
+  },
+  NoZones: {
+    conditions: { ControllersAvailable: 'Warning' },
+    advice: warning(
+      'No node has the zone label, so all nodes use the hub directly.',
+      'Give the nodes the label that the message names.',
+      LIST_NODES,
+    ),
+  },
+  AwaitingPods: {
+    conditions: { Progressing: 'None' },
+    advice: info(
+      'The campaign is deleted, and waits for its pods to stop.',
+      'Wait for their nodes to return, or for spec.maxOfflineSeconds.',
+      LIST_PODS,
+    ),
+  },
+  PodsGivenUp: {
+    conditions: { Progressing: 'Warning' },
+    advice: warning(
+      'The deleted campaign stopped waiting for pods on unreachable nodes. They may still run.',
+      'Check these nodes when they return.',
+      LIST_PODS,
+    ),
+  },
+  HubOutdated: {
+    conditions: { Progressing: 'Warning' },
+    advice: { ...HUB_ADVICE.HubOutdated, severity: 'Critical' },
+  },
+  PodsRejected: {
+    conditions: { Progressing: 'Warning' },
+    advice: critical(
+      "The API server rejects the campaign's pods.",
+      "Change the namespace's quota or Pod Security level, or spec.template.resources. The operator retries.",
+      'kubectl describe namespace {namespace}',
+    ),
+  },
+  Suspended: {
+    conditions: { Progressing: 'Normal' },
+    advice: info(
+      'The campaign is suspended.',
+      'To resume it, set spec.suspend to false.',
+      `kubectl patch fr -n {namespace} {name} --type=merge -p '{"spec":{"suspend":false}}'`,
+    ),
+  },
+  Failed: {
+    conditions: { Progressing: 'None' },
+    advice: critical('The campaign has failed.', 'Read the condition Failed.', DESCRIBE_CAMPAIGN),
+  },
+  AllConnected: { conditions: { ControllersAvailable: 'None' } },
+  RoundPlanned: { conditions: { Progressing: 'None' } },
+  RoundRunning: { conditions: { Progressing: 'None' } },
+  Restored: {
+    conditions: { Complete: 'Normal' },
+    advice: info(
+      'The campaign completed before a restore, and was not run again.',
+      'To train again, delete the FederatedRound and apply it again.',
+    ),
+    note: 'The operator recognizes the campaign by its namespace, name and spec.',
+  },
+  RoundsDone: { conditions: { Complete: 'Normal' } },
+  TargetReached: { conditions: { Complete: 'Normal', Progressing: 'None' } },
+  StoppedImproving: { conditions: { Complete: 'Normal' } },
+  Completed: { conditions: { Progressing: 'None' } },
+  InProgress: { conditions: { Complete: 'None' } },
+  NotFailed: { conditions: { Failed: 'None' } },
+} satisfies Rows

@@ -1,0 +1,159 @@
+// The reasons that warn about a campaign's results. Their conditions exist only while they are False.
+import { critical, info, warning } from '../advice.ts'
+import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN, LIST_VERSIONS } from '../commands.ts'
+import type { Rows } from '../row.ts'
+
+export const WARNINGS = {
+  NoiseDrownsLearning: {
+    conditions: { NoiseTolerable: 'Warning' },
+    advice: warning(
+      'A round has too few updates for the noise of the guarantee, so the model will hardly learn.',
+      'Add nodes or raise spec.participants.perRound, or recreate the campaign with fewer trained parameters, fewer maxRounds or type Rows.',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
+  GroupsChange: {
+    conditions: { UpdatesHidden: 'Warning' },
+    advice: warning(
+      "The masked groups change between rounds, so the hub can estimate each node's update from their sums.",
+      'Remove spec.participants.perRound, or recreate the campaign with a Rows guarantee (docs/guides/secure-aggregation.md).',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
+  RowsNotIndependent: {
+    conditions: { GuaranteeApplies: 'Warning' },
+    advice: warning(
+      'A setting lets one row decide about others, so the campaign can reveal more than its epsilon states.',
+      'Remove the setting that the message names, and recreate the campaign (docs/guides/privacy.md).',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
+  ModelNotFinite: {
+    conditions: { Evaluated: 'Warning', Failed: 'Warning' },
+    advice: critical(
+      'Nodes evaluate the merged model as NaN or infinite, so these rounds are not published.',
+      "Lower the learning rates and check the nodes' data. For a container trainer, list BatchNormalization's statistics in spec.trainer.container.runningState. To change spec.trainer, create another FederatedRound.",
+      DESCRIBE_CAMPAIGN,
+    ),
+    note: 'The campaign fails if no round was finite.',
+  },
+  NoEvaluations: {
+    conditions: { Evaluated: 'Warning' },
+    advice: warning(
+      'No node evaluated the last round, so it has no metrics.',
+      'Check spec.evaluation, and that the nodes have enough rows to hold some out. To change spec.evaluation, create another FederatedRound.',
+    ),
+  },
+  MetricMissing: {
+    conditions: { Evaluated: 'Warning' },
+    advice: warning(
+      'The last round lacks a metric that the spec asks for.',
+      'Correct spec.evaluation.metrics or spec.until.metric (docs/guides/metrics.md). To change spec.evaluation, create another FederatedRound.',
+    ),
+    note: 'The metric does not apply to the model or the data, or no node sent statistics or a value for it.',
+  },
+  NoAnomalyThreshold: {
+    conditions: { Evaluated: 'Warning' },
+    advice: warning(
+      'No node sent anomaly scores, so the version has no threshold and cannot classify.',
+      'Hold out more samples with spec.evaluation, or lower spec.survey.minSamples. To change spec.evaluation or spec.survey, create another FederatedRound.',
+    ),
+  },
+  NoBetterThanBaseline: {
+    conditions: { BetterThanBaseline: 'Warning' },
+    advice: warning(
+      'The model does not beat a trivial predictor.',
+      'Check the labels and their scale. For rare classes, set spec.training.classWeights. To change spec.training, create another FederatedRound.',
+    ),
+  },
+  GlobalModelServed: {
+    conditions: { PersonalizationServed: 'Warning' },
+    advice: info(
+      'The metrics describe personalized models, but nodes serve the global one.',
+      'To serve them, train with spec.personalization.serve: Personalized. To change spec.personalization, create another FederatedRound.',
+    ),
+  },
+  GlobalModelEvaluated: {
+    conditions: { PersonalizationServed: 'Warning' },
+    advice: info(
+      'The metrics describe the global model, but nodes serve personalized ones.',
+      'For the served models, use the metrics of the campaign that trained the version.',
+      LIST_VERSIONS,
+    ),
+  },
+  GroupsDivided: {
+    conditions: { SplitRepresentative: 'Warning' },
+    advice: warning(
+      'Rows of one group are both trained on and held out, so the metrics may be too good for new groups.',
+      'Train with spec.evaluation.split: Groups. To change spec.evaluation, create another FederatedRound.',
+    ),
+  },
+  SortedByLabel: {
+    conditions: { SplitRepresentative: 'Warning' },
+    advice: warning(
+      'The data is sorted by label, so nodes evaluate other classes than they train on.',
+      'Train with spec.evaluation.split: Stratified. To change spec.evaluation, create another FederatedRound.',
+    ),
+  },
+  HeldOutChanged: {
+    conditions: { RoundsComparable: 'Warning' },
+    advice: warning(
+      'The rounds were evaluated on different samples, so none is the best.',
+      'Remove spec.until.patience and spec.publish: BestRound, or train on files that do not change.',
+    ),
+    note: '`BestRound` publishes the last round, and `until.patience` is ignored.',
+  },
+  LocalStateLost: {
+    conditions: { LocalStateIntact: 'Warning' },
+    advice: warning(
+      "A node's campaign directory was deleted or damaged, so it trained without its local state.",
+      'Check the disk and the cleanup jobs of the node that the message names (docs/guides/edge.md).',
+    ),
+    note: 'A container trainer, a strategy, a codec or personalization keeps such state.',
+  },
+  SamePartition: {
+    conditions: { TrainerCompatible: 'Warning' },
+    advice: warning(
+      'The Flower app read its partition, which is the same on every node.',
+      'Load the data from node_config["data-path"], or use --node-config (docs/guides/flower-nvflare.md).',
+    ),
+  },
+  MissedFirstRound: {
+    conditions: { TrainerCompatible: 'Warning' },
+    advice: warning(
+      'The NVFlare script started after round 0, so it skipped any setup of that round.',
+      'If it sets up a protection there, do that in its first training instead, and train again.',
+    ),
+  },
+  StatisticsOmitted: {
+    conditions: { StatisticsComplete: 'Warning' },
+    advice: warning(
+      'The statistics leave out part of the data.',
+      'Use fewer or wider bins in spec.task.statistics. To change spec.task, create another FederatedRound.',
+    ),
+    note: 'Nodes suppressed more than 5 % of the values, bins are too narrow for float32, or zones did not fit.',
+  },
+  PodMemoryLow: {
+    conditions: { FitsMemory: 'Warning' },
+    advice: warning(
+      'Training may need more memory than its pods have.',
+      'Raise spec.template.resources.limits.memory to the estimate in the message.',
+      EDIT_CAMPAIGN,
+    ),
+  },
+  AgentMemoryLow: {
+    conditions: { FitsMemory: 'Warning' },
+    advice: warning(
+      "The model's versions are too large for the agents' memory.",
+      "Raise the chart's agent.resources.limits.memory to the value in the message.",
+    ),
+  },
+  CompilerWarning: {
+    conditions: { CompiledCleanly: 'Warning' },
+    advice: warning(
+      'The model trains, but perhaps not as intended.',
+      'Check the parameters or operators that the message names.',
+      'tributary model inspect MODEL_FILE',
+    ),
+  },
+} satisfies Rows

@@ -1,0 +1,109 @@
+// The reasons that describe an EdgeModel's source, and its state on the hub.
+import { critical, info, warning } from '../advice.ts'
+import { EDIT_MODEL, HUB_LOG, VERSIONS } from '../commands.ts'
+import { HUB_ADVICE } from '../hub.ts'
+import type { Rows } from '../row.ts'
+
+const CHECK_SOURCE = 'Check spec.source.storageUri, its credentials, and that the hub can reach it.'
+
+export const ADMISSION = {
+  Admitting: {
+    conditions: { Admitted: 'None', RolledOut: 'None' },
+    phase: 'Admitting',
+    advice: info(
+      'The hub is reading the model file.',
+      "Wait. If it takes long, read the hub's log.",
+      HUB_LOG,
+    ),
+  },
+  ModelRefused: {
+    conditions: { Admitted: 'Warning' },
+    phase: 'Refused',
+    advice: critical(
+      'The hub rejected the model file, so the model has no version.',
+      "Correct spec.source, or push another file. If memory is the cause, raise the chart's hub.resources.limits.memory.",
+      EDIT_MODEL,
+    ),
+  },
+  HubDataLost: {
+    conditions: { Admitted: 'Warning', RolledOut: 'None' },
+    phase: 'Recovering',
+    advice: HUB_ADVICE.HubDataLost,
+  },
+  AdoptionRequired: {
+    conditions: { Admitted: 'Warning', RolledOut: 'None' },
+    phase: 'Recovering',
+    advice: critical(
+      'The hub or the nodes have versions of an earlier EdgeModel with this name. Running agents keep serving them.',
+      'Set spec.recovery.adopt to the UID in the message to keep them, or spec.recovery.discard to delete them.',
+      EDIT_MODEL,
+    ),
+  },
+  AwaitingPush: {
+    conditions: { Admitted: 'None' },
+    phase: 'AwaitingPush',
+    advice: warning(
+      'The model has no file yet.',
+      'Push one, or set spec.source.',
+      'kubectl tributary push -n {namespace} {name} MODEL_FILE',
+    ),
+  },
+  SourceUnreachable: {
+    conditions: { Admitted: 'Warning', SourceImported: 'Warning' },
+    advice: {
+      ...critical('The hub cannot fetch the model file. It retries.', CHECK_SOURCE, EDIT_MODEL),
+      byCondition: {
+        SourceImported: warning(
+          'The hub cannot fetch the changed source. It retries; existing versions keep serving.',
+          CHECK_SOURCE,
+          EDIT_MODEL,
+        ),
+      },
+    },
+  },
+  Importing: {
+    conditions: { SourceImported: 'None' },
+    advice: info('The hub is reading the changed source.', 'Wait for the new version.', VERSIONS),
+  },
+  SourceRejected: {
+    conditions: { SourceImported: 'Warning' },
+    advice: warning(
+      'The hub rejected the changed source. Existing versions keep serving.',
+      'Set spec.source to a file that fits the current version (docs/guides/versions.md).',
+      EDIT_MODEL,
+    ),
+  },
+  AlreadyInLineage: {
+    conditions: { SourceImported: 'Normal' },
+    advice: info(
+      'An earlier version already has the file of spec.source, so no version was made.',
+      'To return to that version, set spec.rollout.version or spec.source.force.',
+      VERSIONS,
+    ),
+  },
+  SourceNotRead: {
+    conditions: { SourceImported: 'Warning' },
+    advice: info(
+      'The model continued its earlier versions after a restore, and did not import spec.source.',
+      'To import it, change spec.source.revision.',
+      EDIT_MODEL,
+    ),
+  },
+  Imported: { conditions: { SourceImported: 'None' } },
+  HubUnreachable: {
+    conditions: { Admitted: 'None', RolledOut: 'None', Published: 'None', Drifted: 'None' },
+    advice: HUB_ADVICE.HubUnreachable,
+  },
+  HubOutdated: {
+    conditions: {
+      Admitted: 'Warning',
+      RolledOut: 'Warning',
+      Published: 'Warning',
+      HistoryLimited: 'None',
+      ThreadsApplied: 'Warning',
+    },
+    advice: HUB_ADVICE.HubOutdated,
+    note: 'A hub without any support for `rollout` publishes no version until then.',
+  },
+  Admitted: { conditions: { Admitted: 'Normal' } },
+} satisfies Rows

@@ -1,0 +1,156 @@
+// The reasons of an EdgeModel's optional features, such as exports and retraining, and its warnings.
+import { info, warning } from '../advice.ts'
+import { DESCRIBE_MODEL, EDIT_MODEL, FOLLOW, HUB_LOG, VERSIONS } from '../commands.ts'
+import { HUB_ADVICE } from '../hub.ts'
+import type { Rows } from '../row.ts'
+
+export const FEATURES = {
+  NameConflict: {
+    conditions: { ShortNameAmbiguous: 'Warning' },
+    advice: warning(
+      'Another EdgeModel on the same nodes has this name, so requests for the short name fail.',
+      'Make clients request {namespace}.{name}, or separate the models with spec.serving.nodeSelector.',
+    ),
+  },
+  KeysChanged: {
+    conditions: { HubTrusted: 'Warning' },
+    advice: HUB_ADVICE.KeysChanged,
+    note: 'The column `UPDATED` is empty meanwhile.',
+  },
+  AgentMemoryLow: {
+    conditions: { FitsMemory: 'Warning' },
+    advice: warning(
+      "The newest version is too large for the agents' memory.",
+      "Raise the chart's agent.resources.limits.memory to the value in the message.",
+    ),
+  },
+  NoPredictions: {
+    conditions: {
+      SettingsSupported: 'Warning',
+      RolledOut: 'Warning',
+      GatesPassed: 'None',
+      ThreadsApplied: 'None',
+      Drifted: 'None',
+      RetrainingReady: 'Warning',
+    },
+    phase: 'RollingOut',
+    advice: warning(
+      'Agents do not run a safetensors model, so settings that need predictions cannot work.',
+      'Remove the fields that the message names.',
+      EDIT_MODEL,
+    ),
+    note: 'Gates block a rollout until then.',
+  },
+  HistoryLimited: { conditions: { HistoryLimited: 'None' } },
+  VolumeAlmostFull: {
+    conditions: { StorageAvailable: 'Warning' },
+    advice: HUB_ADVICE.VolumeAlmostFull,
+  },
+  ThreadsDiffer: {
+    conditions: { ThreadsApplied: 'None' },
+    advice: info(
+      'Some agents do not use the requested number of threads. They keep serving.',
+      'If this lasts, lower spec.serving.threads, or upgrade the agents.',
+    ),
+    note: 'Such an agent is still reloading, has fewer CPUs, or is outdated.',
+  },
+  ThreadsApplied: { conditions: { ThreadsApplied: 'None' } },
+  Drifted: {
+    conditions: { Drifted: 'None' },
+    advice: warning(
+      "Predictions have drifted since the version's first day. A campaign starts automatically.",
+      'Check the sensors, and that status.retraining names a new campaign.',
+      DESCRIBE_MODEL,
+    ),
+  },
+  CampaignNotFound: {
+    conditions: { RetrainingReady: 'Warning' },
+    advice: warning(
+      'The model is never retrained, because the campaign to repeat does not exist.',
+      'Create it, or correct spec.retraining.federatedRoundRef.',
+      'kubectl get fr -n {namespace}',
+    ),
+  },
+  CampaignOfOtherModel: {
+    conditions: { RetrainingReady: 'Warning' },
+    advice: warning(
+      'The model is never retrained, because the campaign to repeat trains another model.',
+      'Correct spec.retraining.federatedRoundRef.',
+      EDIT_MODEL,
+    ),
+  },
+  ScheduleUnusable: {
+    conditions: { RetrainingReady: 'Warning' },
+    advice: warning(
+      'The retraining schedule never fires.',
+      'Correct the schedule or its time zone in spec.retraining.',
+      EDIT_MODEL,
+    ),
+  },
+  AwaitingRollout: {
+    conditions: { Published: 'None' },
+    advice: info('The version is exported once it is rolled out.', ...FOLLOW),
+  },
+  Publishing: {
+    conditions: { Published: 'None' },
+    advice: info('The hub is exporting the version.', "Wait. If it takes long, read the hub's log.", HUB_LOG),
+  },
+  CredentialsMissing: {
+    conditions: { Published: 'Warning' },
+    advice: warning(
+      'Versions are not exported, because the hub has no credentials for spec.publishTo.',
+      'Add them to the Secret that the message names (docs/guides/export.md).',
+    ),
+  },
+  PublishDenied: {
+    conditions: { Published: 'Warning' },
+    advice: warning(
+      "Versions are not exported, because the server of spec.publishTo denies the hub's request.",
+      'Renew the credentials, or let them write there (docs/guides/export.md).',
+    ),
+  },
+  VersionTaken: {
+    conditions: { Published: 'Warning' },
+    advice: warning(
+      'The version is not exported, because the destination already has another file under its name.',
+      'Delete that file, or change storageUri in spec.publishTo.',
+      EDIT_MODEL,
+    ),
+    note: 'The reason also applies if the pointer there names a later version that the hub lacks.',
+  },
+  PublishFailed: {
+    conditions: { Published: 'Warning' },
+    advice: warning(
+      'Versions are not exported, because the server of spec.publishTo fails or is unreachable. The hub retries.',
+      'Check the server, and that the hub can reach it.',
+      HUB_LOG,
+    ),
+  },
+  TfliteOmitted: {
+    conditions: { TfliteAvailable: 'Warning' },
+    advice: warning(
+      'The newest version has no .tflite form, so microcontrollers cannot get it.',
+      'Remove the cause that the message names, and publish a new version (docs/guides/tflite.md).',
+    ),
+  },
+  UnprotectedAncestors: {
+    conditions: { OutsideGuarantee: 'Warning' },
+    advice: warning(
+      'The guarantee of the current version does not cover all of its training.',
+      'If the message names training on the same data, create another EdgeModel from the untrained file.',
+      VERSIONS,
+    ),
+  },
+  UnprotectedReleases: {
+    conditions: { OutsideGuarantee: 'Warning' },
+    advice: info(
+      'The guarantee covers training, but not what nodes report or answer while they serve the model.',
+      'If requests contain the protected data, remove what the message names: see docs/concepts/threat-model.md.',
+      DESCRIBE_MODEL,
+    ),
+  },
+  TfliteAvailable: { conditions: { TfliteAvailable: 'None' } },
+  RetrainingReady: { conditions: { RetrainingReady: 'None' } },
+  NotDrifted: { conditions: { Drifted: 'None' } },
+  Published: { conditions: { Published: 'Normal' } },
+} satisfies Rows

@@ -1,0 +1,159 @@
+// The reasons that describe the rollout of an EdgeModel's version.
+import { critical, info, warning } from '../advice.ts'
+import { DESCRIBE_MODEL, FOLLOW, HUB_LOG, LIST_NODES, SHOW_ROLLOUT, VERSIONS, rollout } from '../commands.ts'
+import { HUB_ADVICE } from '../hub.ts'
+import type { Rows } from '../row.ts'
+
+export const ROLLOUT = {
+  RollingOut: {
+    conditions: { RolledOut: 'None' },
+    phase: 'RollingOut',
+    advice: info('Nodes are loading the version.', ...FOLLOW),
+  },
+  NoMatchingNodes: {
+    conditions: { RolledOut: 'Warning' },
+    phase: 'RollingOut',
+    advice: warning(
+      "The rollout cannot start, because its first step's selector matches no serving node.",
+      'Label a node, or change spec.rollout.steps[0].nodeSelector.',
+      LIST_NODES,
+    ),
+  },
+  CanariesLost: {
+    conditions: { RolledOut: 'Warning' },
+    phase: 'RollingOut',
+    advice: critical(
+      'Nodes disconnected soon after they received the version, which may have crashed them. The rollout waits.',
+      'Check these nodes. If the version is the cause, use rollout abort; otherwise rollout promote.',
+      SHOW_ROLLOUT,
+    ),
+  },
+  Soaking: {
+    conditions: { RolledOut: 'None' },
+    phase: 'RollingOut',
+    advice: info("The step's nodes serve the version, and wait for minReadySeconds.", ...FOLLOW),
+  },
+  Measuring: {
+    conditions: { RolledOut: 'None' },
+    phase: 'RollingOut',
+    advice: info('The gates are measuring the version.', ...FOLLOW),
+  },
+  WaitingForWindow: {
+    conditions: { RolledOut: 'None' },
+    phase: 'RollingOut',
+    advice: info('Nodes switch when the next of spec.rollout.windows opens.', ...FOLLOW),
+  },
+  AwaitingConfirmation: {
+    conditions: { RolledOut: 'Normal' },
+    phase: 'RollingOut',
+    advice: info(
+      'Nodes wait for a local confirmation of the version.',
+      'Confirm it on each node (docs/guides/edge.md), or unset spec.rollout.requireConfirmation.',
+    ),
+  },
+  AwaitingPin: {
+    conditions: { RolledOut: 'Normal' },
+    phase: 'RollingOut',
+    advice: info(
+      'The last step has ended. The remaining nodes still serve the previous version.',
+      'Promote the version to update them.',
+      rollout('promote'),
+    ),
+  },
+  Paused: {
+    conditions: { RolledOut: 'Normal' },
+    phase: 'Paused',
+    advice: info('The rollout is paused.', 'Promote it to resume.', rollout('promote')),
+    note: 'Nodes still roll back.',
+  },
+  ProgressDeadlineExceeded: {
+    conditions: { RolledOut: 'Warning' },
+    phase: 'RollingOut',
+    advice: warning(
+      'The rollout is stuck: its step has taken longer than spec.rollout.progressDeadlineSeconds.',
+      'See what the step waits for, then abort or promote it.',
+      SHOW_ROLLOUT,
+    ),
+    note: 'The step continues if more results arrive.',
+  },
+  RollingBack: {
+    conditions: { RolledOut: 'Warning' },
+    phase: 'RollingBack',
+    advice: warning('The version was rejected, and its nodes are rolling back.', ...FOLLOW),
+  },
+  RolledBack: {
+    conditions: { RolledOut: 'Warning' },
+    advice: warning(
+      'The version was rejected and rolled back.',
+      'Publish a corrected version. If the version was not at fault, use rollout retry.',
+      SHOW_ROLLOUT,
+    ),
+    note: 'The next version starts its own rollout.',
+  },
+  DiskFull: {
+    conditions: { RolledOut: 'Warning' },
+    advice: HUB_ADVICE.DiskFull,
+  },
+  InternalError: {
+    conditions: { RolledOut: 'Warning' },
+    advice: critical('The hub cannot continue the rollout. It retries.', "Read the hub's log.", HUB_LOG),
+  },
+  VersionNotFound: {
+    conditions: { RolledOut: 'Warning' },
+    advice: critical(
+      'The pinned version does not exist, so the rollout has stopped.',
+      'Set spec.rollout.version to a version that exists, or remove it.',
+      VERSIONS,
+    ),
+  },
+  GateFailed: {
+    conditions: { GatesPassed: 'Warning' },
+    advice: info(
+      'The last measured version failed a gate.',
+      'Compare status.rollout.gates with spec.rollout.gates.',
+      DESCRIBE_MODEL,
+    ),
+  },
+  NotEnoughData: {
+    conditions: { GatesPassed: 'None', Drifted: 'None' },
+    advice: info(
+      'The model has answered too few requests for a decision.',
+      'Wait for more requests, or add nodes in spec.rollout.steps.',
+    ),
+  },
+  NoMeasurements: {
+    conditions: { GatesPassed: 'None' },
+    advice: info(
+      'A gate has no measurements: the model gets no requests or no labels, or its agents are outdated.',
+      "Send requests to the step's nodes, or remove the gate from spec.rollout.gates.",
+    ),
+  },
+  NodesNotReady: {
+    conditions: { RolledOut: 'None' },
+    phase: 'RollingOut',
+    advice: info(
+      'The nodes that still lack the version are offline. They load it when they return.',
+      'Check their power and network.',
+      'kubectl get nodes',
+    ),
+  },
+  AgentsNotConnected: {
+    conditions: { RolledOut: 'None' },
+    phase: 'NotConnected',
+    advice: warning(
+      'Ready nodes have no agent that is connected to the hub. Running agents keep serving, but get no new version.',
+      "Check that the nodes have agent pods and reach the chart's hub.address, and read the fetchers' logs.",
+      'kubectl get pods -n {system} -l app.kubernetes.io/component=agent-fetcher -o wide',
+    ),
+    note: 'The reason appears after two minutes without a connection.',
+  },
+  AgentsFailing: {
+    conditions: { RolledOut: 'None' },
+    phase: 'Degraded',
+    advice: critical('Agents cannot load the version.', 'Read status.agents.', DESCRIBE_MODEL),
+  },
+  AllAgentsUpdated: { conditions: { RolledOut: 'Normal' } },
+  Pinned: { conditions: { RolledOut: 'Normal' } },
+  GatesPassed: { conditions: { GatesPassed: 'None' } },
+  NotServed: { conditions: { RolledOut: 'Normal' } },
+} satisfies Rows

@@ -1,0 +1,260 @@
+// The reasons of a DeviceProfile.
+import { critical, info, warning } from './advice.ts'
+import {
+  COLLECTORS,
+  COLLECTOR_LOGS,
+  DESCRIBE_PROFILE,
+  EDIT_OWN_PROFILE,
+  LIST_NODES,
+  WHY_MODEL,
+} from './commands.ts'
+import { HUB_ADVICE } from './hub.ts'
+import type { Rows } from './row.ts'
+
+export const PROFILE = {
+  NodesMatched: { conditions: { Ready: 'None' } },
+  NoNodesMatched: {
+    conditions: { Ready: 'Warning', Collecting: 'Warning', ModelsOffered: 'Warning', Reporting: 'Warning' },
+    advice: warning(
+      'No node has the labels that DeviceProfile {name} selects.',
+      "Label the nodes, or correct the profile's spec.nodeSelector.",
+      LIST_NODES,
+    ),
+  },
+  SpecWarnings: {
+    conditions: { Misconfigured: 'Warning' },
+    advice: warning(
+      'A sensor, actuator or report cannot work as written.',
+      'Correct the fields that the message names.',
+      EDIT_OWN_PROFILE,
+    ),
+    note: '`tributary check` prints the same warnings.',
+  },
+  UnprotectedReleases: {
+    conditions: { OutsideGuarantee: 'Warning' },
+    advice: info(
+      'Collectors release exact values about a data set that has a privacy guarantee or budget.',
+      'Decide whether their readers may see them, or remove what the message names: see docs/concepts/threat-model.md.',
+      DESCRIBE_PROFILE,
+    ),
+  },
+  ModelNotFound: {
+    conditions: { Collecting: 'Warning', ModelsOffered: 'Warning', Reporting: 'Warning' },
+    advice: critical(
+      'The profile names an EdgeModel that does not exist in this namespace.',
+      'Create it, or correct spec.actuators, spec.microcontrollers or the report in spec.datasets.',
+      'kubectl get em -n {namespace}',
+    ),
+  },
+  ModelMismatch: {
+    conditions: { Collecting: 'Warning', Reporting: 'Warning' },
+    advice: {
+      ...critical(
+        'An actuator gets no predictions, because its model does not fit the sensor.',
+        "Make spec.actuators and spec.sensors agree with the EdgeModel's spec.inputs and spec.outputs. To change spec.inputs or spec.outputs, create another EdgeModel.",
+        EDIT_OWN_PROFILE,
+      ),
+      byCondition: {
+        Reporting: warning(
+          'Twins get no predictions, because their model does not fit the sensor or a twin.',
+          "Follow the message, and compare spec.sensors with the EdgeModel's spec.inputs and spec.outputs. To change spec.inputs or spec.outputs, create another EdgeModel.",
+          EDIT_OWN_PROFILE,
+        ),
+      },
+    },
+    note: 'The model may lack `inputs`, a named class or an anomaly threshold, or return a mask or too many values.',
+  },
+  CollectorsFailing: {
+    conditions: { Collecting: 'Warning', ModelsOffered: 'Warning', Reporting: 'Warning' },
+    advice: critical(
+      'Collector pods are not running.',
+      'Read their events.',
+      `kubectl describe pods ${COLLECTORS}`,
+    ),
+    note: 'The reason also applies if the sensor configuration is too large.',
+  },
+  CollectorsStarting: {
+    conditions: { Collecting: 'None', ModelsOffered: 'None', Reporting: 'None' },
+    advice: info(
+      'Some collectors have not connected to the hub yet.',
+      "If this lasts, check their pods, and that their nodes reach the chart's hub.address.",
+      `kubectl get pods ${COLLECTORS} -o wide`,
+    ),
+  },
+  SourceUnreachable: {
+    conditions: { Collecting: 'Warning', ModelsOffered: 'Warning' },
+    advice: critical(
+      'A broker, PLC or camera does not respond, or rejects the collector. The collector retries.',
+      'Check the device, and its address and credentials in spec.sensors.',
+      COLLECTOR_LOGS,
+    ),
+  },
+  SecretNotFound: {
+    conditions: { Collecting: 'Warning', ModelsOffered: 'Warning' },
+    advice: critical(
+      "A connection's Secret is missing or empty.",
+      'Create the Secret that the message names. The collector resumes in a minute or two.',
+      'kubectl get secrets -n {namespace}',
+    ),
+  },
+  MessagesRefused: {
+    conditions: { Collecting: 'Warning', Reporting: 'Warning' },
+    advice: warning(
+      "A collector refuses a sensor's messages: they cannot be parsed, or are too old.",
+      "Follow the message, and compare the device's payload and clock with spec.sensors (docs/reference/payloads.md).",
+      COLLECTOR_LOGS,
+    ),
+  },
+  ReadingsDropped: {
+    conditions: { Collecting: 'Warning' },
+    advice: warning(
+      'A sensor drops many of its readings, or stores uncertain ones.',
+      'Look up the reasons of status.skipped and status.guessed in docs/guides/devices.md.',
+      DESCRIBE_PROFILE,
+    ),
+    note: 'The threshold is 10 % of the recent readings or values.',
+  },
+  ValuesUnavailable: {
+    conditions: { Collecting: 'Warning' },
+    advice: warning(
+      'An OPC UA server has no good value for a property. The other properties are collected.',
+      "Correct the property's node ID in spec.sensors, or check the PLC.",
+      EDIT_OWN_PROFILE,
+    ),
+  },
+  CameraFrozen: {
+    conditions: { Collecting: 'Warning' },
+    advice: critical(
+      'A camera repeats one image, so its frames drive no actuator.',
+      'Restart the camera. If the scene is really still, raise frames.frozenAfterSeconds in spec.sensors.',
+    ),
+  },
+  PayloadMismatch: {
+    conditions: { Collecting: 'Warning' },
+    advice: critical(
+      "An actuator's OPC UA node does not accept its payload, or is not writable.",
+      'Correct the payloads or the node ID in spec.actuators.',
+      EDIT_OWN_PROFILE,
+    ),
+  },
+  NoReadings: {
+    conditions: { Collecting: 'Warning' },
+    advice: warning(
+      'No device has sent readings recently.',
+      'Check that the devices are on, and that they use the topics in spec.sensors.',
+      COLLECTOR_LOGS,
+    ),
+  },
+  DiskFull: {
+    conditions: { Collecting: 'Warning' },
+    advice: critical(
+      "A node's disk is full, so its readings are not stored.",
+      'Free space on the node that the message names, or lower maximumSize in spec.sensors.',
+    ),
+  },
+  StoreFailed: {
+    conditions: { Collecting: 'Warning' },
+    advice: critical(
+      "Readings cannot be written to a node's disk.",
+      'Check the disk and its permissions on the node that the message names.',
+      COLLECTOR_LOGS,
+    ),
+  },
+  StoreReplaced: {
+    conditions: { Collecting: 'Warning' },
+    advice: warning(
+      "A sensor's database on a node was corrupt, and the collector started a new one.",
+      'Check the disk and the power supply of the node that the message names.',
+      COLLECTOR_LOGS,
+    ),
+    note: 'The corrupt file is quarantined.',
+  },
+  AgentUnreachable: {
+    conditions: { Collecting: 'Warning', ModelsOffered: 'Warning', Reporting: 'Warning' },
+    advice: critical(
+      "A collector cannot use the model of its node's agent.",
+      "Check that EdgeModel {model} is served on the node, and the chart's agent.hostNetwork, agent.tokens and agent.tls.",
+      WHY_MODEL,
+    ),
+    note: 'The agent is down, lacks the model, rejects the token, or has an untrusted certificate.',
+  },
+  HubUnreachable: {
+    conditions: { Collecting: 'None', ModelsOffered: 'None', Reporting: 'None' },
+    advice: HUB_ADVICE.HubUnreachable,
+    note: 'Collectors keep running.',
+  },
+  HubOutdated: {
+    conditions: { Collecting: 'None', ModelsOffered: 'None', Reporting: 'None' },
+    advice: HUB_ADVICE.HubOutdated,
+    note: 'Collectors keep running.',
+  },
+  DownloadsNotAllowed: {
+    conditions: { ModelsOffered: 'Warning' },
+    advice: warning(
+      'The agents do not provide the model to microcontrollers.',
+      "Add the model to the chart's agent.tfliteDownloads.",
+    ),
+  },
+  ModelNotServed: {
+    conditions: { ModelsOffered: 'Warning', Reporting: 'Warning' },
+    advice: {
+      ...warning(
+        "A node's agent has not loaded the model that microcontrollers should get.",
+        "Check the EdgeModel's spec.serving.nodeSelector.",
+        WHY_MODEL,
+      ),
+      byCondition: {
+        Reporting: warning(
+          'Twins get no predictions on nodes that do not serve their model.',
+          "Make the EdgeModel's spec.serving.nodeSelector select all nodes of the profile.",
+          'kubectl get em -n {namespace}',
+        ),
+      },
+    },
+  },
+  NoTfliteForm: {
+    conditions: { ModelsOffered: 'Warning' },
+    advice: warning(
+      'The served version has no .tflite form that microcontrollers can get.',
+      'Publish a version from a .tflite source of at most 16 MiB.',
+      WHY_MODEL,
+    ),
+  },
+  PortUnavailable: {
+    conditions: { ModelsOffered: 'Warning' },
+    advice: warning(
+      'A collector cannot open its port for microcontrollers.',
+      'Change coapPort, httpPort or address in spec.microcontrollers.',
+      EDIT_OWN_PROFILE,
+    ),
+    note: 'The port is taken, or the node lacks the address.',
+  },
+  TwinsDropped: {
+    conditions: { Reporting: 'Warning' },
+    advice: warning(
+      'The hub drops updates of twins, so applications miss devices or see old predictions.',
+      'Follow the message; status.twins.dropped has the counts.',
+      DESCRIBE_PROFILE,
+    ),
+    note: 'The condition covers updates of the last 10 minutes that were invalid or over a limit.',
+  },
+  NodesSilent: {
+    conditions: { Reporting: 'Warning' },
+    advice: warning(
+      'Some nodes send no twins, so applications see their devices as stale, or not at all.',
+      'Check power and network of the nodes that the message names. If a node is gone for good, delete it.',
+      `kubectl get pods ${COLLECTORS} -o wide`,
+    ),
+  },
+  NoPredictions: {
+    conditions: { Reporting: 'Warning' },
+    advice: warning(
+      'A data set with report has no predictions, because no device has sent a complete sample.',
+      "Check that the devices send readings, without gaps longer than the model's window allows.",
+      COLLECTOR_LOGS,
+    ),
+  },
+  Reporting: { conditions: { Reporting: 'Normal' } },
+  Collecting: { conditions: { Collecting: 'Normal' } },
+  ModelsOffered: { conditions: { ModelsOffered: 'Normal' } },
+} satisfies Rows

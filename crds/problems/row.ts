@@ -1,0 +1,19 @@
+// One row holds all that is known about a reason of a condition. The operator's events and warnings, the advice of
+// `tributary why` and the tables of docs/reference/api.md derive from the rows.
+import type { Advice } from './advice.ts'
+
+export interface Row {
+  /**
+   * The conditions that use the reason, each with the event that it emits when it takes the reason.
+   * `Ready` is left out where it only repeats another condition.
+   */
+  readonly conditions: Readonly<Record<string, 'Warning' | 'Normal' | 'None'>>
+  /** The phase of an EdgeModel that is not Ready for this reason. Default: Waiting. */
+  readonly phase?: string
+  /** The severity, the meaning and the next step. A healthy state has none. */
+  readonly advice?: Advice
+  /** What the reference adds to the advice, in Markdown. */
+  readonly note?: string
+}
+
+export type Rows = Readonly<Record<string, Row>>
