@@ -1,5 +1,6 @@
 // Kubernetes API types that the three kinds embed, with their upstream names. Bounds keep CEL rules cheap.
 import * as z from 'zod'
+import type { ProblemDetails } from '../problems/details.ts'
 import { patternString, rule, validations } from './rules.ts'
 
 /** A qualified label key: an optional DNS prefix and a name. */
@@ -72,12 +73,20 @@ export const Condition = z.object({
     .describe('Reason of the last transition, in CamelCase; docs/reference/api.md lists them.'),
   message: z.string().max(32768).describe('Human-readable details.'),
 })
-export type Condition = z.infer<typeof Condition>
+export type Condition = z.infer<typeof Condition> & { details?: ProblemDetails | undefined }
 
-export const Conditions = z
-  .array(Condition)
-  .max(16)
-  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['type'] })
+const listByType = <Item extends z.ZodType>(item: Item): z.ZodArray<Item> =>
+  z
+    .array(item)
+    .max(16)
+    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['type'] })
+
+export const Conditions = listByType(Condition)
+
+export const withDetails = (details: z.ZodType<ProblemDetails>): z.ZodType<Condition[]> =>
+  listByType(
+    Condition.extend({ details: details.optional().describe('Facts of the message, for programs.') }),
+  )
 
 export const ObservedGeneration = z
   .int()

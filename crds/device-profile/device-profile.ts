@@ -1,8 +1,9 @@
 // DeviceProfile: a class of edge nodes and the location of their training data.
 import * as z from 'zod'
+import { ProfileDetails } from '../problems/details.ts'
 import { Actuators, actuatorRules } from './actuators.ts'
 import { Dataset } from './dataset.ts'
-import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'
+import { LabelSelector, ObservedGeneration, withDetails } from '../common/kubernetes.ts'
 import { rule, validations } from '../common/rules.ts'
 import { Link } from './link.ts'
 import { Microcontrollers } from './microcontrollers.ts'
@@ -151,9 +152,9 @@ export const DeviceProfileStatus = z
       .max(50)
       .optional()
       .describe('Versions that the connected collectors announce to microcontrollers.'),
-    conditions: Conditions.optional().describe(
-      'Conditions; docs/reference/api.md lists the types and reasons.',
-    ),
+    conditions: withDetails(ProfileDetails)
+      .optional()
+      .describe('Conditions; docs/reference/api.md lists the types and reasons.'),
   })
   .describe('Observed state.')
 export type DeviceProfileStatus = z.output<typeof DeviceProfileStatus>

@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { TimeWindow } from '../common/time-window.ts'
 import { LabelSelector } from '../common/kubernetes.ts'
+import { Rejection } from '../problems/details.ts'
 import { CONTRADICTIONS, REQUESTS } from './rollout-requests.ts'
 import { rule, seconds, validations } from '../common/rules.ts'
 
@@ -214,6 +215,7 @@ export const RolloutStatus = z
       .max(1024)
       .optional()
       .describe('Reason for the last rejection or abort. Kept while later versions roll out.'),
+    rejection: Rejection.optional().describe('The rejection that RolledOut reports, or else the last one.'),
     gates: z.array(GateStatus).max(METRICS.length).optional().describe('Gate results for the candidate.'),
     heldNodes: z.int().min(0).describe('Serving nodes that are held at their current version.'),
   })

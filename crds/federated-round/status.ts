@@ -1,7 +1,8 @@
 // The status of a FederatedRound. Lists of rounds and nodes are bounded; the CampaignRecord has the history.
 import * as z from 'zod'
+import { CampaignDetails } from '../problems/details.ts'
 import { DataStatus } from './data-status.ts'
-import { Conditions, ObservedGeneration } from '../common/kubernetes.ts'
+import { ObservedGeneration, withDetails } from '../common/kubernetes.ts'
 import { MetricError, PrivacyStatus, RoundClipping } from './privacy-status.ts'
 import {
   BestStatus,
@@ -249,9 +250,9 @@ export const FederatedRoundStatus = z
       .describe(
         'Nodes that sent a different update after one was accepted, newest first, at most once per round.',
       ),
-    conditions: Conditions.optional().describe(
-      'Conditions; docs/reference/api.md lists the types and reasons.',
-    ),
+    conditions: withDetails(CampaignDetails)
+      .optional()
+      .describe('Conditions; docs/reference/api.md lists the types and reasons.'),
   })
   .describe('Observed state.')
 export type FederatedRoundStatus = z.output<typeof FederatedRoundStatus>

@@ -5,6 +5,7 @@ import { BUDGET } from './campaign/budget.ts'
 import { PREREQUISITES } from './campaign/prerequisites.ts'
 import { PROGRESS } from './campaign/progress.ts'
 import { WARNINGS } from './campaign/warnings.ts'
+import type { ProblemDetails } from './details.ts'
 import { ADMISSION } from './model/admission.ts'
 import { FEATURES } from './model/features.ts'
 import { ROLLOUT } from './model/rollout.ts'
@@ -21,6 +22,13 @@ export const REASONS = {
 type Reasons = typeof REASONS
 export type ReasonKind = keyof Reasons
 export type Reason = { [Kind in ReasonKind]: keyof Reasons[Kind] }[ReasonKind]
+
+export interface Problem {
+  reason: Reason
+  /** For people. No code reads it. */
+  message: string
+  details?: ProblemDetails | undefined
+}
 
 /** Returns undefined for a reason that this release does not know. */
 export const findReason = (kind: ReasonKind, reason: string): Row | undefined =>

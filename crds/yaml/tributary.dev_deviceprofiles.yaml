@@ -1789,6 +1789,17 @@ spec:
                         type: string
                         maxLength: 32768
                         description: Human-readable details.
+                      details:
+                        description: Facts of the message, for programs.
+                        type: object
+                        properties:
+                          datasets:
+                            description: Data sets that have the problem.
+                            maxItems: 3
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 253
                     required:
                       - type
                       - status

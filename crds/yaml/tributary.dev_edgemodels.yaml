@@ -1552,6 +1552,24 @@ spec:
                       description: Reason for the last rejection or abort. Kept while later versions roll out.
                       type: string
                       maxLength: 1024
+                    rejection:
+                      description: The rejection that RolledOut reports, or else the last one.
+                      type: object
+                      properties:
+                        version:
+                          type: integer
+                          description: The rejected version.
+                        reason:
+                          type: string
+                          maxLength: 63
+                          description: GateFailed, NodesFailed, Aborted, Rejected or Restored.
+                        gate:
+                          description: Metric of the failed gate.
+                          type: string
+                          maxLength: 63
+                      required:
+                        - version
+                        - reason
                     gates:
                       description: Gate results for the candidate.
                       maxItems: 4

@@ -4462,6 +4462,19 @@ spec:
                         type: string
                         maxLength: 32768
                         description: Human-readable details.
+                      details:
+                        description: Facts of the message, for programs.
+                        type: object
+                        properties:
+                          matchingNodes:
+                            description: Nodes that the selectors match.
+                            type: integer
+                          receivedUpdates:
+                            description: Updates that the failed attempt received.
+                            type: integer
+                          requiredUpdates:
+                            description: Updates that a round needs.
+                            type: integer
                     required:
                       - type
                       - status

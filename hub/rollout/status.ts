@@ -3,7 +3,13 @@ import { RolloutState, type StepNode } from '#federation/wire/generated/tributar
 import { hasFailed } from './planner/rejection.ts'
 import type { FleetView } from './fleet-view.ts'
 import { formatNodes, formatList, type Plan } from './planner/types.ts'
-import { isAhead, findPreviousStable, listQueuedVersions } from './planner/progress.ts'
+import {
+  findPreviousStable,
+  findRollback,
+  isAhead,
+  listQueuedVersions,
+  type Rejection,
+} from './planner/progress.ts'
 import type { Rules } from './rules.ts'
 import { getInstalledVersion, type FleetNode } from './planner/step-nodes.ts'
 import type { TimeWindow } from '#lib/cron/windows.ts'
@@ -46,6 +52,7 @@ export function buildRolloutState(input: StatusInput): RolloutState {
     gates: plan.gates.map((gate) => ({ ...gate, total: Math.round(gate.total) })),
     refused: refused.map(({ version }) => version),
     lastRejection: refused.at(-1)?.message,
+    rejection: toRejectionState(findRollback(plan.progress) ?? refused.at(-1)),
     stepSinceUnixMs: candidate?.stepSinceMs ?? 0,
     specDigest: rules.specDigest,
     previous: findPreviousStable(versions, plan.progress),
@@ -54,6 +61,12 @@ export function buildRolloutState(input: StatusInput): RolloutState {
     ahead: [...new Set(nodes.map(getInstalledVersion))].filter((version) => isAhead(plan.progress, version)),
     warnings: plan.warnings?.slice(0, MAX_LISTED) ?? [],
   }
+}
+
+function toRejectionState(rejection: Rejection | undefined): RolloutState['rejection'] {
+  if (!rejection) return undefined
+  const { version, reason, gate } = rejection
+  return reason === 'GateFailed' && gate === undefined ? undefined : { version, reason, gate }
 }
 
 function listStepNodes({ plan: { chosen, progress }, nodes }: StatusInput): StepNode[] {

@@ -2,6 +2,8 @@
 import { findCondition } from '#crds/common/find-condition.ts'
 import { type Advice, critical } from '#crds/problems/advice.ts'
 import { LIST_NODES } from '#crds/problems/commands.ts'
+import type { ProblemDetails } from '#crds/problems/details.ts'
+import { parseCampaignDetails } from '#crds/problems/released-messages.ts'
 import type { Finding } from '../finding.ts'
 import { isShortageReason } from '../participation.ts'
 import type { Campaign, Profile } from '../snapshot.ts'
@@ -18,7 +20,6 @@ export interface Case {
 
 const MODEL_REASONS = ['ModelNotReady', 'ModelRefused', 'WaitingForModel']
 const TOO_FEW_UPDATES = ['RetryingRound', 'QuorumNotReached']
-const NODE_COUNTS = /\d+ of (\d+) matching nodes can [a-z ]+, a round needs (\d+)/
 
 const SELECTOR_TOO_NARROW = critical(
   "The campaign's spec.participants.nodeSelector excludes every node of its profiles.",
@@ -51,51 +52,51 @@ export function findOuterCause(problem: Problem, { campaign, scope, context }: C
   return context.system.findHubCause(problem) ?? (root && escalate(root, advice.severity))
 }
 
-function findEmptyProfile(
-  { message = '' }: Problem,
-  { campaign, scope, context }: Case,
-): Finding | undefined {
-  const [, matching, needed] = NODE_COUNTS.exec(message) ?? []
-  if (!(Number(matching) < Number(needed))) return undefined
+const getDetails = ({ details, message = '' }: Problem): ProblemDetails =>
+  details ?? parseCampaignDetails(message)
+
+function findEmptyProfile(problem: Problem, { campaign, scope, context }: Case): Finding | undefined {
+  const { matchingNodes = Infinity, requiredUpdates = 0 } = getDetails(problem)
+  if (matchingNodes >= requiredUpdates) return undefined
   return campaign.spec.participants.profiles
     .map((name) => findRoot(context, toNeighborKey(scope, 'DeviceProfile', name), ['NoNodesMatched']))
     .find((root) => root !== undefined)
 }
 
 /** Whether the nodes' own problems explain this one. They do not if too few nodes match at all. */
-export function isCausedByNodes({ reason, message = '' }: Problem): boolean {
+export function isCausedByNodes(problem: Problem): boolean {
   // These reasons are already the cause. In particular, nodes may be switched off outside the windows.
-  if (isShortageReason(reason)) return false
-  const [, matching, needed] = NODE_COUNTS.exec(message) ?? []
-  if (matching !== undefined) return Number(matching) >= Number(needed)
-  return TOO_FEW_UPDATES.includes(reason) && !hasQuorum(message)
+  if (isShortageReason(problem.reason)) return false
+  const { matchingNodes, requiredUpdates = 0 } = getDetails(problem)
+  if (matchingNodes !== undefined) return matchingNodes >= requiredUpdates
+  return TOO_FEW_UPDATES.includes(problem.reason) && !hasQuorum(problem)
 }
 
 /** An attempt with enough updates fails only if the strategy cannot merge that number. */
-function hasQuorum(message: string): boolean {
-  const [, received, required] = /received (\d+) of (\d+) required updates/.exec(message) ?? []
-  return Number(received) >= Number(required)
+function hasQuorum(problem: Problem): boolean {
+  const { receivedUpdates = 0, requiredUpdates = Infinity } = getDetails(problem)
+  return receivedUpdates >= requiredUpdates
 }
 
 /** Replaces the advice where one reason covers different causes. */
 export function refineAdvice(problem: Problem, subject: Case): Problem {
-  const { reason, message = '', advice } = problem
+  const { reason, advice } = problem
+  const { matchingNodes } = getDetails(problem)
   const replace = (better: Advice): Problem => ({
     ...problem,
     advice: { ...better, severity: advice.severity },
   })
-  if (TOO_FEW_UPDATES.includes(reason) && hasQuorum(message)) return replace(NOT_MERGEABLE)
-  if (reason === 'NotEnoughNodes' && isBelowGroup(message, subject.campaign)) return replace(GROUP_TOO_LARGE)
-  const matchesNone = NODE_COUNTS.exec(message)?.[1] === '0'
-  if (!matchesNone || !subject.campaign.spec.participants.nodeSelector) return problem
+  if (TOO_FEW_UPDATES.includes(reason) && hasQuorum(problem)) return replace(NOT_MERGEABLE)
+  if (reason === 'NotEnoughNodes' && isBelowGroup(matchingNodes ?? 0, subject.campaign))
+    return replace(GROUP_TOO_LARGE)
+  if (matchingNodes !== 0 || !subject.campaign.spec.participants.nodeSelector) return problem
   return listProfiles(subject).some(({ status }) => status?.matchedNodes)
     ? replace(SELECTOR_TOO_NARROW)
     : problem
 }
 
 /** Lowering minUpdates does not help then, because it cannot go below minMembers. */
-function isBelowGroup(message: string, { spec }: Campaign): boolean {
-  const matching = Number(NODE_COUNTS.exec(message)?.[1])
+function isBelowGroup(matching: number, { spec }: Campaign): boolean {
   return matching > 0 && matching < (spec.privacy?.secureAggregation?.minMembers ?? 0)
 }
 

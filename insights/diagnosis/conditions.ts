@@ -23,7 +23,7 @@ export function listProblems(
   const seen = new Set<string>()
   const isSummary = ({ type }: Condition): boolean => SUMMARY_TYPES.includes(type)
   for (const condition of conditions.toSorted((a, b) => Number(isSummary(a)) - Number(isSummary(b)))) {
-    const { type, reason, message, lastTransitionTime: since } = condition
+    const { type, reason, message, details, lastTransitionTime: since } = condition
     if (isSummary(condition) && seen.has(reason)) continue
     const row = findReason(kind, reason)
     const advice = row ? row.advice : guessAdvice(condition, conditions, describeCommand)
@@ -31,7 +31,8 @@ export function listProblems(
     seen.add(reason)
     const specific = findRow(advice.byCondition ?? {}, type)
     const key = specific ?? reason
-    if (!problems.has(key)) problems.set(key, { type, reason, message, since, advice: specific ?? advice })
+    if (!problems.has(key))
+      problems.set(key, { type, reason, message, details, since, advice: specific ?? advice })
   }
   return [...problems.values()]
 }

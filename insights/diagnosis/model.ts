@@ -1,7 +1,8 @@
 // Diagnoses an EdgeModel.
-import { type Advice, info } from '#crds/problems/advice.ts'
+import { type Advice, findRow, info } from '#crds/problems/advice.ts'
 import { DESCRIBE_MODEL, SHOW_ROLLOUT } from '#crds/problems/commands.ts'
 import { AGENT_ADVICE, DESCRIBE_AGENT } from '#crds/problems/nodes.ts'
+import { parseRejection } from '#crds/problems/released-messages.ts'
 import type { Model } from '../snapshot.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'
 import { type Context, createScope, toHubOrOwnSymptom } from './context.ts'
@@ -77,21 +78,22 @@ function refineRollout(model: Model, rollout: Problem, gates: Problem | undefine
   return { ...advice, cause: `${advice.cause} ${gates.advice.cause}`, next: gates.advice.next }
 }
 
-/** The status keeps the gates of the last measured version, so only the message tells what ended this one. */
-function explainRollback({ spec, status }: Model, { reason, advice, message = '' }: Problem): Advice {
-  const [, version, event = ''] = /^version (\d+) (was \w+(?= by spec)|failed \w+)/.exec(message) ?? []
+const REQUESTS: Partial<Record<string, string>> = { Aborted: 'aborted', Rejected: 'rejected' }
+
+function explainRollback({ spec, status }: Model, { reason, advice, message }: Problem): Advice {
+  const { version, reason: cause = '', gate } = status?.rollout?.rejection ?? parseRejection(message) ?? {}
   const stable = status?.rollout?.stableVersion
   const target = stable === undefined ? '' : ` to version ${stable}`
   const outcome = `Its nodes ${reason === 'RolledBack' ? 'have rolled' : 'are rolling'} back${target}.`
-  if (version === undefined) return explainSkip({ spec, status }, outcome) ?? advice
-  if (event.startsWith('was'))
+  const request = findRow(REQUESTS, cause)
+  if (request)
     return info(
-      `Version ${version} ${event} on request. ${outcome}`,
+      `Version ${version} was ${request} on request. ${outcome}`,
       'Publish the next version, or use rollout retry for this one.',
       SHOW_ROLLOUT,
     )
-  const what =
-    event === 'failed on' ? 'on more nodes than maxFailedNodes allows' : `the gate ${event.slice(7)}`
+  if (gate === undefined && cause !== 'NodesFailed') return explainSkip({ spec, status }, outcome) ?? advice
+  const what = gate === undefined ? 'on more nodes than maxFailedNodes allows' : `the gate ${gate}`
   return { ...advice, cause: `Version ${version} failed ${what}. ${outcome}` }
 }
 

@@ -1,7 +1,9 @@
 // Diagnoses a DeviceProfile.
+import { findCondition } from '#crds/common/find-condition.ts'
 import { listReports } from '#crds/device-profile/twins.ts'
 import { critical, info } from '#crds/problems/advice.ts'
 import { COLLECTOR_LOGS, DESCRIBE_PROFILE } from '#crds/problems/commands.ts'
+import { namesDataset } from '#crds/problems/released-messages.ts'
 import type { Finding, NodeGroup } from '../finding.ts'
 import type { Profile } from '../snapshot.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'
@@ -67,8 +69,9 @@ function listActuatorModels({ spec, status }: Profile): string[] {
 
 /** Those of the data sets that the condition names come first. */
 function listReportedModels({ spec, status }: Profile): string[] {
-  const { message = '' } = status?.conditions?.find(({ type }) => type === 'Reporting') ?? {}
-  const isNamed = (dataset: string) => Number(message.includes(` ${dataset}: `))
+  const { message = '', details } = findCondition({ status }, 'Reporting') ?? {}
+  const isNamed = (dataset: string) =>
+    Number(details?.datasets?.includes(dataset) ?? namesDataset(message, dataset))
   return listReports(spec)
     .toSorted((a, b) => isNamed(b.dataset) - isNamed(a.dataset))
     .map(({ model }) => model)

@@ -1,5 +1,6 @@
 // A symptom is one problem of one object, together with its root cause.
 import { type Advice, fillCommand, fillText, type Values } from '#crds/problems/advice.ts'
+import type { ProblemDetails } from '#crds/problems/details.ts'
 import { type Effect, type Finding, type NodeGroup, type Subject, toSubjectKey } from '../finding.ts'
 
 export interface Symptom {
@@ -19,6 +20,7 @@ export interface Problem {
   reason: string
   advice: Advice
   message?: string | undefined
+  details?: ProblemDetails | undefined
   since?: string | undefined
   nodes?: NodeGroup[] | undefined
 }

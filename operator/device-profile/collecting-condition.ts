@@ -157,7 +157,7 @@ function checkReportedProblems({
   return falseVerdict(known ?? 'CollectorsFailing', known ? text : `${topReason}: ${text}`)
 }
 
-const MAX_LISTED = 3
+export const MAX_LISTED = 3
 
 export function formatList(all: readonly string[], separator = ', '): string {
   const more = all.length > MAX_LISTED ? `${separator}and ${all.length - MAX_LISTED} more` : ''

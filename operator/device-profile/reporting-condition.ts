@@ -7,7 +7,7 @@ import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
 import { matchesSelector } from '../runtime/selector.ts'
 import { isReady } from '../runtime/types.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
-import { checkModelUse, checkPods, falseVerdict, formatList } from './collecting-condition.ts'
+import { checkModelUse, checkPods, falseVerdict, formatList, MAX_LISTED } from './collecting-condition.ts'
 import { buildCollectorConfig, findConfigError, type Models } from './collector-config.ts'
 import { toleratesNode } from './collector-pods.ts'
 import { getDaemonSetName } from './daemon-set.ts'
@@ -39,7 +39,7 @@ export function evaluateReporting(
   if (failure) return failure
   if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
   const twins = hub.state?.twins
-  if (twins) return checkProblems(twins) ?? evaluateTwins(profile, twins, { nodes, expected })
+  if (twins) return checkProblems(profile, twins) ?? evaluateTwins(profile, twins, { nodes, expected })
   return {
     status: 'Unknown',
     reason: 'HubOutdated',
@@ -56,7 +56,7 @@ function checkReports(
     const failure =
       checkModelUse(profile, models, { ...report, user: `data set ${report.dataset}` }) ??
       checkServing(report, nodes, models)
-    if (failure) return failure
+    if (failure) return { ...failure, details: { datasets: [report.dataset] } }
   }
   return undefined
 }
@@ -78,15 +78,18 @@ function checkServing(
   )
 }
 
-function checkProblems({ problems, troubled }: TwinsState): ConditionState | undefined {
+function checkProblems(
+  { spec }: DeviceProfile,
+  { problems, troubled }: TwinsState,
+): ConditionState | undefined {
   const [first] = problems
   if (!first) return undefined
   const details = problems.map(({ node, source, message }) => `${node}: ${source}: ${message}`)
   const reason = REPORTED_REASONS.find((each) => each === first.reason) ?? 'CollectorsFailing'
-  return falseVerdict(
-    reason,
-    `${troubled === 1 ? '1 node' : `${troubled} nodes`}: ${formatList(details, '; ')}`,
-  )
+  const message = `${troubled === 1 ? '1 node' : `${troubled} nodes`}: ${formatList(details, '; ')}`
+  const sources = problems.slice(0, MAX_LISTED).map(({ source }) => source)
+  const datasets = spec.datasets.map(({ name }) => name).filter((name) => sources.includes(name))
+  return { status: 'False', reason, message, details: { datasets } }
 }
 
 /** @param expected leaves out the nodes whose taints keep collectors away */

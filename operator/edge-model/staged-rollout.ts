@@ -119,6 +119,7 @@ export function buildRolloutStatus(
     ...(waiting.length > 0 && { waitingVersions: waiting }),
     ...(refused.length > 0 && { refusedVersions: refused.toSorted((a, b) => a - b).slice(-20) }),
     ...(lastRejection && { lastRejection: truncate(lastRejection, 1024) }),
+    ...(staged.rejection && { rejection: staged.rejection }),
     ...(warnings.length > 0 && { warnings: warnings.map((warning) => truncate(warning, 512)) }),
     ...(isSpecPending && { specPending: true }),
     ...(gates.length > 0 && { gates: gates.map(buildGateStatus) }),

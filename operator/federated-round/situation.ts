@@ -4,7 +4,7 @@
 //   hub unreachable → HubUnreachable       model missing / not admitted → Waiting
 //   round open → Running                   round done → Publishing → Completed, or the next round
 //   too few usable nodes → Waiting         attempt below quorum → retry, then Failed
-import type { Reason } from '#crds/problems/problems.ts'
+import type { Problem, Reason } from '#crds/problems/problems.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
@@ -38,13 +38,7 @@ import { checkBudget, checkGuaranteeMissing, isOpenRoundHeld } from './budget/si
 import { type Waiting, waitOrTimeOut } from './waiting.ts'
 
 export type Situation =
-  | {
-      kind: 'ended'
-      outcome: 'Complete' | 'Failed'
-      reason: Reason
-      message: string
-      restored?: CampaignResult
-    }
+  | (Problem & { kind: 'ended'; outcome: 'Complete' | 'Failed'; restored?: CampaignResult })
   | { kind: 'hubUnreachable'; message: string }
   | Waiting
   | { kind: 'suspended' }
@@ -99,7 +93,8 @@ function checkAlreadyEnded({ campaign }: Observation): Situation | undefined {
   for (const outcome of ['Complete', 'Failed'] as const) {
     const condition = campaign.status?.conditions?.find((entry) => entry.type === outcome)
     if (condition && isConditionTrue(campaign.status?.conditions, outcome)) {
-      return { kind: 'ended', outcome, reason: condition.reason as Reason, message: condition.message }
+      const { reason, message, details } = condition
+      return { kind: 'ended', outcome, reason: reason as Reason, message, details }
     }
   }
   return undefined
@@ -257,6 +252,7 @@ function checkAttemptsExhausted(observed: Observation): Situation | undefined {
   return toFailed(
     'QuorumNotReached',
     `round ${short.round} received ${short.received} of ${minUpdates} required updates after ${made}${formatBlocker(short)}${formatNodeFailure(observed)}`,
+    { receivedUpdates: short.received, requiredUpdates: minUpdates },
   )
 }
 
@@ -290,8 +286,8 @@ export function formatBlocker(round: RoundState): string {
   return round.message === '' ? '' : `: ${round.message}`
 }
 
-function toFailed(reason: Reason, message: string): Situation {
-  return { kind: 'ended', outcome: 'Failed', reason, message }
+function toFailed(reason: Reason, message: string, details?: Problem['details']): Situation {
+  return { kind: 'ended', outcome: 'Failed', reason, message, details }
 }
 
 function toComplete(reason: Reason, message: string): Situation {

@@ -1,5 +1,5 @@
 // The situation of a campaign that cannot start its next round yet. Pure.
-import type { Reason } from '#crds/problems/problems.ts'
+import type { Problem } from '#crds/problems/problems.ts'
 import { formatTimestamp } from '../runtime/conditions.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import type { Shortage } from './planner/shortage.ts'
@@ -7,20 +7,16 @@ import { readStartClock, type StartClock } from './planner/start-clock.ts'
 import { findNextOpening } from './planner/windows.ts'
 import type { Observation } from './types.ts'
 
-export interface Waiting extends StartClock {
+export interface Waiting extends StartClock, Problem {
   kind: 'waiting'
-  reason: Reason
-  message: string
   /** When the wait ends or times out; Infinity if unknown. */
   until: number
   nextStart?: number | undefined
 }
 
-interface TimedOut {
+interface TimedOut extends Problem {
   kind: 'ended'
   outcome: 'Failed'
-  reason: 'StartDeadlineExceeded'
-  message: string
 }
 
 export function waitOrTimeOut(observed: Observation, shortage: Shortage): Waiting | TimedOut {
@@ -39,5 +35,11 @@ export function waitOrTimeOut(observed: Observation, shortage: Shortage): Waitin
       until,
     }
   const message = `timed out after ${startDeadlineSeconds} s (startDeadlineSeconds): ${shortage.message}`
-  return { kind: 'ended', outcome: 'Failed', reason: 'StartDeadlineExceeded', message }
+  return {
+    kind: 'ended',
+    outcome: 'Failed',
+    reason: 'StartDeadlineExceeded',
+    message,
+    details: shortage.details,
+  }
 }

@@ -1,4 +1,5 @@
 // Remembers rollbacks and data loss. A status may show either only for seconds, which a scrape would miss.
+import { parseRejection } from '#crds/problems/released-messages.ts'
 import type { ReadonlyCache } from '../kube/cache.ts'
 import type { Key } from '../kube/types.ts'
 import { toKey } from '../kube/types.ts'
@@ -9,9 +10,6 @@ export interface Rollback {
   readonly seconds: number
   readonly labels: { readonly version: string; readonly reason: string; readonly gate: string }
 }
-
-/** Matches the hub's message for a failed gate. The rest of the message names nodes. */
-const FAILED_GATE = /^version \d+ failed (\w+) on /
 
 export class Incidents {
   readonly #rollbacks = new Map<Key, Rollback>()
@@ -43,7 +41,7 @@ function findRejection(before: EdgeModelResource, after: EdgeModelResource): Rol
   const known = new Set([...(previous.refusedVersions ?? []), ...listRequestedRejections(after)])
   const version = current.refusedVersions?.findLast((each) => !known.has(each))
   if (version === undefined) return undefined
-  const [, gate = ''] = FAILED_GATE.exec(current.lastRejection ?? '') ?? []
+  const { gate = '' } = current.rejection ?? parseRejection(current.lastRejection) ?? {}
   return { version: String(version), reason: gate === '' ? 'NodesFailed' : 'GateFailed', gate }
 }
 

@@ -1,16 +1,19 @@
 // Pure helpers for status conditions. lastTransitionTime changes only with a condition's status, so an unchanged
 // observation produces an identical status and no write.
 import type { Condition } from '#crds/common/kubernetes.ts'
-import type { Reason } from '#crds/problems/problems.ts'
+import type { Problem } from '#crds/problems/problems.ts'
 
-export interface ConditionInput {
+export interface ConditionInput extends Problem {
   type: string
   status: Condition['status']
-  reason: Reason
-  message: string
 }
 
 export type ConditionState = Omit<ConditionInput, 'type'>
+
+/** Leaves out all other properties of `problem`, which would end up in the status. */
+export function toState(status: Condition['status'], { reason, message, details }: Problem): ConditionState {
+  return { status, reason, message, ...(details && { details }) }
+}
 
 export function hubUnreachable(message: string): ConditionState {
   return { status: 'Unknown', reason: 'HubUnreachable', message: `the hub is unreachable: ${message}` }

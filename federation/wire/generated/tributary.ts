@@ -1974,7 +1974,19 @@ export interface RolloutState {
   /** fields of the spec that have no effect */
   warnings: string[];
   /** why the last of `refused` was rejected */
-  lastRejection?: string | undefined;
+  lastRejection?:
+    | string
+    | undefined;
+  /** the one that `message` states, or else the last; absent: only its text is known */
+  rejection?: RejectionState | undefined;
+}
+
+export interface RejectionState {
+  version: number;
+  /** GateFailed, NodesFailed, Aborted, Rejected or Restored */
+  reason: string;
+  /** the metric of the failed gate */
+  gate?: string | undefined;
 }
 
 export interface StepNode {
@@ -17808,6 +17820,7 @@ function createBaseRolloutState(): RolloutState {
     ahead: [],
     warnings: [],
     lastRejection: undefined,
+    rejection: undefined,
   };
 }
 
@@ -17878,6 +17891,9 @@ export const RolloutState: MessageFns<RolloutState> = {
     }
     if (message.lastRejection !== undefined) {
       writer.uint32(146).string(message.lastRejection);
+    }
+    if (message.rejection !== undefined) {
+      RejectionState.encode(message.rejection, writer.uint32(154).fork()).join();
     }
     return writer;
   },
@@ -18069,6 +18085,14 @@ export const RolloutState: MessageFns<RolloutState> = {
             message.lastRejection = reader.string();
             continue;
           }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.rejection = RejectionState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18104,6 +18128,88 @@ export const RolloutState: MessageFns<RolloutState> = {
     message.ahead = object.ahead?.map((e) => e) || [];
     message.warnings = object.warnings?.map((e) => e) || [];
     message.lastRejection = object.lastRejection ?? undefined;
+    message.rejection = (object.rejection !== undefined && object.rejection !== null)
+      ? RejectionState.fromPartial(object.rejection)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseRejectionState(): RejectionState {
+  return { version: 0, reason: "", gate: undefined };
+}
+
+export const RejectionState: MessageFns<RejectionState> = {
+  encode(message: RejectionState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.version !== 0) {
+      writer.uint32(8).uint32(message.version);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    if (message.gate !== undefined) {
+      writer.uint32(26).string(message.gate);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RejectionState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRejectionState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.version = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.gate = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RejectionState>): RejectionState {
+    return RejectionState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RejectionState>): RejectionState {
+    const message = createBaseRejectionState();
+    message.version = object.version ?? 0;
+    message.reason = object.reason ?? "";
+    message.gate = object.gate ?? undefined;
     return message;
   },
 };

@@ -11,14 +11,15 @@ import { findRejection, hasFailed, type StepEvidence } from './rejection.ts'
 import { toGateRecord } from './gate-record.ts'
 import { formatNodes, formatList, type Plan, type PlannerInput } from './types.ts'
 import {
+  type Candidate,
   completeRollout,
+  findRollback,
+  type GateRecord,
   isAhead,
   listQueuedVersions,
-  withRejection,
-  withoutCandidate,
-  type Candidate,
-  type GateRecord,
   type Progress,
+  withoutCandidate,
+  withRejection,
 } from './progress.ts'
 import { applyRequests } from './user-requests.ts'
 import { getInstalledVersion, selectStepNodes, type FleetNode, type Step } from './step-nodes.ts'
@@ -89,7 +90,7 @@ function planPinned(input: PlannerInput, progress: Progress, pin: number): Plan 
 
 function planIdle(input: PlannerInput, progress: Progress): Plan {
   const { versions, nodes, spec } = input
-  const { stable, refused, gates = [] } = progress
+  const { stable, gates = [] } = progress
   const ahead = new Set(nodes.filter((node) => isAhead(progress, getInstalledVersion(node))))
   const awaited = nodes.filter(
     (node) => node.isConnected && !ahead.has(node) && (!node.isHeld || node.version === stable),
@@ -99,7 +100,7 @@ function planIdle(input: PlannerInput, progress: Progress): Plan {
   const base = { progress, chosen: NO_NODES, gates: gates.filter(isInSpec) }
   const note = ahead.size > 0 ? `; nodes that keep a newer version: ${formatNodes([...ahead])}` : ''
   const count = describeFleet(nodes, awaited, stable) + note
-  const last = refused.findLast(({ version, isHistory }) => version > stable && !isHistory)
+  const last = findRollback(progress)
   if (last) {
     const isRolledBackEverywhere = !behind.some(({ version }) => version > stable)
     return {

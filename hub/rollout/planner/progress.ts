@@ -4,6 +4,8 @@ import * as z from 'zod'
 const Rejection = z.object({
   version: z.int(),
   reason: z.string(),
+  /** The metric of the failed gate. Absent in files from release 0.3.0. */
+  gate: z.string().optional(),
   message: z.string(),
   atMs: z.number(),
   /** True once another version has completed its rollout after this rejection. */
@@ -59,6 +61,11 @@ export const Progress = z.object({
 export type Progress = z.infer<typeof Progress>
 
 const MAX_PREVIOUS = 20
+
+/** The rejection that the fleet rolls back from, until another version has completed its rollout. */
+export function findRollback({ refused, stable }: Progress): Rejection | undefined {
+  return refused.findLast(({ version, isHistory }) => version > stable && !isHistory)
+}
 
 export function isRejected({ refused }: Progress, version: number): boolean {
   return refused.some((rejection) => rejection.version === version)

@@ -44,7 +44,7 @@ export function findLostCanaries({ spec, candidate, members }: StepEvidence): Fl
   })
 }
 
-export function findRejection(evidence: StepEvidence): Pick<Rejection, 'reason' | 'message'> | undefined {
+export function findRejection(evidence: StepEvidence): Omit<Rejection, 'version' | 'atMs'> | undefined {
   const { spec, candidate, connected, gates } = evidence
   const { version } = candidate
   const failed = gates.find(({ result: outcome }) => outcome.verdict === 'Failed')
@@ -53,7 +53,8 @@ export function findRejection(evidence: StepEvidence): Pick<Rejection, 'reason' 
     const { failedNodes } = failed.result
     const nodes = failedNodes.length > 0 ? formatList(failedNodes.toSorted()) : formatNodes(connected)
     const figure = `measured ${describeGateValue(metric, value)} over ${total} answers, required ${limit}`
-    return { reason: 'GateFailed', message: `version ${version} failed ${metric} on ${nodes}: ${figure}` }
+    const message = `version ${version} failed ${metric} on ${nodes}: ${figure}`
+    return { reason: 'GateFailed', gate: metric, message }
   }
   const failures = describeFailures(evidence)
   if (failures.length <= getFailureBudget(evidence)) return undefined

@@ -1,5 +1,5 @@
 // Sums up whether enough nodes are left for a round and, if not, whether waiting helps. Pure.
-import type { Reason } from '#crds/problems/problems.ts'
+import type { Problem, Reason } from '#crds/problems/problems.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import { memoize } from '#lib/memoize.ts'
@@ -9,15 +9,14 @@ import { assessNodes, type Exclusion, isPermanent } from './exclusions.ts'
 import { findFacts } from './facts.ts'
 import { describeShortWindow, findNextOpening, findStart } from './windows.ts'
 
-export interface Shortage {
-  reason: Reason
-  message: string
+export interface Shortage extends Problem {
   /** The earliest start, if it is known. */
   nextStart?: number
 }
 
 export interface NodeCount {
   message: string
+  details: Problem['details']
   /** Undefined if there are enough nodes. */
   shortage: Shortage | undefined
 }
@@ -46,17 +45,19 @@ export function countNodes(observed: Observation, kept: readonly string[] = []):
     ...listNotes(observed, excluded),
   ].join('; ')
   const missing = minUpdates - able - extra.size
-  return { message, shortage: missing > 0 ? explain(observed, excluded, missing, message) : undefined }
+  const details = { matchingNodes: getPool(observed).length, requiredUpdates: minUpdates }
+  const shortage = missing > 0 ? { ...explain(observed, excluded, missing, message), details } : undefined
+  return { message, details, shortage }
 }
 
 /** Like the shortage of `countNodes`, but outside the windows the campaign waits whatever the nodes' state. */
 export function findShortage(observed: Observation, kept: readonly string[]): Shortage | undefined {
-  const { shortage, message } = countNodes(observed, kept)
+  const { shortage, message, details } = countNodes(observed, kept)
   const opening = findNextOpening(observed)
   if (opening === undefined || (shortage && outlastsWait(observed, shortage))) return shortage
   const nextStart = shortage?.nextStart ?? opening
   const wait = `outside spec.participants.windows; the next round starts at ${formatTimestamp(nextStart)}`
-  return { reason: 'OutsideWindow', message: `${wait}; ${message}`, nextStart }
+  return { reason: 'OutsideWindow', message: `${wait}; ${message}`, details, nextStart }
 }
 
 /** Nodes may be switched off until the window opens, but they will be no more, and their links no better. */

@@ -3,7 +3,7 @@ import { isValidReason, type Reason } from '#crds/problems/problems.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
-import type { ConditionInput, ConditionState } from '#operator/runtime/conditions.ts'
+import { type ConditionInput, type ConditionState, toState } from '#operator/runtime/conditions.ts'
 import { hubUnreachable, formatTimestamp, buildKstatusConditions } from '#operator/runtime/conditions.ts'
 import type { Observation } from '../types.ts'
 import { buildBudgetConditions } from '../budget/situation.ts'
@@ -65,11 +65,11 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
   const { spec } = observed.campaign
   switch (situation.kind) {
     case 'ended':
-      return { status: 'False', reason: getFinalReason(situation), message: situation.message }
+      return { ...toState('False', situation), reason: getFinalReason(situation) }
     case 'hubUnreachable':
       return hubUnreachable(situation.message)
     case 'waiting':
-      return { status: 'False', reason: getWaitingReason(situation.reason), message: situation.message }
+      return { ...toState('False', situation), reason: getWaitingReason(situation.reason) }
     case 'suspended':
       return {
         status: 'False',
@@ -82,6 +82,7 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
         status: 'True',
         reason: 'RetryingRound',
         message: `round ${round.round}, attempt ${round.attempt} received ${round.received} of ${round.minimumUpdates} required updates${formatBlocker(round)}; retrying at ${formatTimestamp(until)}${formatNodeFailure(observed)}`,
+        details: { receivedUpdates: round.received, requiredUpdates: round.minimumUpdates },
       }
     }
     case 'running':
@@ -163,17 +164,14 @@ function describeCollecting(round: RoundState, buffered: boolean): string {
 function evaluateReady(situation: Situation, progressing: ConditionState): ConditionState {
   if (situation.kind === 'ended' && situation.outcome === 'Complete')
     return { ...progressing, status: 'True', reason: situation.reason }
-  if (situation.kind === 'ended')
-    return { status: 'False', reason: situation.reason, message: situation.message }
-  if (situation.kind === 'waiting')
-    return { status: 'False', reason: situation.reason, message: situation.message }
+  if (situation.kind === 'ended' || situation.kind === 'waiting') return toState('False', situation)
   return progressing
 }
 
 function evaluateModelReady(observed: Observation, situation: Situation, name: string): ConditionState {
   const isCompiling = situation.kind === 'waiting' && situation.reason === 'ModelCompiling'
   if (isCompiling || (situation.kind === 'ended' && isValidReason('ModelReady', situation.reason))) {
-    return { status: 'False', reason: situation.reason, message: situation.message }
+    return toState('False', situation)
   }
   if (observed.model && observed.hub.kind === 'unreachable') return hubUnreachable(observed.hub.message)
   if (!observed.model)
@@ -192,16 +190,14 @@ function evaluateModelReady(observed: Observation, situation: Situation, name: s
 function evaluateParticipants(observed: Observation, situation: Situation): ConditionState {
   const isStopped = situation.kind === 'waiting' || situation.kind === 'ended'
   if (isStopped && isValidReason('ParticipantsAvailable', situation.reason)) {
-    return { status: 'False', reason: situation.reason, message: situation.message }
+    return toState('False', situation)
   }
   const profileError = findProfileError(observed)
   if (profileError) return { status: 'False', ...profileError }
   if (situation.kind === 'hubUnreachable' && listPlannedFields(observed).length > 0)
     return hubUnreachable(situation.message)
   const { shortage, message } = countNodes(observed, listWorkingNodes(observed, situation))
-  return shortage
-    ? { status: 'False', reason: shortage.reason, message: shortage.message }
-    : { status: 'True', reason: 'EnoughNodes', message }
+  return shortage ? toState('False', shortage) : { status: 'True', reason: 'EnoughNodes', message }
 }
 
 /** A round uses up charge and allowance, and finds nodes slow. That is no shortage until another round is due. */
@@ -223,5 +219,5 @@ function evaluateOutcome(
 ): ConditionState {
   if (situation.kind !== 'ended' || situation.outcome !== outcome)
     return { status: 'False', reason: fallbackReason, message }
-  return { status: 'True', reason: situation.reason, message: situation.message }
+  return toState('True', situation)
 }

@@ -1,0 +1,21 @@
+// The facts of a problem that programs decide by. The message states the same facts, so they reveal nothing more.
+import * as z from 'zod'
+
+export const CampaignDetails = z.object({
+  matchingNodes: z.int().optional().describe('Nodes that the selectors match.'),
+  receivedUpdates: z.int().optional().describe('Updates that the failed attempt received.'),
+  requiredUpdates: z.int().optional().describe('Updates that a round needs.'),
+})
+
+export const ProfileDetails = z.object({
+  datasets: z.array(z.string().max(253)).max(3).optional().describe('Data sets that have the problem.'),
+})
+
+export type ProblemDetails = z.infer<typeof CampaignDetails> & z.infer<typeof ProfileDetails>
+
+export const Rejection = z.object({
+  version: z.int().describe('The rejected version.'),
+  reason: z.string().max(63).describe('GateFailed, NodesFailed, Aborted, Rejected or Restored.'),
+  gate: z.string().max(63).optional().describe('Metric of the failed gate.'),
+})
+export type Rejection = z.infer<typeof Rejection>
