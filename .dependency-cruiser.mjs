@@ -7,6 +7,8 @@ const CDK8S = 'node_modules/(cdk8s|cdk8s-plus-[0-9]+|constructs)/'
 /** The tables of strategies, codecs, metrics, losses, optimizers, personalization methods, schedules and trainer settings. */
 const OPTION_TABLES =
   '^federation/(aggregation/(configuration|preconditions)|codecs/configuration|(metrics|privacy|trainer)/settings)\\.ts$|^training/(choice|configuration|runtime/schedule)\\.ts$'
+/** Helpers without imports, which the kinds and the browser may use too. */
+const PURE_HELPERS = '^lib/(sum\\.ts$|text/)'
 /** Code that reads the node's token or sends requests with it. */
 const TOKEN_HOLDERS = '^edge-agent/fetcher/|^federation/wire/((token|channel|stream)\\.ts$|transfer/)'
 
@@ -94,7 +96,13 @@ const rules = [
     'insights-are-pure',
     'The terminal, the dashboard server and the browser share this code.',
     sourcesUnder('insights'),
-    { pathNot: '^(insights|crds)/', dependencyTypesNot: ['type-only'] },
+    { pathNot: `^(insights|crds)/|${PURE_HELPERS}`, dependencyTypesNot: ['type-only'] },
+  ),
+  rule(
+    'helpers-are-pure',
+    'The kinds and the browser use these helpers.',
+    { path: PURE_HELPERS, pathNot: TEST },
+    { pathNot: PURE_HELPERS },
   ),
   rule('no-node-in-pages', 'The pages run in a browser.', sourcesUnder('dashboard/web'), {
     dependencyTypes: ['core'],
@@ -170,10 +178,10 @@ const rules = [
   ),
   rule(
     'crds-are-independent',
-    'The kinds import only schema libraries, the privacy accountant and the option tables, which are kept with their implementations.',
+    'The kinds import only schema libraries, pure helpers, the privacy accountant and the option tables, which are kept with their implementations.',
     sourcesUnder('crds'),
     {
-      pathNot: `^crds/|${OPTION_TABLES}|^federation/privacy/(accountant|mechanism)\\.ts$|node_modules/(zod|yaml|@marcbachmann/cel-js)/|^node:|^(fs|url|path)$`,
+      pathNot: `^crds/|${PURE_HELPERS}|${OPTION_TABLES}|^federation/privacy/(accountant|mechanism)\\.ts$|node_modules/(zod|yaml|@marcbachmann/cel-js)/|^node:|^(fs|url|path)$`,
       dependencyTypesNot: ['core'],
     },
   ),

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 
 import { parseProcessStat } from '#build/test-runner/processor-time.ts'
+import { sumBy } from '#lib/sum.ts'
 
 interface Stat {
   readonly pid: number
@@ -14,7 +15,7 @@ interface Stat {
 
 /** User and system CPU seconds used by these processes and their descendants. */
 export function cpuSeconds(roots: readonly number[]): number {
-  return listProcessTree(roots).reduce((sum, { seconds }) => sum + seconds, 0)
+  return sumBy(listProcessTree(roots), ({ seconds }) => seconds)
 }
 
 export interface Memory {
@@ -27,7 +28,7 @@ export interface Memory {
 /** Memory of these processes and their descendants, in MB (1e6 bytes). */
 export function readMemoryUsage(roots: readonly number[]): Memory {
   const rollups = listProcessTree(roots).map(({ pid }) => read(`/proc/${pid}/smaps_rollup`))
-  const total = (kind: string): number => rollups.reduce((sum, text) => sum + megabytes(text, kind), 0)
+  const total = (kind: string): number => sumBy(rollups, (text) => megabytes(text, kind))
   return { resident: total('Rss'), proportional: total('Pss') }
 }
 
@@ -39,7 +40,7 @@ export function readPeakMegabytes(root: number, argument: string): number {
 
 /** CPU seconds of the processes in `root`'s process tree that were started with `argument`. */
 export function readCpuSeconds(root: number, argument: string): number {
-  return findProcesses(root, argument).reduce((sum, { seconds }) => sum + seconds, 0)
+  return sumBy(findProcesses(root, argument), ({ seconds }) => seconds)
 }
 
 /** The IDs of the processes that descend from `root` at this moment. */

@@ -1,5 +1,6 @@
 // Recognizes training that is too brief for more than one thread. The number of threads never changes a result.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { sumBy } from '#lib/sum.ts'
 import { countRows, type DeviceData } from './fleet/tables.ts'
 
 /** The model's bytes times the rows that it sees: for example, 10 kB and 10,000 rows over all rounds. */
@@ -11,8 +12,8 @@ export function isBrief(
   modelBytes: number,
   devices: readonly DeviceData[],
 ): boolean {
-  const rows = devices.reduce((sum, data) => sum + countRows(data), 0)
-  const epochs = specs.reduce((sum, { rounds = 1, training }) => sum + rounds * (training?.epochs ?? 1), 0)
+  const rows = sumBy(devices, (data) => countRows(data))
+  const epochs = sumBy(specs, ({ rounds = 1, training }) => rounds * (training?.epochs ?? 1))
   const decodesFiles = devices.some((data) => 'table' in data && 'folders' in data.table)
   return modelBytes * rows * epochs < BRIEF_WORK && !decodesFiles
 }

@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util'
 
 import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
 import { type Plot, report, row, type Row } from '#build/report/rows.ts'
+import { sum, sumBy } from '#lib/sum.ts'
 import { type Job, createJob, runPeer, type Setting } from './job.ts'
 import { openModel, runOurs } from './ours.ts'
 
@@ -129,12 +130,12 @@ function finalAccuracy(accuracies: readonly number[]): number {
 /** Half the width of the 95 % confidence interval of the mean. */
 function confidenceMargin(samples: readonly number[]): number {
   const center = mean(samples)
-  const variance = samples.reduce((sum, value) => sum + (value - center) ** 2, 0) / (samples.length - 1)
+  const variance = sumBy(samples, (value) => (value - center) ** 2) / (samples.length - 1)
   return (STUDENT[samples.length - 2] ?? 2) * Math.sqrt(variance / samples.length)
 }
 
 function mean(samples: readonly number[]): number {
-  return samples.reduce((sum, value) => sum + value, 0) / samples.length
+  return sum(samples) / samples.length
 }
 
 function percent(share: number): string {

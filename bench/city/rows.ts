@@ -1,12 +1,12 @@
 /* Sums the days up as rows of the performance page. The figures of single days are in the rows' full notes. */
 import { row, type Row } from '#build/report/rows.ts'
 
+import { sum } from '#lib/sum.ts'
 import type { DayResult, PlannerName } from './day.ts'
 import { summarize } from './trips.ts'
 
 type Days = readonly DayResult[]
 
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
 const getHours = (days: Days, name: PlannerName): number[] => days.flatMap(({ hours }) => hours[name])
 
 export function buildRows(days: Days): Row[] {

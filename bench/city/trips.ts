@@ -1,4 +1,5 @@
 /* Plans trips with the application's routing, and drives them through the speeds that were then measured. */
+import { sum, sumBy } from '#lib/sum.ts'
 import { Random } from '#training/random.ts'
 
 import type { CityMap } from '../../examples/city/app/city-map.ts'
@@ -72,7 +73,7 @@ export function drive(
 
 /** Trips of the same hour meet the same jams, so the error is computed from the hours' means, not from the trips. */
 export function summarize(hours: readonly number[]): { mean: number; standardError: number } {
-  const mean = hours.reduce((sum, value) => sum + value, 0) / hours.length
-  const variance = hours.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (hours.length - 1)
+  const mean = sum(hours) / hours.length
+  const variance = sumBy(hours, (value) => (value - mean) ** 2) / (hours.length - 1)
   return { mean, standardError: Math.sqrt(variance / hours.length) }
 }

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import type { Row } from '#build/report/rows.ts'
+import { sumBy } from '#lib/sum.ts'
 import { Agents } from './agent-scenario.ts'
 import { measureCleanup, runCampaign } from './campaign.ts'
 import type { RoundCost } from './campaign.ts'
@@ -131,7 +132,7 @@ async function measureSampledRounds(lab: Testbed): Promise<Measurements> {
 }
 
 function mean(rounds: readonly RoundCost[], part: 'operator' | 'hub'): number {
-  return rounds.reduce((sum, { cost }) => sum + cost.cpu[part], 0) / rounds.length
+  return sumBy(rounds, ({ cost }) => cost.cpu[part]) / rounds.length
 }
 
 function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[]): Measurements {
@@ -143,7 +144,7 @@ function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[])
     { value: mean(rounds, 'operator'), note: '' },
     { value: Math.max(...gaps), note: `the longest of ${gaps.map((gap) => gap.toFixed(1)).join(', ')} s` },
     {
-      value: failures.reduce((sum, [, count]) => sum + count, 0),
+      value: sumBy(failures, ([, count]) => count),
       note: failures.map(([what, count]) => `${what} × ${count}`).join(', '),
     },
     {

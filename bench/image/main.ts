@@ -12,6 +12,7 @@ import { imageArchive } from '#build/images/build.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
 
 import { report, row } from '#build/report/rows.ts'
+import { sum } from '#lib/sum.ts'
 
 const ONLY_FOR_GPUS = /^(nvidia|cuda|triton)/
 
@@ -36,8 +37,10 @@ try {
     name,
     megabytes: statSync(join(dir, name)).size / 1e6,
   }))
-  const total = sum(wheels)
-  const withoutCuda = sum(wheels.filter(({ name }) => !ONLY_FOR_GPUS.test(name)))
+  const total = sum(wheels.map(({ megabytes }) => megabytes))
+  const withoutCuda = sum(
+    wheels.filter(({ name }) => !ONLY_FOR_GPUS.test(name)).map(({ megabytes }) => megabytes),
+  )
   report({
     rows: [
       row({
@@ -52,8 +55,4 @@ try {
   })
 } finally {
   rmSync(dir, { recursive: true, force: true })
-}
-
-function sum(wheels: readonly { megabytes: number }[]): number {
-  return wheels.reduce((total, { megabytes }) => total + megabytes, 0)
 }

@@ -5,6 +5,7 @@ import type { Table } from '#datasets/read.ts'
 import { type Arrays, expandArrays, inferArrayShape } from '#datasets/table/arrays.ts'
 import type { Rows } from '#datasets/table/table.ts'
 import { createInputReader } from '#datasets/windows/inputs.ts'
+import { sumBy } from '#lib/sum.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import type { Target } from './plan.ts'
@@ -74,7 +75,7 @@ function mergeElements(name: string, elements: readonly Column[]): Column {
     shape: inferArrayShape(elements.map((element) => element.name)) ?? [elements.length],
     minimum: pick(Math.min),
     maximum: pick(Math.max),
-    missingShare: elements.reduce((sum, { missingShare }) => sum + missingShare, 0) / elements.length,
+    missingShare: sumBy(elements, ({ missingShare }) => missingShare) / elements.length,
   }
 }
 
@@ -84,7 +85,7 @@ export function explainLabel({ labels, labelColumns }: Table, { model }: Pick<Ta
   if (output.reconstruct) return ['none: the model reconstructs its scaled input']
   if (labelColumns.length === 0) return ['none']
   const { ignore } = output
-  const ignored = labels.reduce((count, label) => count + Number(Number.isNaN(label)), 0)
+  const ignored = sumBy(labels, (label) => Number(Number.isNaN(label)))
   return [
     ...explainForecast(output),
     ...explainScale(output),

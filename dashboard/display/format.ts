@@ -80,12 +80,6 @@ export function toWords(identifier: string): string {
   return words.charAt(0).toUpperCase() + words.slice(1)
 }
 
-export function sum(values: Iterable<number | undefined>): number {
-  let total = 0
-  for (const value of values) total += value ?? 0
-  return total
-}
-
 /** `error` is the standard deviation of a guarantee's noise. */
 export function formatNoisy(value: number | undefined, error: number | undefined): string {
   return value === undefined || error === undefined ? formatNumber(value) : formatWithError(value, error)

@@ -2,6 +2,7 @@
 import { UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
+import { sumBy } from '#lib/sum.ts'
 import { GroupNumbers, type RowKeys } from '../table/row-keys.ts'
 import { FileFailures } from './file-failures.ts'
 import { type DataFile, type DataFiles, listFiles } from './list-files.ts'
@@ -162,10 +163,10 @@ function alignColumns({ featureColumns }: Rows, rows: Rows): Rows {
 function concatTables(tables: readonly Rows[]): Rows {
   const [first] = tables
   if (!first || tables.length === 1) return first as Rows
-  const rows = tables.reduce((sum, table) => sum + table.rows, 0)
+  const rows = sumBy(tables, (table) => table.rows)
   const whole = {
-    features: new Float32Array(tables.reduce((sum, { features }) => sum + features.length, 0)),
-    labels: new Float32Array(tables.reduce((sum, { labels }) => sum + labels.length, 0)),
+    features: new Float32Array(sumBy(tables, ({ features }) => features.length)),
+    labels: new Float32Array(sumBy(tables, ({ labels }) => labels.length)),
   }
   const filled = { features: 0, labels: 0 }
   for (const { features, labels } of tables) {

@@ -1,5 +1,6 @@
 // Resolves ambiguous local times by row order: when daylight saving ends, the times jump back exactly once. If order
 // matters, rows that remain ambiguous are skipped, because they would scramble windows.
+import { sumBy } from '#lib/sum.ts'
 import type { Rows } from '../table/table.ts'
 import { dropRows } from './drop-rows.ts'
 import { withReport } from '../table/report.ts'
@@ -156,10 +157,7 @@ function toAscending(run: Run, times: Float64Array): Run | undefined {
   const around = [(runTimes[0] as number) - (before ?? NaN), (after ?? NaN) - (runTimes.at(-1) as number)]
   const known = around.filter((step) => !Number.isNaN(step))
   if (known.some((step) => step > 0) && known.some((step) => step < 0)) return undefined
-  const direction = (known.length > 0 ? known : diff(runTimes)).reduce(
-    (sum, step) => sum + Math.sign(step),
-    0,
-  )
+  const direction = sumBy(known.length > 0 ? known : diff(runTimes), (step) => Math.sign(step))
   return direction >= 0 ? run : { ...run, rows: rows.toReversed(), before: after, after: before }
 }
 

@@ -58,6 +58,7 @@ const REJECTED: Record<string, readonly Import[]> = {
     ['insights', 'node:fs'],
     ['insights', '#operator/kube/apply.ts'],
   ],
+  'helpers-are-pure': [['lib/text', 'node:fs']],
   'no-node-in-pages': [['dashboard/web', 'node:fs']],
   'no-simulation-in-local': [['local', '#simulation/fleet/fleet.ts']],
   'lib-is-independent': [
@@ -193,6 +194,8 @@ const ALLOWED: readonly Import[] = [
   ['simulation', '#edge-agent/trainer/trainer.ts'],
   ['simulation', '#local/kube/client.ts'],
   ['insights', '#crds/common/names.ts'],
+  ['insights', '#lib/sum.ts'],
+  ['crds', '#lib/text/bytes.ts'],
   ['dashboard/web', 'react'],
   ['local', '#operator/kube/apply.ts'],
   ['crds', '#federation/codecs/configuration.ts'],

@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers'
 
 import type { Power } from '#federation/wire/generated/tributary.ts'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
+import { sumBy } from '#lib/sum.ts'
 
 const ATTRIBUTES = [
   'type',
@@ -83,8 +84,8 @@ function combineCharge(stores: readonly Supply[]): number | undefined {
     known.every(({ supply }) => toNumber(supply[name])),
   )
   const weigh = (supply: Supply): number => (size ? Number(supply[size]) : 1)
-  const total = known.reduce((sum, { supply }) => sum + weigh(supply), 0)
-  return Math.round(known.reduce((sum, { supply, percent }) => sum + percent * weigh(supply), 0) / total)
+  const total = sumBy(known, ({ supply }) => weigh(supply))
+  return Math.round(sumBy(known, ({ supply, percent }) => percent * weigh(supply)) / total)
 }
 
 function getPercent(supply: Supply): number | undefined {

@@ -1,5 +1,6 @@
 // Describes how a flat vector splits into tensors. Both sides know the layout, so it is never sent. Rows and columns
 // differ greatly in magnitude. Codecs save more than one bit per value by modeling these differences.
+import { sumBy } from '#lib/sum.ts'
 
 export interface Tensor {
   readonly shape: readonly number[]
@@ -44,7 +45,7 @@ export function updateLayout(
     group: trainable ? 0 : EXACT,
   }))
   const trained = tensors.filter((tensor) => tensor.group === 0)
-  const trainedLength = trained.reduce((sum, { shape }) => sum + countElements(shape), 0)
+  const trainedLength = sumBy(trained, ({ shape }) => countElements(shape))
   for (const [index, length] of sections.entries()) {
     const group = index + 1
     const shapes = length === trainedLength ? trained.map(({ shape }) => shape) : [[length]]
@@ -65,7 +66,7 @@ export function buildLayout(tensors: readonly Tensor[]): Layout {
     length: offset,
     matrices,
     groups: 1 + Math.max(0, ...tensors.map(({ group }) => group)),
-    exactLength: matrices.reduce((sum, { group, length }) => sum + (group === EXACT ? length : 0), 0),
+    exactLength: sumBy(matrices, ({ group, length }) => (group === EXACT ? length : 0)),
   }
 }
 

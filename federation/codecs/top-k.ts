@@ -1,5 +1,6 @@
 // Selects each group's k largest magnitudes without sorting. Float magnitudes have the same order as their bit
 // patterns, so two histograms (of the upper and lower 16 bits) give the exact threshold.
+import { sumBy } from '#lib/sum.ts'
 import type { Layout } from './layout.ts'
 
 const HALF = 1 << 16
@@ -13,10 +14,10 @@ export function selectTopK(values: Float32Array, layout: Layout, fraction: numbe
   const positions: Uint32Array[] = []
   for (let group = 0; group < layout.groups; group++) {
     const matrices = layout.matrices.filter((matrix) => matrix.group === group)
-    const length = matrices.reduce((sum, matrix) => sum + matrix.length, 0)
+    const length = sumBy(matrices, (matrix) => matrix.length)
     positions.push(selectInGroup(bits, matrices, Math.max(1, Math.ceil(length * fraction))))
   }
-  const all = new Uint32Array(positions.reduce((sum, { length }) => sum + length, 0))
+  const all = new Uint32Array(sumBy(positions, ({ length }) => length))
   let at = 0
   for (const part of positions) {
     all.set(part, at)

@@ -1,5 +1,6 @@
 // The statistics of predictors that ignore the inputs, so that the model's metrics can be applied to them.
-import { type ClassCounts, type ClassScores, countLabels, type Pooled, sum } from './metric.ts'
+import { sumBy } from '#lib/sum.ts'
+import { type ClassCounts, type ClassScores, countLabels, type Pooled } from './metric.ts'
 
 interface BaselineStatistics {
   readonly type: 'NoChange' | 'MostFrequentClass' | 'Mean'
@@ -16,9 +17,9 @@ export function deriveBaseline(model: Pooled, noChange: Pooled): BaselineStatist
   if (!outputs) return undefined
   // The absolute error around the pooled mean would need a second pass over the nodes.
   const errors = {
-    count: sum(outputs, (each) => each.count),
+    count: sumBy(outputs, (each) => each.count),
     absolute: NaN,
-    squared: sum(outputs, (each) => each.deviations),
+    squared: sumBy(outputs, (each) => each.deviations),
   }
   const aroundMean = outputs.map((each) => ({ ...each, squaredError: each.deviations }))
   return { type: 'Mean', pooled: { target, errors, outputs: aroundMean } }

@@ -1,4 +1,5 @@
 // The Metric seam. Nodes send statistics that add up, and a metric turns their sum into one number.
+import { sumBy } from '#lib/sum.ts'
 
 /** Classes: one class per position. Labels: several independent yes/no labels. None: no labels or no predictions. */
 export const TARGET_KINDS = ['None', 'Classes', 'Labels', 'Numbers'] as const
@@ -79,13 +80,9 @@ export interface Metric<Name extends string = string> {
   readonly finalize: (pooled: Pooled) => Outcome
 }
 
-export function sum<Item>(items: readonly Item[], toNumber: (item: Item) => number): number {
-  return items.reduce((total, item) => total + toNumber(item), 0)
-}
-
 /** The unweighted mean over classes or outputs. */
 export function average<Item>(items: readonly Item[], toNumber: (item: Item) => number): Outcome {
-  return items.length === 0 ? { note: 'no label counts' } : { value: sum(items, toNumber) / items.length }
+  return items.length === 0 ? { note: 'no label counts' } : { value: sumBy(items, toNumber) / items.length }
 }
 
 /** Returns 0 for 0 / 0, like scikit-learn's default `zero_division`. */

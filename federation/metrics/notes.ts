@@ -1,8 +1,9 @@
 // Says why a metric is missing, or covers less than all nodes.
+import { sumBy } from '#lib/sum.ts'
 import type { EvaluationDetails } from '../wire/generated/tributary.ts'
 import { METRICS } from './definitions/index.ts'
 import { finalizeAll, type Group } from './group.ts'
-import { type Metric, type Pooled, sum, type Target } from './metric.ts'
+import type { Metric, Pooled, Target } from './metric.ts'
 import { isApplicable, MEAN_METRICS } from './settings.ts'
 import { STATISTICS } from './statistics/index.ts'
 
@@ -54,7 +55,7 @@ export function explainIgnored({ target, errors, outputs }: Pooled, others: numb
       `all metrics: leave out ${others} nodes without statistics, whose share of ignored labels is unknown`,
     )
   }
-  const suppressed = errors && outputs ? errors.count - sum(outputs, ({ count }) => count) : 0
+  const suppressed = errors && outputs ? errors.count - sumBy(outputs, ({ count }) => count) : 0
   if (suppressed > 0) {
     notes.push(
       `rootMeanSquaredError, r2: leave out ${suppressed} label values of outputs with too few labels on their node`,
@@ -71,7 +72,7 @@ export function explainPartialBaseline(
   pooled: Pooled,
   { group, others }: { group: Group; others: readonly { samples: number }[] },
 ): string[] {
-  const total = group.samples + sum(others, ({ samples }) => samples)
+  const total = group.samples + sumBy(others, ({ samples }) => samples)
   if (!baseline || pooled.target.ignores || group.samples >= (1 - MAX_UNCOVERED_SHARE) * total) return []
   const means = METRICS.filter(({ name }) => MEAN_METRICS.includes(name) && name in baseline.metrics)
   const values = Object.entries(finalizeAll(means, pooled).values)

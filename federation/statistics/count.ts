@@ -1,4 +1,5 @@
 // Computes a node's response to a Statistics task. Everything that it returns has passed the disclosure rules.
+import { sum, sumBy } from '#lib/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import {
   type ColumnCounts,
@@ -80,8 +81,8 @@ function revealsSmallBins({ binEdges }: RequestedColumn, values: Float32Array, f
 }
 
 function computeMoments(values: Float32Array): Pick<ColumnCounts, 'summed' | 'mean' | 'squares'> {
-  const mean = values.reduce((total, value) => total + value, 0) / values.length
-  const squares = values.reduce((total, value) => total + (value - mean) ** 2, 0)
+  const mean = sum(values) / values.length
+  const squares = sumBy(values, (value) => (value - mean) ** 2)
   return { summed: values.length, mean, squares }
 }
 

@@ -1,6 +1,6 @@
 // Combines the counts of one column and derives its mean, deviation, histogram and quantiles.
+import { sum } from '#lib/sum.ts'
 import { type ColumnCounts, type RequestedColumn, countCells } from './request.ts'
-import { sum } from './response.ts'
 
 /** The fields are documented in crds/federated-round/statistics.ts. */
 export interface ColumnResult {

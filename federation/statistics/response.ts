@@ -1,4 +1,5 @@
 // Encodes, validates and decodes a node's response: one vector per reported group and column, plus the row count.
+import { sum } from '#lib/sum.ts'
 import type { Statistic, Statistics } from '../wire/generated/tributary.ts'
 import { type ColumnCounts, type StatisticsRequest, countCells, countGroups } from './request.ts'
 
@@ -81,5 +82,3 @@ function isValidColumn({ count, missing, summed, mean, squares, cells }: ColumnC
 
 export const countRows = (column: ColumnCounts | undefined): number =>
   column ? column.count + column.missing : 0
-
-export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
+import { sum } from '#lib/sum.ts'
 import { Random } from '#training/random.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import { countColumns } from './count.ts'
 import { StatisticsRequest } from './request.ts'
-import { decodeCounts, sum, validateColumnStatistics } from './response.ts'
+import { decodeCounts, validateColumnStatistics } from './response.ts'
 import { StatisticsAggregator, type StatisticsResult } from './summarize.ts'
 import { isRevealing, suppressSmallCounts } from './suppress.ts'
 

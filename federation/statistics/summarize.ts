@@ -1,8 +1,9 @@
 // Combines the nodes' responses to a Statistics task, overall and per zone.
+import { sum } from '#lib/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import { type ColumnResult, addCounts, createEmptyCounts, describeColumn } from './describe-column.ts'
 import { type ColumnCounts, type StatisticsRequest, countGroups } from './request.ts'
-import { type NodeCounts, countRows, decodeCounts, sum } from './response.ts'
+import { countRows, decodeCounts, type NodeCounts } from './response.ts'
 
 interface NodeStatistics {
   readonly zone?: string | undefined

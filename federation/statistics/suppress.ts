@@ -1,5 +1,5 @@
 // Disclosure rules that a node applies before it sends statistics. docs/guides/statistics.md explains their limits.
-import { sum } from './response.ts'
+import { sum } from '#lib/sum.ts'
 
 export const DEFAULT_MIN_CELL_COUNT = 10
 

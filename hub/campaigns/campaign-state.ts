@@ -21,6 +21,7 @@ import { RETAINED_ROUNDS } from '#federation/coordinator/placement.ts'
 import { isMeasuredLoss } from '#federation/coordinator/plan/measured-loss.ts'
 import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
+import { sumBy } from '#lib/sum.ts'
 import { discloseCampaign, discloseRound } from './disclosure.ts'
 import { sumFleetData } from './fleet-data.ts'
 import { groupByAccelerator } from './accelerator-usage.ts'
@@ -223,8 +224,8 @@ function sumContributions(
   { plan }: Campaign,
   updates: readonly Contribution[],
 ): Pick<RoundState, 'received' | 'samples' | 'trainingLoss'> {
-  const countSamples = (all: readonly Contribution[]) => all.reduce((sum, update) => sum + update.samples, 0)
-  const weightedLoss = updates.reduce((sum, update) => sum + update.samples * update.loss, 0)
+  const countSamples = (all: readonly Contribution[]) => sumBy(all, (update) => update.samples)
+  const weightedLoss = sumBy(updates, (update) => update.samples * update.loss)
   const weight = countSamples(updates.filter(({ loss }) => isMeasuredLoss(plan, loss)))
   const unknown = usesTrainer(plan) ? Number.NaN : 0
   return {

@@ -2,6 +2,7 @@
 import { type DataReport, MAX_NOTES, describeLoss, sumCounts } from '#federation/wire/reports/data-report.ts'
 import type { DataNote, FleetData } from '#federation/wire/generated/tributary.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { sumBy } from '#lib/sum.ts'
 
 const MAX_NAMED = 50
 
@@ -23,8 +24,8 @@ export function sumFleetData(rounds: Iterable<Pick<Round, 'number' | 'evaluation
   })
   return {
     nodes: newest.size,
-    rows: reports.reduce((sum, { rows }) => sum + rows, 0),
-    samples: reports.reduce((sum, { samples }) => sum + samples, 0),
+    rows: sumBy(reports, ({ rows }) => rows),
+    samples: sumBy(reports, ({ samples }) => samples),
     skipped: sumCounts(notable.map(([, { skipped }]) => skipped)),
     notes: groupNotes(notable),
     droppingNodes: dropping.length,

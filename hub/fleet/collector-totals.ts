@@ -1,5 +1,6 @@
 // Sums the collectors' reports by sensor and by actuator. The result's size does not grow with the fleet.
 import type { CollectorProblem, SourcesState, SourceTotals } from '#federation/wire/generated/tributary.ts'
+import { sumBy } from '#lib/sum.ts'
 import type { ValidCollectorReport } from './collector-report.ts'
 
 /** Twice a profile's limit, because old and new collectors run side by side after an edit. */
@@ -9,11 +10,8 @@ const MAX_NODES = 50
 type Sensor = ValidCollectorReport['sensors'][number]
 
 /** Capped, because a sum of reported counts could exceed what the wire and the API server accept. */
-export function sumBy<Item>(items: readonly Item[], count: (item: Item) => number): number {
-  return Math.min(
-    Number.MAX_SAFE_INTEGER,
-    items.reduce((sum, item) => sum + count(item), 0),
-  )
+export function sumCapped<Item>(items: readonly Item[], count: (item: Item) => number): number {
+  return Math.min(Number.MAX_SAFE_INTEGER, sumBy(items, count))
 }
 
 /** The readings that a sensor has lost. Every release reports these three counters. */
@@ -26,7 +24,7 @@ export function describeFailSafe({
 }: ValidCollectorReport): Pick<CollectorProblem, 'reason' | 'message'> | undefined {
   const affected = actuators.filter(({ failSafe }) => failSafe > 0)
   if (affected.length === 0) return undefined
-  const devices = sumBy(affected, ({ failSafe }) => failSafe)
+  const devices = sumCapped(affected, ({ failSafe }) => failSafe)
   const names = affected.map(({ name }) => name).join(', ')
   const cause = [...affected, ...sensors].find(({ problemReason }) => problemReason !== '')
   const why = cause
@@ -50,14 +48,14 @@ export function sumSources(
   })
   return {
     sensors: sumByName(sensors, (all) => ({
-      devices: sumBy(all, ({ devices }) => devices),
-      dropped: sumBy(all, countDropped),
+      devices: sumCapped(all, ({ devices }) => devices),
+      dropped: sumCapped(all, countDropped),
     })),
     actuators: sumByName(actuators, (all) => ({
-      devices: sumBy(all, (actuator) => actuator.failSafe),
+      devices: sumCapped(all, (actuator) => actuator.failSafe),
       failSafeNodes: all.filter((actuator) => actuator.failSafe > 0).length,
     })),
-    dropped: sumBy(sensors, countDropped),
+    dropped: sumCapped(sensors, countDropped),
     // Sorted, so that truncation keeps the same nodes every time.
     failSafe: failSafe.sort((one, other) => (one.node < other.node ? -1 : 1)).slice(0, MAX_NODES),
   }

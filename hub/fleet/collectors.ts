@@ -1,8 +1,9 @@
 // The latest report of each collector, by DeviceProfile. In memory only: collectors resend their state on reconnect.
 import { sumCounts } from '#federation/wire/reports/data-report.ts'
 import type { CollectionState, CollectorProblem, OfferReport } from '#federation/wire/generated/tributary.ts'
+import { sumBy } from '#lib/sum.ts'
 import type { ValidCollectorReport } from './collector-report.ts'
-import { countDropped, sumBy, sumSources } from './collector-totals.ts'
+import { countDropped, sumCapped, sumSources } from './collector-totals.ts'
 import { type LastReport, LastReports } from './last-reports.ts'
 import { summarizeOffers } from './offers.ts'
 
@@ -46,7 +47,7 @@ export class Collectors {
 
   /** Number of connected collectors. */
   get size(): number {
-    return [...this.#profiles.values()].reduce((sum, nodes) => sum + nodes.size, 0)
+    return sumBy(this.#profiles.values(), (nodes) => nodes.size)
   }
 
   /** Records a report. Returns true if the operator should be notified. */
@@ -105,8 +106,8 @@ export class Collectors {
       .sort(([one], [other]) => (one < other ? -1 : 1))
     return {
       collectors: nodes.length,
-      devices: nodes.reduce((sum, [, { devices }]) => sum + devices, 0),
-      failSafeDevices: nodes.reduce((sum, [, { failSafeDevices }]) => sum + failSafeDevices, 0),
+      devices: sumBy(nodes, ([, { devices }]) => devices),
+      failSafeDevices: sumBy(nodes, ([, { failSafeDevices }]) => failSafeDevices),
       problems: troubled
         .slice(0, MAX_PROBLEMS)
         .flatMap(([node, { problems }]) => problems.map((problem) => ({ node, ...problem })))
@@ -124,9 +125,7 @@ export class Collectors {
   /** Sums the readings per outcome over the connected collectors. Each collector has counted since it started. */
   counts(): ReadonlyMap<Outcome, number> {
     const all = this.#all()
-    return new Map(
-      OUTCOMES.map((outcome) => [outcome, all.reduce((sum, { counts }) => sum + counts[outcome], 0)]),
-    )
+    return new Map(OUTCOMES.map((outcome) => [outcome, sumBy(all, ({ counts }) => counts[outcome])]))
   }
 
   /** The totals per reason, summed over all connected collectors. Each collector counts from its own start. */
@@ -146,11 +145,10 @@ function summarizeReport({
   actuators,
   offers,
 }: ValidCollectorReport): Omit<ReportSummary, 'connection' | keyof CollectorView> {
-  const sum = (field: Outcome | 'devices'): number =>
-    sensors.reduce((total, sensor) => total + sensor[field], 0)
+  const sum = (field: Outcome | 'devices'): number => sumBy(sensors, (sensor) => sensor[field])
   return {
     devices: sum('devices'),
-    failSafeDevices: actuators.reduce((total, { failSafe }) => total + failSafe, 0),
+    failSafeDevices: sumBy(actuators, ({ failSafe }) => failSafe),
     problems: [...sensors, ...actuators]
       .filter(({ problemReason }) => problemReason !== '')
       .map(({ name, problemReason, problemMessage }) => ({
@@ -191,7 +189,7 @@ function getChangeKey({ devices, problems, reasons, offers, report }: ReportSumm
     report.actuators.map(({ name, failSafe }) => [name, failSafe]),
     report.sensors.map(({ name }) => name),
     // Collectors of 0.2.0 report no reasons.
-    Math.floor(Math.log2(sumBy(report.sensors, countDropped))),
+    Math.floor(Math.log2(sumCapped(report.sensors, countDropped))),
     problems.map((problem) => [problem.source, problem.reason, getCause(problem)]),
     magnitudes,
     offers,

@@ -10,6 +10,7 @@ import { toNotesField } from '#datasets/table/notes.ts'
 import type { KeyColumn } from '#datasets/table/key-column.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
+import { sumBy } from '#lib/sum.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { type ListedFiles, listFolders } from './listed-files.ts'
@@ -110,8 +111,8 @@ function combineTables(tables: readonly [Table, ...Table[]]): Table {
     throw new TrainingFailure('DatasetMismatch', `${other.path} and ${first.path} have different columns`)
   return {
     ...first,
-    rows: tables.reduce((sum, { rows }) => sum + rows, 0),
-    rowsRead: tables.reduce((sum, { rowsRead }) => sum + rowsRead, 0),
+    rows: sumBy(tables, ({ rows }) => rows),
+    rowsRead: sumBy(tables, ({ rowsRead }) => rowsRead),
     skipped: sumSkipped(tables.map(({ skipped }) => skipped)),
     ...toNotesField(
       tables.flatMap(({ path, notes = [] }) =>
@@ -148,7 +149,7 @@ export async function readDeviceData(folder: string, dataset: Candidate['dataset
 }
 
 function toSharedArray(...parts: readonly Float32Array[]): Float32Array {
-  const length = parts.reduce((sum, part) => sum + part.length, 0)
+  const length = sumBy(parts, (part) => part.length)
   const whole = new Float32Array(new SharedArrayBuffer(length * Float32Array.BYTES_PER_ELEMENT))
   let filled = 0
   for (const part of parts) {

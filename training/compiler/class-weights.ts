@@ -1,11 +1,12 @@
 // Per-class weights for the training loss, so that the model also learns rare classes.
+import { sum } from '#lib/sum.ts'
 import { getLossActivation, type TrainingConfiguration } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
 import { elementCount, type Label, type TrainingManifest } from '../manifest.ts'
 
 /** Computes scikit-learn's "balanced" weights. The total weight stays the same but is split equally by class. */
 export function balancedWeights(counts: readonly number[]): number[] {
-  const samples = counts.reduce((sum, count) => sum + count, 0)
+  const samples = sum(counts)
   return counts.map((count) => (count === 0 ? 1 : samples / (counts.length * count)))
 }
 
@@ -13,7 +14,7 @@ export function balancedWeights(counts: readonly number[]): number[] {
 export function computeClassWeights(scheme: 'Balanced' | 'SquareRoot', counts: readonly number[]): number[] {
   const balanced = balancedWeights(counts)
   if (scheme === 'Balanced') return balanced
-  const samples = counts.reduce((sum, count) => sum + count, 0)
+  const samples = sum(counts)
   const total = counts.reduce((sum, count, index) => sum + count * Math.sqrt(balanced[index] ?? 1), 0)
   return balanced.map((weight, index) => (counts[index] === 0 ? 1 : (Math.sqrt(weight) * samples) / total))
 }

@@ -3,6 +3,7 @@
  * optimizer) and an evaluation graph. A frozen backbone becomes a third. The output is deterministic: the same model
  * and configuration give the same bytes.
  */
+import { sum } from '#lib/sum.ts'
 import { computeBaseLayout, writeBase } from './frontend/base-weights.ts'
 import { insertAdapters } from './adapters/insert.ts'
 import type { CompiledBackbone } from './backbone/graph.ts'
@@ -271,8 +272,4 @@ function flattenParameters(parameters: readonly ModelParameter[]): Uint8Array {
     offset += value.length
   }
   return new Uint8Array(flat.buffer)
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0)
 }

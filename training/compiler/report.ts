@@ -2,6 +2,7 @@
  * The compile report, as plain JSON: operator counts before and after compiling, the trainable parameters, and the
  * resources that a step needs. Estimates cover the model's own values, not runtime overhead.
  */
+import { sum } from '#lib/sum.ts'
 import type { Fusion, Shape } from '../graph/builder.ts'
 import type { Graph, Node } from '../graph/graph.ts'
 import { countMultiplyAdds } from '../graph/multiply-adds.ts'
@@ -245,8 +246,4 @@ function allNodes(graph: Graph): Node[] {
 function countElements({ shapes }: Compilation, name = ''): number {
   const shape = shapes.get(name)
   return shape ? elementCount(shape) : 0
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0)
 }

@@ -1,4 +1,5 @@
 /* Embeds an EdgeModel's data settings in the ONNX file, as preprocessing nodes and as metadata for serving. */
+import { sumBy } from '#lib/sum.ts'
 import { withAnomalyScore } from './anomaly-score.ts'
 import { listNewerSettings } from './newer-settings.ts'
 import { withCategories } from './categories.ts'
@@ -177,7 +178,7 @@ function readPlannedData(model: Uint8Array, data: string): PlannedData {
 function countSampleValues(model: Uint8Array): number {
   try {
     const { inputs } = readModel(model)
-    return withBatchSize(inputs, 1).reduce((sum, { shape }) => sum + elementCount(shape), 0)
+    return sumBy(withBatchSize(inputs, 1), ({ shape }) => elementCount(shape))
   } catch (error) {
     if (error instanceof ModelError) return NaN
     throw error
@@ -204,7 +205,7 @@ function describeThresholds(model: Uint8Array, { classes, reconstruct }: Planned
 }
 
 function expandArrays<Column extends PlannedColumn>(columns: readonly Column[]): Column[] {
-  assertWithinLimit(columns.reduce((sum, { size = 1 }) => sum + size, 0))
+  assertWithinLimit(sumBy(columns, ({ size = 1 }) => size))
   return columns.flatMap((column) => Array<Column>(column.size ?? 1).fill(column))
 }
 

@@ -1,6 +1,7 @@
 /* Checks whether nodes can serve a model. Admission ignores trainability, which depends on the campaign. */
 import { TensorProto_DataType } from 'onnx-buf'
 
+import { sum } from '#lib/sum.ts'
 import { SERVED_TYPES } from './served-types.ts'
 import { ModelError } from '../errors.ts'
 import { assertSelfContained } from './external-data.ts'
@@ -28,7 +29,6 @@ export function assertLoadable(bytes: Uint8Array): void {
 
 /** Counts the elements of all float32 weights, even if the compiler cannot read the model. */
 export function countParameters(bytes: Uint8Array): number {
-  const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0)
   try {
     const weights = [...readModel(bytes).initializers.values()].filter(({ type }) => type === 'float32')
     return sum(weights.map(({ data }) => data.length))

@@ -12,6 +12,7 @@ import {
   TensorProtoSchema,
 } from 'onnx-buf'
 
+import { sumBy } from '#lib/sum.ts'
 import { ModelError } from '../errors.ts'
 import { int, ints, int64Tensor, type Attributes, type TensorValue } from '../graph/graph.ts'
 import { FreshNames } from '../graph/fresh-names.ts'
@@ -113,7 +114,7 @@ class Unroller {
   }
 
   #inlineBranch(branch: GraphProto, { output }: NodeProto): NodeProto[] {
-    const bytes = branch.node.reduce((sum, node) => sum + toBinary(NodeProtoSchema, node).length, 0)
+    const bytes = sumBy(branch.node, (node) => toBinary(NodeProtoSchema, node).length)
     this.#charge(branch.node.length + 1, bytes)
     const names = new Map(branch.initializer.map((tensor) => [tensor.name, this.#addInitializer(tensor)]))
     const nodes = branch.node.map((node) => this.#copy(node, new Map(), names))
@@ -131,7 +132,7 @@ class Unroller {
     if (trips === undefined || keepGoing === undefined || body.node.some(hasBody)) return undefined
     const { nodes, names } = this.#hoistShared(body, given)
     const repeated = body.node.filter((node) => !isConstant(node))
-    const bytes = repeated.reduce((sum, node) => sum + toBinary(NodeProtoSchema, node).length, 0)
+    const bytes = sumBy(repeated, (node) => toBinary(NodeProtoSchema, node).length)
     const done: Iterations = {
       nodes,
       carried: given.map((name) => names.get(name) ?? name),

@@ -8,9 +8,9 @@ import {
   formatNumber,
   formatShare,
   pluralize,
-  sum,
   toWords,
 } from '#dashboard/display/format.ts'
+import { sum } from '#lib/sum.ts'
 import { type Column, DataTable, Scroller } from '../components/data-table.tsx'
 import { Card, Columns, Disclosure, Empty, Lines, Notes } from '../components/layout.tsx'
 import { describeCounts } from '../components/reasons.tsx'

@@ -9,8 +9,8 @@ import {
   formatNoisy,
   formatNumber,
   NONE,
-  sum,
 } from '#dashboard/display/format.ts'
+import { sum } from '#lib/sum.ts'
 import { Fraction, Stat, Stats } from '../components/layout.tsx'
 import { describeCounts } from '../components/reasons.tsx'
 import { getTone } from '../components/state.tsx'

@@ -1,7 +1,8 @@
 // Shows the phases of objects and the states of nodes. A state is always written out; its color only repeats it.
 import { Badge, Progress } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { formatCount, sum, toWords } from '#dashboard/display/format.ts'
+import { formatCount, toWords } from '#dashboard/display/format.ts'
+import { sum } from '#lib/sum.ts'
 
 export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'neutral'
 

@@ -1,9 +1,10 @@
 // One DeviceProfile, with the collector of each of its nodes.
 import type { ReactNode } from 'react'
 import { type ProfilePage, type Ref, ROUTES } from '#dashboard/api.ts'
-import { formatCount, sum } from '#dashboard/display/format.ts'
+import { formatCount } from '#dashboard/display/format.ts'
 import type { ProfileNode, ProfileNodePage } from '#federation/wire/node-pages.ts'
 import type { Profile as DeviceProfile } from '#insights/snapshot.ts'
+import { sum } from '#lib/sum.ts'
 import { Details, Events } from '../components/activity.tsx'
 import { type Column, DataTable } from '../components/data-table.tsx'
 import { Findings } from '../components/findings.tsx'

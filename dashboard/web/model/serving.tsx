@@ -1,8 +1,9 @@
 // Which nodes serve which version.
 import type { ReactNode } from 'react'
-import { formatCount, formatNumber, NONE, sum } from '#dashboard/display/format.ts'
+import { formatCount, formatNumber, NONE } from '#dashboard/display/format.ts'
 import type { ModelNode, ModelNodePage } from '#federation/wire/node-pages.ts'
 import type { Model } from '#insights/snapshot.ts'
+import { sum } from '#lib/sum.ts'
 import type { Column } from '../components/data-table.tsx'
 import { Filter } from '../components/filters.tsx'
 import { Card, Columns, Empty, Lines, Notes } from '../components/layout.tsx'

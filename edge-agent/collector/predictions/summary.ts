@@ -1,6 +1,7 @@
 // Selects what a report may send of a model's output. Of an autoencoder it never takes the reconstruction, which would
 // give the readings away. Pure.
 import { TWIN_LIMITS } from '#federation/wire/reports/twins.ts'
+import { sum } from '#lib/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 
 import type { Problem } from '../problems.ts'
@@ -58,7 +59,6 @@ function rankClasses(scores: readonly number[], names: readonly string[]): Pick<
 
 /** A model may end in Softmax or in logits, and only the numbers tell which. */
 function toProbabilities(scores: readonly number[]): readonly number[] {
-  const sum = (all: readonly number[]) => all.reduce((total, each) => total + each, 0)
   const isInRange = scores.every((each) => each >= 0 && each <= 1)
   if (isInRange && Math.abs(sum(scores) - 1) < SUM_TOLERANCE) return scores
   const largest = Math.max(...scores)

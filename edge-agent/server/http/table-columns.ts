@@ -1,4 +1,5 @@
 // Works out how many values each column of a table request has per row. A column may be a whole array.
+import { sum } from '#lib/sum.ts'
 import type { DescribedColumn } from '#training/data/data-description.ts'
 
 import type { TensorDescription } from '../runtime/messages.ts'
@@ -21,7 +22,6 @@ export function resolveColumnSizes(
   const width = multiply(shape.slice(1)) / (window?.rows ?? 1)
   const getShape = (column: DescribedColumn) => tensors.get(column.name)?.shape ?? []
   if (columns.length === 1 && !window) for (const only of columns) assertSameAxes(only, getShape(only), shape)
-  const sum = (sizes: readonly number[]) => sizes.reduce((total, size) => total + size, 0)
   if (sum(declared) === width || shape.slice(1).includes(-1)) return declared
   if (columns.length === 1) return [width]
   const sizes = columns.map((column) => column.size ?? multiply(getShape(column).slice(1)))

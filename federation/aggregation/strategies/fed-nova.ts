@@ -1,6 +1,7 @@
 // FedNova (Wang et al., NeurIPS 2020) normalizes each update by its number of local steps τ:
 // x ← x + (Σ pᵢτᵢ)·Σ pᵢΔᵢ/τᵢ, where pᵢ = samples/total.
 // This is the paper's rule for local SGD, where ‖a‖₁ = τ, and the usual approximation for other local optimizers.
+import { sumBy } from '#lib/sum.ts'
 import { meanBySamples, ruleDefaults } from './mean.ts'
 import type { CombineInput, Combinations, MergingRule, UpdateDescription } from '../strategy.ts'
 
@@ -13,8 +14,8 @@ export function fedNova(): MergingRule {
         : `steps of ${participant} is ${steps}; FedNova requires an integer of at least 1`,
     combine: ({ updates }: CombineInput): Combinations => {
       const running = meanBySamples(updates)
-      const total = updates.reduce((sum, { samples }) => sum + samples, 0)
-      const steps = updates.reduce((sum, update) => sum + update.samples * getSteps(update), 0)
+      const total = sumBy(updates, ({ samples }) => samples)
+      const steps = sumBy(updates, (update) => update.samples * getSteps(update))
       const weights = Float64Array.from(updates, (update) => update.samples / getSteps(update))
       return {
         trainable: { how: 'WeightedSum', weights, divisor: (total * total) / steps },

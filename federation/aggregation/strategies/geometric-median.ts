@@ -2,6 +2,7 @@
 // 0 and stops when the relative drop in the sum of distances is below `tolerance`. Every iterate is a weighted mean, so
 // the Gram matrix gives the distances and each update is read only twice. Updates have equal weight, as in ByzFL. The
 // paper weights by samples, which lets a participant win by claiming many.
+import { sum } from '#lib/sum.ts'
 import { forAllParameters, ruleDefaults } from './mean.ts'
 import type { CombineInput, MergingRule } from '../strategy.ts'
 
@@ -17,7 +18,7 @@ export function geometricMedian(options: {
     geometry: 'Pairs',
     combine: ({ updates, geometry }: CombineInput) => {
       const weights = weiszfeld(geometry, updates.length, { ...options, smoothing: SMOOTHING })
-      return forAllParameters({ how: 'WeightedSum', weights, divisor: sumValues(weights) })
+      return forAllParameters({ how: 'WeightedSum', weights, divisor: sum(weights) })
     },
   }
 }
@@ -34,11 +35,11 @@ export function weiszfeld(gram: Float64Array, n: number, options: WeiszfeldOptio
   let before = Infinity
   for (let iteration = 0; iteration < options.maxIterations; iteration++) {
     const distances = distancesTo(weights, gram).map((one) => Math.max(options.smoothing, one))
-    const sum = sumValues(distances)
-    if (iteration > 0 && before - sum <= options.tolerance * before) break
-    before = sum
+    const objective = sum(distances)
+    if (iteration > 0 && before - objective <= options.tolerance * before) break
+    before = objective
     const inverse = distances.map((distance) => 1 / distance)
-    const total = sumValues(inverse)
+    const total = sum(inverse)
     weights = inverse.map((one) => one / total)
   }
   return weights
@@ -56,8 +57,4 @@ function distancesTo(weights: Float64Array, gram: Float64Array): Float64Array {
   return products.map((product, k) =>
     Math.sqrt(Math.max(0, (gram[k * n + k] as number) - 2 * product + squaredNorm)),
   )
-}
-
-function sumValues(values: Float64Array): number {
-  return values.reduce((sum, value) => sum + value, 0)
 }

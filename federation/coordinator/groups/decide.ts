@@ -7,6 +7,7 @@
 // Unmasking cannot be undone, and its members can join no other group. If it began too early, the remaining nodes might
 // be too few for a group and the round would stay below its quorum for good. So groups form only if they can reach the
 // quorum, are dissolved once they cannot, and unmask only when those that can do so now have enough updates.
+import { sum } from '#lib/sum.ts'
 
 export interface MemberFacts {
   readonly node: string
@@ -174,8 +175,4 @@ function partition(nodes: readonly string[], sizes: Sizes): string[][] {
   const count = Math.ceil(seats / sizes.maxMembers)
   const boundary = (index: number): number => Math.floor((index * seats) / count)
   return Array.from({ length: count }, (_, index) => nodes.slice(boundary(index), boundary(index + 1)).sort())
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((a, b) => a + b, 0)
 }

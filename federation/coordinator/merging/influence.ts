@@ -5,6 +5,7 @@
 // codec nor running state offers a way around it.
 import { clippingFactor } from '#federation/aggregation/clipping.ts'
 import type { ClippingState } from '#federation/wire/generated/tributary.ts'
+import { sumBy } from '#lib/sum.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { getProtection, type ProtectedPlan } from '../plan/protection.ts'
@@ -44,8 +45,8 @@ export function limitUpdate(
  */
 export function limitSum(plan: ProtectedPlan, basis: Basis, sum: SumRecord): Influence & { scale: number } {
   const members = sum.members.map((member) => limitUpdate(plan, basis, member))
-  const weight = sum.weight ?? members.reduce((total, member) => total + member.weight, 0)
-  const scale = sum.weight ?? members.reduce((total, member) => total + member.weight * member.factor, 0)
+  const weight = sum.weight ?? sumBy(members, (member) => member.weight)
+  const scale = sum.weight ?? sumBy(members, (member) => member.weight * member.factor)
   const limit = getClippingNorm(plan, basis) ?? Infinity
   return { weight, scale, factor: clippingFactor(sum.norm ?? 0, weight * limit * SUM_TOLERANCE) }
 }

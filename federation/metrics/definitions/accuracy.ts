@@ -1,4 +1,5 @@
-import { countLabels, type Metric, sum } from '../metric.ts'
+import { sumBy } from '#lib/sum.ts'
+import { countLabels, type Metric } from '../metric.ts'
 
 /** The share of correct positions. Each of several yes/no labels counts on its own. */
 export const accuracy: Metric<'accuracy'> = {
@@ -8,10 +9,10 @@ export const accuracy: Metric<'accuracy'> = {
   byDefault: 'Always',
   needs: 'classes',
   finalize({ target, classes = [] }) {
-    const hits = sum(classes, (each) => each.truePositives)
-    const labels = sum(classes, countLabels)
+    const hits = sumBy(classes, (each) => each.truePositives)
+    const labels = sumBy(classes, countLabels)
     if (target.kind === 'Classes') return { value: hits / labels }
-    const negatives = sum(classes, (each) => each.trueNegatives + each.falsePositives)
-    return { value: (hits + sum(classes, (each) => each.trueNegatives)) / (labels + negatives) }
+    const negatives = sumBy(classes, (each) => each.trueNegatives + each.falsePositives)
+    return { value: (hits + sumBy(classes, (each) => each.trueNegatives)) / (labels + negatives) }
   },
 }

@@ -1,6 +1,6 @@
 // A histogram of anomaly scores with logarithmic bins, each 0.54 % wide, over the whole range of float32.
+import { sumBy } from '#lib/sum.ts'
 import type { Statistic } from '../../wire/generated/tributary.ts'
-import { sum } from '../metric.ts'
 import { increment, isCountVector, toSparse } from './statistic.ts'
 
 const BINS_PER_OCTAVE = 128
@@ -33,7 +33,7 @@ export function findQuantile(
   quantile: number,
 ): { value: number; count: number } | undefined {
   const bins = [...histogram].sort(([a], [b]) => a - b)
-  const count = sum(bins, ([, scores]) => scores)
+  const count = sumBy(bins, ([, scores]) => scores)
   if (count === 0) return undefined
   const readEdge = (rank: number): number => {
     let seen = 0

@@ -1,6 +1,7 @@
 // Counts of hits and misses per class, and the confusion matrix. Only classes that occur are sent.
+import { sumBy } from '#lib/sum.ts'
 import type { Statistic } from '../../wire/generated/tributary.ts'
-import { type ClassCounts, sum, type Target } from '../metric.ts'
+import type { ClassCounts, Target } from '../metric.ts'
 import {
   addCounts,
   type Collector,
@@ -28,7 +29,7 @@ export const classes: StatisticKind<ClassCounts[]> = {
     if (target.kind === 'Labels') return true
     const pool = createPool(target)
     pool.add(vectors)
-    return sum(pool.finish(), (each) => each.falsePositives - each.falseNegatives) === 0
+    return sumBy(pool.finish(), (each) => each.falsePositives - each.falseNegatives) === 0
   },
   createPool,
 }

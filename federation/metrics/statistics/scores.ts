@@ -1,6 +1,7 @@
 // Histograms of each class's score among its positives and negatives. A score is the log-odds of the class, which
 // orders samples like its probability but does not saturate.
-import { type ClassScores, type ScoreHistogram, sum, type Target } from '../metric.ts'
+import { sumBy } from '#lib/sum.ts'
+import type { ClassScores, ScoreHistogram, Target } from '../metric.ts'
 import { coarsen, HistogramSum, RESOLUTION, toHistogram } from '../score-histogram.ts'
 import { type Collector, isCount, readDense, type StatisticKind, toDense, type Vectors } from './statistic.ts'
 
@@ -108,7 +109,7 @@ function toLogOdds(classes: number, read: (index: number) => number): number[] {
   const winner = logits.indexOf(top)
   const others = logits.toSpliced(winner, 1)
   const second = Math.max(...others)
-  const rest = sum(others, (logit) => Math.exp(logit - second))
+  const rest = sumBy(others, (logit) => Math.exp(logit - second))
   const relative = rest * Math.exp(second - top)
   return logits.map((logit, index) =>
     index === winner
@@ -123,6 +124,6 @@ function fitToLimit(histograms: readonly (readonly [string, ScoreHistogram])[]):
     const coarse = histograms.map(
       ([name, histogram]) => [name, toDense(coarsen(histogram, resolution))] as const,
     )
-    if (sum(coarse, ([, vector]) => vector.length) <= MAX_VALUES) return Object.fromEntries(coarse)
+    if (sumBy(coarse, ([, vector]) => vector.length) <= MAX_VALUES) return Object.fromEntries(coarse)
   }
 }

@@ -12,6 +12,7 @@ import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { splitNodesNoise } from '#federation/privacy/mechanism.ts'
 import { addNoise, newNoiseKey, noiseDeviation } from '#federation/privacy/noise.ts'
 import { getNominalHeldOut, type NodesGuarantee, type RowsGuarantee } from '#federation/privacy/settings.ts'
+import { sumBy } from '#lib/sum.ts'
 import { getLossActivation } from '#training/configuration.ts'
 import { explainMissingMetrics } from './no-metrics.ts'
 
@@ -51,9 +52,7 @@ function releaseForNodes(
   evaluations: readonly EvaluationRecord[],
   key: Uint8Array,
 ): Release {
-  const sum = Float64Array.of(
-    evaluations.reduce((total, { metrics }) => total + clamp(metrics[name] ?? 0, 0, maximum), 0),
-  )
+  const sum = Float64Array.of(sumBy(evaluations, ({ metrics }) => clamp(metrics[name] ?? 0, 0, maximum)))
   const scale = {
     sensitivity: maximum,
     noiseMultiplier: splitNodesNoise(noiseMultiplier).metric,
@@ -71,7 +70,7 @@ function combineNoised(guarantee: RowsGuarantee, evaluations: readonly Evaluatio
   const { name, maximum } = guarantee.metric
   const measured = evaluations.filter(({ metrics }) => Object.hasOwn(metrics, name))
   if (measured.length === 0) return NOTHING
-  const sum = measured.reduce((total, { metrics }) => total + (metrics[name] as number), 0)
+  const sum = sumBy(measured, ({ metrics }) => metrics[name] as number)
   const errorOfNode = (guarantee.metricNoiseMultiplier * maximum) / getNominalHeldOut(guarantee)
   return {
     metrics: { [name]: clamp(sum / measured.length, 0, maximum) },

@@ -7,6 +7,7 @@ import * as z from 'zod'
 import { LoggedRound } from '#crds/campaign-record/round.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { listDirectory, readRecord, removeTree, tryReadRecord, writeRecord } from '#lib/files/records.ts'
+import { sumBy } from '#lib/sum.ts'
 import { ExportedCampaign } from './row.ts'
 
 const POSITION_FILE = 'position.json'
@@ -83,10 +84,7 @@ export class Backlog {
 
   /** The number of kept rounds that are not exported yet. */
   get kept(): number {
-    return this.#chunks.reduce(
-      (sum, { last, count }) => sum + Math.max(0, Math.min(count, last - this.exported)),
-      0,
-    )
+    return sumBy(this.#chunks, ({ last, count }) => Math.max(0, Math.min(count, last - this.exported)))
   }
 
   /** Keeps rounds of a campaign that is being deleted, in ascending order. */

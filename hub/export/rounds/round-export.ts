@@ -8,6 +8,7 @@ import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import type { WallClock } from '#lib/clock.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { sum, sumBy } from '#lib/sum.ts'
 import { Backlog, type BacklogOptions } from './backlog.ts'
 import { registerRoundExportMetrics, type RoundExportMetrics } from './metrics.ts'
 import type { ExportedCampaign } from './row.ts'
@@ -148,7 +149,7 @@ export class RoundExport {
     let after = backlog.exported
     try {
       for (;;) {
-        const room = maxKeptRounds - [...this.#backlogs.values()].reduce((sum, { kept }) => sum + kept, 0)
+        const room = maxKeptRounds - sumBy(this.#backlogs.values(), ({ kept }) => kept)
         const rounds = room > 0 ? await read(after, Math.min(room, MAX_FILE_ROUNDS)) : []
         if (rounds.length === 0) return
         await backlog.keep(rounds)
@@ -185,7 +186,7 @@ export class RoundExport {
     const live = this.#options.campaigns.all().map((campaign) => {
       return Math.max(0, getLastRound(campaign) - (this.#backlogs.get(campaign.plan.uid)?.exported ?? 0))
     })
-    return [...live, ...[...this.#backlogs.values()].map(({ kept }) => kept)].reduce((a, b) => a + b, 0)
+    return sum([...live, ...[...this.#backlogs.values()].map(({ kept }) => kept)])
   }
 }
 

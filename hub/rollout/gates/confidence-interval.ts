@@ -1,5 +1,6 @@
 // Anytime-valid confidence intervals for the rate of bad predictions. They hold at all sample sizes at once, so a gate
 // can be evaluated repeatedly (Robbins 1970; Howard, Ramdas, McAuliffe, Sekhon 2021). Pure.
+import { sum } from '#lib/sum.ts'
 
 /** A node's number of bad predictions out of `total`. */
 export interface Count {
@@ -80,5 +81,3 @@ function logGamma(x: number): number {
   const base = shifted + LANCZOS.length - 1.5
   return 0.5 * Math.log(2 * Math.PI) + (shifted + 0.5) * Math.log(base) - base + Math.log(series)
 }
-
-const sum = (numbers: readonly number[]): number => numbers.reduce((all, each) => all + each, 0)

@@ -1,5 +1,6 @@
 // Evaluates a gate from the counts that a step's nodes report. Every gate limits the rate of bad predictions. A
 // prediction is bad if it fails, is too slow, is wrong, or disagrees with the stable version. Pure.
+import { sumBy } from '#lib/sum.ts'
 import {
   ALPHA,
   computeInterval,
@@ -51,8 +52,8 @@ export function evaluateGate(gate: Gate, nodes: readonly NodeCounts[], others: r
   return {
     verdict: verdict === 'Passed' && !isEnough ? 'Undecided' : verdict,
     share,
-    total: counted.reduce((sum, { total }) => sum + total, 0),
-    bad: counted.reduce((sum, { bad }) => sum + bad, 0),
+    total: sumBy(counted, ({ total }) => total),
+    bad: sumBy(counted, ({ bad }) => bad),
     failedNodes: findFailedNodes(getLimit(gate, before), nodes),
   }
 }

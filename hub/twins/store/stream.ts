@@ -2,6 +2,7 @@
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { DatasetReport, TwinBatch, TwinCredit } from '#federation/wire/generated/tributary.ts'
 import { TWIN_LIMITS } from '#federation/wire/reports/twins.ts'
+import { sumBy } from '#lib/sum.ts'
 import type { ProfileKey } from '../../fleet/collectors.ts'
 import type { Writer } from './profile-twins.ts'
 import type { Twins } from './twins.ts'
@@ -55,9 +56,8 @@ export class TwinStream implements Writer {
   receive(batch: TwinBatch): void {
     if (this.#credits === 0) throw rejectTwins('was sent without a credit')
     this.#credits -= 1
-    const count = batch.datasets.reduce(
-      (sum, { updates, removed }) => sum + Math.max(1, updates.length + removed.length),
-      0,
+    const count = sumBy(batch.datasets, ({ updates, removed }) =>
+      Math.max(1, updates.length + removed.length),
     )
     if (count > TWIN_LIMITS.batch) throw rejectTwins(`has ${count} twins; send at most ${TWIN_LIMITS.batch}`)
     if (!this.#isWriting || batch.session !== this.#session) return

@@ -1,4 +1,5 @@
 /* Compiles a lockstep step (format.ts) if it gives the unsharded step's results, is faster, and fits in memory. */
+import { sum } from '#lib/sum.ts'
 import { ModelError } from '../../errors.ts'
 import { GraphBuilder } from '../../graph/builder.ts'
 import { type ElementType, type Graph, listAllValueNames } from '../../graph/graph.ts'
@@ -156,8 +157,4 @@ function describeValue(name: string, shapes: Shapes): StaticValue & { shape: num
   const value = shapes.get(name)
   if (!value) throw new Error(`unreachable: the shape of ${name} is not known`)
   return { name, type: value.type as ElementType, shape: [...value.shape] }
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0)
 }

@@ -3,6 +3,7 @@
  * backward pass recomputes the rest bit-identically. Checkpoints are multiplied by a 1 that depends on the incoming
  * gradient, so the runtime cannot merge or hoist the recomputation.
  */
+import { sum } from '#lib/sum.ts'
 import { GraphBuilder } from '../../graph/builder.ts'
 import {
   type Graph,
@@ -286,8 +287,4 @@ function descendants(nodes: readonly Node[], values: ReadonlySet<string>): Set<N
     for (const name of node.outputs) if (name !== '') known.add(name)
   }
   return found
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0)
 }

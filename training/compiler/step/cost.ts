@@ -2,6 +2,7 @@
  * Estimates a step's cost from its shapes and derives the steps per call. A call blocks its thread, so it must finish
  * within seconds even on a machine ten times slower than a server.
  */
+import { sumBy } from '#lib/sum.ts'
 import { type Graph, getInt, type Node } from '../../graph/graph.ts'
 import type { InferredType } from '../../onnx/shape-inference.ts'
 import { elementCount } from '../../manifest.ts'
@@ -24,7 +25,7 @@ const PER_STEP_ELEMENTS = 2 ** 22
 type Shapes = ReadonlyMap<string, InferredType>
 
 export function stepMicroseconds(graph: Graph, shapes: Shapes): number {
-  return graph.nodes.reduce((total, node) => total + nodeMicroseconds(node, shapes), 0)
+  return sumBy(graph.nodes, (node) => nodeMicroseconds(node, shapes))
 }
 
 /** Returns the number of steps that take about 0.1 s, at least 1. CALL_MICROSECONDS allows for overestimates. */
@@ -41,7 +42,7 @@ export function isFasterOnHost(parameters: number, keepsState: boolean): boolean
 }
 
 function nodeMicroseconds(node: Node, shapes: Shapes): number {
-  const written = node.outputs.reduce((sum, name) => sum + countElements(shapes, name), 0)
+  const written = sumBy(node.outputs, (name) => countElements(shapes, name))
   return (
     NODE_MICROSECONDS + written / ELEMENTS_PER_MICROSECOND + countMacs(node, shapes) / MACS_PER_MICROSECOND
   )

@@ -1,4 +1,5 @@
 /* Builds the optimized step graph for a memory plan: gradients, local objective, clipping and optimizer. */
+import { sum } from '#lib/sum.ts'
 import { addBaseInputs } from '../adapters/base-inputs.ts'
 import type { Fusion } from '../../graph/builder.ts'
 import { emitClipping } from './clipping.ts'
@@ -281,8 +282,4 @@ function describeParameters(
 
 function floatOutput(name: string, shape: readonly number[]): ValueInfo {
   return { name, type: 'float32', shape: [...shape] }
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0)
 }

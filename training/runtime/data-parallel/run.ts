@@ -2,6 +2,7 @@
  * Splits each batch across threads. Shard gradients are weighted by their samples' weights and summed in a fixed order, so results
  * are bit-identical for a given number of shards.
  */
+import { sum } from '#lib/sum.ts'
 import { checkConstants } from '../objective-constants.ts'
 import { TrainingDiverged } from '../../errors.ts'
 import { buildHostStep, type HostStep } from '../../compiler/optimizers/host-step.ts'
@@ -89,11 +90,11 @@ export class DataParallelRun implements Run {
       const own = batch.subarray(from, from + count)
       from += count
       if (count > 0) this.fillShard(memory, samples, own)
-      return count > 0 ? memory.batch.weight.reduce((sum, weight) => sum + weight, 0) : 0
+      return count > 0 ? sum(memory.batch.weight) : 0
     })
     // Shards of weight 0 do not run. Their stale gradients could be infinite, and 0 × Infinity is NaN.
     for (const [index, { gradients }] of memories.entries()) if (weights[index] === 0) gradients.fill(0)
-    const total = weights.reduce((sum, weight) => sum + weight, 0)
+    const total = sum(weights)
     return weights.map((weight) => weight / total)
   }
 

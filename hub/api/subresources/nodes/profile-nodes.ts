@@ -6,7 +6,7 @@ import {
   type ProfileNodePage,
 } from '#federation/wire/node-pages.ts'
 import type { NodeFacts } from '#federation/wire/node-roster.ts'
-import { countDropped, describeFailSafe, sumBy } from '../../../fleet/collector-totals.ts'
+import { countDropped, describeFailSafe, sumCapped } from '../../../fleet/collector-totals.ts'
 import type { Collectors, CollectorView } from '../../../fleet/collectors.ts'
 import { parseParameters } from '../parameters.ts'
 import { diagnoseConnection, indexRoster, type Listing, type NodesRequest } from './connection.ts'
@@ -45,10 +45,12 @@ export function listProfileNodes(collectors: Collectors, request: NodesRequest):
     notes: roster.notes,
     totals: {
       collectors: connected.size,
-      devices: sumBy(sensors, ({ devices }) => devices),
-      rows: sumBy(sensors, ({ rows }) => rows),
-      dropped: sumBy(sensors, countDropped),
-      failSafeDevices: sumBy(reports, ({ actuators }) => sumBy(actuators, ({ failSafe }) => failSafe)),
+      devices: sumCapped(sensors, ({ devices }) => devices),
+      rows: sumCapped(sensors, ({ rows }) => rows),
+      dropped: sumCapped(sensors, countDropped),
+      failSafeDevices: sumCapped(reports, ({ actuators }) =>
+        sumCapped(actuators, ({ failSafe }) => failSafe),
+      ),
     },
   }
   const rules = { states: PROFILE_STATES, describe: (entry: Entry) => describe(entry, nowMs) }
