@@ -1,4 +1,5 @@
 /* Renders line charts as SVG without scripts, readable on light and dark backgrounds. */
+import { truncate } from '#lib/text/shorten.ts'
 import type { Plot } from './rows.ts'
 
 const INK = '#6b7280'
@@ -73,10 +74,6 @@ function text(x: number, y: number, content: string, { size, color = INK }: Text
 
 function escapeXml(content: string): string {
   return content.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
-}
-
-function truncate(content: string, length: number): string {
-  return content.length <= length ? content : `${content.slice(0, length - 1)}…`
 }
 
 function getColor(index: number): string {

@@ -4,6 +4,7 @@ import { type AxisName, listMetricPoints } from '#dashboard/display/curves.ts'
 import { formatBytes, formatDuration, formatNumber, NONE } from '#dashboard/display/format.ts'
 import type { Comparison } from '#insights/comparison/comparison.ts'
 import { sanitize } from '#insights/sanitize.ts'
+import { truncateMiddle } from '#lib/text/shorten.ts'
 import { alignColumns } from '../output/table.ts'
 
 export interface CurveChoice {
@@ -41,15 +42,11 @@ function formatTable({ subject, rows, empty }: ComparisonTable, columns: readonl
   if (rows.length === 0) return empty
   const lines = rows.map(({ title, cells }) => [
     title,
-    ...cells.map(({ text, note }) => shorten(note ? `${text} (best: ${note})` : text)),
+    ...cells.map(({ text, note }) =>
+      truncateMiddle(note ? `${text} (best: ${note})` : text, MAX_CELL_LENGTH),
+    ),
   ])
   return alignColumns([[subject.toUpperCase(), ...columns], ...lines])
-}
-
-/** Keeps both ends, because images and paths differ at the end. */
-function shorten(text: string): string {
-  const half = MAX_CELL_LENGTH / 2
-  return text.length <= MAX_CELL_LENGTH ? text : `${text.slice(0, half - 1)}…${text.slice(-half)}`
 }
 
 /** Each cell is the value that the campaign had reached by then. */

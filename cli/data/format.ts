@@ -2,6 +2,7 @@
 import type { DetectedFormat } from '#datasets/table/detected-format.ts'
 import { describeLoss } from '#federation/wire/reports/data-report.ts'
 import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
+import { andMore } from '#lib/text/shorten.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import type { Inspection } from './inspect-device.ts'
 import type { Column, Example } from './summary.ts'
@@ -47,7 +48,7 @@ export function formatSections(
 function formatFiles(files: readonly DetectedFormat[]): string[] {
   return [...Map.groupBy(files, formatDetected)].map(([text, [first, ...others]]) => {
     if (first?.file === undefined) return text
-    return `${text} (${first.file}${others.length > 0 ? ` and ${others.length} more` : ''})`
+    return `${text} (${first.file}${andMore(others.length)})`
   })
 }
 

@@ -1,5 +1,6 @@
 // `tributary node stop` and `start`.
 import { sanitize } from '#insights/sanitize.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import { findRuns, isSwitchedOff, setSwitch, type LocalRun } from '#local/node-switches.ts'
 
 export interface SwitchRequest {
@@ -34,7 +35,7 @@ function chooseRun({ node, pid, tempDir }: SwitchRequest): LocalRun {
   const [first] = matching
   if (!first) {
     const names = [...new Set(runs.flatMap(({ nodes }) => nodes))]
-    const listed = `${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ', …' : ''}`
+    const listed = formatList(names, MAX_LISTED, '…')
     throw new Error(`no local run has the node ${JSON.stringify(node)}; available: ${listed}`)
   }
   if (matching.length > 1)

@@ -1,5 +1,6 @@
 // Formats precision and recall per class, with the confusion matrix if it is small.
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import { formatNumber } from '#simulation/report/units.ts'
 import { alignColumns } from './table.ts'
 
@@ -34,7 +35,6 @@ export function formatClasses({ classes = [], confusion = [] }: Classes, title: 
 export function formatMissedClasses({ classes = [] }: Classes, samples: 'held-out' | 'test'): string[] {
   const missed = classes.filter(({ recall, support }) => recall === 0 && support > 0)
   if (missed.length === 0) return []
-  const named = missed.slice(0, MAX_NAMED_CLASSES).map(({ name, support }) => `${name} (0 of ${support})`)
-  const more = missed.length > named.length ? ` and ${missed.length - named.length} more` : ''
-  return [`the model finds no ${samples} sample of class ${named.join(', ')}${more}`]
+  const named = missed.map(({ name, support }) => `${name} (0 of ${support})`)
+  return [`the model finds no ${samples} sample of class ${formatList(named, MAX_NAMED_CLASSES)}`]
 }

@@ -1,6 +1,7 @@
 // Formats what the nodes report about their data: skipped rows and files, and notes such as a full cache.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
+import { andMore } from '#lib/text/shorten.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 
 const MAX_DROPPING_NODES = 5
@@ -24,10 +25,6 @@ export function formatDataStatus(data: FederatedRoundStatus['data']): string[] {
 
 export function formatNodeNotes(data: FederatedRoundStatus['data']): string[] {
   return (data?.notes ?? []).map(
-    ({ node, count, message }) => `note: ${node}${formatOthers(count - 1)}: ${message}`,
+    ({ node, count, message }) => `note: ${node}${andMore(count - 1)}: ${message}`,
   )
-}
-
-function formatOthers(count: number): string {
-  return count > 0 ? ` and ${count} more` : ''
 }

@@ -51,11 +51,6 @@ export function formatNextStep({ next, command }: Finding, view: View): string[]
   return [...formatField('Next', next, view), ...formatField('Run', command, { width: Infinity })]
 }
 
-export function formatList(items: readonly string[], limit: number): string {
-  const more = items.length > limit ? ` and ${items.length - limit} more` : ''
-  return items.slice(0, limit).join(', ') + more
-}
-
 function wrap(text: string, width: number): string[] {
   const lines: string[] = []
   for (const word of text.split(' ')) {

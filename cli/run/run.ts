@@ -6,6 +6,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { qualifiedName } from '#federation/model-name.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import { readCampaignFolder, type CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { downloadModels } from '#local/folder/download-models.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
@@ -255,7 +256,7 @@ async function saveInterrupted(campaign: LocalCampaign, { root, out }: RunContex
 function formatIntro({ data, nodes, ignored, warnings }: CampaignFolder): string {
   const names = nodes.map(({ metadata }) => metadata.name)
   return [
-    `${names.length} ${names.length === 1 ? 'device' : 'devices'} on this machine: ${names.slice(0, 8).join(', ')}${names.length > 8 ? ', …' : ''}`,
+    `${names.length} ${names.length === 1 ? 'device' : 'devices'} on this machine: ${formatList(names, 8, '…')}`,
     ...formatMemoryNote(names.length, data.size),
     ...(ignored.length > 0 ? [`ignored manifests: ${ignored.join(', ')}`] : []),
     ...warnings,

@@ -1,5 +1,6 @@
 // Adds to a container campaign's results what `tributary run` has no other place for.
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { andMore } from '#lib/text/shorten.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import type { TrainerRecord } from '#local/pods/trainers.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
@@ -28,6 +29,7 @@ function formatLogHint({ metadata, status }: Campaign, records: readonly Trainer
     .map(({ log }) => log)
     .sort()
   if (first === undefined) return []
-  const more = others.length > 0 ? ` and ${others.length} more` : ''
-  return [`For the cause, such as metrics with other names, see the trainer's log: ${first}${more}`]
+  return [
+    `For the cause, such as metrics with other names, see the trainer's log: ${first}${andMore(others.length)}`,
+  ]
 }

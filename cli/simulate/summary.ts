@@ -2,6 +2,7 @@
 import { formatSeconds } from '#crds/estimate/format.ts'
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import type { DeviceWarning } from '#simulation/engine/device-reports.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import { formatResultsTable } from '#simulation/report/report.ts'
@@ -78,8 +79,8 @@ function listDeviceProblems({ round: { status }, failures, planning }: RunResult
 function groupWarnings(warnings: readonly DeviceWarning[]): string[] {
   const groups = [...Map.groupBy(warnings, ({ message }) => message)]
   const lines = groups.slice(0, MAX_WARNINGS).map(([message, all]) => {
-    const names = all.slice(0, MAX_NAMED_DEVICES).map(({ device }) => device)
-    return `${names.join(', ')}${all.length > names.length ? ` and ${all.length - names.length} more` : ''}: ${message}`
+    const names = all.map(({ device }) => device)
+    return `${formatList(names, MAX_NAMED_DEVICES)}: ${message}`
   })
   const omitted = new Set(groups.slice(MAX_WARNINGS).flatMap(([, all]) => all.map(({ device }) => device)))
   return [...lines, ...(omitted.size > 0 ? [`${omitted.size} more devices have such warnings`] : [])]

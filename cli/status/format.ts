@@ -3,14 +3,8 @@ import { countOf } from '#insights/diagnosis/symptom.ts'
 import { type Finding, SEVERITIES } from '#insights/finding.ts'
 import { describeParticipation } from '#insights/participation.ts'
 import { sanitize } from '#insights/sanitize.ts'
-import {
-  formatField,
-  formatHeading,
-  formatList,
-  formatNextStep,
-  formatSubject,
-  type View,
-} from '../output/findings.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import { formatField, formatHeading, formatNextStep, formatSubject, type View } from '../output/findings.ts'
 import { alignColumns } from '../output/table.ts'
 import type { FleetSummary, ObjectRow } from './summary.ts'
 

@@ -1,4 +1,5 @@
 // Converts a campaign's results to their form in a record: without node names, and bounded. Pure.
+import { truncate } from '#lib/text/shorten.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
 import { getMetricDirection } from '../federated-round/metric-direction.ts'
 import type { EvaluationStatus } from '../federated-round/results.ts'
@@ -47,11 +48,6 @@ export function toBestDetails({
   }
 }
 
-function shorten(name: string): string {
-  if (name.length <= MAX_CLASS_NAME_LENGTH) return name
-  return `${name.slice(0, MAX_CLASS_NAME_LENGTH - 1).toWellFormed()}…`
-}
-
 /** Drops the groups if the result is too large, and then columns from the end. */
 export function toRecordedStatistics({
   zones = [],
@@ -71,3 +67,5 @@ export function toRecordedStatistics({
     ...(kept.length < columns.length && { omittedColumns: columns.length - kept.length }),
   }
 }
+
+const shorten = (name: string): string => truncate(name, MAX_CLASS_NAME_LENGTH, { wellFormed: true })

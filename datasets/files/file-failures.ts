@@ -1,6 +1,7 @@
 // Combines the read errors of all files into one error. Tolerates a few files that have no usable rows.
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
+import { andMore } from '#lib/text/shorten.ts'
 import type { DataFile, DataFiles } from './list-files.ts'
 import { getBadRowLimit } from '../table/problems.ts'
 import { MismatchError, NoRowsError, UnreadableError } from '../table/errors.ts'
@@ -43,12 +44,14 @@ export class FileFailures {
   addSkippedTo(listed: DataFiles): DataFiles {
     const [first, ...others] = this.#empty
     if (!first) return listed
-    const more = others.length > 0 ? ` and ${others.length} more` : ''
     const rows = this.#empty.map(({ error }) => error.skipped)
     return {
       ...listed,
       skipped: sumSkipped([listed.skipped, { emptyFile: rows.length }, ...rows]),
-      notes: [...listed.notes, `${first.title}${more}: skipped because it ends before its first usable row`],
+      notes: [
+        ...listed.notes,
+        `${first.title}${andMore(others.length)}: skipped because it ends before its first usable row`,
+      ],
     }
   }
 }

@@ -3,6 +3,7 @@ import { UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { sumBy } from '#lib/sum.ts'
+import { andMore } from '#lib/text/shorten.ts'
 import { GroupNumbers, type RowKeys } from '../table/row-keys.ts'
 import { FileFailures } from './file-failures.ts'
 import { type DataFile, type DataFiles, listFiles } from './list-files.ts'
@@ -107,7 +108,7 @@ function mergeNotes(parts: readonly Part[]): string[] {
   const similar = Map.groupBy(all, ({ note }) => note.replaceAll(/\b(line|row) \d+/g, '$1'))
   return [...similar.values()].map((notes) => {
     const more = new Set(notes.map(({ title }) => title)).size - 1
-    return `${notes[0]?.title}${more > 0 ? ` and ${more} more` : ''}: ${notes[0]?.note}`
+    return `${notes[0]?.title}${andMore(more)}: ${notes[0]?.note}`
   })
 }
 

@@ -1,4 +1,5 @@
 // Error messages for invalid cells. Messages leave the node, so they may quote manifest names but no cell.
+import { truncate } from '#lib/text/shorten.ts'
 import { MISSING_MARKER } from './missing.ts'
 
 /** In all messages, "the data set" is the data set entry of the DeviceProfile. */
@@ -71,5 +72,5 @@ function countClasses(classes: ReadonlyMap<string, number>): number {
 
 /** Use only for names from a manifest. */
 export function quote(name: string): string {
-  return JSON.stringify(name.length > 80 ? `${name.slice(0, 80)}…` : name)
+  return JSON.stringify(truncate(name, 80, { keep: 80 }))
 }

@@ -1,4 +1,5 @@
 // Finds the columns that the manifests name, tolerating differences in case, spacing and Unicode form.
+import { formatList } from '#lib/text/shorten.ts'
 import { listKeyColumns } from './row-keys.ts'
 import type { ModelColumns, TableSettings } from './settings.ts'
 import { quote } from './diagnosis.ts'
@@ -51,10 +52,9 @@ export function renameColumns(
 
 /** Returns the start of an error message, such as `label column "y" is`. */
 export function describeMissing(missing: readonly string[], { labelColumns }: ModelColumns): string {
-  const names = missing.slice(0, MAX_NAMES).map(quote).join(', ')
-  const more = missing.length > MAX_NAMES ? ` and ${missing.length - MAX_NAMES} more` : ''
+  const names = formatList(missing.map(quote), MAX_NAMES)
   const kind = new Set(missing).isSubsetOf(new Set(labelColumns)) ? 'label column' : 'column'
-  return missing.length === 1 ? `${kind} ${names} is` : `${kind}s ${names}${more} are`
+  return missing.length === 1 ? `${kind} ${names} is` : `${kind}s ${names} are`
 }
 
 function isSameName(one: string, other: string): boolean {

@@ -1,5 +1,6 @@
 // Pivots long form (time, tag, value) into a wide table. Each tag becomes a column, and each (group, time) pair becomes
 // a row. Missing values are NaN: nothing is interpolated or carried forward.
+import { formatList } from '#lib/text/shorten.ts'
 import type { Rows } from '../table/table.ts'
 import type { TableSettings } from '../table/settings.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
@@ -76,9 +77,8 @@ function checkTags(long: Rows, settings: PivotSettings): void {
   const tags = listTags(long.labels.length > 0 ? { ...settings, labelColumns: [] } : settings)
   const absent = tags.filter((name, index) => !found.has(index) && !optional.has(name))
   if (absent.length === 0) return
-  const more = absent.length > MAX_NAMES ? ` and ${absent.length - MAX_NAMES} more` : ''
-  const names = absent.slice(0, MAX_NAMES).map(quote).join(', ')
-  const message = `column ${quote(settings.longForm.tagColumn)} has no tag ${names}${more}; use the data set's rename to map tags to the expected names`
+  const names = formatList(absent.map(quote), MAX_NAMES)
+  const message = `column ${quote(settings.longForm.tagColumn)} has no tag ${names}; use the data set's rename to map tags to the expected names`
   throw new MismatchError(message)
 }
 

@@ -2,6 +2,7 @@
 // name or text could contain data.
 import * as z from 'zod'
 
+import { formatList } from '#lib/text/shorten.ts'
 import { MAX_METRIC } from '../coordinator/updates/bounds.ts'
 import { withhold } from '../metrics/accumulator.ts'
 import type { EvaluationSettings } from '../metrics/settings.ts'
@@ -154,10 +155,8 @@ function assertFiniteModel(report: MetricsReport, trainer: Pick<TrainerSettings,
 }
 
 function quoteNames(names: readonly string[]): string {
-  const quoted = names
-    .slice(0, MAX_QUOTED_NAMES)
-    .map((name) => JSON.stringify(name.slice(0, MAX_QUOTED_LENGTH)))
-  return [...quoted, ...(names.length > quoted.length ? ['...'] : [])].join(', ')
+  const quoted = names.map((name) => JSON.stringify(name.slice(0, MAX_QUOTED_LENGTH)))
+  return formatList(quoted, MAX_QUOTED_NAMES, '...')
 }
 
 /** The declared metrics that the result has, in the order of their declaration. */

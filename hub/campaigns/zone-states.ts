@@ -4,6 +4,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { isProtected } from '#federation/coordinator/plan/protection.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
+import { formatList } from '#lib/text/shorten.ts'
 
 const MAX_NAMED_NODES = 5
 
@@ -61,7 +62,6 @@ function getZoneProblem(
   const canOverride = problemReason === '' || problemReason === 'QuorumNotReached'
   if (!canOverride || nodes.length === 0) return { problemReason, problemMessage }
   const address = controllers.getEndpoint(zone)?.address ?? ''
-  const more = nodes.length > MAX_NAMED_NODES ? ` and ${nodes.length - MAX_NAMED_NODES} more` : ''
-  const message = `nodes that cannot reach ${address} fell back to the hub: ${nodes.slice(0, MAX_NAMED_NODES).join(', ')}${more}`
+  const message = `nodes that cannot reach ${address} fell back to the hub: ${formatList(nodes, MAX_NAMED_NODES)}`
   return { problemReason: 'Unreachable', problemMessage: message }
 }

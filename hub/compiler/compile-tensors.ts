@@ -4,6 +4,7 @@ import type { CompiledTraining, CompileSettings } from '#federation/coordinator/
 import { collectLargeGarbage } from '#lib/process/memory.ts'
 import { listPieces } from '#lib/safetensors/file.ts'
 import { toBytes } from '#lib/safetensors/floats.ts'
+import { andMore } from '#lib/text/shorten.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { listUnlearnedScales } from '#training/data/data.ts'
 import { ModelError } from '#training/errors.ts'
@@ -44,7 +45,7 @@ const STALE_THRESHOLD =
 function assertScalesLearned(bytes: Uint8Array, data: string | undefined): void {
   const [first, ...others] = data === undefined ? [] : listUnlearnedScales(bytes, data)
   if (first === undefined) return
-  const names = others.length === 0 ? first : `${first} and ${others.length} more`
+  const names = first + andMore(others.length)
   throw new ModelError(
     `scale Standard and missing Mean (${names}) need a survey of the data, which a container trainer does not ` +
       'run; declare the Fixed numbers that the trainer uses in the EdgeModel, or scale inside the model',

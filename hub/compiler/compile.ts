@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import type { CompiledTraining, CompileSettings } from '#federation/coordinator/compiler.ts'
 import { collectLargeGarbage } from '#lib/process/memory.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import { compileForPod, estimateEvaluationPod, type PodModel } from '#training/compiler/memory/pod.ts'
 import { localRanges } from '#training/local-ranges.ts'
 import { assertNoRunningStatistics, FREEZE_STATISTICS } from '#training/compiler/privacy.ts'
@@ -55,9 +56,6 @@ export async function compile(
   }
 }
 
-const formatNames = ([first = '', ...others]: readonly string[]): string =>
-  others.length === 0 ? first : `${first} and ${others.length} more`
-
 function warnOfCoarseScales({ data, columns, labels }: NonNullable<CompileSettings['survey']>): string[] {
   const names = listSurveyedColumns(data)
     .filter(({ place }) => columns[place]?.coarseNodes)
@@ -65,7 +63,7 @@ function warnOfCoarseScales({ data, columns, labels }: NonNullable<CompileSettin
   if (labels?.[0]?.coarseNodes) names.push('the label')
   if (names.length === 0) return []
   return [
-    `the survey has only a coarse mean and deviation for ${formatNames(names)}, because the exact ones would reveal ` +
+    `the survey has only a coarse mean and deviation for ${formatList(names, 1)}, because the exact ones would reveal ` +
       'a cell; check the data for outliers, or declare Fixed numbers in the EdgeModel',
   ]
 }
@@ -73,7 +71,7 @@ function warnOfCoarseScales({ data, columns, labels }: NonNullable<CompileSettin
 function warnOfUnlearnedScales(names: readonly string[]): string[] {
   if (names.length === 0) return []
   return [
-    `no campaign has learned scale Standard or missing Mean for this version (${formatNames(names)}), so it is evaluated on ` +
+    `no campaign has learned scale Standard or missing Mean for this version (${formatList(names, 1)}), so it is evaluated on ` +
       'unscaled values, with 0 for missing ones; train it first, or declare Fixed numbers',
   ]
 }

@@ -2,7 +2,7 @@
 import { RolloutState, type StepNode } from '#federation/wire/generated/tributary.ts'
 import { hasFailed } from './planner/rejection.ts'
 import type { FleetView } from './fleet-view.ts'
-import { formatNodes, formatList, type Plan } from './planner/types.ts'
+import { formatNodes, formatSome, type Plan } from './planner/types.ts'
 import {
   findPreviousStable,
   findRollback,
@@ -133,9 +133,9 @@ function explainConfirmationWait(
   if (!rules.confirm || older.length + fetched.length < names.length) return undefined
   const parts = [
     plan.message,
-    ...(fetched.length > 0 ? [`waiting for confirmation on ${formatList(fetched)}`] : []),
+    ...(fetched.length > 0 ? [`waiting for confirmation on ${formatSome(fetched)}`] : []),
     ...(older.length > 0
-      ? [`upgrade the agents on ${formatList(older)}: they do not support confirmation`]
+      ? [`upgrade the agents on ${formatSome(older)}: they do not support confirmation`]
       : []),
   ]
   return { reason: 'AwaitingConfirmation', message: parts.join('; ') }

@@ -1,6 +1,7 @@
 // Detects serving-name conflicts. Agents serve a model as `<namespace>.<name>`, and also as `<name>` if that is unique
 // on the node. One team's new model can thus break another team's clients. Both models get a condition. Pure.
 import { type NamedModel, qualifiedName } from '#federation/model-name.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import type { ConditionInput } from '../runtime/conditions.ts'
 import { selectNodes } from '../runtime/nodes.ts'
 import type { NodeView } from '../runtime/types.ts'
@@ -26,7 +27,6 @@ export function buildNameConflictConditions(
   )
   if (others.length === 0) return []
   const names = others.map(qualifiedName).sort()
-  const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''
-  const message = `nodes of this model also serve ${names.slice(0, MAX_LISTED).join(', ')}${more}; clients must use qualified names, here ${qualifiedName(model)}`
+  const message = `nodes of this model also serve ${formatList(names, MAX_LISTED)}; clients must use qualified names, here ${qualifiedName(model)}`
   return [{ type: 'ShortNameAmbiguous', status: 'True', reason: 'NameConflict', message }]
 }

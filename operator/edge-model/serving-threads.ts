@@ -1,4 +1,5 @@
 // Reports whether the agents compute on as many threads as spec.serving.threads requests. Pure.
+import { formatList } from '#lib/text/shorten.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import type { NodeView } from '../runtime/types.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
@@ -33,7 +34,7 @@ function evaluateThreads(wanted: number, state: ModelState, serving: readonly No
     .sort()
   const counts = `${loaded.length - others.length} of ${loaded.length} agents with a loaded version have threads: ${wanted}`
   if (others.length === 0) return { status: 'True', reason: 'ThreadsApplied', message: counts }
-  const listed = others.slice(0, MAX_LISTED).join(', ') + (others.length > MAX_LISTED ? ', …' : '')
+  const listed = formatList(others, MAX_LISTED, '…')
   const causes =
     'such an agent is still reloading, has fewer CPUs, or runs an older release (as may its fetcher)'
   return { status: 'False', reason: 'ThreadsDiffer', message: `${counts}; ${listed}; ${causes}` }

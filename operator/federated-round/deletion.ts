@@ -2,6 +2,7 @@
 // nodes. Waits only briefly for the hub, because orphan cleanup removes any leftover hub data later.
 import { FINALIZER } from '#crds/common/names.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import { buildCommonStatus, formatTimestamp } from '../runtime/conditions.ts'
 import type { ConditionInput } from '../runtime/conditions.ts'
 import type { PodView } from '../runtime/types.ts'
@@ -101,8 +102,7 @@ function formatPods(observed: Observation): string {
       const where = node && node.ready !== 'True' ? `, unreachable since ${node.readySince}` : ''
       return `${pod.name} (node ${pod.node}${where})`
     })
-  const rest = names.length - MAX_LISTED_PODS
-  return names.slice(0, MAX_LISTED_PODS).join(', ') + (rest > 0 ? ` and ${rest} more` : '')
+  return formatList(names, MAX_LISTED_PODS)
 }
 
 /** Keeps the last status and marks the campaign as Deleting. */

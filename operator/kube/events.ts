@@ -5,6 +5,7 @@ import { SerialQueue } from '#lib/serial-queue.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import type { Clock } from '#lib/clock.ts'
 import { createHash } from 'node:crypto'
+import { truncateBytes } from '#lib/text/shorten.ts'
 import type { KubeClient } from './api.ts'
 import { ApiError } from './errors.ts'
 import { formatMicroTime } from './lease-record.ts'
@@ -225,12 +226,4 @@ async function createOrGet(client: KubeClient, event: Event): Promise<Event | un
 
 function isTransient({ status, reason }: ApiError): boolean {
   return (status === 0 && reason !== 'NotLeader' && reason !== 'Aborted') || status === 429 || status >= 500
-}
-
-/** Truncates at a UTF-8 character boundary and appends an ellipsis. */
-function truncateBytes(text: string, maxBytes: number): string {
-  if (Buffer.byteLength(text) <= maxBytes) return text
-  const available = maxBytes - Buffer.byteLength('…')
-  const bytes = Buffer.from(text).subarray(0, available)
-  return `${bytes.toString('utf8').replace(/\uFFFD+$/, '')}…`
 }

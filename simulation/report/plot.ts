@@ -1,4 +1,5 @@
 // Plots each campaign's metric as SVG.
+import { truncate } from '#lib/text/shorten.ts'
 import { chooseCurves } from './curves.ts'
 import { getNotice } from './notice.ts'
 import type { RunResult } from '../engine/engine.ts'
@@ -86,7 +87,7 @@ function renderLine({ name, points }: Line, index: number, { x, y }: { x: Axis; 
   return [
     `<polyline points="${places.join(' ')}" fill="none" stroke="${color}" stroke-width="2"/>`,
     `<rect x="${column}" y="${row - 9}" width="14" height="4" fill="${color}"/>`,
-    renderText(column + 20, row - 2, name.length > 22 ? `${name.slice(0, 21)}…` : name, 'start'),
+    renderText(column + 20, row - 2, truncate(name, 22), 'start'),
   ]
 }
 

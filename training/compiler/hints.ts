@@ -1,4 +1,5 @@
 /* Warns if a model will train differently than in its original framework, and suggests export settings. */
+import { formatList } from '#lib/text/shorten.ts'
 import { isGeneratedName } from '../onnx/exporter-metadata.ts'
 import type { FrameworkNames } from '../onnx/framework-names.ts'
 import { quote, type TensorValue } from '../graph/graph.ts'
@@ -234,9 +235,4 @@ function droppedHints(model: Model, all: readonly ModelParameter[], names: Frame
   ]
 }
 
-const MAX_LISTED = 5
-
-function formatNames(names: readonly string[]): string {
-  const first = names.slice(0, MAX_LISTED).map(quote).join(', ')
-  return names.length > MAX_LISTED ? `${first} and ${names.length - MAX_LISTED} more` : first
-}
+const formatNames = (names: readonly string[]): string => formatList(names.map(quote), 5)

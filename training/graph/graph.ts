@@ -1,3 +1,5 @@
+import { truncate } from '#lib/text/shorten.ts'
+
 /* The graph IR, as plain values. Value names are unique and nodes are topologically sorted. */
 /** The typed array that ONNX Runtime uses for each element type. float64 occurs only in compile-time constants. */
 export const TENSOR_ARRAYS = {
@@ -194,7 +196,7 @@ export function describeNode(node: Node): string {
 
 /** Quotes untrusted text for display, truncating it and escaping control characters. */
 export function quote(text: string): string {
-  return JSON.stringify(text.length > 80 ? `${text.slice(0, 77)}...` : text)
+  return JSON.stringify(truncate(text, 80, { ellipsis: '...' }))
 }
 
 /** Allocates zeros in the typed array that ONNX Runtime expects for this element type. */

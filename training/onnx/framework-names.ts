@@ -2,6 +2,7 @@
  * Recovers the framework's parameter names, so that `body.*` selects the same weights as in the framework. If an
  * exporter renamed a weight (`val_0`), its name is found from the metadata or from the layer that uses it.
  */
+import { formatList } from '#lib/text/shorten.ts'
 import { isGeneratedName, parseLayerName } from './exporter-metadata.ts'
 import { type Node, quote, RECURRENT } from '../graph/graph.ts'
 import type { Model } from './read.ts'
@@ -194,12 +195,8 @@ export function summarizeNames(names: readonly string[]): string {
   const depths = Math.max(0, ...names.map((name) => name.split('.').length))
   for (let depth = depths; depth > 0; depth--) {
     const found = new Set(names.map((name) => truncateName(name, depth)))
-    if (found.size <= MAX_LISTED_NAMES || depth === 1) {
-      return (
-        [...found].slice(0, MAX_LISTED_NAMES).map(quote).join(', ') +
-        (found.size > MAX_LISTED_NAMES ? ', …' : '')
-      )
-    }
+    if (found.size <= MAX_LISTED_NAMES || depth === 1)
+      return formatList([...found].map(quote), MAX_LISTED_NAMES, '…')
   }
   return 'no trainable parameters'
 }

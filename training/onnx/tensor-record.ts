@@ -5,6 +5,7 @@
 import type { ModelProto } from 'onnx-buf'
 import * as z from 'zod'
 
+import { formatList } from '#lib/text/shorten.ts'
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
 import { findLossGraph } from './loss-graph.ts'
@@ -102,8 +103,7 @@ export function invalidRecordError(problem: string): ModelError {
 
 /** Returns, for example, `"a", "b", "c" and 2 more`. */
 export function listExamples(names: readonly string[]): string {
-  const shown = names.slice(0, MAX_EXAMPLES).map(quote).join(', ')
-  return names.length > MAX_EXAMPLES ? `${shown} and ${names.length - MAX_EXAMPLES} more` : shown
+  return formatList(names.map(quote), MAX_EXAMPLES)
 }
 
 export function findDuplicates(names: readonly string[]): string[] {

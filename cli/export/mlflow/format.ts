@@ -1,7 +1,7 @@
 // The messages of an export to MLflow.
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { countOf } from '#insights/diagnosis/symptom.ts'
-import { formatList } from '../../output/findings.ts'
+import { formatList, truncate } from '#lib/text/shorten.ts'
 import type { Limits } from './limits.ts'
 import { CHANGED_PREFIX, type SyncReport } from './sync.ts'
 
@@ -43,7 +43,6 @@ export function listNotes({ result, changedParams, duplicates }: SyncReport, lim
 }
 
 export function listExamples(items: readonly string[]): string {
-  const shorten = (item: string): string =>
-    item.length > MAX_EXAMPLE_LENGTH ? `${item.slice(0, MAX_EXAMPLE_LENGTH)}…` : item
-  return formatList(items.map(shorten), MAX_EXAMPLES)
+  const shown = items.map((item) => truncate(item, MAX_EXAMPLE_LENGTH, { keep: MAX_EXAMPLE_LENGTH }))
+  return formatList(shown, MAX_EXAMPLES)
 }

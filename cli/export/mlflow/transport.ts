@@ -4,6 +4,7 @@ import * as z from 'zod'
 import type { HttpRequest, HttpResponse, Send } from '#federation/storage/http/client.ts'
 import { tryParseJson } from '#federation/storage/oci/responses.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { truncate } from '#lib/text/shorten.ts'
 import type { Connection } from './connection.ts'
 
 const API_PATH = '/api/2.0/mlflow/'
@@ -151,5 +152,5 @@ function explainRedirect({ url, secrets }: Connection, location: string, login: 
 
 function quote(text: string, secrets: readonly string[]): string {
   const redacted = secrets.reduce((rest, secret) => rest.replaceAll(secret, '[redacted]'), text)
-  return redacted.length > MAX_QUOTED_LENGTH ? `${redacted.slice(0, MAX_QUOTED_LENGTH)}…` : redacted
+  return truncate(redacted, MAX_QUOTED_LENGTH, { keep: MAX_QUOTED_LENGTH })
 }

@@ -22,6 +22,7 @@ import {
   type Series,
 } from '#dashboard/display/chart.ts'
 import { getSeriesColor, PALETTES, type Scheme } from '#dashboard/display/palette.ts'
+import { truncateMiddle } from '#lib/text/shorten.ts'
 import { ERROR_BARS, fitErrorBars } from './error-bars.ts'
 
 Chart.register(
@@ -201,7 +202,4 @@ function chooseTimeStep({ series }: ChartSpec): number {
 }
 
 /** A canvas does not wrap text. The legend and the table have the full name. */
-function shorten(label: string): string {
-  const half = MAX_LABEL_LENGTH / 2
-  return label.length > MAX_LABEL_LENGTH ? `${label.slice(0, half - 1)}…${label.slice(-half)}` : label
-}
+const shorten = (label: string): string => truncateMiddle(label, MAX_LABEL_LENGTH)

@@ -1,4 +1,5 @@
 // Labels each file with the name of one of its directories. Names that are not classes are counted, never quoted.
+import { formatList } from '#lib/text/shorten.ts'
 import type { DatasetConfiguration } from '../../configuration.ts'
 import { Classes } from '../../table/classes.ts'
 import { quote } from '../../table/diagnosis.ts'
@@ -84,8 +85,7 @@ function suggestLevel({ files }: Folder, parse: ParseLabel, labeled: number): st
 
 function noClassesError({ files, configuration }: Folder, level: number, hint?: string): MismatchError {
   const { labelClasses = [] } = configuration
-  const shown = labelClasses.slice(0, MAX_QUOTED_CLASSES).map(quote).join(', ')
-  const expected = `a class (${shown}${labelClasses.length > MAX_QUOTED_CLASSES ? ', …' : ''})`
+  const expected = `a class (${formatList(labelClasses.map(quote), MAX_QUOTED_CLASSES, '…')})`
   return new MismatchError(
     `it has ${formatCount(files.count, 'file')}, but none in a directory at level ${level} whose name is ${expected}; ${hint ?? LIST_CLASSES}`,
   )

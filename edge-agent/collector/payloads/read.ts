@@ -1,4 +1,5 @@
 // Extracts readings (device, timestamp, values) from a message. Unusable messages and values are counted by reason.
+import { formatList } from '#lib/text/shorten.ts'
 import type { Property, Sensor } from '../configuration.ts'
 import { PayloadError, getField, hasFields, hasPath, toPropertyValue } from './fields.ts'
 import { AssumedUtcTracker } from './assumed-utc.ts'
@@ -61,8 +62,7 @@ export class MessageReader {
     this.#sensor = sensor
     this.#node = node
     const fields = sensor.properties.map(({ name, field = name }) => field)
-    const more = fields.length > MAX_LISTED_FIELDS ? ', …' : ''
-    this.#unrelatedDetail = `message has none of the properties (${fields.slice(0, MAX_LISTED_FIELDS).join(', ')}${more})`
+    this.#unrelatedDetail = `message has none of the properties (${formatList(fields, MAX_LISTED_FIELDS, '…')})`
     this.#topic = parseTopicTemplate(sensor.mqtt?.topic ?? '', node)
     this.#skip = skip
     this.#decode = createDecoder({ sensor, skip })

@@ -2,6 +2,7 @@
 import { type DatasetTwins, type DevicePrediction, TwinUpdate } from '#federation/wire/generated/tributary.ts'
 import { TWIN_LIMITS } from '#federation/wire/reports/twins.ts'
 
+import { truncate } from '#lib/text/shorten.ts'
 import type { DeviceUpdate, Outgoing, ReportLoop } from './report-loop.ts'
 
 /** A field's tag and length. */
@@ -70,6 +71,4 @@ function toWirePrediction(
 const measure = (texts: readonly string[]): number =>
   texts.reduce((sum, text) => sum + FIELD_BYTES + Buffer.byteLength(text), 0)
 
-function shorten(text: string): string {
-  return text.length > TWIN_LIMITS.text ? `${text.slice(0, TWIN_LIMITS.text - 1).toWellFormed()}…` : text
-}
+const shorten = (text: string): string => truncate(text, TWIN_LIMITS.text, { wellFormed: true })

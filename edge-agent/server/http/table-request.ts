@@ -1,4 +1,5 @@
 // Converts a table request to model inputs. KServe and MLServer clients send tables as one tensor per column.
+import { formatList } from '#lib/text/shorten.ts'
 import type { DescribedColumn } from '#training/data/data-description.ts'
 
 import { Classes } from '#datasets/table/classes.ts'
@@ -114,12 +115,7 @@ function indexByColumn(
   return tensors
 }
 
-const MAX_LISTED_NAMES = 20
-
-export function formatNames(names: readonly string[]): string {
-  const more = names.length > MAX_LISTED_NAMES ? ` and ${names.length - MAX_LISTED_NAMES} more` : ''
-  return `${names.slice(0, MAX_LISTED_NAMES).join(', ')}${more}`
-}
+export const formatNames = (names: readonly string[]): string => formatList(names, 20)
 
 const quoteName = (column: DescribedColumn | undefined): string => JSON.stringify(column?.name)
 

@@ -4,6 +4,7 @@ import type { TensorDescriptor } from '#federation/trainer/descriptor.ts'
 import { isFloatDtype } from '#lib/safetensors/floats.ts'
 import type { TensorInfo } from '#lib/safetensors/header.ts'
 
+import { formatList } from '#lib/text/shorten.ts'
 import { InvalidResultError } from './failures.ts'
 
 export interface Match<Tensor> {
@@ -65,6 +66,6 @@ function checkFloat({ name, dtype }: TensorInfo): void {
 }
 
 export function listNames(names: readonly string[]): string {
-  const shown = names.slice(0, MAX_LISTED).map((name) => name.slice(0, 100))
-  return [...shown, ...(names.length > MAX_LISTED ? ['…'] : [])].join(', ')
+  const shown = names.map((name) => name.slice(0, 100))
+  return formatList(shown, MAX_LISTED, '…')
 }

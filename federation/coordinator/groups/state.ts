@@ -2,6 +2,7 @@
 import { getThreshold } from '#federation/privacy/masking/group.ts'
 import { MAX_GROUP_MEMBERS } from '#federation/privacy/settings.ts'
 import type { MaskingState } from '#federation/wire/generated/tributary.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { listReady, listUngrouped } from '../campaign/grouped-nodes.ts'
 import type { Round } from '../campaign/round.ts'
@@ -39,7 +40,10 @@ export function describeMasking(campaign: Campaign, round: Round): MaskingState 
 function describeGroup({ record: { state, group, problem }, responses, nodes }: StoredGroup): string {
   const subject = `a group of ${group.members.length}`
   const listMissing = (from: ReadonlyMap<string, unknown>) =>
-    listNames(nodes.filter((node) => !from.has(node)))
+    formatList(
+      nodes.filter((node) => !from.has(node)),
+      MAX_NAMES,
+    )
   if (state === 'Sharing') return `${subject} is waiting for the shares of ${listMissing(responses.shares)}`
   if (state === 'Sending') {
     return responses.update.size < nodes.length
@@ -56,7 +60,9 @@ function describeUngrouped(campaign: Campaign, round: Round, minMembers: number)
   const ungrouped = listUngrouped(campaign, round)
   if (ungrouped.length === 0) return []
   if (ungrouped.length < minMembers)
-    return [`too few nodes are left for a group of ${minMembers} (minMembers): ${listNames(ungrouped)}`]
+    return [
+      `too few nodes are left for a group of ${minMembers} (minMembers): ${formatList(ungrouped, MAX_NAMES)}`,
+    ]
   const ready = listReady(campaign, round).length
   const grouped = round.groups
     .all()
@@ -71,12 +77,7 @@ function describeUngrouped(campaign: Campaign, round: Round, minMembers: number)
   return [
     `${ready} of ${ungrouped.length} nodes are ready for a group, and at least ${needed} must be`,
     ...(uncertified.length > 0
-      ? [`the operator has not yet certified the key of ${listNames(uncertified)}`]
+      ? [`the operator has not yet certified the key of ${formatList(uncertified, MAX_NAMES)}`]
       : []),
   ]
-}
-
-function listNames(nodes: readonly string[]): string {
-  const more = nodes.length > MAX_NAMES ? ` and ${nodes.length - MAX_NAMES} more` : ''
-  return nodes.slice(0, MAX_NAMES).join(', ') + more
 }

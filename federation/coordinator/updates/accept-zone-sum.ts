@@ -1,6 +1,7 @@
 // Accepts a zone sum atomically, with one record for all members. The edge controller first offers the member list
 // (`answerOffer`). Acceptance repeats the checks under the campaign's lock.
 import { join } from 'node:path'
+import { formatList } from '#lib/text/shorten.ts'
 import { fencedError } from '../campaign/authorization.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { offerDigest, sumKey } from '../campaign/sum-members.ts'
@@ -112,11 +113,9 @@ export function placeSum(campaign: Campaign, round: Round, members: readonly Mem
 }
 
 export function membersCountedError(counted: readonly string[]): RequestError {
-  const names = counted.slice(0, 10).join(', ')
-  const more = counted.length > 10 ? ` and ${counted.length - 10} more` : ''
   return new RequestError(
     'conflict',
     MEMBERS_COUNTED,
-    `${names}${more} already counted: offer again without them`,
+    `${formatList(counted, 10)} already counted: offer again without them`,
   )
 }

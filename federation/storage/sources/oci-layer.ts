@@ -1,5 +1,6 @@
 // Decides which part of an OCI artifact is the model. It never guesses among several.
 import * as z from 'zod'
+import { formatList } from '#lib/text/shorten.ts'
 import { SourceError } from './source.ts'
 
 const Descriptor = z.object({
@@ -87,10 +88,8 @@ function list(
   descriptors: readonly Descriptor[],
   name: (descriptor: Descriptor) => string | undefined,
 ): string {
-  const names = descriptors
-    .slice(0, MAX_LISTED)
-    .map((each) => JSON.stringify(name(each)?.slice(0, 100) ?? each.digest))
-  return [...names, ...(descriptors.length > MAX_LISTED ? ['...'] : [])].join(', ')
+  const names = descriptors.map((each) => JSON.stringify(name(each)?.slice(0, 100) ?? each.digest))
+  return formatList(names, MAX_LISTED, '...')
 }
 
 function unsupported(message: string): SourceError {

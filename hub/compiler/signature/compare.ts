@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import type { CompareParts, Comparison } from '#federation/coordinator/compiler.ts'
 import { collectLargeGarbage } from '#lib/process/memory.ts'
+import { formatClauses } from '#lib/text/shorten.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { listUnlearnedScales } from '#training/data/data.ts'
 import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
@@ -19,13 +20,14 @@ export async function compare(parts: CompareParts, output: WriteOutput): Promise
   const next = await readSignature(parts.next)
   collectLargeGarbage()
   const differences = listDifferences(current, next)
-  if (next.format !== 'ONNX') return differences.length > 0 ? { differences: summarize(differences) } : {}
+  if (next.format !== 'ONNX')
+    return differences.length > 0 ? { differences: formatClauses(differences, MAX_LISTED) } : {}
   const bytes = await readFile(parts.next)
   if (differences.length === 0) return { warning: describeUnlearned(bytes, parts.data) }
   // Training removes a model's own loss and label inputs, so the next file from the same exporter has more of both.
   const detached = withDetachedLoss(bytes)
   if (detached === bytes || listDifferences(current, readOnnxSignature(detached)).length > 0)
-    return { differences: summarize(differences) }
+    return { differences: formatClauses(differences, MAX_LISTED) }
   return { adapted: await output(detached), warning: describeUnlearned(bytes, parts.data) }
 }
 
@@ -39,13 +41,8 @@ function describeUnlearned(model: Uint8Array, data: string): string | undefined 
   const scales = getDataNeedingSurvey(data) === undefined ? [] : listUnlearnedScales(model, data)
   const anomaly = descriptionIn(model)?.anomaly
   const lacks = [
-    ...(scales.length > 0 ? [`no learned scale for ${summarize(scales, ', ')}`] : []),
+    ...(scales.length > 0 ? [`no learned scale for ${formatClauses(scales, MAX_LISTED, ', ')}`] : []),
     ...(anomaly && anomaly.threshold === undefined ? ['no anomaly threshold'] : []),
   ]
   return lacks.length > 0 ? `the file has ${lacks.join(' and ')} until a campaign trains it` : undefined
-}
-
-function summarize(items: readonly string[], separator = '; '): string {
-  const more = items.length > MAX_LISTED ? [`and ${items.length - MAX_LISTED} more`] : []
-  return [...items.slice(0, MAX_LISTED), ...more].join(separator)
 }

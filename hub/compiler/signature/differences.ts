@@ -1,4 +1,5 @@
 // Lists why the clients of one model file could not use another. Each difference describes the new file first. Pure.
+import { truncate } from '#lib/text/shorten.ts'
 import type { DataDescription } from '#training/data/data-description.ts'
 import type { Signature, TensorSignature } from './signature.ts'
 
@@ -80,5 +81,5 @@ function format(value: unknown): string {
 }
 
 function shorten(text: string): string {
-  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}...` : text
+  return truncate(text, MAX_VALUE_LENGTH, { keep: MAX_VALUE_LENGTH, ellipsis: '...' })
 }

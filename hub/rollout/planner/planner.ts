@@ -9,7 +9,7 @@
 //   node ahead of the rollout        keeps its version and is excluded from the steps
 import { findRejection, hasFailed, type StepEvidence } from './rejection.ts'
 import { toGateRecord } from './gate-record.ts'
-import { formatNodes, formatList, type Plan, type PlannerInput } from './types.ts'
+import { formatNodes, formatSome, type Plan, type PlannerInput } from './types.ts'
 import {
   type Candidate,
   completeRollout,
@@ -84,7 +84,7 @@ function planPinned(input: PlannerInput, progress: Progress, pin: number): Plan 
   const plan = planIdle({ ...input, spec: { ...spec, paused: false } }, { ...progress, refused: [] })
   const reason = plan.reason === 'AllAgentsUpdated' ? 'Pinned' : plan.reason
   const waiting = listQueuedVersions(versions, progress)
-  const note = waiting.length > 0 ? `; versions blocked by the pin: ${formatList(waiting.toReversed())}` : ''
+  const note = waiting.length > 0 ? `; versions blocked by the pin: ${formatSome(waiting.toReversed())}` : ''
   return { ...plan, progress, reason, message: plan.message + note }
 }
 

@@ -2,7 +2,7 @@
 // the candidate block the step but never cause a rejection. Pure.
 import { describeGateValue } from '#crds/edge-model/gate-value.ts'
 import { toGateRecord, type EvaluatedGate } from './gate-record.ts'
-import { formatNodes, formatList, type RolloutSpec } from './types.ts'
+import { formatNodes, formatSome, type RolloutSpec } from './types.ts'
 import type { Candidate, Rejection } from './progress.ts'
 import { resolveCount, type FleetNode } from './step-nodes.ts'
 
@@ -51,14 +51,14 @@ export function findRejection(evidence: StepEvidence): Omit<Rejection, 'version'
   if (failed && !isReconnecting(evidence)) {
     const { metric, value = 0, total, limit = '' } = toGateRecord(failed)
     const { failedNodes } = failed.result
-    const nodes = failedNodes.length > 0 ? formatList(failedNodes.toSorted()) : formatNodes(connected)
+    const nodes = failedNodes.length > 0 ? formatSome(failedNodes.toSorted()) : formatNodes(connected)
     const figure = `measured ${describeGateValue(metric, value)} over ${total} answers, required ${limit}`
     const message = `version ${version} failed ${metric} on ${nodes}: ${figure}`
     return { reason: 'GateFailed', gate: metric, message }
   }
   const failures = describeFailures(evidence)
   if (failures.length <= getFailureBudget(evidence)) return undefined
-  const nodes = `${failures.length} ${failures.length === 1 ? 'node' : 'nodes'} (${formatList(failures)})`
+  const nodes = `${failures.length} ${failures.length === 1 ? 'node' : 'nodes'} (${formatSome(failures)})`
   const message = `version ${version} failed on ${nodes}; maxFailedNodes is ${spec.maxFailedNodes}`
   return { reason: 'NodesFailed', message }
 }

@@ -6,7 +6,7 @@ import {
   getFailureBudget,
   type StepEvidence,
 } from './rejection.ts'
-import { formatNodes, formatList, type Reason } from './types.ts'
+import { formatNodes, formatSome, type Reason } from './types.ts'
 import { isBlocked, type FleetNode } from './step-nodes.ts'
 
 export interface StepWait {
@@ -70,7 +70,7 @@ function explainAbsence({ members, connected }: StepEvidence, lacking: readonly 
   if (members.length === 0) return ['the step has no eligible nodes']
   if (connected.length === 0) return [`not connected: ${formatNodes(members)}`]
   const problems = lacking.flatMap(({ name, problem }) => (problem ? `${name} (${problem.reason})` : []))
-  return problems.length > 0 ? [`waiting for ${formatList(problems.sort())}`] : []
+  return problems.length > 0 ? [`waiting for ${formatSome(problems.sort())}`] : []
 }
 
 function findResultWait(evidence: StepEvidence, count: string, nowMs: number): StepWait | undefined {

@@ -1,4 +1,5 @@
 // Input and output types of the planner, and list formatting for its messages.
+import { formatList } from '#lib/text/shorten.ts'
 import type { Gate, GateResult } from '../gates/gates.ts'
 import type { GateRecord, Progress } from './progress.ts'
 import type { FleetNode, CountOrPercent, Step } from './step-nodes.ts'
@@ -75,10 +76,7 @@ export interface Plan {
 const MAX_LISTED = 5
 
 /** Formats a list and truncates it, so that messages stay short in large fleets. */
-export function formatList(items: readonly (string | number)[]): string {
-  const more = items.length - MAX_LISTED
-  return items.slice(0, MAX_LISTED).join(', ') + (more > 0 ? ` and ${more} more` : '')
-}
+export const formatSome = (items: readonly (string | number)[]): string => formatList(items, MAX_LISTED)
 
 export const formatNodes = (nodes: readonly FleetNode[]): string =>
-  formatList(nodes.map(({ name }) => name).sort())
+  formatSome(nodes.map(({ name }) => name).sort())

@@ -1,6 +1,6 @@
 // Applies the user's requests in spec.rollout. Pin, abort and reject apply while they are in the spec. Retry and
 // promote apply once, so a leftover field cannot cause a loop. Requests without effect yield warnings. Pure.
-import { formatList, type PlannerInput, type VersionRequest, type RolloutSpec } from './types.ts'
+import { formatSome, type PlannerInput, type VersionRequest, type RolloutSpec } from './types.ts'
 import {
   completeRollout,
   isRejected,
@@ -89,7 +89,7 @@ function applyPin({ spec: { pin }, versions }: Input, progress: Progress): Progr
 }
 
 function describeMissing(versions: readonly number[]): string {
-  return `the model has no such version, only ${formatList(versions.toReversed())}`
+  return `the model has no such version, only ${formatSome(versions.toReversed())}`
 }
 
 function applyAbort({ versions, nowMs }: Input, progress: Progress, version: number): Outcome {

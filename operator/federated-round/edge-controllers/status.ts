@@ -1,6 +1,7 @@
 // Builds status.tiers and the ControllersAvailable condition. The condition also reports excess zones.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import type { ConditionInput, ConditionState } from '#operator/runtime/conditions.ts'
 import { hubUnreachable, truncate } from '#operator/runtime/conditions.ts'
 import type { Observation } from '../types.ts'
@@ -134,8 +135,8 @@ function evaluateAvailability(missing: ZoneStatus[]): Omit<ConditionState, 'mess
 
 function formatMissingZones(missing: ZoneStatus[]): string {
   if (missing.length === 0) return ''
-  const names = missing.slice(0, MAX_LISTED_ZONES).map(({ zone, state }) => `${zone} (${state})`)
-  return `; not working: ${names.join(', ')}${missing.length > MAX_LISTED_ZONES ? ` and ${missing.length - MAX_LISTED_ZONES} more` : ''}`
+  const names = missing.map(({ zone, state }) => `${zone} (${state})`)
+  return `; not working: ${formatList(names, MAX_LISTED_ZONES)}`
 }
 
 function formatExcessZones(count: number): string {

@@ -11,6 +11,7 @@ import { getBestMetric, getContainerTrainer, getTaskType } from '#crds/federated
 import { StatisticsStatus } from '#crds/federated-round/statistics.ts'
 import type { CampaignState, EvaluationSummary, NodeValue } from '#federation/wire/generated/tributary.ts'
 import { EvaluationDetails, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import { truncate } from '#operator/runtime/conditions.ts'
 import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
 import { findBestRound, findPublishedResult } from '../progress.ts'
@@ -127,9 +128,8 @@ function noteAbsentClasses(
   const present = new Set(classes.filter(({ support }) => support > 0).map(({ index }) => index))
   const absent = classNames.filter((_, index) => !present.has(index))
   if (absent.length === 0) return []
-  const more = absent.length > MAX_NAMED_CLASSES ? ` and ${absent.length - MAX_NAMED_CLASSES} more` : ''
   return [
-    `no evaluated sample has class ${absent.slice(0, MAX_NAMED_CLASSES).join(', ')}${more}, so the model may not ` +
+    `no evaluated sample has class ${formatList(absent, MAX_NAMED_CLASSES)}, so the model may not ` +
       "have learned it; compare the EdgeModel's classes with the labels in the data",
   ]
 }

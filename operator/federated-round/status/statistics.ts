@@ -1,5 +1,6 @@
 // Says where the result of a Statistics task differs from the statistics of the pooled rows.
 import type { StatisticsStatus } from '#crds/federated-round/statistics.ts'
+import { formatList } from '#lib/text/shorten.ts'
 
 type Column = StatisticsStatus['columns'][number]
 
@@ -52,7 +53,6 @@ function hasInexactEdges({ binEdges = [] }: Column): boolean {
 }
 
 function formatNames(columns: readonly Column[]): string {
-  const names = columns.slice(0, MAX_NAMED_COLUMNS).map(({ name }) => JSON.stringify(name.slice(0, 40)))
-  const more = columns.length - names.length
-  return more > 0 ? `${names.join(', ')} and ${more} more` : names.join(', ')
+  const names = columns.map(({ name }) => JSON.stringify(name.slice(0, 40)))
+  return formatList(names, MAX_NAMED_COLUMNS)
 }

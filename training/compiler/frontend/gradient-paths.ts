@@ -2,6 +2,7 @@
  * Decides what happens to nodes without a gradient rule. A node that no gradient passes through runs forward only.
  * Any other is a problem, whose message lists the parameters to freeze.
  */
+import { andMore } from '#lib/text/shorten.ts'
 import { describeNode, type Node, quote } from '../../graph/graph.ts'
 import type { FrameworkNames } from '../../onnx/framework-names.ts'
 import type { Model } from '../../onnx/read.ts'
@@ -99,7 +100,7 @@ function suggestFreezing(
   const later = parameters.filter(({ name }) => !read.has(name))
   if (![earlier, later].every((each) => each.some(({ trainable }) => trainable))) return ''
   const patterns = toPatterns(getFrameworkNames(model), earlier, later)
-  const more = patterns.length > MAX_PATTERNS ? ` and ${patterns.length - MAX_PATTERNS} more` : ''
+  const more = andMore(patterns.length - MAX_PATTERNS)
   const list = patterns.slice(0, MAX_PATTERNS).map(quote).join(', ')
   return `; or run it forward only, by adding [${list}]${more} to frozenParameters`
 }

@@ -1,4 +1,5 @@
 /* Builds one error message per untrainable operator type. Each message gives a location and a remedy. */
+import { andMore } from '#lib/text/shorten.ts'
 import { ModelError } from '../../errors.ts'
 import { describeNode, type Graph, type Node } from '../../graph/graph.ts'
 import { hasLinearForm } from '../../onnx/transforms/linear-operators.ts'
@@ -66,7 +67,7 @@ export function canRunForward({ op, problem }: Pick<Node, 'op' | 'problem'>): bo
 /** @param nodes the nodes that need a gradient but have no gradient rule */
 export function describeNoGradient(nodes: readonly Node[]): string[] {
   return [...groupByOperator(nodes)].map(([op, [first, ...others]]) => {
-    return `operator without a gradient: ${first ? describeNode(first) : op}${andMore(others)}; ${getAdvice(op, first)}`
+    return `operator without a gradient: ${first ? describeNode(first) : op}${andMore(others.length)}; ${getAdvice(op, first)}`
   })
 }
 
@@ -81,17 +82,13 @@ export function describeUnreadable(nodes: readonly Node[]): string[] {
   const wrong = nodes.filter(({ problem }) => problem !== undefined)
   return [...groupByOperator(wrong)].map(([op, [first, ...others]]) => {
     const advice = ADVICE[op] === undefined ? '' : `; ${ADVICE[op]}`
-    return `${first ? describeNode(first) : op}${andMore(others)}: ${first?.problem ?? ''}${advice}`
+    return `${first ? describeNode(first) : op}${andMore(others.length)}: ${first?.problem ?? ''}${advice}`
   })
 }
 
 export function assertReadable({ nodes }: Pick<Graph, 'nodes'>): void {
   const problems = describeUnreadable(nodes)
   if (problems.length > 0) throw new ModelError(problems.slice(0, 20).join('. '))
-}
-
-function andMore({ length }: readonly Node[]): string {
-  return length === 0 ? '' : ` and ${length} more`
 }
 
 function groupByOperator(nodes: readonly Node[]): Map<string, Node[]> {
