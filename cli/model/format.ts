@@ -1,4 +1,5 @@
 import { getStoredBytes } from '#lib/cache/record-cache.ts'
+import { formatBinaryBytes } from '#lib/text/bytes.ts'
 import type { Fusion } from '#training/graph/builder.ts'
 import { quote, type ValueInfo } from '#training/graph/graph.ts'
 import type { FrozenSummary } from '#training/compiler/hints.ts'
@@ -70,11 +71,11 @@ export function formatReport(report: CompileReport): string {
     `batch        ${report.batchSize} rows in training, ${report.evaluationBatchSize} in evaluation`,
     `threads      ${formatThreads(report)}`,
     `calls        up to ${report.stepsPerCall} steps each`,
-    `memory       ${formatBytes(memory.parameters)} parameters, ${formatBytes(memory.optimizerState)} optimizer state, ` +
-      `${formatBytes(memory.values)} activations; estimated training peak ${formatBytes(memory.peak)}`,
+    `memory       ${formatBinaryBytes(memory.parameters)} parameters, ${formatBinaryBytes(memory.optimizerState)} optimizer state, ` +
+      `${formatBinaryBytes(memory.values)} activations; estimated training peak ${formatBinaryBytes(memory.peak)}`,
     `plan         ${formatPlan(report)}`,
     `arithmetic   ${report.multiplyAddsPerSample} multiply-adds per sample in the forward pass`,
-    `files        training step ${formatBytes(files.trainingStep)}, evaluation ${formatBytes(files.evaluation)}`,
+    `files        training step ${formatBinaryBytes(files.trainingStep)}, evaluation ${formatBinaryBytes(files.evaluation)}`,
     ...formatBackbone('backbone     ', report.backbone),
     ...formatFrozen(report.frozen),
     ...formatHints(report.hints),
@@ -97,9 +98,9 @@ function formatFrozen(frozen: readonly FrozenSummary[]): string[] {
 function formatBackbone(title: string, backbone: BackboneReport | undefined): string[] {
   if (!backbone) return []
   const { nodes, fileBytes, featuresPerSample, multiplyAddsPerSample } = backbone
-  const disk = formatBytes(getStoredBytes(Float32Array.BYTES_PER_ELEMENT * featuresPerSample))
+  const disk = formatBinaryBytes(getStoredBytes(Float32Array.BYTES_PER_ELEMENT * featuresPerSample))
   return [
-    `${title}${nodes} nodes, ${formatBytes(fileBytes)}, ${multiplyAddsPerSample} multiply-adds per sample; ` +
+    `${title}${nodes} nodes, ${formatBinaryBytes(fileBytes)}, ${multiplyAddsPerSample} multiply-adds per sample; ` +
       `its ${featuresPerSample} features take ${disk} per sample in the cache`,
   ]
 }
@@ -129,7 +130,7 @@ function formatThreads({ threads, shards }: CompileReport): string {
 
 function formatPlan({ plan }: CompileReport): string {
   const { memoryLimitBytes, recomputedNodes } = plan
-  const limit = memoryLimitBytes === undefined ? 'no limit' : `limit ${formatBytes(memoryLimitBytes)}`
+  const limit = memoryLimitBytes === undefined ? 'no limit' : `limit ${formatBinaryBytes(memoryLimitBytes)}`
   const recomputed = recomputedNodes > 0 ? ` (${recomputedNodes} nodes)` : ''
   return `${limit}: ${formatMemoryPlan(plan)}${recomputed}`
 }
@@ -172,12 +173,4 @@ export function formatTable(rows: readonly (readonly string[])[]): string[] {
       .join('  ')
       .trimEnd(),
   )
-}
-
-const UNITS = ['bytes', 'KiB', 'MiB', 'GiB'] as const
-
-function formatBytes(bytes: number): string {
-  const power = bytes < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(bytes) / 10))
-  const value = bytes / 2 ** (10 * power)
-  return `${power === 0 ? value : value.toFixed(1)} ${UNITS[power] ?? ''}`
 }

@@ -1,13 +1,7 @@
 // Formats estimates with no more digits than they deserve.
+import { formatBytes } from '#lib/text/bytes.ts'
 
-const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB']
-
-/** Two significant digits, or three from 100 of a unit: "6.7 MB", "26 kB", "797 kB". */
-export function formatSize(bytes: number): string {
-  const power = Math.min(Math.floor(Math.log10(Math.max(1, bytes / 0.9995)) / 3), BYTE_UNITS.length - 1)
-  const value = bytes / 1000 ** power
-  return `${value < 10 && power > 0 ? Number(value.toFixed(1)) : Math.round(value)} ${BYTE_UNITS[power] ?? ''}`
-}
+export const formatSize = (bytes: number): string => formatBytes(bytes, 2)
 
 export const formatRate = (bytesPerSecond: number): string => `${formatSize(bytesPerSecond)}/s`
 

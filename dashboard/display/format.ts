@@ -1,5 +1,6 @@
 // Formats numbers, times and identifiers for the pages and the report. The locale is fixed, like their language.
 import { formatWithError } from '#crds/common/with-error.ts'
+import { formatBytes as formatKnownBytes } from '#lib/text/bytes.ts'
 
 /** Stands for a value that does not exist. */
 export const NONE = '–'
@@ -29,13 +30,8 @@ export function formatShare(share: number | undefined): string {
   return `${THREE_DIGITS.format(100 * share)}%`
 }
 
-const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB']
-
 export function formatBytes(bytes: number | undefined): string {
-  if (bytes === undefined) return NONE
-  const rounded = Number(bytes.toPrecision(3))
-  const power = Math.min(Math.floor(Math.log10(Math.max(rounded, 1)) / 3), BYTE_UNITS.length - 1)
-  return `${THREE_DIGITS.format(rounded / 1000 ** power)} ${BYTE_UNITS[power] ?? ''}`
+  return bytes === undefined ? NONE : formatKnownBytes(bytes)
 }
 
 const TIME_UNITS = [

@@ -3,6 +3,7 @@ import { totalmem } from 'node:os'
 
 import { memoryLimit } from '#lib/process/memory.ts'
 
+import { formatBytesIn } from '#lib/text/bytes.ts'
 import { UnreadableError } from '../table/errors.ts'
 
 /**
@@ -19,6 +20,4 @@ export function checkSize(values: number, maximumBytes: number, describe: (size:
   throw new UnreadableError(describe(`${formatBytes(bytes)}, more than the ${formatBytes(limit)} ${what}`))
 }
 
-function formatBytes(bytes: number): string {
-  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(1)} GB`
-}
+const formatBytes = (bytes: number): string => formatBytesIn(bytes, bytes < 1e9 ? 'MB' : 'GB')

@@ -3,10 +3,9 @@
 import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
 import { memoryLimit } from '#lib/process/memory.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
+import { formatMiB } from '#lib/text/bytes.ts'
 
 export const CONTROLLER_KILLED = 'ControllerKilled'
-
-const MIB = 1024 * 1024
 
 /** Throws a RequestError if the task is quarantined. `name` identifies the task and must include its size. */
 export type CrashGuard = <Result>(name: string, work: () => Promise<Result>) => Promise<Result>
@@ -31,7 +30,7 @@ export function createCrashGuard(
         'unavailable',
         CONTROLLER_KILLED,
         `${name} crashed the edge controller ${error.deaths} times and will not be retried. It probably needs more than ` +
-          `the container's limit of ${Math.floor(memoryBytes / MIB)} MiB: raise ` +
+          `the container's limit of ${formatMiB(memoryBytes, 'floor')}: raise ` +
           'spec.hierarchy.zones.controller.resources.limits.memory, then delete the pod',
       )
     }

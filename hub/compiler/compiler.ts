@@ -10,6 +10,7 @@ import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/
 import { raceAbort } from '#lib/sleep.ts'
 import { listDirectory, temporaryPath } from '#lib/files/records.ts'
 import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
+import { formatMiB } from '#lib/text/bytes.ts'
 import type { CompilerJob, CompilerResults } from './jobs.ts'
 import { HubMemory } from '../memory.ts'
 
@@ -25,7 +26,6 @@ export interface ModelCompilerOptions {
   readonly onWarning?: ((warning: string) => void) | undefined
 }
 
-const MIB = 1024 * 1024
 const TIMEOUT_MS = 10 * 60_000
 /** How long a delta job may wait in the queue. After that, the round continues without the optional delta. */
 const DELTA_QUEUE_TIMEOUT_MS = 30_000
@@ -161,7 +161,7 @@ class JobRunner {
   /** The hub retries most jobs once it has more memory. A compilation is not retried: it fails the campaign. */
   #outOfMemoryError(kind: CompilerJob['kind'], message: string): ModelRejectedError {
     const { memoryBytes } = this
-    const share = `${Math.floor(memoryBytes / MIB)} MiB are available to the compiler`
+    const share = `${formatMiB(memoryBytes, 'floor')} are available to the compiler`
     const nextStep = kind === 'compile' ? ', and recreate the FederatedRound' : '; the hub then retries'
     const remedy = `raise hub.resources.limits.memory, of which ${share}${nextStep}`
     return new ModelRejectedError(JOB_FAILURES[kind].reason, `${message}; ${remedy}`, memoryBytes)

@@ -3,6 +3,7 @@
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
+import { formatMiB } from '../text/bytes.ts'
 import { CHILD_ARGUMENT } from './role.ts'
 import type { Reply } from './serve-parent.ts'
 
@@ -110,7 +111,7 @@ class UnexpectedExit extends Error {
     if (OUT_OF_MEMORY.test(this.#output)) return outOfMemoryError(memoryBytes, this.#output)
     // The OOM killer sends SIGKILL and leaves no message.
     if (this.#exitCause === 'SIGKILL') {
-      const message = `it was killed, probably by the OOM killer; its memory limit is ${formatMebibytes(memoryBytes)}`
+      const message = `it was killed, probably by the OOM killer; its memory limit is ${formatMiB(memoryBytes, 'ceil')}`
       return new ChildProcessError('memory', message, true)
     }
     const message = `its process exited with ${this.#exitCause}: ${this.#output.trim().slice(0, 500)}`
@@ -127,15 +128,11 @@ class UnexpectedExit extends Error {
 function outOfMemoryError(memoryBytes: number, output: string): ChildProcessError {
   const requested = /requested buffer of size (\d+)/.exec(output)?.[1]
   const node = /node "[^"]*" \(\w+\)/.exec(output)?.[0]
-  const size = formatMebibytes(Number(requested))
+  const size = formatMiB(Number(requested), 'ceil')
   const atOnce =
     requested === undefined ? '' : `: ${node === undefined ? '' : `${node} takes `}${size} at once`
   return new ChildProcessError(
     'memory',
-    `it needs more memory than the ${formatMebibytes(memoryBytes)} limit${atOnce}`,
+    `it needs more memory than the ${formatMiB(memoryBytes, 'ceil')} limit${atOnce}`,
   )
-}
-
-function formatMebibytes(bytes: number): string {
-  return `${Math.ceil(bytes / MIB)} MiB`
 }

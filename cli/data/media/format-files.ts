@@ -1,5 +1,6 @@
 // Formats the inspection of one device's images or recordings for the terminal.
 import { describeLoss } from '#federation/wire/reports/data-report.ts'
+import { formatBinaryBytes, formatBytesIn } from '#lib/text/bytes.ts'
 import { formatMediaInput } from '../../output/media.ts'
 import { formatSections, formatSkipped, truncateList } from '../format.ts'
 import type { CacheNeed, FilesInspection } from './inspect-files.ts'
@@ -93,10 +94,7 @@ function warnAboutCache({ samples, features, limit }: CacheNeed): string[] {
 }
 
 function formatSize(bytes: number): string {
-  if (bytes < MEBIBYTE) return `${Math.ceil(bytes / 1024)} KiB`
-  return bytes < 1024 * MEBIBYTE
-    ? `${(bytes / MEBIBYTE).toFixed(1)} MiB`
-    : `${(bytes / 1024 / MEBIBYTE).toFixed(1)} GiB`
+  return bytes < MEBIBYTE ? formatBytesIn(bytes, 'KiB', 'ceil') : formatBinaryBytes(bytes)
 }
 
 function formatExample({ file, labels }: FileExample): string {

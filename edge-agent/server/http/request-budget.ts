@@ -5,6 +5,7 @@ import { getHeapStatistics } from 'node:v8'
 
 import { collectGarbage, privateMemory } from '#lib/process/memory.ts'
 
+import { formatMiB } from '#lib/text/bytes.ts'
 import { HttpError } from './errors.ts'
 
 const KIB = 1024
@@ -125,7 +126,7 @@ export class RequestBudget {
     if (isDue || this.#garbageBytes >= GC_THRESHOLD_BYTES) this.#collect()
     if (this.#fits(bytes - reserved, heapBytes)) return
     this.#assertPossible(total, heapBytes)
-    const message = `not enough free memory for this request (about ${formatMiB(total)}); retry, or send a smaller batch`
+    const message = `not enough free memory for this request (about ${formatMiB(total, 'ceil')}); retry, or send a smaller batch`
     throw new HttpError(503, message)
   }
 
@@ -140,7 +141,7 @@ export class RequestBudget {
     const remedy = 'send a smaller batch, or raise agent.resources.limits.memory'
     throw new HttpError(
       413,
-      `the request needs about ${formatMiB(needed)} of memory, the limit is ${formatMiB(limit)}; ${remedy}`,
+      `the request needs about ${formatMiB(needed, 'ceil')} of memory, the limit is ${formatMiB(limit, 'ceil')}; ${remedy}`,
     )
   }
 
@@ -166,8 +167,4 @@ export class RequestBudget {
 
 function smallPart(bytes: number): number {
   return bytes <= SMALL_BYTES ? bytes : 0
-}
-
-function formatMiB(bytes: number): string {
-  return `${Math.ceil(bytes / MIB)} MiB`
 }

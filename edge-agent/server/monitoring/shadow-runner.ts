@@ -7,6 +7,7 @@ import type { Logger } from 'pino'
 import { memoryLimit } from '#lib/process/memory.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 
+import { formatMiB } from '#lib/text/bytes.ts'
 import type { InferenceStats } from './inference-stats.ts'
 import type { ActiveModel } from '../install/catalog.ts'
 import { estimateWorkingBytes } from '../runtime/input-checks.ts'
@@ -119,7 +120,7 @@ export class ShadowRunner {
     const left = memoryLeft()
     try {
       if (needed <= left) return await load()
-      const sizes = `the shadow model needs ${formatMiB(needed)} of memory, but only ${formatMiB(left)} are free`
+      const sizes = `the shadow model needs ${formatMiB(needed, 'ceil')} of memory, but only ${formatMiB(left, 'ceil')} are free`
       throw new Error(`${sizes}; raise agent.resources.limits.memory`)
     } catch (error) {
       const detail = getErrorMessage(error)
@@ -178,8 +179,4 @@ export class ShadowRunner {
 
 function isSame(one: ShadowModel, other: ShadowModel): boolean {
   return one.isNext === other.isNext && one.manifest.model.digest === other.manifest.model.digest
-}
-
-function formatMiB(bytes: number): string {
-  return `${Math.ceil(bytes / 2 ** 20)} MiB`
 }

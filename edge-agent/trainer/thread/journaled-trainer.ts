@@ -6,6 +6,7 @@ import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.
 import type { Summary } from '#federation/survey/summary.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { formatMiB } from '#lib/text/bytes.ts'
 import type {
   EvaluateJobResult,
   EvaluateJob,
@@ -28,8 +29,6 @@ export interface Fingerprint {
   /** The pod's UID, if known. */
   readonly pod?: string | undefined
 }
-
-const MIB = 1024 * 1024
 
 export class JournaledTrainer implements Trainer {
   readonly #trainer: Trainer
@@ -110,7 +109,7 @@ export class JournaledTrainer implements Trainer {
       throw new TrainingFailure(
         'TrainerKilled',
         `${activity} crashed this pod's process ${error.deaths} times and will not be retried. It probably needs more than ` +
-          `the container's limit of ${Math.floor(memoryBytes / MIB)} MiB: raise spec.template.resources.limits.memory, then ` +
+          `the container's limit of ${formatMiB(memoryBytes, 'floor')}: raise spec.template.resources.limits.memory, then ` +
           'delete the pod',
       )
     }

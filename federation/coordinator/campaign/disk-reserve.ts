@@ -1,13 +1,8 @@
 // Limits the disk space that updates may use, so that records and merges still fit.
+import { formatMiB } from '#lib/text/bytes.ts'
 import { toRequestError } from '../errors.ts'
 import { parseTransfer } from '../plan/plan.ts'
-import {
-  freeBytes,
-  RECORDS_RESERVE_BYTES,
-  formatMiB,
-  type DiskSpace,
-  type SpaceRequest,
-} from '../store/disk-space.ts'
+import { type DiskSpace, freeBytes, RECORDS_RESERVE_BYTES, type SpaceRequest } from '../store/disk-space.ts'
 import type { Campaign } from './campaign.ts'
 
 /** Space for records, the next merge and its model. An edge controller needs space for its sum and the result. */

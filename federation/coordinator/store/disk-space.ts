@@ -2,6 +2,7 @@
 // more than it uses, so a disk filled by updates recovers on its own. The whole update must fit, so that started
 // uploads can finish. Idle partial uploads are evicted when space is short.
 import { dirname } from 'node:path'
+import { formatMiB } from '#lib/text/bytes.ts'
 import { RequestError } from '../errors.ts'
 import { getFileSize } from '#lib/files/records.ts'
 import { reclaimSpace } from '#lib/files/reclaim-space.ts'
@@ -13,10 +14,6 @@ export const RECORDS_RESERVE_BYTES = 8 * 1024 * 1024
 
 export async function freeBytes(directory: string): Promise<number> {
   return (await readVolumeUsage(directory)).freeBytes
-}
-
-export function formatMiB(bytes: number): string {
-  return `${(Math.max(0, bytes) / 1024 / 1024).toFixed(1)} MiB`
 }
 
 /** An update about to be uploaded, in one or more requests. */
