@@ -1,5 +1,6 @@
 // Computes the cells that `kubectl get` shows for Tributary's kinds, from the printer columns of their CRDs.
 import { KINDS, type PrinterColumn } from '#crds/definition.ts'
+import { formatAge } from '#lib/text/duration.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 
 export interface Cell {
@@ -26,25 +27,4 @@ function formatCell({ type, jsonPath }: PrinterColumn, object: KubeObject, now: 
   if (value === undefined || value === null) return ''
   const text = typeof value === 'string' ? value : JSON.stringify(value)
   return type === 'date' ? formatAge(now - Date.parse(text)) : text
-}
-
-const SECOND = 1000
-const MINUTE = 60 * SECOND
-const HOUR = 60 * MINUTE
-const DAY = 24 * HOUR
-
-/** Formats an age as kubectl does, adding a second unit where the first alone would be too coarse. */
-export function formatAge(durationMs: number): string {
-  const countUnits = (unit: number): number => Math.floor(Math.max(0, durationMs) / unit)
-  const formatTwoUnits = (unit: number, sign: string, smaller: number, smallerSign: string): string => {
-    const rest = countUnits(smaller) % (unit / smaller)
-    return `${countUnits(unit)}${sign}${rest === 0 ? '' : `${rest}${smallerSign}`}`
-  }
-  if (countUnits(SECOND) < 120) return `${countUnits(SECOND)}s`
-  if (countUnits(MINUTE) < 10) return formatTwoUnits(MINUTE, 'm', SECOND, 's')
-  if (countUnits(MINUTE) < 180) return `${countUnits(MINUTE)}m`
-  if (countUnits(HOUR) < 8) return formatTwoUnits(HOUR, 'h', MINUTE, 'm')
-  if (countUnits(HOUR) < 48) return `${countUnits(HOUR)}h`
-  if (countUnits(HOUR) < 192) return formatTwoUnits(DAY, 'd', HOUR, 'h')
-  return `${countUnits(DAY)}d`
 }

@@ -1,8 +1,8 @@
 // Formats an object's conditions and events in the style of `kubectl describe`.
 import type { Condition } from '#crds/common/kubernetes.ts'
+import { formatAge } from '#lib/text/duration.ts'
 import type { Event } from '#operator/kube/resources.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import { formatAge } from './columns.ts'
 import { alignColumns } from './table.ts'
 
 type ObjectWithConditions = KubeObject & {

@@ -1,7 +1,8 @@
 // Formats plans as one table per campaign and profile.
-import { formatDeadline, formatRate, formatSeconds, formatSize } from '#crds/estimate/format.ts'
+import { formatRate, formatSize } from '#crds/estimate/format.ts'
 import { countOf } from '#insights/diagnosis/symptom.ts'
 import { sanitize } from '#insights/sanitize.ts'
+import { formatDeadline, formatSeconds } from '#lib/text/duration.ts'
 import { alignColumns } from '../output/table.ts'
 import type { CampaignPlan } from './campaigns.ts'
 import type { CodecPlan, ProfilePlan, RoundPlan } from './estimates.ts'

@@ -1,7 +1,7 @@
 // Formats the results of a simulation: the comparison, then each campaign's details and the devices that had problems.
-import { formatSeconds } from '#crds/estimate/format.ts'
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
+import { formatSeconds } from '#lib/text/duration.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import type { DeviceWarning } from '#simulation/engine/device-reports.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'

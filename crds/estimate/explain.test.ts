@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest'
+import { formatDeadline, formatSeconds } from '#lib/text/duration.ts'
 import { resolveLink, type Link } from '../device-profile/link.ts'
 import type { Encoding } from './bytes.ts'
 import { explainTooSlow } from './explain.ts'
-import { formatDeadline, formatSeconds, formatSize } from './format.ts'
+import { formatSize } from './format.ts'
 
 const CNN = { parameterBytes: 6_653_480, trainableBytes: 6_653_480, setupBytes: 30_000 }
 const SMALL = { parameterBytes: 26_000, trainableBytes: 26_000, setupBytes: 12_000 }

@@ -1,6 +1,7 @@
 // Explains why a link is too slow for a deadline, and which upload codec would help.
+import { formatDeadline, formatSeconds } from '#lib/text/duration.ts'
 import { allowsUpload, type SkippedRounds } from './bytes.ts'
-import { formatDeadline, formatRate, formatSeconds, formatSize } from './format.ts'
+import { formatRate, formatSize } from './format.ts'
 import { estimateRound, ROUND_TRIPS, type RoundEstimate, type RoundInput } from './round.ts'
 
 /** Int4 comes before the milder Int8, because the estimate leaves no time for training. */

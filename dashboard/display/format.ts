@@ -1,6 +1,7 @@
 // Formats numbers, times and identifiers for the pages and the report. The locale is fixed, like their language.
 import { formatWithError } from '#crds/common/with-error.ts'
 import { formatBytes as formatKnownBytes } from '#lib/text/bytes.ts'
+import { formatDuration as formatKnownDuration } from '#lib/text/duration.ts'
 
 /** Stands for a value that does not exist. */
 export const NONE = '–'
@@ -34,27 +35,8 @@ export function formatBytes(bytes: number | undefined): string {
   return bytes === undefined ? NONE : formatKnownBytes(bytes)
 }
 
-const TIME_UNITS = [
-  ['d', 86_400],
-  ['h', 3600],
-  ['min', 60],
-  ['s', 1],
-] as const
-
-/** The largest unit, and with `units` 2 also the next one unless it is zero. */
-export function formatDuration(seconds: number | undefined, units: 1 | 2 = 2): string {
-  if (seconds === undefined || !Number.isFinite(seconds)) return NONE
-  if (seconds < 9.95) return `${Number(Math.max(seconds, 0).toFixed(units - 1))} s`
-  const whole = Math.round(seconds)
-  const first = TIME_UNITS.findIndex(([, size]) => whole >= size)
-  return TIME_UNITS.slice(first, first + units)
-    .map(([name, size], index) => {
-      const above = index === 0 ? Infinity : (TIME_UNITS[first]?.[1] ?? Infinity)
-      return { name, count: Math.floor((whole % above) / size) }
-    })
-    .filter(({ count }) => count > 0)
-    .map(({ name, count }) => `${count} ${name}`)
-    .join(' ')
+export function formatDuration(seconds: number | undefined): string {
+  return seconds === undefined || !Number.isFinite(seconds) ? NONE : formatKnownDuration(seconds)
 }
 
 /** A time that is a few seconds ahead counts as now, because the cluster's clock may differ from the browser's. */
@@ -62,7 +44,7 @@ export function formatAge(time: string, now: number): string {
   const seconds = (now - Date.parse(time)) / 1000
   if (Number.isNaN(seconds)) return NONE
   if (Math.abs(seconds) < 5) return 'just now'
-  const duration = formatDuration(Math.abs(seconds), 1)
+  const duration = formatKnownDuration(Math.abs(seconds), 1)
   return seconds > 0 ? `${duration} ago` : `in ${duration}`
 }
 

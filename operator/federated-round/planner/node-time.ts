@@ -1,10 +1,10 @@
 // The time that a node needs for a round: estimated from its link, then the median of its last measured times. Pure.
 import { estimateBytes } from '#crds/estimate/bytes.ts'
 import { explainTooSlow } from '#crds/estimate/explain.ts'
-import { formatDeadline, formatSeconds } from '#crds/estimate/format.ts'
 import { estimateRound } from '#crds/estimate/round.ts'
 import { getZoneDeadline, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { memoize } from '#lib/memoize.ts'
+import { formatDeadline, formatSeconds } from '#lib/text/duration.ts'
 import type { Candidate } from '../participants/participants.ts'
 import type { Observation } from '../types.ts'
 import { findFacts } from './facts.ts'
