@@ -4,6 +4,7 @@ import type { z } from 'zod'
 import type { Subresource } from '#federation/wire/subresources.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
+import { retry } from '#lib/retry.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import type { Query } from '#operator/kube/paths.ts'
 import { createTransport, type Transport } from '#operator/kube/transport.ts'
@@ -64,20 +65,17 @@ export class ModelApi implements Disposable {
   async bytes(subresource: Subresource, prepare: (hasFailed: boolean) => Call): Promise<Buffer> {
     const deadlineMs = performance.now() + this.timeoutMs
     let shown: string | undefined
-    for (let waitMs = RETRY_MS.first; ; waitMs = Math.min(2 * waitMs, RETRY_MS.max)) {
-      try {
-        return await this.#send(subresource, prepare(shown !== undefined))
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error
-        const message = explainApiError(error)
-        if (!this.#canRetry(error)) throw new Error(message, { cause: error })
-        if (performance.now() >= deadlineMs)
-          throw new Error(`gave up after ${this.timeoutMs / 1000} s: ${message}`, { cause: error })
-        if (message !== shown) this.#notify(`${message}; retrying`)
-        shown = message
-      }
-      await sleep(waitMs)
-    }
+    const send = () => this.#send(subresource, prepare(shown !== undefined))
+    return await retry(send, async (error, attempt) => {
+      if (!(error instanceof ApiError)) throw error
+      const message = explainApiError(error)
+      if (!this.#canRetry(error)) throw new Error(message, { cause: error })
+      if (performance.now() >= deadlineMs)
+        throw new Error(`gave up after ${this.timeoutMs / 1000} s: ${message}`, { cause: error })
+      if (message !== shown) this.#notify(`${message}; retrying`)
+      shown = message
+      await sleep(Math.min(RETRY_MS.first * 2 ** (attempt - 1), RETRY_MS.max))
+    })
   }
 
   /** An outage fails a command that has not begun, and only delays one that has. */

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Registry } from 'prom-client'
 import { planChange, type Action, type ActionFlags } from '#crds/edge-model/rollout-change.ts'
+import { retryIf } from '#lib/retry.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import { isConflict } from '#operator/kube/errors.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
@@ -37,21 +38,16 @@ export async function changeRollout(action: Action, name: string, flags: ChangeF
   const { client, ref, read } = connect(name, flags)
   try {
     let intended: string | undefined
-    for (let attempt = 1; ; attempt++) {
+    await retryIf(isConflict, MAX_ATTEMPTS, async () => {
       const model = await read()
       const { patch, summary } = planChange(action, model, flags)
       // When retrying after a conflict, do not act on a version or rollout step that the user has not seen.
       if ((intended ??= summary) !== summary)
         throw new Error('the rollout changed while the command was running; check its status')
       const body = { metadata: { resourceVersion: model.metadata.resourceVersion }, spec: { rollout: patch } }
-      const patched = await client.mergePatch(edgeModels, ref, body).catch((error: unknown) => {
-        if (isConflict(error) && attempt < MAX_ATTEMPTS) return undefined
-        throw error
-      })
-      if (!patched) continue
+      await client.mergePatch(edgeModels, ref, body)
       process.stdout.write(`EdgeModel ${name}: ${summary}\n`)
-      return
-    }
+    })
   } finally {
     client.close()
   }

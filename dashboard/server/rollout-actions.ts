@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { type Change, planChange } from '#crds/edge-model/rollout-change.ts'
 import type { Model } from '#insights/snapshot.ts'
+import { retryIf } from '#lib/retry.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { isConflict } from '#operator/kube/errors.ts'
 import { edgeModels } from '#operator/runtime/custom-resources.ts'
@@ -20,24 +21,17 @@ export function listOffers(model: Model): ActionOffer[] {
 
 /** Returns a summary of the change. Throws RequestError or ApiError. */
 export async function applyAction(client: KubeClient, ref: Ref, request: ActionRequest): Promise<string> {
-  for (let attempt = 1; ; attempt++) {
+  // The operator writes the status often, which alone is no reason to ask the user again.
+  return await retryIf(isConflict, MAX_ATTEMPTS, async () => {
     const model = await client.get(edgeModels, ref)
     if (!model) throw new RequestError('NotFound', `EdgeModel ${ref.name} no longer exists.`)
     const plan = planAction(request.action, model)
     if (plan?.offer.state !== request.state)
       throw new RequestError('Changed', 'The rollout has changed, so nothing was done. Check its new state.')
     const { resourceVersion } = model.metadata
-    try {
-      await client.mergePatch(edgeModels, ref, {
-        metadata: { resourceVersion },
-        spec: { rollout: plan.patch },
-      })
-      return plan.summary
-    } catch (error) {
-      // The operator writes the status often, which alone is no reason to ask the user again.
-      if (!isConflict(error) || attempt === MAX_ATTEMPTS) throw error
-    }
-  }
+    await client.mergePatch(edgeModels, ref, { metadata: { resourceVersion }, spec: { rollout: plan.patch } })
+    return plan.summary
+  })
 }
 
 function planAction(action: ActionName, model: Model): Plan | undefined {

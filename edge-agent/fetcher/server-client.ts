@@ -6,6 +6,7 @@ import type { Logger } from 'pino'
 import type { z } from 'zod'
 
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
+import { retry } from '#lib/retry.ts'
 import { sleep } from '#lib/sleep.ts'
 
 import { installWhileFetching } from './download-loop.ts'
@@ -43,15 +44,11 @@ export class ServerClient implements ModelServer {
   }
 
   async ready(signal: AbortSignal): Promise<void> {
-    for (let attempts = 0; ; attempts++) {
-      try {
-        await this.#request(PATHS.report, Report)
-        return
-      } catch (error) {
-        if (attempts === 0) this.#options.log.info({ error: String(error) }, 'waiting for the server process')
-        await sleep(POLL_INTERVAL_MS, signal)
-      }
-    }
+    const probe = () => this.#request(PATHS.report, Report)
+    await retry(probe, async (error, attempt) => {
+      if (attempt === 1) this.#options.log.info({ error: String(error) }, 'waiting for the server process')
+      await sleep(POLL_INTERVAL_MS, signal)
+    })
   }
 
   async report(hubSeenSecondsAgo?: number): Promise<readonly ServedModel[]> {

@@ -6,6 +6,7 @@ import { createAdaptorServer } from '@hono/node-server'
 import { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 
+import { retry } from '#lib/retry.ts'
 import { sleep } from '#lib/sleep.ts'
 import { DownloadError, blobFile, isBlobComplete } from '#federation/wire/blob-files.ts'
 
@@ -27,14 +28,11 @@ export async function startSyncServer(
   context: ServerContext,
   { stateFolder, signal }: { stateFolder: string; signal: AbortSignal },
 ): Promise<() => void> {
-  for (;;) {
-    try {
-      return await listen(context, getSocketPath(stateFolder))
-    } catch (error) {
-      context.log.error({ error: String(error) }, 'cannot create agent.sock; model updates are paused')
-      await sleep(RETRY_MS, signal)
-    }
-  }
+  const start = () => listen(context, getSocketPath(stateFolder))
+  return await retry(start, async (error) => {
+    context.log.error({ error: String(error) }, 'cannot create agent.sock; model updates are paused')
+    await sleep(RETRY_MS, signal)
+  })
 }
 
 async function listen(context: ServerContext, socket: string): Promise<() => void> {

@@ -1,6 +1,7 @@
 // Records Kubernetes Events without blocking or throwing; an Event that cannot be written is eventually dropped. An
 // Event's name is a hash of its content, so a repeat increments the same series, even across restarts.
 
+import { retryIf } from '#lib/retry.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import type { Clock } from '#lib/clock.ts'
@@ -184,15 +185,8 @@ function buildEvent(regarding: EventSubject, draft: EventDraft, options: EventRe
 
 /** Creates the Event or increments its series. Retries if the Event changes or expires between two API calls. */
 async function writeOccurrence(client: KubeClient, occurrence: Occurrence): Promise<void> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      await createOrIncrement(client, occurrence)
-      return
-    } catch (error) {
-      const raced = error instanceof ApiError && (error.isConflict || error.isNotFound)
-      if (!raced || attempt === MAX_ATTEMPTS) throw error
-    }
-  }
+  const isRace = (error: unknown) => error instanceof ApiError && (error.isConflict || error.isNotFound)
+  await retryIf(isRace, MAX_ATTEMPTS, () => createOrIncrement(client, occurrence))
 }
 
 async function createOrIncrement(client: KubeClient, { event, count, lastAtMs }: Occurrence): Promise<void> {

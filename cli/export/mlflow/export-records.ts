@@ -5,7 +5,7 @@ import type { CampaignRecord } from '#insights/campaign-source.ts'
 import { describeNewerFormat } from '#lib/files/format-version.ts'
 import { MlflowApi } from './api.ts'
 import { describeExport, listNotes } from './format.ts'
-import { retry, type RetryOptions, withRetries } from './retry.ts'
+import { type RetryOptions, retryTransient, withRetries } from './retry.ts'
 import { planRun } from './run.ts'
 import { SyncReport, syncRun } from './sync.ts'
 import { type Call, MlflowError } from './transport.ts'
@@ -44,7 +44,7 @@ export async function exportRecords(
       const experimentId = await findExperiment(options.experiment ?? `tributary/${namespace}`)
       const { run, limits } = planRun(namespace, spec)
       const report = new SyncReport()
-      await retry(options, async () => syncRun({ api, experimentId, report }, run))
+      await retryTransient(options, async () => syncRun({ api, experimentId, report }, run))
       await options.print(`${label}: ${describeExport(report, spec)}`)
       for (const note of listNotes(report, limits)) options.note(`${label}: ${note}`)
       summary.results.push(report.result)

@@ -1,5 +1,6 @@
 // Retries transient failures, but never repeats a write that MLflow may already have applied and would apply again.
 import { backoffMs } from '#lib/backoff.ts'
+import { retry } from '#lib/retry.ts'
 import { type Call, MlflowError } from './transport.ts'
 
 const MAX_ATTEMPTS = 5
@@ -13,29 +14,25 @@ export interface RetryOptions {
 }
 
 /** After the last attempt, the error is fatal. */
-export async function retry<Result>(
+export async function retryTransient<Result>(
   options: RetryOptions,
   work: () => Promise<Result>,
   mayRepeat: (error: MlflowError) => boolean = () => true,
 ): Promise<Result> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await work()
-    } catch (error) {
-      if (!(error instanceof MlflowError) || error.severity !== 'Transient' || !mayRepeat(error)) throw error
-      const waitMs = Math.max(
-        error.details.retryAfterMs ?? 0,
-        backoffMs(BACKOFF, attempt - 1, options.random()),
-      )
-      const seconds = Math.ceil(waitMs / 1000)
-      if (waitMs > MAX_RETRY_AFTER_MS)
-        throw new MlflowError('Fatal', `${error.message}; it asks to wait ${seconds} s`, { cause: error })
-      if (attempt === MAX_ATTEMPTS)
-        throw new MlflowError('Fatal', `${error.message} (${attempt} attempts)`, { cause: error })
-      options.note(`${error.message}; retrying in ${seconds} s`)
-      await options.sleep(waitMs)
-    }
-  }
+  return await retry(work, async (error, attempt) => {
+    if (!(error instanceof MlflowError) || error.severity !== 'Transient' || !mayRepeat(error)) throw error
+    const waitMs = Math.max(
+      error.details.retryAfterMs ?? 0,
+      backoffMs(BACKOFF, attempt - 1, options.random()),
+    )
+    const seconds = Math.ceil(waitMs / 1000)
+    if (waitMs > MAX_RETRY_AFTER_MS)
+      throw new MlflowError('Fatal', `${error.message}; it asks to wait ${seconds} s`, { cause: error })
+    if (attempt === MAX_ATTEMPTS)
+      throw new MlflowError('Fatal', `${error.message} (${attempt} attempts)`, { cause: error })
+    options.note(`${error.message}; retrying in ${seconds} s`)
+    await options.sleep(waitMs)
+  })
 }
 
 /**
@@ -46,6 +43,6 @@ export function withRetries(call: Call, options: RetryOptions): Call {
   return async (method, route, fields, schema) => {
     const isIdempotent = route !== 'runs/create' && !('metrics' in fields)
     const mayRepeat = ({ details }: MlflowError): boolean => isIdempotent || details.status === 429
-    return retry(options, async () => call(method, route, fields, schema), mayRepeat)
+    return retryTransient(options, async () => call(method, route, fields, schema), mayRepeat)
   }
 }

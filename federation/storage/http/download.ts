@@ -3,6 +3,7 @@
 import { pipeline, type Readable, type Transform } from 'node:stream'
 import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib'
 import { computeFileDigest } from '#lib/digest.ts'
+import { retry } from '#lib/retry.ts'
 import { StorageError } from '../storage-error.ts'
 import type { HttpStream } from './client.ts'
 import { PartialFile } from './partial-file.ts'
@@ -95,17 +96,14 @@ export async function downloadFile(
 /** Returns whether the file consists of several responses. */
 async function complete(request: RequestFile, file: PartialFile, options: DownloadOptions): Promise<boolean> {
   let [furthest, futile] = [file.size, 0]
-  for (;;) {
-    try {
-      return await transfer(request, file, options)
-    } catch (error) {
-      if (error instanceof FileTooLargeError) await file.discard()
-      if (!(error instanceof InterruptedError) || options.signal.aborted) throw error
-      futile += 1
-      if (file.size >= furthest + MIN_PROGRESS_BYTES) [furthest, futile] = [file.size, 0]
-      if (futile === MAX_FUTILE_REQUESTS) throw error
-    }
-  }
+  const attempt = () => transfer(request, file, options)
+  return await retry(attempt, async (error) => {
+    if (error instanceof FileTooLargeError) await file.discard()
+    if (!(error instanceof InterruptedError) || options.signal.aborted) throw error
+    futile += 1
+    if (file.size >= furthest + MIN_PROGRESS_BYTES) [furthest, futile] = [file.size, 0]
+    if (futile === MAX_FUTILE_REQUESTS) throw error
+  })
 }
 
 /** Sends one request. Returns whether it continued the file. */

@@ -5,6 +5,7 @@ import { open } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 
 import { Backoff, type BackoffOptions } from '#lib/backoff.ts'
+import { retry } from '#lib/retry.ts'
 import { sleep } from '#lib/sleep.ts'
 import { type MinThroughput, type Sender, byteCountHeader, readProblem } from './http.ts'
 import { MAX_BLOB_BYTES, MAX_CHUNK_BYTES, UPLOAD_HEADERS, updatePath } from '../protocol.ts'
@@ -104,17 +105,13 @@ async function retryUntilAborted<Answer>(
   options: UploadOptions,
   backoff: Backoff,
 ): Promise<Answer> {
-  for (;;) {
-    try {
-      return await attempt()
-    } catch (error) {
-      options.signal.throwIfAborted()
-      if (!(error instanceof Error)) throw error
-      const waitMs = backoff.next(pushbackMs(error))
-      options.onRetry?.(error, waitMs)
-      await sleep(waitMs, options.signal)
-    }
-  }
+  return await retry(attempt, async (error) => {
+    options.signal.throwIfAborted()
+    if (!(error instanceof Error)) throw error
+    const waitMs = backoff.next(pushbackMs(error))
+    options.onRetry?.(error, waitMs)
+    await sleep(waitMs, options.signal)
+  })
 }
 
 /** One attempt: uploads from the hub's offset until there is an outcome. */
