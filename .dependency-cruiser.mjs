@@ -178,13 +178,17 @@ const rules = [
   ),
   rule(
     'crds-are-independent',
-    'The kinds import only schema libraries, pure helpers, the privacy accountant and the option tables, which are kept with their implementations.',
+    'The kinds import only schema libraries, pure helpers, the types of the protocol, the privacy accountant and the option tables, which are kept with their implementations.',
     sourcesUnder('crds'),
     {
-      pathNot: `^crds/|${PURE_HELPERS}|${OPTION_TABLES}|^federation/privacy/(accountant|mechanism)\\.ts$|node_modules/(zod|yaml|@marcbachmann/cel-js)/|^node:|^(fs|url|path)$`,
+      pathNot: `^crds/|^federation/wire/generated/|${PURE_HELPERS}|${OPTION_TABLES}|^federation/privacy/(accountant|mechanism)\\.ts$|node_modules/(zod|yaml|@marcbachmann/cel-js)/|^node:|^(fs|url|path)$`,
       dependencyTypesNot: ['core'],
     },
   ),
+  rule('only-wire-types-in-crds', 'The kinds must not load the protocol.', sourcesUnder('crds'), {
+    ...under('federation/wire/generated'),
+    dependencyTypesNot: ['type-only'],
+  }),
   rule(
     'no-io-in-crds',
     'Only the generator uses Node.js modules.',

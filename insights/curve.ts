@@ -1,5 +1,6 @@
 // Learning curves. A record is up to 30 s old and a status has only the last ten rounds, so a live curve needs both.
-import { getKnownSamples, type RecordedRound } from '#crds/campaign-record/round.ts'
+import type { RecordedRound } from '#crds/round-summary/stored.ts'
+import { getKnownSamples } from '#crds/round-summary/summary.ts'
 import type { CampaignSource } from './campaign-source.ts'
 
 export interface CurvePoint {

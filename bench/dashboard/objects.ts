@@ -1,7 +1,7 @@
 // Running campaigns of a large fleet. Their statuses name as many problem nodes as they can, and their records are full.
 import { buildRecord } from '#crds/campaign-record/build.ts'
 import { getRecordName } from '#crds/campaign-record/identity.ts'
-import type { RecordedRound } from '#crds/campaign-record/round.ts'
+import type { RecordedRound } from '#crds/round-summary/stored.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import {

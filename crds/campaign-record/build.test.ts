@@ -15,7 +15,7 @@ import { validate } from '../validation/validate.ts'
 import { buildRecord, closeRecord } from './build.ts'
 import type { CampaignRecordSpec } from './campaign-record.ts'
 import { MAX_SPEC_BYTES, measureJson } from './limits.ts'
-import type { LoggedRound } from './round.ts'
+import type { LoggedRound } from '../round-summary/stored.ts'
 
 const nowMs = FIRST_ROUND_MS
 const listNumbers = ({ rounds }: CampaignRecordSpec): number[] => rounds.map(({ round }) => round)

@@ -5,11 +5,11 @@ import type { FederatedRoundSpec, FederatedRoundStatus } from '../federated-roun
 import { formatMetricValue } from '../federated-round/privacy-status.ts'
 import type { EvaluationStatus } from '../federated-round/results.ts'
 import { getTaskType } from '../federated-round/spec-access.ts'
+import { toRecordedRound, type LoggedRound, type RecordedRound } from '../round-summary/stored.ts'
 import type { CampaignRecordSpec } from './campaign-record.ts'
 import { MAX_SPEC_BYTES, measureJson, RECORD_FORMAT_VERSION } from './limits.ts'
 import { toRecordedSpec } from './recorded-spec.ts'
 import { rankRounds, toBestDetails, toRecordedStatistics, type Best } from './results.ts'
-import type { LoggedRound, RecordedRound } from './round.ts'
 import { thinRounds } from './thinning.ts'
 
 /** A FederatedRound. */
@@ -110,11 +110,7 @@ interface Known {
 function addProgress(described: Summary, progress: Progress, known: Known): CampaignRecordSpec {
   const { previous, status } = known
   const summary = withHeldOutChange(described, progress, status)
-  // A record's rounds have no such fields, so the API server would prune them.
-  const history = (status.history ?? []).map(
-    ({ cutOff: _cutOff, trainingMetrics: _training, receivedMetrics: _received, ...round }) => round,
-  )
-  const all = mergeRounds(history, previous?.rounds ?? [], progress.rounds)
+  const all = mergeRounds(status.history ?? [], previous?.rounds ?? [], progress.rounds)
   const best = chooseBest(all, summary, progress, status)
   const baseline = all.findLast((round) => round.baseline)?.baseline ?? status.evaluation?.baseline
   const updated = {
@@ -189,15 +185,6 @@ function chooseBest(
   if (!best) return undefined
   const details = [evaluation, status.evaluation].find((each) => each?.round === best.round)
   return { ...(previous?.round === best.round && previous), ...best, ...(details && toBestDetails(details)) }
-}
-
-/** The baseline hardly changes, and all spreads would triple a round's size. The record has them once. */
-function toRecordedRound(
-  { baseline: _baseline, spread = [], ...round }: LoggedRound,
-  metricNames: readonly (string | undefined)[],
-): RecordedRound {
-  const kept = spread.filter(({ metric }) => metricNames.includes(metric))
-  return { ...round, ...(kept.length > 0 && { spread: kept }) }
 }
 
 /** Adds the gaps among the new rounds. The count decreases again if earlier rounds turn up. */

@@ -3,16 +3,20 @@
 import * as z from 'zod'
 import { ObjectName } from '../common/kubernetes.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
-import { GuaranteeStatus, MetricError } from '../federated-round/privacy-status.ts'
+import { GuaranteeStatus } from '../federated-round/privacy-status.ts'
 import {
+  Baseline,
+  BestStatus,
+  ConfusionRow,
+  count,
   HeldOutChangedIn,
   InitialStatus,
   MAX_CONFUSION_CLASSES,
-  Metrics,
 } from '../federated-round/results.ts'
 import { StatisticsStatus } from '../federated-round/statistics.ts'
+import { RecordedRound } from '../round-summary/stored.ts'
+import { Spread } from '../round-summary/summary.ts'
 import { MAX_CLASS_NAME_LENGTH, MAX_OMITTED_FIELDS, MAX_RECORDED_ROUNDS } from './limits.ts'
-import { Baseline, count, RecordedRound, Spread } from './round.ts'
 
 /** Schemaless, so that a record outlives changes to the FederatedRound's schema and rules. */
 const RecordedSpec = z.object({}).meta({ 'x-kubernetes-preserve-unknown-fields': true })
@@ -32,25 +36,17 @@ const Campaign = z.object({
     .describe('Fields of the spec that could name a node or hold a secret, or that did not fit.'),
 })
 
-const Best = z.object({
-  round: z.int().min(1).describe('Round number; the earliest of equally good rounds.'),
-  metricName: z.string().max(63).describe('The metric that decides: until.metric, or else loss.'),
-  metrics: Metrics.describe('All scalar metrics of this round.'),
-  metricError: MetricError,
+const Best = BestStatus.extend({
   spread: Spread.optional().describe('How each metric varies between the nodes.'),
   confusion: z
     .array(
-      z.object({
+      ConfusionRow.extend({
         label: z
           .string()
           .max(MAX_CLASS_NAME_LENGTH)
           .describe(
             `Name of the class. One of more than ${MAX_CLASS_NAME_LENGTH} characters ends in an ellipsis.`,
           ),
-        predicted: z
-          .array(z.int().min(0))
-          .max(MAX_CONFUSION_CLASSES)
-          .describe('Labels of this class by predicted class, in the order of the rows.'),
       }),
     )
     .max(MAX_CONFUSION_CLASSES)

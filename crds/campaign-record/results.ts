@@ -7,7 +7,7 @@ import { getBestMetric } from '../federated-round/spec-access.ts'
 import type { StatisticsStatus } from '../federated-round/statistics.ts'
 import type { CampaignRecordSpec } from './campaign-record.ts'
 import { MAX_CLASS_NAME_LENGTH, measureJson } from './limits.ts'
-import type { RecordedRound } from './round.ts'
+import type { RecordedRound } from '../round-summary/stored.ts'
 
 export type Best = NonNullable<CampaignRecordSpec['best']>
 type Statistics = NonNullable<CampaignRecordSpec['statistics']>

@@ -1,7 +1,7 @@
 // Selects the rounds that a record keeps: the multiples of a stride, and the first, best and last. The stride only
 // ever doubles, so each selection is a subset of the previous one and stays even when rounds are added later.
 import { MAX_RECORDED_ROUNDS, measureJson } from './limits.ts'
-import type { RecordedRound } from './round.ts'
+import type { RecordedRound } from '../round-summary/stored.ts'
 
 interface Constraints {
   /** The stride of the previous selection. */

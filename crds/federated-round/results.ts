@@ -9,7 +9,7 @@ export const MAX_CONFUSION_CLASSES = 32
 export const MAX_OUTLIERS = 50
 export const MAX_NOTES = 16
 
-const count = (what: string) => z.int().min(0).describe(what)
+export const count = (what: string): z.ZodInt => z.int().min(0).describe(what)
 const NodeName = z.string().max(253).describe('Name of the node.')
 const ClassName = z.string().max(256).describe('Name of the class, or its index if the EdgeModel has none.')
 
@@ -20,7 +20,7 @@ const ClassMetrics = z.object({
   recall: z.number().optional().describe('Share of labels that were found. Omitted without labels.'),
 })
 
-const ConfusionRow = z.object({
+export const ConfusionRow = z.object({
   label: ClassName,
   predicted: z
     .array(z.int().min(0))
@@ -37,6 +37,11 @@ const Spread = z.object({
   best: NodeValue.describe('The best node.'),
 })
 
+export const Baseline = z.object({
+  type: z.string().max(63).describe('MostFrequentClass, NoChange or Mean.'),
+  metrics: Metrics.describe('Its metrics on the same samples.'),
+})
+
 export const EvaluationStatus = z
   .object({
     round: count('The round that was evaluated.'),
@@ -50,13 +55,7 @@ export const EvaluationStatus = z
       .meta({ maxProperties: 16 })
       .optional()
       .describe('Number of nodes that sent no statistics, by reason.'),
-    baseline: z
-      .object({
-        type: z.string().max(63).describe('MostFrequentClass, NoChange or Mean.'),
-        metrics: Metrics.describe('Its metrics on the same samples.'),
-      })
-      .optional()
-      .describe('A trivial predictor that the model should beat.'),
+    baseline: Baseline.optional().describe('A trivial predictor that the model should beat.'),
     classes: z.array(ClassMetrics).max(MAX_CLASSES).optional().describe('The first 100 classes.'),
     confusion: z
       .array(ConfusionRow)

@@ -3,65 +3,13 @@ import * as z from 'zod'
 import { CampaignDetails } from '../problems/details.ts'
 import { DataStatus } from './data-status.ts'
 import { ObservedGeneration, withDetails } from '../common/kubernetes.ts'
-import { MetricError, PrivacyStatus, RoundClipping } from './privacy-status.ts'
-import {
-  BestStatus,
-  EvaluationStatus,
-  HeldOutChangedIn,
-  InitialStatus,
-  Metrics,
-  Outliers,
-} from './results.ts'
+import { StatusRound } from '../round-summary/stored.ts'
+import { Late } from '../round-summary/summary.ts'
+import { PrivacyStatus } from './privacy-status.ts'
+import { BestStatus, EvaluationStatus, HeldOutChangedIn, InitialStatus, Outliers } from './results.ts'
 import { StatisticsStatus } from './statistics.ts'
 import { SurveyStatus } from './survey.ts'
 import { RejectionsStatus } from './rejections.ts'
-
-const Late = z
-  .object({
-    counted: z
-      .int()
-      .min(0)
-      .describe('Updates in this round that were trained from the parameters of an earlier round.'),
-    dropped: z
-      .int()
-      .min(0)
-      .describe('Nodes that submitted an update, or were still training, after it could no longer count.'),
-  })
-  .optional()
-  .describe('Late updates. Omitted if there are none.')
-
-const RoundSummary = z.object({
-  round: z.int().min(1).describe('Round number, from 1.'),
-  updates: z.int().min(0).describe('Number of merged updates, or of results if the task does not train.'),
-  wanted: z
-    .int()
-    .min(0)
-    .describe('Selected nodes; with overProvision, perRound; with FedBuff, the buffer size.'),
-  samples: z.int().min(0).describe('Training samples behind the merged model; 0 if privacy withholds them.'),
-  evaluations: z.int().min(0).describe('Nodes whose evaluation is in the metrics.'),
-  metrics: Metrics.describe('Metrics of the merged model over the held-out samples.'),
-  metricError: MetricError,
-  clipping: RoundClipping.optional(),
-  trainingLoss: z
-    .number()
-    .optional()
-    .describe("Mean of the nodes' loss while training, weighted by samples."),
-  trainingMetrics: Metrics.optional().describe(
-    'Means of the other declared metrics that container trainers sent with their updates, weighted by samples.',
-  ),
-  receivedMetrics: Metrics.optional().describe(
-    "Means of the metrics that container trainers measured before they trained, such as an NVFlare script's score. They describe the model that this round started from, or an older one for a late update.",
-  ),
-  late: Late,
-  cutOff: z
-    .int()
-    .min(1)
-    .optional()
-    .describe(
-      'Nodes that were asked, but still working when the round had enough updates. Omitted if there are none.',
-    ),
-  completedAt: z.iso.datetime().describe('Time the round completed.'),
-})
 
 const AttentionNeeded = z.object({
   node: z.string().max(253).describe('Name of the node.'),
@@ -194,7 +142,7 @@ export const FederatedRoundStatus = z
       .optional()
       .describe('Version of the EdgeModel that the campaign started from, or that it evaluates.'),
     history: z
-      .array(RoundSummary)
+      .array(StatusRound)
       .max(10)
       .optional()
       .describe('The last finished rounds, newest first; the CampaignRecord has older ones.'),

@@ -1,7 +1,7 @@
 // Rounds, campaigns and records for tests of the round log and of CampaignRecords.
 import { buildRecord, type RecordedCampaign } from '../campaign-record/build.ts'
 import type { CampaignRecordSpec } from '../campaign-record/campaign-record.ts'
-import type { LoggedRound } from '../campaign-record/round.ts'
+import type { LoggedRound } from '../round-summary/stored.ts'
 import { FederatedRoundSpec, type FederatedRoundStatus } from '../federated-round/federated-round.ts'
 import type { EvaluationStatus } from '../federated-round/results.ts'
 import { containerRound, minimalRound, type Manifest } from './manifests.ts'

@@ -241,7 +241,7 @@ spec:
                       wanted:
                         type: integer
                         minimum: 0
-                        description: Selected nodes; with FedBuff, the buffer size.
+                        description: Selected nodes; with overProvision, perRound; with FedBuff, the buffer size.
                       samples:
                         type: integer
                         minimum: 0
@@ -251,17 +251,17 @@ spec:
                         minimum: 0
                         description: Nodes whose evaluation is in the metrics.
                       late:
-                        description: Late updates when the round completed. Omitted if there were none.
+                        description: Late updates. Omitted if there are none.
                         type: object
                         properties:
                           counted:
                             type: integer
                             minimum: 0
-                            description: Merged updates that were trained from an earlier round.
+                            description: Updates in this round that were trained from the parameters of an earlier round.
                           dropped:
                             type: integer
                             minimum: 0
-                            description: Updates that were too late to count.
+                            description: Nodes that submitted an update, or were still training, after it could no longer count.
                         required:
                           - counted
                           - dropped

@@ -3260,7 +3260,7 @@ spec:
                       updates:
                         type: integer
                         minimum: 0
-                        description: Number of merged updates, or of results if the task does not train.
+                        description: Merged updates, or results if the task does not train.
                       wanted:
                         type: integer
                         minimum: 0
@@ -3273,6 +3273,21 @@ spec:
                         type: integer
                         minimum: 0
                         description: Nodes whose evaluation is in the metrics.
+                      late:
+                        description: Late updates. Omitted if there are none.
+                        type: object
+                        properties:
+                          counted:
+                            type: integer
+                            minimum: 0
+                            description: Updates in this round that were trained from the parameters of an earlier round.
+                          dropped:
+                            type: integer
+                            minimum: 0
+                            description: Nodes that submitted an update, or were still training, after it could no longer count.
+                        required:
+                          - counted
+                          - dropped
                       metrics:
                         type: object
                         additionalProperties:
@@ -3317,21 +3332,6 @@ spec:
                         additionalProperties:
                           type: number
                         maxProperties: 64
-                      late:
-                        description: Late updates. Omitted if there are none.
-                        type: object
-                        properties:
-                          counted:
-                            type: integer
-                            minimum: 0
-                            description: Updates in this round that were trained from the parameters of an earlier round.
-                          dropped:
-                            type: integer
-                            minimum: 0
-                            description: Nodes that submitted an update, or were still training, after it could no longer count.
-                        required:
-                          - counted
-                          - dropped
                       cutOff:
                         description: Nodes that were asked, but still working when the round had enough updates. Omitted if there are
                           none.

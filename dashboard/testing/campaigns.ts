@@ -1,5 +1,5 @@
 // The campaigns of the sample fleet: one of each task, and the shapes that strain a page.
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import {

@@ -1,6 +1,6 @@
 // A campaign with a guarantee, and the budget of its data set.
 import { API_VERSION } from '#crds/common/names.ts'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
 import type { PrivacyBudgetResource } from '#operator/runtime/custom-resources.ts'
 import type { SampleCampaign } from './campaigns.ts'

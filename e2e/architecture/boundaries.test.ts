@@ -116,6 +116,7 @@ const REJECTED: Record<string, readonly Import[]> = {
     ['crds', 'pino'],
     ['crds', '#training/runtime/local-trainer.ts'],
   ],
+  'only-wire-types-in-crds': [['crds', '#federation/wire/generated/tributary.ts']],
   'no-io-in-crds': [['crds', 'node:fs']],
   'kubernetes-client-only-in-kube': [
     ['federation/wire', '@kubernetes/client-node'],

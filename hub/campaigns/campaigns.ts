@@ -1,6 +1,6 @@
 // Registry of the hub's campaigns. Loads them from disk at startup and starts one runner for each.
 import { join } from 'node:path'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'

@@ -1,7 +1,7 @@
 // Objects for tests. Campaign statuses come from the operator's own decisions where a test depends on their wording.
 import { buildRecord } from '#crds/campaign-record/build.ts'
 import { getRecordName } from '#crds/campaign-record/identity.ts'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'

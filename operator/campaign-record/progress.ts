@@ -1,7 +1,7 @@
 // Reads from the hub what a record lacks: the new rounds of the campaign's log, and its best round.
 import type { Progress } from '#crds/campaign-record/build.ts'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import { getMinimumStride } from '#crds/campaign-record/thinning.ts'
 import { toEvaluationStatus } from '../federated-round/status/evaluation.ts'
 import type { HubClient } from '../hub-client/hub-client.ts'

@@ -8,7 +8,7 @@ import type { StatusEvent } from '../runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '../runtime/status-events.ts'
 import type { NodeView } from '../runtime/types.ts'
 import { findMetric } from '#federation/metrics/settings.ts'
-import { toStatusMetrics } from '../runtime/status-metrics.ts'
+import { toStatusMetrics } from '#crds/round-summary/rounding.ts'
 import {
   buildConditions,
   countUnlistedAgents,

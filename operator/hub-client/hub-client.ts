@@ -1,5 +1,5 @@
 // Client for the hub's Control service. The change stream carries only object names and reconnects by itself.
-import { LoggedRound } from '#crds/campaign-record/round.ts'
+import { LoggedRound } from '#crds/round-summary/stored.ts'
 import { Backoff } from '#lib/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'

@@ -1,5 +1,5 @@
 // A fake hub for reconciler tests. It stores plans, returns scripted states and can simulate an outage.
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import {
   CampaignState,
   Change_Kind as ChangeKind,

@@ -3,7 +3,7 @@
 import { buildRecord } from '#crds/campaign-record/build.ts'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { getRecordName } from '#crds/campaign-record/identity.ts'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import type { CampaignNodePage } from '#federation/wire/node-pages.ts'
 import { listCampaignNodes } from '#hub/api/subresources/nodes/campaign-nodes.ts'
 import { readProgress } from '#operator/campaign-record/progress.ts'

@@ -2,7 +2,8 @@
 // MLflow only appends to a metric.
 import { hash } from 'node:crypto'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
-import { getKnownSamples, type RecordedRound } from '#crds/campaign-record/round.ts'
+import type { RecordedRound } from '#crds/round-summary/stored.ts'
+import { getKnownSamples } from '#crds/round-summary/summary.ts'
 import type { Entry, Point, RunStatus } from './api.ts'
 import { Limits } from './limits.ts'
 

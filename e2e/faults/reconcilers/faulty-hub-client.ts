@@ -1,5 +1,5 @@
 // The hub client of one operator instance. Injects faults, and fails every call after that instance crashes.
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import type {
   CampaignIdentity,
   CampaignPlan,

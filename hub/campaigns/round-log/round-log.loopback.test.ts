@@ -2,7 +2,7 @@
 import { mkdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { LoggedRound } from '#crds/campaign-record/round.ts'
+import { LoggedRound } from '#crds/round-summary/stored.ts'
 import { range } from '#crds/testing/records.ts'
 import { CAMPAIGN } from '#federation/coordinator/testing/plans.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'

@@ -2,7 +2,7 @@
 // closed rounds that the log lacks, so a crash or a failed write loses nothing while those rounds are retained.
 import { join } from 'node:path'
 import type { Logger } from 'pino'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { RoundLogFile } from './log-file.ts'

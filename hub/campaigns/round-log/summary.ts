@@ -1,11 +1,13 @@
 // Summarizes a closed round for the log, from its persisted records. The summary names no nodes.
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import { roundValue } from '#crds/round-summary/rounding.ts'
+import { toLoggedRound, type LoggedRound } from '#crds/round-summary/stored.ts'
+import { toRoundSummary } from '#crds/round-summary/summary.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getProtection } from '#federation/coordinator/plan/protection.ts'
 import type { SumRecord } from '#federation/coordinator/store/records.ts'
 import { decodeDetails, getSummary } from '#federation/coordinator/summary/finished-rounds.ts'
-import type { EvaluationDetails, RoundState } from '#federation/wire/generated/tributary.ts'
+import type { EvaluationDetails } from '#federation/wire/generated/tributary.ts'
 import { buildRoundState } from '../campaign-state.ts'
 
 const MAX_SPREADS = 32
@@ -16,66 +18,27 @@ export function summarizeForLog(
   round: Round,
   previous: LoggedRound | undefined,
 ): LoggedRound {
-  const state = buildRoundState(campaign, round)
-  const { late, trainingLoss } = state
   const details = decodeDetails(getSummary(round))
-  return {
-    round: round.number,
-    ...(state.attempt > 1 && { attempts: state.attempt }),
-    updates: state.received,
-    wanted: state.wanted,
-    samples: state.samples,
-    evaluations: state.evaluations,
-    ...(late && late.counted + late.dropped > 0 && { late }),
-    metrics: toMetrics(state.metrics),
-    ...(!campaign.plan.task && Number.isFinite(trainingLoss) && { trainingLoss: shorten(trainingLoss) }),
-    ...summarizeProtection(state),
-    ...(details && summarizeDetails(details)),
+  return toLoggedRound({
+    ...toRoundSummary(buildRoundState(campaign, round), !campaign.plan.task),
+    ...(details && { baseline: details.baseline, spread: summarizeSpread(details) }),
     ...measureCost(campaign, round, previous),
-  }
+  })
 }
 
-function summarizeProtection({
-  metricError,
-  clipping,
-}: RoundState): Pick<LoggedRound, 'metricError' | 'clipping'> {
-  return {
-    ...(metricError !== undefined && { metricError: shorten(metricError) }),
-    ...(clipping && {
-      clipping: { ...clipping, ...(clipping.norm !== undefined && { norm: shorten(clipping.norm) }) },
-    }),
-  }
-}
-
-function summarizeDetails({
-  baseline,
-  spreads,
-}: EvaluationDetails): Pick<LoggedRound, 'baseline' | 'spread'> {
+function summarizeSpread({ spreads }: EvaluationDetails): LoggedRound['spread'] {
   const spread = spreads
     .map(({ metric, worst, median, best }) => ({
       metric,
-      worst: shorten(worst?.value),
-      median: shorten(median?.value),
-      best: shorten(best?.value),
+      worst: roundValue(worst?.value ?? Number.NaN),
+      median: roundValue(median?.value ?? Number.NaN),
+      best: roundValue(best?.value ?? Number.NaN),
     }))
     .filter(({ worst, median, best }) => [worst, median, best].every(Number.isFinite))
-    .slice(0, MAX_SPREADS)
-  return {
-    ...(baseline && { baseline: { type: baseline.type, metrics: toMetrics(baseline.metrics) } }),
-    ...(spread.length > 0 && { spread }),
-  }
+  return spread.length > 0 ? spread.slice(0, MAX_SPREADS) : undefined
 }
 
-type Cost = Pick<
-  LoggedRound,
-  | 'startedAt'
-  | 'completedAt'
-  | 'partialTotals'
-  | `bytes${'Up' | 'Down'}`
-  | `total${'BytesUp' | 'BytesDown' | 'Seconds'}`
->
-
-function measureCost(campaign: Campaign, round: Round, previous: LoggedRound | undefined): Cost {
+function measureCost(campaign: Campaign, round: Round, previous: LoggedRound | undefined) {
   const startedMs = round.attempt.firstOpenedMs ?? round.attempt.openedMs
   const { closedMs = startedMs, sent } = round.closed ?? {}
   const { round: last = 0, totalBytesUp = 0, totalBytesDown = 0, totalSeconds = 0 } = { ...previous }
@@ -83,7 +46,6 @@ function measureCost(campaign: Campaign, round: Round, previous: LoggedRound | u
   const gaps = [previous?.partialTotals, last + 1 < round.number, !sent, sent?.isPartial]
   return {
     startedAt: new Date(startedMs).toISOString(),
-    completedAt: new Date(closedMs).toISOString(),
     bytesUp,
     ...(sent && !sent.isPartial && { bytesDown: sent.bytes }),
     totalBytesUp: totalBytesUp + bytesUp,
@@ -91,7 +53,7 @@ function measureCost(campaign: Campaign, round: Round, previous: LoggedRound | u
     // The clock may have been set back.
     totalSeconds: Math.round(1000 * totalSeconds + Math.max(0, closedMs - startedMs)) / 1000,
     ...(gaps.includes(true) && { partialTotals: true }),
-  }
+  } satisfies Partial<LoggedRound>
 }
 
 /** An upload is stored under the round that it was trained from, which is an earlier one if it was late. */
@@ -109,13 +71,3 @@ function sumUploads({ rounds, plan }: Campaign, number: number): number {
     })
     .reduce((sum, size) => sum + size, 0)
 }
-
-function toMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
-  const finite = Object.entries(metrics).filter(([, value]) => Number.isFinite(value))
-  return Object.fromEntries(
-    finite.sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, value]) => [name, shorten(value)]),
-  )
-}
-
-/** The precision of a FederatedRound's status, so that both show the same values. */
-const shorten = (value = Number.NaN): number => Number(value.toPrecision(6))

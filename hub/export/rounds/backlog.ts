@@ -4,7 +4,7 @@
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import * as z from 'zod'
-import { LoggedRound } from '#crds/campaign-record/round.ts'
+import { LoggedRound } from '#crds/round-summary/stored.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { listDirectory, readRecord, removeTree, tryReadRecord, writeRecord } from '#lib/files/records.ts'
 import { sumBy } from '#lib/sum.ts'

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import type { WallClock } from '#lib/clock.ts'
 import { getErrorMessage } from '#lib/errors.ts'

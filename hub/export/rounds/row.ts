@@ -1,7 +1,8 @@
 // The row of one round. Every row has the same columns, so that engines which infer a schema agree on it. Names are
 // lowercase for Athena, and differ from the partition keys. Metric names are values, because users choose them.
 import * as z from 'zod'
-import { getKnownSamples, type LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
+import { getKnownSamples } from '#crds/round-summary/summary.ts'
 import { name, uid } from '#federation/coordinator/plan/fields.ts'
 import { ROW_FORMAT_VERSION } from './layout.ts'
 

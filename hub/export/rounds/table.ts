@@ -2,7 +2,7 @@
 // file begins where it ends. So the bucket itself tells how far a campaign is exported, and no round is written twice
 // after a lost response, a crash, or a restore of the hub's volume.
 import * as z from 'zod'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import { bytesContent } from '#federation/storage/content.ts'
 import { parseLocation } from '#federation/storage/export-layout.ts'
 import { tryParseJson } from '#federation/storage/oci/responses.ts'

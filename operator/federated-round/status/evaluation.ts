@@ -9,14 +9,13 @@ import {
 } from '#crds/federated-round/results.ts'
 import { getBestMetric, getContainerTrainer, getTaskType } from '#crds/federated-round/spec-access.ts'
 import { StatisticsStatus } from '#crds/federated-round/statistics.ts'
+import { roundValue, toStatusMetrics } from '#crds/round-summary/rounding.ts'
 import type { CampaignState, EvaluationSummary, NodeValue } from '#federation/wire/generated/tributary.ts'
 import { EvaluationDetails, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { truncate } from '#operator/runtime/conditions.ts'
-import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
 import { findBestRound, findPublishedResult } from '../progress.ts'
 import type { Observation } from '../types.ts'
-import { toMetricError } from './privacy.ts'
 
 const MAX_NAMED_CLASSES = 5
 
@@ -164,4 +163,5 @@ function buildSpread({ spreads }: EvaluationDetails): Pick<EvaluationStatus, 'sp
   return spread.length > 0 ? { spread } : {}
 }
 
-const roundValue = (value: number): number => Number(value.toPrecision(6))
+const toMetricError = ({ metricError }: Pick<EvaluationSummary, 'metricError'>) =>
+  metricError !== undefined && { metricError: roundValue(metricError) }

@@ -1,10 +1,5 @@
 // The parts of a status that describe clipping, the guarantee and secure aggregation. Pure.
-import {
-  MAX_GROUPS,
-  type GuaranteeStatus,
-  type PrivacyStatus,
-  type RoundClipping,
-} from '#crds/federated-round/privacy-status.ts'
+import { MAX_GROUPS, type GuaranteeStatus, type PrivacyStatus } from '#crds/federated-round/privacy-status.ts'
 import type { Reason } from '#crds/problems/problems.ts'
 import { epsilonOf } from '#federation/privacy/accountant.ts'
 import { campaignCurve } from '#federation/privacy/mechanism.ts'
@@ -51,24 +46,6 @@ function buildGuaranteeStatus(guarantee: Guarantee, current: RoundState | undefi
   const spent = spentRounds === 0 ? 0 : epsilonOf(campaignCurve(toMechanism(guarantee), spentRounds), delta)
   const spentEpsilon = Math.min(Math.ceil(spent * 100) / 100, Math.max(epsilon, spent))
   return { type, spentEpsilon, spentRounds, epsilon, delta, noiseMultiplier }
-}
-
-const shorten = (value: number): number => Number(value.toPrecision(6))
-
-export function toMetricError({ metricError }: Pick<RoundState, 'metricError'>): { metricError?: number } {
-  return metricError === undefined ? {} : { metricError: shorten(metricError) }
-}
-
-export function toRoundClipping({ clipping }: RoundState): { clipping?: RoundClipping } {
-  if (!clipping) return {}
-  const { norm, clipped, capped } = clipping
-  return {
-    clipping: {
-      ...(norm !== undefined && { norm: shorten(norm) }),
-      ...(clipped !== undefined && { clipped }),
-      ...(capped !== undefined && { capped }),
-    },
-  }
 }
 
 /** Before the first merge, assumes that every node that may be asked sends an update. */

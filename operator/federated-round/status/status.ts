@@ -1,12 +1,13 @@
 // Builds a FederatedRound's status. Every reconcile recomputes it in full from the observation and situation.
 import { formatMetricValue } from '#crds/federated-round/privacy-status.ts'
 import { getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { toStatusRound, type StatusRound } from '#crds/round-summary/stored.ts'
+import { toRoundSummary } from '#crds/round-summary/summary.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { buildCommonStatus, isConditionTrue, formatTimestamp } from '#operator/runtime/conditions.ts'
-import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
 import { listParticipantIssues, mergePreviousIssues } from './participant-issues.ts'
 import { buildConditions } from './conditions.ts'
 import { buildResults } from './evaluation.ts'
@@ -16,9 +17,8 @@ import { findLastDoneRound, findPublishedResult, getMetric } from '../progress.t
 import { findLostProgress } from '../restore/restore.ts'
 import type { Situation } from '../situation.ts'
 import { listDeclaredMetrics } from '../trainer-plan.ts'
-import { buildPrivacyStatus, toMetricError, toRoundClipping } from './privacy.ts'
+import { buildPrivacyStatus } from './privacy.ts'
 import { buildSurveyStatus } from './survey.ts'
-import { toTrainerMetrics } from './trainer-results.ts'
 import { buildWaitingStatus } from './waiting.ts'
 import { buildZonesStatus } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
@@ -233,29 +233,13 @@ function buildHistory(
   current: RoundState | undefined,
   history: RoundState[],
   isTraining: boolean,
-): NonNullable<FederatedRoundStatus['history']> {
+): StatusRound[] {
   const finished = [...(current ? [current] : []), ...history].filter((round) => round.phase === Phase.DONE)
   const byRound = new Map(finished.map((round) => [round.round, round]))
   return [...byRound.values()]
     .sort((a, b) => b.round - a.round)
     .slice(0, MAX_HISTORY)
-    .map((round) => ({
-      round: round.round,
-      updates: round.received,
-      wanted: round.wanted,
-      samples: round.samples,
-      evaluations: round.evaluations,
-      metrics: toStatusMetrics(round.metrics),
-      ...toMetricError(round),
-      ...toRoundClipping(round),
-      ...(isTraining &&
-        Number.isFinite(round.trainingLoss) &&
-        toStatusMetrics({ trainingLoss: round.trainingLoss })),
-      ...toTrainerMetrics(round),
-      ...buildLateStatus(round),
-      ...(round.cutOff ? { cutOff: round.cutOff } : {}),
-      completedAt: formatTimestamp(round.closedUnixMs),
-    }))
+    .map((round) => toStatusRound(toRoundSummary(round, isTraining)))
 }
 
 function buildLateStatus({ late }: RoundState): Pick<NonNullable<FederatedRoundStatus['updates']>, 'late'> {

@@ -1,5 +1,7 @@
 // What the status says about the results of a container trainer.
 import { describe, expect, it } from 'vitest'
+import { toStatusRound } from '#crds/round-summary/stored.ts'
+import { toRoundSummary } from '#crds/round-summary/summary.ts'
 import { describeUnreported, NO_STATISTICS } from '#federation/metrics/trainer.ts'
 import { TRAINER_WARNINGS } from '#federation/trainer/report.ts'
 import {
@@ -11,7 +13,6 @@ import type { CampaignState, RoundState } from '#federation/wire/generated/tribu
 import { describeDroppedMetric } from '#federation/wire/reports/data-report.ts'
 import { aCampaign, aHubState, anObservation, aRoundState } from '#operator/testing/builders.ts'
 import { buildResults } from './evaluation.ts'
-import { toTrainerMetrics } from './trainer-results.ts'
 import { buildWarnings } from './warnings.ts'
 
 const container = { image: 'r.io/trainer:1', metrics: [{ name: 'acc', reportAs: 'accuracy' }] }
@@ -63,7 +64,8 @@ describe('what trainers report with their updates', () => {
     { kind: 'received', field: 'receivedMetrics' },
   ])('is in $field, and is not missed in the evaluation', ({ kind, field }) => {
     const trainer = { ...none, [kind]: { accuracy: 2 / 3 } }
-    expect(toTrainerMetrics(aRoundState({ trainer }))).toEqual({ [field]: { accuracy: 0.666667 } })
+    const { trainingMetrics, receivedMetrics } = toStatusRound(toRoundSummary(aRoundState({ trainer }), true))
+    expect({ trainingMetrics, receivedMetrics }).toEqual({ [field]: { accuracy: 0.666667 } })
     expect(report({ trainer }).warnings).toEqual([])
   })
 

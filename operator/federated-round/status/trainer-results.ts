@@ -1,23 +1,12 @@
 // Builds the parts of the status that come from what container trainers report apart from their evaluations. Pure.
 import { TRAINER_WARNINGS, type TrainerWarning } from '#federation/trainer/report.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
-import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
 
 const WARNINGS: Record<TrainerWarning, string> = {
   SamePartition:
     'the Flower app read partition-id or num-partitions, and every node gets partition 0 of 1, so all may train on the same data: load the data from node_config["data-path"], or, unless the app tests for these keys, set both with --node-config',
   MissedFirstRound:
     "the NVFlare script started after round 0, so it trained without whatever it sets up in that round, such as differential privacy: do the setup in the script's first training, whichever round that is",
-}
-
-export function toTrainerMetrics({
-  trainer,
-}: RoundState): Partial<Record<'trainingMetrics' | 'receivedMetrics', Record<string, number>>> {
-  const { training = {}, received = {} } = trainer ?? {}
-  return {
-    ...(Object.keys(training).length > 0 && { trainingMetrics: toStatusMetrics(training) }),
-    ...(Object.keys(received).length > 0 && { receivedMetrics: toStatusMetrics(received) }),
-  }
 }
 
 /** The declared metrics that came with the round's updates. An evaluation need not have them too. */

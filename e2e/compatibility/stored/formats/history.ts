@@ -3,7 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
 import type * as Records from '#crds/campaign-record/build.ts'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import type * as Campaigns from '#crds/federated-round/federated-round.ts'
 import { minimalRound, statisticsRound } from '#crds/testing/manifests.ts'
 import type { Fields } from '#crds/validation/schema.ts'

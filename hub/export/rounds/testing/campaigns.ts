@@ -1,6 +1,6 @@
 // Campaigns with made-up rounds, and a clock that runs the export one pass at a time.
 import { EventEmitter, once } from 'node:events'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import type { WallClock } from '#lib/clock.ts'
 import type { RoundSource, SourceCampaign } from '../round-export.ts'
 
