@@ -3,10 +3,14 @@ import { critical, warning } from './advice.ts'
 import { LIST_BUDGETS, OPERATOR_LOG } from './commands.ts'
 import type { Rows } from './row.ts'
 
+const describeLoss = (dataset: string, epsilon: string, limit: number): string =>
+  `data set ${dataset} is at epsilon ${epsilon}; the limit is ${limit}`
+
 export const ACCOUNT = {
-  WithinLimit: { conditions: { Ready: 'None' } },
+  WithinLimit: { conditions: { Ready: 'None' }, message: describeLoss },
   LimitExceeded: {
     conditions: { Ready: 'Warning' },
+    message: describeLoss,
     advice: warning(
       'Campaigns on data set {dataset} have reserved or spent more than the limit, so no round starts.',
       'Raise spec.epsilon, or lower spec.rounds of the running campaigns.',
@@ -16,6 +20,8 @@ export const ACCOUNT = {
   },
   DatasetUnknown: {
     conditions: { Ready: 'Warning' },
+    message: (dataset: string, namespace: string) =>
+      `no DeviceProfile in namespace ${namespace} has data set ${dataset}: check spec.dataset`,
     advice: warning(
       'No DeviceProfile has data set {dataset}, so the budget limits nothing.',
       'If the name is misspelled, recreate the budget with the right spec.dataset.',
@@ -33,6 +39,8 @@ export const ACCOUNT = {
   },
   AccountTooNew: {
     conditions: { Ready: 'Warning' },
+    message: (version: number | undefined) =>
+      `account.formatVersion is ${version}, which this release cannot read: upgrade the operator`,
     advice: critical(
       'A newer release wrote the account, so no round starts on data set {dataset}.',
       'Upgrade the operator.',

@@ -30,6 +30,20 @@ export interface Problem {
   details?: ProblemDetails | undefined
 }
 
+type Facts<T> = T extends { message: (...facts: infer All) => string } ? All : never
+
+const describeWith =
+  <Table extends Partial<Record<Reason, Row>>>(rows: Table) =>
+  <R extends Reason & keyof Table>(reason: R, ...facts: Facts<Table[R]>): Problem & { reason: R } => ({
+    reason,
+    message: rows[reason]?.message?.(...(facts as unknown[] as never[])) ?? '',
+  })
+
+export const campaignProblem = describeWith(REASONS.FederatedRound)
+export const modelProblem = describeWith(REASONS.EdgeModel)
+export const profileProblem = describeWith(REASONS.DeviceProfile)
+export const budgetProblem = describeWith(REASONS.PrivacyBudget)
+
 /** Returns undefined for a reason that this release does not know. */
 export const findReason = (kind: ReasonKind, reason: string): Row | undefined =>
   findRow<Row>(REASONS[kind], reason)

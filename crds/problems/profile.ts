@@ -12,9 +12,10 @@ import { HUB_ADVICE } from './hub.ts'
 import type { Rows } from './row.ts'
 
 export const PROFILE = {
-  NodesMatched: { conditions: { Ready: 'None' } },
+  NodesMatched: { conditions: { Ready: 'None' }, message: (count: number) => `${count} nodes match` },
   NoNodesMatched: {
     conditions: { Ready: 'Warning', Collecting: 'Warning', ModelsOffered: 'Warning', Reporting: 'Warning' },
+    message: () => 'no node matches spec.nodeSelector',
     advice: warning(
       'No node has the labels that DeviceProfile {name} selects.',
       "Label the nodes, or correct the profile's spec.nodeSelector.",
@@ -40,6 +41,8 @@ export const PROFILE = {
   },
   ModelNotFound: {
     conditions: { Collecting: 'Warning', ModelsOffered: 'Warning', Reporting: 'Warning' },
+    message: (model: string, namespace: string, user?: string) =>
+      `${user === undefined ? '' : `${user}: `}EdgeModel ${model} not found in namespace ${namespace}`,
     advice: critical(
       'The profile names an EdgeModel that does not exist in this namespace.',
       'Create it, or correct spec.actuators, spec.microcontrollers or the report in spec.datasets.',
@@ -75,6 +78,7 @@ export const PROFILE = {
   },
   CollectorsStarting: {
     conditions: { Collecting: 'None', ModelsOffered: 'None', Reporting: 'None' },
+    message: (progress: string, daemonSet: string) => `${progress}; see DaemonSet ${daemonSet}`,
     advice: info(
       'Some collectors have not connected to the hub yet.',
       "If this lasts, check their pods, and that their nodes reach the chart's hub.address.",
@@ -139,6 +143,7 @@ export const PROFILE = {
   },
   NoReadings: {
     conditions: { Collecting: 'Warning' },
+    message: () => 'no device has sent readings recently',
     advice: warning(
       'No device has sent readings recently.',
       'Check that the devices are on, and that they use the topics in spec.sensors.',
@@ -240,6 +245,7 @@ export const PROFILE = {
   },
   NodesSilent: {
     conditions: { Reporting: 'Warning' },
+    message: (progress: string) => `${progress}; their twins are stale or missing`,
     advice: warning(
       'Some nodes send no twins, so applications see their devices as stale, or not at all.',
       'Check power and network of the nodes that the message names. If a node is gone for good, delete it.',
@@ -248,13 +254,17 @@ export const PROFILE = {
   },
   NoPredictions: {
     conditions: { Reporting: 'Warning' },
+    message: (datasets: string) => `no device of ${datasets} has a prediction`,
     advice: warning(
       'A data set with report has no predictions, because no device has sent a complete sample.',
       "Check that the devices send readings, without gaps longer than the model's window allows.",
       COLLECTOR_LOGS,
     ),
   },
-  Reporting: { conditions: { Reporting: 'Normal' } },
-  Collecting: { conditions: { Collecting: 'Normal' } },
+  Reporting: {
+    conditions: { Reporting: 'Normal' },
+    message: () => 'the hub receives predictions from all nodes',
+  },
+  Collecting: { conditions: { Collecting: 'Normal' }, message: () => 'receiving readings from devices' },
   ModelsOffered: { conditions: { ModelsOffered: 'Normal' } },
 } satisfies Rows

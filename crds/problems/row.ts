@@ -1,5 +1,5 @@
-// One row holds all that is known about a reason of a condition. The operator's events and warnings, the advice of
-// `tributary why` and the tables of docs/reference/api.md derive from the rows.
+// One row holds all that is known about a reason of a condition. The operator's messages, events and warnings, the
+// advice of `tributary why` and the tables of docs/reference/api.md derive from the rows.
 import type { Advice } from './advice.ts'
 
 export interface Row {
@@ -8,6 +8,11 @@ export interface Row {
    * `Ready` is left out where it only repeats another condition.
    */
   readonly conditions: Readonly<Record<string, 'Warning' | 'Normal' | 'None'>>
+  /**
+   * Makes the condition's message from the producer's facts. Without it, the producer passes on the text of another
+   * program or of a check that the CLI shares, or it lists several causes.
+   */
+  readonly message?: (...facts: never[]) => string
   /** The phase of an EdgeModel that is not Ready for this reason. Default: Waiting. */
   readonly phase?: string
   /** The severity, the meaning and the next step. A healthy state has none. */

@@ -22,11 +22,16 @@ export interface Outcome {
   samples: unknown
 }
 
-export function listOutcomes(): [name: string, Outcome][] {
+/** @param reword changes each condition's message before anything reads the status */
+export function listOutcomes(reword = (message: string): string => message): [name: string, Outcome][] {
+  const store = <Status extends Outcome['status']>(status: Status): Status => ({
+    ...status,
+    conditions: status.conditions?.map((each) => ({ ...each, message: reword(each.message) })),
+  })
   return [
     ...run('FederatedRound', CAMPAIGNS, (observed) => {
       const { status = {}, actions } = decideCampaign(observed)
-      const object = { metadata: metadata('digits'), spec: observed.campaign.spec, status }
+      const object = { metadata: metadata('digits'), spec: observed.campaign.spec, status: store(status) }
       const matched = profiles.decide({ ...observed, profile: { ...observed.campaign, ...profile() } })
       const findings = diagnose(fleet({ campaigns: [object], profiles: [profile(matched.status)] }))
       const events = deriveCampaignEvents(undefined, status)
@@ -34,14 +39,14 @@ export function listOutcomes(): [name: string, Outcome][] {
     }),
     ...run('EdgeModel', MODELS, (observed) => {
       const { status = {}, actions } = decideModel(observed)
-      const object = { metadata: metadata('digits'), spec: observed.model.spec, status }
+      const object = { metadata: metadata('digits'), spec: observed.model.spec, status: store(status) }
       const findings = diagnose(fleet({ models: [object] }))
       const events = deriveModelEvents(undefined, status)
       return { status, actions, events, findings, samples: listModelSamples(object as never) }
     }),
     ...run('DeviceProfile', PROFILES, (observed) => {
       const { status, actions } = profiles.decide(observed)
-      const object = { metadata: metadata('gateway'), spec: observed.profile.spec, status }
+      const object = { metadata: metadata('gateway'), spec: observed.profile.spec, status: store(status) }
       const findings = diagnose(fleet({ profiles: [object] }))
       const events = profiles.deriveEvents(undefined, status)
       return { status, actions, events, findings, samples: listProfileSamples(object as never) }

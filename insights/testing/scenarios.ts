@@ -137,11 +137,11 @@ const rollingOut = (reason: string, message: string, changes: object = {}): Mode
     { ...ready, agents: agents(1, 1), rollout: { stable: 1, reason, message, ...changes } },
     { rollout: { steps: [{ nodes: 1 }], gates: [{ metric: 'errorRate', atMost: 0.1 }] } },
   )
-/** As a hub of a released version reports it. */
-const rolledBack = (lastRejection: string): ModelObservation =>
+const rolledBack = (lastRejection: string, reason: string, gate?: string): ModelObservation =>
   rollingOut('RolledBack', `${lastRejection}; 2 of 2 connected nodes serve version 1`, {
     refused: [2],
     lastRejection,
+    rejection: { version: 2, reason, gate },
   })
 const gate = (verdict: string, total: number) => ({
   candidate: 2,
@@ -175,11 +175,14 @@ export const MODELS: Record<string, ModelObservation> = {
   }),
   'gate undecided': rollingOut('Measuring', 'from the hub', gate('Undecided', 5)),
   'gate unmeasured': rollingOut('ProgressDeadlineExceeded', 'from the hub', gate('Undecided', 0)),
-  'gate failed': rolledBack('version 2 failed errorRate on a: measured 40 %'),
-  'nodes failed': rolledBack('version 2 failed on 1 node (a: ModelUnusable); maxFailedNodes is 0'),
-  aborted: rolledBack('version 2 was aborted by spec.rollout.abort'),
-  'rejected on request': rolledBack('version 2 was rejected by spec.rollout.reject'),
-  'rejected before a restore': rolledBack('version 2 was rejected before the hub was restored'),
+  'gate failed': rolledBack('version 2 failed errorRate on a: measured 40 %', 'GateFailed', 'errorRate'),
+  'nodes failed': rolledBack(
+    'version 2 failed on 1 node (a: ModelUnusable); maxFailedNodes is 0',
+    'NodesFailed',
+  ),
+  aborted: rolledBack('version 2 was aborted by spec.rollout.abort', 'Aborted'),
+  'rejected on request': rolledBack('version 2 was rejected by spec.rollout.reject', 'Rejected'),
+  'rejected before a restore': rolledBack('version 2 was rejected before the hub was restored', 'Restored'),
   exporting: exported({ next: 2 }),
   'export denied': exported({ next: 2, reason: 'PublishDenied', message: 'from the hub' }),
   exported: exported({ version: 2, address: 's3://models/digits/v2' }),

@@ -1,6 +1,6 @@
 // Computes the Collecting condition: whether a profile's sensors deliver readings and, if not, why.
 import type { Sensor } from '#crds/device-profile/sensors.ts'
-import type { Reason } from '#crds/problems/problems.ts'
+import { profileProblem, type Reason } from '#crds/problems/problems.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
 import type { ConditionState } from '../runtime/conditions.ts'
@@ -34,7 +34,7 @@ export function evaluateCollecting(
   nodes: readonly NodeView[],
   collection: CollectionView,
 ): ConditionState {
-  if (nodes.length === 0) return falseVerdict('NoNodesMatched', 'no node matches spec.nodeSelector')
+  if (nodes.length === 0) return { status: 'False', ...profileProblem('NoNodesMatched') }
   const text = buildCollectorConfig(profile, collection.models, collection.settings.agentProtection)
   const configError = findConfigError(profile, text)
   if (configError !== undefined) return falseVerdict('CollectorsFailing', configError)
@@ -61,11 +61,11 @@ function evaluateReports(
   if (problem) return problem
   const expected = countExpectedCollectors(nodes, collection)
   if (state.collectors < expected || state.collectors === 0) {
-    const message = `${state.collectors} of ${expected} collectors have connected to the hub; see DaemonSet ${getDaemonSetName(profile)}`
-    return { status: 'Unknown', reason: 'CollectorsStarting', message }
+    const progress = `${state.collectors} of ${expected} collectors have connected to the hub`
+    return { status: 'Unknown', ...profileProblem('CollectorsStarting', progress, getDaemonSetName(profile)) }
   }
-  if (state.devices === 0) return falseVerdict('NoReadings', 'no device has sent readings recently')
-  return { status: 'True', reason: 'Collecting', message: 'receiving readings from devices' }
+  if (state.devices === 0) return { status: 'False', ...profileProblem('NoReadings') }
+  return { status: 'True', ...profileProblem('Collecting') }
 }
 
 export function countExpectedCollectors(nodes: readonly NodeView[], { settings }: CollectionView): number {
@@ -97,8 +97,7 @@ export function checkModelUse(
 ): ConditionState | undefined {
   const { user, model } = use
   const found = models.get(model)
-  if (!found)
-    return falseVerdict('ModelNotFound', `${user}: EdgeModel ${model} not found in namespace ${namespace}`)
+  if (!found) return { status: 'False', ...profileProblem('ModelNotFound', model, namespace, user) }
   const [input] = found.inputs ?? []
   if (!input) return falseVerdict('ModelMismatch', `${user}: EdgeModel ${model} ${explainNoInputs(found)}`)
   const sensor = findSensor(use, spec)

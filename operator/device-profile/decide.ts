@@ -2,6 +2,7 @@
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import { listReports } from '#crds/device-profile/twins.ts'
 import { profileWarnings } from '#crds/device-profile/warnings.ts'
+import { profileProblem } from '#crds/problems/problems.ts'
 import type { TwinPlan } from '#federation/wire/generated/tributary.ts'
 import { buildCommonStatus, type ConditionInput, type ConditionState } from '../runtime/conditions.ts'
 import type { StatusEvent } from '../runtime/status-events.ts'
@@ -92,12 +93,8 @@ function getDesiredCollection({ profile, collection }: Observation): CollectionV
 
 function evaluateNodeMatch({ length }: readonly NodeView[]): ConditionState {
   return length > 0
-    ? { status: 'True', reason: 'NodesMatched', message: `${length} nodes match` }
-    : {
-        status: 'False',
-        reason: 'NoNodesMatched',
-        message: 'no node matches spec.nodeSelector',
-      }
+    ? { status: 'True', ...profileProblem('NodesMatched', length) }
+    : { status: 'False', ...profileProblem('NoNodesMatched') }
 }
 
 function buildWarningConditions({ spec }: DeviceProfile): ConditionInput[] {

@@ -1,6 +1,6 @@
 // Computes the ModelsOffered condition: whether the nodes announce their models to microcontrollers and, if not, why.
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
-import type { Reason } from '#crds/problems/problems.ts'
+import { profileProblem, type Reason } from '#crds/problems/problems.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
@@ -27,18 +27,14 @@ export function evaluateOffers(
   collection: CollectionView,
 ): ConditionState {
   const { hub, models, settings } = collection
-  if (nodes.length === 0) return falseVerdict('NoNodesMatched', 'no node matches spec.nodeSelector')
+  if (nodes.length === 0) return { status: 'False', ...profileProblem('NoNodesMatched') }
   const configError = findConfigError(
     profile,
     buildCollectorConfig(profile, models, settings.agentProtection),
   )
   if (configError !== undefined) return falseVerdict('CollectorsFailing', configError)
   const missing = profile.spec.microcontrollers?.models.find(({ name }) => !models.has(name))
-  if (missing)
-    return falseVerdict(
-      'ModelNotFound',
-      `EdgeModel ${missing.name} not found in namespace ${profile.namespace}`,
-    )
+  if (missing) return { status: 'False', ...profileProblem('ModelNotFound', missing.name, profile.namespace) }
   const failure = checkPods(nodes, collection)
   if (failure) return failure
   if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
@@ -64,8 +60,7 @@ function evaluateReports(
   }
   if (complete > 0 && complete >= expected)
     return { status: 'True', reason: 'ModelsOffered', message: progress }
-  const message = `${progress}; see DaemonSet ${getDaemonSetName(profile)}`
-  return { status: 'Unknown', reason: 'CollectorsStarting', message }
+  return { status: 'Unknown', ...profileProblem('CollectorsStarting', progress, getDaemonSetName(profile)) }
 }
 
 /** Keeps the previous versions while the hub is unreachable. */

@@ -1,7 +1,7 @@
 // Computes the Reporting condition: whether the hub gets predictions for the data sets with `report` and, if not, why.
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import { type ReportedDataset, listReports } from '#crds/device-profile/twins.ts'
-import type { Reason } from '#crds/problems/problems.ts'
+import { profileProblem, type Reason } from '#crds/problems/problems.ts'
 import type { TwinsState } from '#federation/wire/generated/tributary.ts'
 import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
 import { matchesSelector } from '../runtime/selector.ts'
@@ -28,7 +28,7 @@ export function evaluateReporting(
   collection: CollectionView,
 ): ConditionState {
   const { hub, models, settings } = collection
-  if (nodes.length === 0) return falseVerdict('NoNodesMatched', 'no node matches spec.nodeSelector')
+  if (nodes.length === 0) return { status: 'False', ...profileProblem('NoNodesMatched') }
   const configError = findConfigError(
     profile,
     buildCollectorConfig(profile, models, settings.agentProtection),
@@ -103,14 +103,14 @@ function evaluateTwins(
   const count = Math.max(silent.length, silentNodes - (nodes.length - expected.length))
   const progress = `${count} of ${expected.length} nodes send no twins: ${formatList(silent)}`
   const isLost = stale > 0 || expected.some((node) => !isReady(node) && silent.includes(node.name))
-  if (count > 0 && isLost) return falseVerdict('NodesSilent', `${progress}; their twins are stale or missing`)
+  if (count > 0 && isLost) return { status: 'False', ...profileProblem('NodesSilent', progress) }
   if (count > 0 || planDigest === '') {
-    const message = `${count > 0 ? progress : 'no node sends twins yet'}; see DaemonSet ${getDaemonSetName(profile)}`
-    return { status: 'Unknown', reason: 'CollectorsStarting', message }
+    const state = count > 0 ? progress : 'no node sends twins yet'
+    return { status: 'Unknown', ...profileProblem('CollectorsStarting', state, getDaemonSetName(profile)) }
   }
   if (unpredicted.length > 0)
-    return falseVerdict('NoPredictions', `no device of ${formatList(unpredicted)} has a prediction`)
-  return { status: 'True', reason: 'Reporting', message: 'the hub receives predictions from all nodes' }
+    return { status: 'False', ...profileProblem('NoPredictions', formatList(unpredicted)) }
+  return { status: 'True', ...profileProblem('Reporting') }
 }
 
 /** Stays until the hub has removed the twins of a profile without `report`, because it makes the operator ask. */

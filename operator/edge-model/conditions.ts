@@ -1,7 +1,7 @@
 // Computes an EdgeModel's conditions and phase from the hub's state and the state of the agent pods.
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
-import { findReason } from '#crds/problems/problems.ts'
+import { findReason, modelProblem } from '#crds/problems/problems.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { hubUnreachable, buildKstatusConditions } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
@@ -79,19 +79,11 @@ function evaluateAdmitted({ hub }: Observation): ConditionState {
   const { phase, reason, message } = hub.state
   switch (phase) {
     case Phase.READY:
-      return {
-        status: 'True',
-        reason: 'Admitted',
-        message: `the model has ${hub.state.parameterCount} trainable parameters`,
-      }
+      return { status: 'True', ...modelProblem('Admitted', hub.state.parameterCount) }
     case Phase.REFUSED:
-      return { status: 'False', reason: 'ModelRefused', message: `${reason}: ${message}` }
+      return { status: 'False', ...modelProblem('ModelRefused', reason, message) }
     case Phase.UNREACHABLE:
-      return {
-        status: 'False',
-        reason: 'SourceUnreachable',
-        message: `${reason}: ${message}; the hub will retry`,
-      }
+      return { status: 'False', ...modelProblem('SourceUnreachable', reason, message) }
     default:
       if (reason === 'AwaitingPush') return { status: 'False', reason, message }
       return { status: 'Unknown', reason: 'Admitting', message: 'the hub is reading the model file' }
@@ -103,7 +95,7 @@ function evaluateRolledOut(observed: Observation, rollout: AgentSummary | undefi
   if (hub.kind === 'unreachable') return hubUnreachable(hub.message)
   if (!rollout?.latest)
     return { status: 'False', reason: 'Admitting', message: 'no version has been published yet' }
-  if (!model.spec.serving) return { status: 'True', reason: 'NotServed', message: 'spec.serving is not set' }
+  if (!model.spec.serving) return { status: 'True', ...modelProblem('NotServed') }
   const staged = getStagedRollout(observed)
   if (staged) return evaluateBlockedStep(observed, staged) ?? evaluateStagedRollout(staged)
   return isHubOutdated(observed) ? HUB_OUTDATED : evaluateAgents(rollout, rollout.latest.version)
@@ -116,21 +108,12 @@ function evaluateAgents({ behind, serving }: AgentSummary, version: number): Con
       : `${serving.length - behind.length} of ${serving.length} agents have loaded version ${version}`
   if (behind.length === 0) return { status: 'True', reason: 'AllAgentsUpdated', message: count }
   const hasOnlyReasons = (reasons: string[]) => behind.every((agent) => reasons.includes(agent.reason))
-  if (hasOnlyReasons(OFFLINE_REASONS))
-    return {
-      status: 'False',
-      reason: 'NodesNotReady',
-      message: `${count}; the remaining nodes are not Ready`,
-    }
+  if (hasOnlyReasons(OFFLINE_REASONS)) return { status: 'False', ...modelProblem('NodesNotReady', count) }
   if (hasOnlyReasons([...OFFLINE_REASONS, 'NotConnected']))
-    return { status: 'False', reason: 'AgentsNotConnected', message: `${count}; ${NOT_CONNECTED_HINT}` }
+    return { status: 'False', ...modelProblem('AgentsNotConnected', count) }
   if (hasOnlyReasons([...BENIGN_REASONS, 'NoAgent']))
     return { status: 'False', reason: 'RollingOut', message: count }
-  return {
-    status: 'False',
-    reason: 'AgentsFailing',
-    message: `${count}; see status.agents for the failures`,
-  }
+  return { status: 'False', ...modelProblem('AgentsFailing', count) }
 }
 
 const HUB_OUTDATED: ConditionState = {
@@ -139,8 +122,6 @@ const HUB_OUTDATED: ConditionState = {
   message:
     'the hub runs an older release that does not support spec.rollout: upgrade it; no version is published until then',
 }
-
-const NOT_CONNECTED_HINT = 'the others are not connected to the hub, see status.agents'
 
 /** Ignores offline nodes. Returns Unknown if an agent on a Ready node is disconnected, as it may have crashed. */
 function evaluateReady(condition: ConditionState, rollout: AgentSummary | undefined): ConditionState {
@@ -153,13 +134,9 @@ function evaluateReady(condition: ConditionState, rollout: AgentSummary | undefi
   const has = (matches: (reason: string) => boolean) =>
     disconnected.some(({ reason }: AgentIssue) => matches(reason))
   if (has((reason) => ![...OFFLINE_REASONS, 'NotConnected'].includes(reason)))
-    return {
-      status: 'False',
-      reason: 'AgentsFailing',
-      message: `${count}; see status.agents for the failures`,
-    }
+    return { status: 'False', ...modelProblem('AgentsFailing', count) }
   if (has((reason) => reason === 'NotConnected') || lacksAgents(rollout))
-    return { status: 'Unknown', reason: 'AgentsNotConnected', message: `${count}; ${NOT_CONNECTED_HINT}` }
+    return { status: 'Unknown', ...modelProblem('AgentsNotConnected', count) }
   // In a staged rollout, offline nodes may not have the version yet.
   if (behind.length > 0 || disconnected.length === 0) return rolledOut
   const offline = updated === 0 ? 'all nodes' : 'the other nodes'

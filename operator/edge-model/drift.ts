@@ -1,4 +1,5 @@
 // Computes the Drifted condition from the hub's count of drifted nodes and spec.retraining.drift.nodesPercent.
+import { modelProblem } from '#crds/problems/problems.ts'
 import type { DriftState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
@@ -23,10 +24,8 @@ export function evaluateDrift({ model, hub }: Observation, servingCount: number)
     return toDrift(needsPredictions('Unknown', 'drift is never detected: remove spec.retraining.drift'))
   if (hub.kind === 'unreachable') return toDrift(hubUnreachable(hub.message))
   const { drift } = hub.state
-  if (!drift || drift.judged === 0) {
-    const message = "no node has made enough predictions yet on both the version's first day and a later day"
-    return toDrift({ status: 'Unknown', reason: 'NotEnoughData', message }, drift?.drifted)
-  }
+  if (!drift || drift.judged === 0)
+    return toDrift({ status: 'Unknown', ...modelProblem('NotEnoughData') }, drift?.drifted)
   return toDrift(compareWithThreshold(drift, servingCount, driftSpec.nodesPercent), drift.drifted)
 }
 
@@ -35,8 +34,7 @@ function compareWithThreshold(
   servingCount: number,
   percent: number,
 ): ConditionState {
-  const message = `predictions on ${drifted} of ${servingCount} nodes have drifted since the first day of version ${version}`
   return drifted > 0 && drifted * 100 >= percent * servingCount
-    ? { status: 'True', reason: 'Drifted', message }
-    : { status: 'False', reason: 'NotDrifted', message }
+    ? { status: 'True', ...modelProblem('Drifted', drifted, servingCount, version) }
+    : { status: 'False', ...modelProblem('NotDrifted', drifted, servingCount, version) }
 }

@@ -1,6 +1,6 @@
 // Handles spec.publishTo: builds the hub's export plan and the Published condition. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
-import type { Reason } from '#crds/problems/problems.ts'
+import { modelProblem } from '#crds/problems/problems.ts'
 import type { PlaceState, PublishingPlan } from '#federation/wire/generated/tributary.ts'
 import {
   type ConditionInput,
@@ -41,32 +41,25 @@ function evaluatePublished(observed: Observation): ConditionState {
   if (hub.kind === 'unreachable') return hubUnreachable(hub.message)
   if (isExportUnacknowledged(observed)) {
     const wasPlanSent = model.status?.observedGeneration === model.generation
-    return wasPlanSent
-      ? HUB_OUTDATED
-      : { status: 'False', reason: 'Publishing', message: 'sending spec.publishTo to the hub' }
+    return wasPlanSent ? HUB_OUTDATED : { status: 'False', ...modelProblem('Publishing') }
   }
   const { places } = hub.state
   const failed = places.find(({ reason }) => reason !== '')
   if (failed) {
     const { storageUri, next, reason, message } = failed
-    const failure = `failed to export version ${next} to ${storageUri}: ${message}; the hub will retry`
-    return { status: 'False', reason: toKnownReason(reason), message: failure }
+    const known = KNOWN_FAILURES.find((each) => each === reason) ?? 'PublishFailed'
+    return { status: 'False', ...modelProblem(known, next, storageUri, message) }
   }
   const pending = places.find(({ next }) => next > 0)
-  if (pending) {
-    const message = `exporting version ${pending.next} to ${pending.storageUri}`
-    return { status: 'False', reason: 'Publishing', message }
-  }
+  if (pending) return { status: 'False', ...modelProblem('Publishing', pending) }
   if (places.some(({ version }) => version === 0))
-    return { status: 'False', reason: 'AwaitingRollout', message: 'no version is rolled out yet' }
-  return { status: 'True', reason: 'Published', message: places.map(({ address }) => address).join(', ') }
+    return { status: 'False', ...modelProblem('AwaitingRollout') }
+  const addresses = places.map(({ address }) => address)
+  return { status: 'True', ...modelProblem('Published', addresses) }
 }
 
-/** Maps unknown reasons, which a newer hub may send, to PublishFailed. */
-function toKnownReason(reason: string): Reason {
-  const known: readonly Reason[] = ['CredentialsMissing', 'PublishDenied', 'VersionTaken']
-  return known.find((each) => each === reason) ?? 'PublishFailed'
-}
+/** A newer hub may send other reasons. */
+const KNOWN_FAILURES = ['CredentialsMissing', 'PublishDenied', 'VersionTaken'] as const
 
 const HUB_OUTDATED: ConditionState = {
   status: 'Unknown',

@@ -1,5 +1,6 @@
 // Detects serving-name conflicts. Agents serve a model as `<namespace>.<name>`, and also as `<name>` if that is unique
 // on the node. One team's new model can thus break another team's clients. Both models get a condition. Pure.
+import { modelProblem } from '#crds/problems/problems.ts'
 import { type NamedModel, qualifiedName } from '#federation/model-name.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import type { ConditionInput } from '../runtime/conditions.ts'
@@ -27,6 +28,6 @@ export function buildNameConflictConditions(
   )
   if (others.length === 0) return []
   const names = others.map(qualifiedName).sort()
-  const message = `nodes of this model also serve ${formatList(names, MAX_LISTED)}; clients must use qualified names, here ${qualifiedName(model)}`
-  return [{ type: 'ShortNameAmbiguous', status: 'True', reason: 'NameConflict', message }]
+  const problem = modelProblem('NameConflict', formatList(names, MAX_LISTED), qualifiedName(model))
+  return [{ type: 'ShortNameAmbiguous', status: 'True', ...problem }]
 }

@@ -2,6 +2,7 @@
 // and recover the hub. Never overwrite this copy with data from a hub that may be incomplete. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
+import { modelProblem } from '#crds/problems/problems.ts'
 import { computeDigest } from '#lib/digest.ts'
 import {
   type HistoryState,
@@ -50,12 +51,7 @@ export function evaluateRecovery({ hub, model }: Observation): ConditionState | 
   if (reason && history) return { status: 'False', reason, message: history.message }
   const newest = model.status?.versions?.[0]?.version
   if (newest === undefined || !isHubBehind(hub.state, model.status)) return undefined
-  const finding =
-    hub.state.phase === Phase.UNKNOWN
-      ? 'has no record of this EdgeModel'
-      : 'has an older record of this EdgeModel'
-  const message = `the hub ${finding}, whose status lists version ${newest}; running agents keep their current version`
-  return { status: 'False', reason: 'HubDataLost', message }
+  return { status: 'False', ...modelProblem('HubDataLost', hub.state.phase !== Phase.UNKNOWN, newest) }
 }
 
 /** Compares the hub's state with the status. Once the hub has the plan, it reports lost versions itself. */

@@ -1,4 +1,5 @@
 // Reports the effect of spec.revisionHistoryLimit, and warns before the hub's volume is full. Pure.
+import { modelProblem } from '#crds/problems/problems.ts'
 import type { RetentionState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
@@ -27,11 +28,5 @@ function evaluateLimit(limit: number, retention: RetentionState | undefined): Co
     return { status: 'False', reason: 'HubOutdated', message }
   }
   const { stored, pruned } = retention
-  const extra = stored - limit - 1
-  const cause = extra > 0 ? `; ${extra} beyond the limit will be pruned once nothing needs them` : ''
-  return {
-    status: 'True',
-    reason: 'HistoryLimited',
-    message: `versions: ${stored} stored, ${pruned} pruned${cause}`,
-  }
+  return { status: 'True', ...modelProblem('HistoryLimited', stored, pruned, stored - limit - 1) }
 }

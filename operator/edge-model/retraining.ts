@@ -3,6 +3,7 @@
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { RetrainingStatus } from '#crds/edge-model/retraining.ts'
 import { getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { modelProblem } from '#crds/problems/problems.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { formatTimestamp } from '../runtime/conditions.ts'
 import { validateCronRule, nextRunAfter } from '#lib/cron/cron.ts'
@@ -78,7 +79,7 @@ function evaluateReadiness(spec: Spec, original: CampaignView | undefined, model
     reason,
     message,
   })
-  if (!original) return notReady('CampaignNotFound', `FederatedRound "${name}" not found`)
+  if (!original) return { status: 'False', ...modelProblem('CampaignNotFound', name) }
   if (!isTrainingSpec(original.spec)) {
     const message = `FederatedRound "${name}" has task.type ${getTaskType(original.spec)} and trains no model`
     return notReady('CampaignOfOtherModel', message)

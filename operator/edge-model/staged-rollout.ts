@@ -1,6 +1,6 @@
 // Maps the hub's state of a staged rollout to conditions and status fields. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
-import type { Reason } from '#crds/problems/problems.ts'
+import { modelProblem, type Reason } from '#crds/problems/problems.ts'
 import { ModelVersion } from '#federation/wire/generated/tributary.ts'
 import type { GateState, ModelState, RolloutState } from '#federation/wire/generated/tributary.ts'
 import { hashRollout } from '#federation/rollout-digest.ts'
@@ -91,18 +91,13 @@ export function buildGateConditions(gates: readonly GateState[]): ConditionInput
   const failed = listMetrics(({ verdict }) => verdict === 'Failed')
   const undecided = listMetrics(({ verdict }) => verdict !== 'Passed')
   const unmeasured = listMetrics(({ verdict, total }) => verdict !== 'Passed' && total === 0)
-  const toConditions = (
-    status: ConditionState['status'],
-    reason: Reason,
-    message: string,
-  ): ConditionInput[] => [{ type: 'GatesPassed', status, reason, message }]
-  if (failed.length > 0)
-    return toConditions('False', 'GateFailed', `threshold violated for ${failed.join(', ')}`)
+  const type = 'GatesPassed'
+  if (failed.length > 0) return [{ type, status: 'False', ...modelProblem('GateFailed', failed) }]
   if (unmeasured.length > 0)
-    return toConditions('Unknown', 'NoMeasurements', `no measurements recorded for ${unmeasured.join(', ')}`)
-  if (undecided.length > 0)
-    return toConditions('Unknown', 'NotEnoughData', `too few predictions to evaluate ${undecided.join(', ')}`)
-  return toConditions('True', 'GatesPassed', `passed: ${gates.map(({ metric }) => metric).join(', ')}`)
+    return [{ type, status: 'Unknown', ...modelProblem('NoMeasurements', unmeasured) }]
+  if (undecided.length > 0) return [{ type, status: 'Unknown', ...modelProblem('NotEnoughData', undecided) }]
+  const all = gates.map(({ metric }) => metric)
+  return [{ type, status: 'True', ...modelProblem('GatesPassed', all) }]
 }
 
 export function buildRolloutStatus(

@@ -1,14 +1,13 @@
 // Reports the settings that need predictions if the model is a safetensors file, which agents only deliver. The format
 // is detected from the file, so the API server cannot reject them. Pure.
 import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import { modelProblem } from '#crds/problems/problems.ts'
 import { getWeightsPath, isWeightsOnly, ModelFormat } from '#federation/artifact/model-format.ts'
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
 
 type ModelView = Pick<Observation, 'model' | 'hub'>
-
-const CAUSE = 'agents compute no predictions with a safetensors model'
 
 /** Uses the last status while the hub is unreachable or has no version. */
 export function hasWeightsOnly({ model, hub }: ModelView): boolean {
@@ -22,7 +21,7 @@ export function buildFormatStatus(observed: ModelView): Pick<EdgeModelStatus, 'f
 }
 
 export function needsPredictions(status: ConditionState['status'], consequence: string): ConditionState {
-  return { status, reason: 'NoPredictions', message: `${CAUSE}, so ${consequence}` }
+  return { status, ...modelProblem('NoPredictions', consequence) }
 }
 
 /** The condition is omitted unless such a setting is used. It never affects Ready. */

@@ -2,9 +2,9 @@
 // nodes. Waits only briefly for the hub, because orphan cleanup removes any leftover hub data later.
 import { FINALIZER } from '#crds/common/names.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { buildCommonStatus, formatTimestamp } from '../runtime/conditions.ts'
-import type { ConditionInput } from '../runtime/conditions.ts'
 import type { PodView } from '../runtime/types.ts'
 import type { Action, Decision, Observation } from './types.ts'
 import { findNode } from './participants/pool.ts'
@@ -22,7 +22,7 @@ export function decideDeletion(observed: Observation): Decision {
   if (listAllPods(observed).length === 0) {
     const remainingMs = deletedAt + HUB_TIMEOUT_MS - now
     if (observed.hub.kind === 'unreachable' && remainingMs > 0) {
-      const status = buildDeletingStatus(observed, awaitingHubCondition(observed.hub.message))
+      const status = buildDeletingStatus(observed, describeHubWait(observed.hub.message))
       return { actions: [], status, requeueAfterMs: Math.min(REQUEUE_MS, remainingMs) }
     }
     return { actions: [{ kind: 'expectNoPods' }, ...actions, ...planFinalize(observed)] }
@@ -31,12 +31,18 @@ export function decideDeletion(observed: Observation): Decision {
   if (now >= until) {
     return {
       actions: [...actions, ...planFinalize(observed)],
-      status: buildDeletingStatus(observed, timedOutCondition(observed)),
+      status: buildDeletingStatus(
+        observed,
+        campaignProblem('PodsGivenUp', campaign.spec.maxOfflineSeconds, formatPods(observed)),
+      ),
     }
   }
   return {
     actions,
-    status: buildDeletingStatus(observed, awaitingPodsCondition(observed, until)),
+    status: buildDeletingStatus(
+      observed,
+      campaignProblem('AwaitingPods', formatTimestamp(until), formatPods(observed)),
+    ),
     requeueAfterMs: Math.min(REQUEUE_MS, until - now),
   }
 }
@@ -67,31 +73,9 @@ function listAllPods({ pods, edgeControllers }: Observation): PodView[] {
   return [...pods, ...edgeControllers]
 }
 
-function awaitingPodsCondition(observed: Observation, until: number): ConditionInput {
-  return {
-    type: 'Progressing',
-    status: 'False',
-    reason: 'AwaitingPods',
-    message: `deleting; waiting until ${formatTimestamp(until)} for these pods to terminate: ${formatPods(observed)}`,
-  }
-}
-
-function awaitingHubCondition(message: string): ConditionInput {
-  return {
-    type: 'Progressing',
-    status: 'False',
-    reason: 'HubUnreachable',
-    message: `deleting; waiting up to ${HUB_TIMEOUT_MS / 1000} s for the hub: ${message}`,
-  }
-}
-
-function timedOutCondition(observed: Observation): ConditionInput {
-  return {
-    type: 'Progressing',
-    status: 'False',
-    reason: 'PodsGivenUp',
-    message: `deletion timed out after ${observed.campaign.spec.maxOfflineSeconds} s (maxOfflineSeconds); these pods may still be running: ${formatPods(observed)}`,
-  }
+function describeHubWait(cause: string): Problem {
+  const message = `deleting; waiting up to ${HUB_TIMEOUT_MS / 1000} s for the hub: ${cause}`
+  return { reason: 'HubUnreachable', message }
 }
 
 function formatPods(observed: Observation): string {
@@ -106,11 +90,8 @@ function formatPods(observed: Observation): string {
 }
 
 /** Keeps the last status and marks the campaign as Deleting. */
-function buildDeletingStatus(
-  { campaign, now }: Observation,
-  condition: ConditionInput,
-): FederatedRoundStatus {
-  const updated = [condition, { ...condition, type: 'Ready' }]
+function buildDeletingStatus({ campaign, now }: Observation, problem: Problem): FederatedRoundStatus {
+  const updated = ['Progressing', 'Ready'].map((type) => ({ type, status: 'False' as const, ...problem }))
   const { observedGeneration, conditions } = buildCommonStatus(campaign, updated, now)
   const others = campaign.status?.conditions?.filter(
     ({ type }) => !updated.some((each) => each.type === type),

@@ -1,6 +1,6 @@
 // Reads a campaign's progress from the hub's state. Pure.
 import { getBestMetric, getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
-import type { Reason } from '#crds/problems/problems.ts'
+import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import type {
   CampaignState,
   Divergence,
@@ -42,15 +42,10 @@ export function findBestRound(observed: Observation): EvaluationSummary | undefi
 }
 
 /** Returns why the campaign ends after this round; undefined if another round follows. */
-export function findCompletion(
-  observed: Observation,
-  done: RoundState,
-): { reason: Reason; message: string } | undefined {
+export function findCompletion(observed: Observation, done: RoundState): Problem | undefined {
   const { spec } = observed.campaign
-  const target = describeReachedTarget(observed, done)
-  if (target !== undefined) return { reason: 'TargetReached', message: `${target} after round ${done.round}` }
-  const plateau = describePlateau(observed, done)
-  if (plateau !== undefined) return { reason: 'StoppedImproving', message: plateau }
+  const early = describeReachedTarget(observed, done) ?? describePlateau(observed, done)
+  if (early) return early
   if (done.round < getRounds(spec)) return undefined
   const messages = {
     Training: `all ${getRounds(spec)} rounds are done`,
@@ -61,23 +56,23 @@ export function findCompletion(
 }
 
 /** A round that lacks the metric or most evaluations shows nothing about progress, so it never ends the campaign. */
-function describePlateau(observed: Observation, done: RoundState): string | undefined {
+function describePlateau(observed: Observation, done: RoundState): Problem | undefined {
   const { until } = observed.campaign.spec
   const best = findBestRound(observed)
   if (until?.patience === undefined || !best || getMetric(done, until.metric) === undefined) return undefined
   if (done.partlyEvaluated || done.round - best.round < until.patience) return undefined
-  return `${until.metric} has not improved from round ${best.round} to round ${done.round} (until.patience)`
+  return campaignProblem('StoppedImproving', until.metric, best.round, done.round)
 }
 
 /** Describes how the round met the spec.until target; undefined if it did not. */
-function describeReachedTarget(observed: Observation, round: RoundState): string | undefined {
+function describeReachedTarget(observed: Observation, round: RoundState): Problem | undefined {
   const until = observed.campaign.spec.until
   const value = until && getMetric(round, until.metric)
   if (!until || value === undefined) return undefined
   if (until.atLeast !== undefined && value >= until.atLeast)
-    return `${until.metric} ${value.toFixed(4)} is at least ${until.atLeast}`
+    return campaignProblem('TargetReached', until.metric, value, `at least ${until.atLeast}`, round.round)
   if (until.atMost !== undefined && value <= until.atMost)
-    return `${until.metric} ${value.toFixed(4)} is at most ${until.atMost}`
+    return campaignProblem('TargetReached', until.metric, value, `at most ${until.atMost}`, round.round)
   return undefined
 }
 

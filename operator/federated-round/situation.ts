@@ -4,7 +4,7 @@
 //   hub unreachable → HubUnreachable       model missing / not admitted → Waiting
 //   round open → Running                   round done → Publishing → Completed, or the next round
 //   too few usable nodes → Waiting         attempt below quorum → retry, then Failed
-import type { Problem, Reason } from '#crds/problems/problems.ts'
+import { campaignProblem, type Problem, type Reason } from '#crds/problems/problems.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
@@ -115,10 +115,7 @@ function checkCompletedBeforeRestore({ recorded }: Observation): Situation | und
 function checkActiveDeadline({ campaign, now }: Observation): Situation | undefined {
   const seconds = campaign.spec.activeDeadlineSeconds
   if (seconds === undefined || now < campaign.createdAt + seconds * 1000) return undefined
-  return toFailed(
-    'DeadlineExceeded',
-    `the campaign did not complete within ${seconds} s (activeDeadlineSeconds)`,
-  )
+  return toFailed(campaignProblem('DeadlineExceeded', seconds))
 }
 
 function checkHubUnreachable({ hub }: Observation): Situation | undefined {
@@ -129,7 +126,7 @@ function checkHubUnreachable({ hub }: Observation): Situation | undefined {
 function checkProtection(observed: Observation): Situation | undefined {
   const { campaign, model = {} } = observed
   const conflict = findSettingsConflict(observed) ?? findModelConflict(campaign.spec, model)
-  if (conflict !== undefined) return toFailed('PrivacyConflict', conflict)
+  if (conflict !== undefined) return toFailed({ reason: 'PrivacyConflict', message: conflict })
   const fields = listUnsupportedProtections(observed)
   return fields.length === 0 ? undefined : (checkSuspended(observed) ?? toHubOutdated(fields.join(', ')))
 }
@@ -137,7 +134,7 @@ function checkProtection(observed: Observation): Situation | undefined {
 /** Fails the campaign if the hub lost data. Otherwise the hub would repeat rounds that nodes already trained. */
 function checkHubDataLost(observed: Observation): Situation | undefined {
   const lost = findLostProgress(observed)
-  return lost === undefined ? undefined : toFailed('HubDataLost', lost)
+  return lost === undefined ? undefined : toFailed({ reason: 'HubDataLost', message: lost })
 }
 
 function checkSuspendedBeforeStart({ hub, campaign }: Observation): Situation | undefined {
@@ -148,10 +145,7 @@ function checkSuspendedBeforeStart({ hub, campaign }: Observation): Situation | 
 function checkModelReplaced({ hub, model, campaign }: Observation): Situation | undefined {
   const started = hub.kind === 'known' ? hub.state.modelUid : ''
   if (started === '' || !model || model.uid === started) return undefined
-  return toFailed(
-    'ModelReplaced',
-    `EdgeModel ${campaign.spec.modelRef?.name ?? ''} was deleted and recreated after the campaign started: create a new FederatedRound`,
-  )
+  return toFailed(campaignProblem('ModelReplaced', campaign.spec.modelRef?.name ?? ''))
 }
 
 /** Precedes the open round, which would create pods and send plans, and the model, which an older hub may reject. */
@@ -169,18 +163,12 @@ function checkModelAdmitted(observed: Observation): Situation | undefined {
   const name = observed.campaign.spec.modelRef?.name
   if (name === undefined) return undefined
   if (!observed.model)
-    return waitOrTimeOut(observed, {
-      reason: 'ModelNotFound',
-      message: `EdgeModel ${name} not found in namespace ${observed.campaign.namespace}`,
-    })
+    return waitOrTimeOut(observed, campaignProblem('ModelNotFound', name, observed.campaign.namespace))
   switch (observed.model.admitted) {
     case 'Refused':
-      return toFailed('ModelRefused', `EdgeModel ${name} was rejected: ${observed.model.message}`)
+      return toFailed(campaignProblem('ModelRefused', name, observed.model.message))
     case 'NotYet':
-      return waitOrTimeOut(observed, {
-        reason: 'ModelNotReady',
-        message: `EdgeModel ${name} is not admitted yet: ${observed.model.message}`,
-      })
+      return waitOrTimeOut(observed, campaignProblem('ModelNotReady', name, observed.model.message))
     case 'Yes':
       return undefined
   }
@@ -188,20 +176,21 @@ function checkModelAdmitted(observed: Observation): Situation | undefined {
 
 function checkAugmentation({ campaign, model }: Observation): Situation | undefined {
   const mismatch = findAugmentationMismatch(getCampaignDataConfig(campaign, model?.data))
-  return mismatch === undefined ? undefined : toFailed('DataMismatch', mismatch)
+  return mismatch === undefined ? undefined : toFailed({ reason: 'DataMismatch', message: mismatch })
 }
 
 function checkHubFailure({ hub }: Observation): Situation | undefined {
   if (hub.kind !== 'known' || hub.state.failureReason === '') return undefined
   const { failureReason, failureMessage } = hub.state
   if (failureReason !== 'MergeDiverged')
-    return toFailed(
-      failureReason === 'VersionNotFound' || failureReason === 'BaseReplaced'
-        ? failureReason
-        : 'TrainingNotPossible',
-      failureMessage,
-    )
-  return toFailed(failureReason, failureMessage + formatSuspect(hub.state))
+    return toFailed({
+      reason:
+        failureReason === 'VersionNotFound' || failureReason === 'BaseReplaced'
+          ? failureReason
+          : 'TrainingNotPossible',
+      message: failureMessage,
+    })
+  return toFailed({ reason: failureReason, message: failureMessage + formatSuspect(hub.state) })
 }
 
 function checkRoundOpen(observed: Observation): Situation | undefined {
@@ -233,7 +222,7 @@ function checkRoundsDone(observed: Observation): Situation | undefined {
   const done = findLastDoneRound(observed)
   const completion = done && findCompletion(observed, done)
   const missing = completion && describeMissingResult(observed, done)
-  if (missing !== undefined) return toFailed('ModelNotFinite', missing)
+  if (missing !== undefined) return toFailed({ reason: 'ModelNotFinite', message: missing })
   return completion && toComplete(completion.reason, completion.message + formatPublishedRound(observed))
 }
 
@@ -248,12 +237,9 @@ function checkAttemptsExhausted(observed: Observation): Situation | undefined {
   // Late updates may complete the quorum after the attempt has closed. Allow one extra attempt to merge them.
   const attempts = short.received < minUpdates ? maxAttempts : maxAttempts + 1
   if (short.attempt < attempts) return undefined
-  const made = short.attempt === 1 ? '1 attempt' : `${short.attempt} attempts`
-  return toFailed(
-    'QuorumNotReached',
-    `round ${short.round} received ${short.received} of ${minUpdates} required updates after ${made}${formatBlocker(short)}${formatNodeFailure(observed)}`,
-    { receivedUpdates: short.received, requiredUpdates: minUpdates },
-  )
+  const causes = formatBlocker(short) + formatNodeFailure(observed)
+  const details = { receivedUpdates: short.received, requiredUpdates: minUpdates }
+  return toFailed({ ...campaignProblem('QuorumNotReached', short, minUpdates, causes), details })
 }
 
 /** Without backoff, a brief outage could exhaust all attempts within a second. */
@@ -278,16 +264,15 @@ function checkEnoughNodes(observed: Observation): Situation | undefined {
 function checkSizes(observed: Observation): Situation | undefined {
   if (!awaitsSizes(observed)) return undefined
   const problem = observed.hub.kind === 'known' ? observed.hub.state.problem : ''
-  const message = `the hub is compiling the model, whose size decides which nodes are asked${problem && `: ${problem}`}`
-  return waitOrTimeOut(observed, { reason: 'ModelCompiling', message })
+  return waitOrTimeOut(observed, campaignProblem('ModelCompiling', problem))
 }
 
 export function formatBlocker(round: RoundState): string {
   return round.message === '' ? '' : `: ${round.message}`
 }
 
-function toFailed(reason: Reason, message: string, details?: Problem['details']): Situation {
-  return { kind: 'ended', outcome: 'Failed', reason, message, details }
+function toFailed(problem: Problem): Situation {
+  return { kind: 'ended', outcome: 'Failed', ...problem }
 }
 
 function toComplete(reason: Reason, message: string): Situation {

@@ -1,5 +1,5 @@
 // The situation of a campaign that cannot start its next round yet. Pure.
-import type { Problem } from '#crds/problems/problems.ts'
+import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import { formatTimestamp } from '../runtime/conditions.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import type { Shortage } from './planner/shortage.ts'
@@ -34,12 +34,6 @@ export function waitOrTimeOut(observed: Observation, shortage: Shortage): Waitin
       message: `${shortage.message}; waiting until ${formatTimestamp(until)}, then failing (startDeadlineSeconds)`,
       until,
     }
-  const message = `timed out after ${startDeadlineSeconds} s (startDeadlineSeconds): ${shortage.message}`
-  return {
-    kind: 'ended',
-    outcome: 'Failed',
-    reason: 'StartDeadlineExceeded',
-    message,
-    details: shortage.details,
-  }
+  const problem = campaignProblem('StartDeadlineExceeded', startDeadlineSeconds, shortage.message)
+  return { kind: 'ended', outcome: 'Failed', ...problem, details: shortage.details }
 }

@@ -2,6 +2,7 @@
 // and return their own rounds (federated-round/budget).
 import { accountEpsilon, formatEpsilon } from '#crds/privacy-budget/account.ts'
 import type { PrivacyBudgetStatus } from '#crds/privacy-budget/privacy-budget.ts'
+import { budgetProblem } from '#crds/problems/problems.ts'
 import {
   buildCommonStatus,
   buildKstatusConditions,
@@ -62,16 +63,9 @@ function buildGapConditions({ budget, models }: BudgetObservation): ConditionInp
 
 function evaluateReady({ budget, isDatasetKnown }: BudgetObservation, epsilon: number): ConditionState {
   const { spec, account, namespace } = budget
-  if (isTooNew(budget)) {
-    const message = `account.formatVersion is ${account?.formatVersion}, which this release cannot read: upgrade the operator`
-    return { status: 'False', reason: 'AccountTooNew', message }
-  }
-  const message = `data set ${spec.dataset} is at epsilon ${formatEpsilon(epsilon, 2)}; the limit is ${spec.epsilon}`
-  if (epsilon > spec.epsilon) return { status: 'False', reason: 'LimitExceeded', message }
-  if (isDatasetKnown) return { status: 'True', reason: 'WithinLimit', message }
-  return {
-    status: 'False',
-    reason: 'DatasetUnknown',
-    message: `no DeviceProfile in namespace ${namespace} has data set ${spec.dataset}: check spec.dataset`,
-  }
+  if (isTooNew(budget)) return { status: 'False', ...budgetProblem('AccountTooNew', account?.formatVersion) }
+  const loss = [spec.dataset, formatEpsilon(epsilon, 2), spec.epsilon] as const
+  if (epsilon > spec.epsilon) return { status: 'False', ...budgetProblem('LimitExceeded', ...loss) }
+  if (isDatasetKnown) return { status: 'True', ...budgetProblem('WithinLimit', ...loss) }
+  return { status: 'False', ...budgetProblem('DatasetUnknown', spec.dataset, namespace) }
 }

@@ -31,6 +31,8 @@ export const BUDGET = {
   },
   ReservationRejected: {
     conditions: { BudgetAvailable: 'Warning' },
+    message: (budget: string, cause: string) =>
+      `the API server rejected the reservation in PrivacyBudget ${budget}: ${cause}`,
     advice: critical(
       'The API server does not let the operator reserve rounds in the PrivacyBudget.',
       "Allow the operator to patch PrivacyBudgets: check admission policies and the operator's ClusterRole.",
@@ -46,6 +48,12 @@ export const BUDGET = {
       LIST_BUDGETS,
     ),
   },
-  Reserved: { conditions: { BudgetAvailable: 'None' } },
-  NotLimited: { conditions: { BudgetAvailable: 'None' } },
+  Reserved: {
+    conditions: { BudgetAvailable: 'None' },
+    message: (budgets: readonly string[]) => `the rounds fit into PrivacyBudget ${budgets.join(', ')}`,
+  },
+  NotLimited: {
+    conditions: { BudgetAvailable: 'None' },
+    message: (dataset: string) => `data set ${dataset} has no PrivacyBudget`,
+  },
 } satisfies Rows

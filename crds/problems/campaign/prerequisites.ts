@@ -13,6 +13,8 @@ import type { Rows } from '../row.ts'
 export const PREREQUISITES = {
   ModelNotFound: {
     conditions: { ModelReady: 'Warning' },
+    message: (model: string, namespace?: string) =>
+      `EdgeModel ${model} not found in ${namespace === undefined ? 'this namespace' : `namespace ${namespace}`}`,
     advice: critical(
       'EdgeModel {model} does not exist in this namespace.',
       'Create it, or recreate the campaign with the right spec.modelRef.name.',
@@ -21,6 +23,8 @@ export const PREREQUISITES = {
   },
   ProfileNotFound: {
     conditions: { ParticipantsAvailable: 'Warning' },
+    message: (profiles: readonly string[], namespace: string) =>
+      `DeviceProfile ${profiles.join(', ')} not found in namespace ${namespace}`,
     advice: critical(
       'A DeviceProfile that the campaign names does not exist in this namespace.',
       'Create it, or correct spec.participants.profiles.',
@@ -29,6 +33,10 @@ export const PREREQUISITES = {
   },
   DatasetNotFound: {
     conditions: { ParticipantsAvailable: 'Warning' },
+    message: (dataset: string, profiles: readonly string[], labels?: string) =>
+      labels === undefined
+        ? `data set ${dataset} not found in DeviceProfile ${profiles.join(', ')}`
+        : `the EdgeModel's outputs.later reads labels from data set ${labels} of the same DeviceProfile: ${profiles.join(', ')} must have both ${dataset} and ${labels}, each with a sensor`,
     advice: critical(
       'No DeviceProfile of the campaign declares data set {dataset}, or the data set of its labels.',
       "Add it to the profile's spec.datasets, or recreate the campaign with the right spec.dataset.",
@@ -59,6 +67,8 @@ export const PREREQUISITES = {
   },
   LinkUnknown: {
     conditions: { ParticipantsAvailable: 'Warning' },
+    message: (profiles: readonly string[]) =>
+      `transfer.linkFraction needs link.bandwidth of DeviceProfile ${profiles.join(', ')}`,
     advice: critical(
       'spec.transfer.linkFraction needs a bandwidth that a DeviceProfile does not state.',
       'Set spec.link.bandwidth in the profiles that the message names.',
@@ -67,10 +77,13 @@ export const PREREQUISITES = {
   },
   ModelNotReady: {
     conditions: { ModelReady: 'None' },
+    message: (model: string, cause: string) => `EdgeModel ${model} is not admitted yet: ${cause}`,
     advice: info('The hub has not admitted EdgeModel {model} yet.', 'Check the model.', WHY_MODEL),
   },
   ModelCompiling: {
     conditions: { ModelReady: 'None' },
+    message: (problem: string) =>
+      `the hub is compiling the model, whose size decides which nodes are asked${problem && `: ${problem}`}`,
     advice: info(
       'The hub is compiling the model to learn its size.',
       "If this lasts, read the hub's log.",
@@ -80,6 +93,7 @@ export const PREREQUISITES = {
   },
   ModelRefused: {
     conditions: { ModelReady: 'None', Failed: 'Warning' },
+    message: (model: string, cause: string) => `EdgeModel ${model} was rejected: ${cause}`,
     advice: critical(
       'The hub rejected EdgeModel {model}.',
       "Correct the model's spec.source, or push another file.",
@@ -120,6 +134,7 @@ export const PREREQUISITES = {
   },
   DataAllowanceUsed: {
     conditions: { ParticipantsAvailable: 'None', Progressing: 'Normal' },
+    message: (time: string, counts: string) => `${counts}; the next round starts at ${time}`,
     advice: info(
       'The campaign is waiting for the data allowance of its nodes.',
       "Wait until status.nextStart, or raise the DeviceProfile's spec.link.bytesPerDay. If nextStart keeps moving, another campaign uses the allowance first: suspend it.",
@@ -143,6 +158,7 @@ export const PREREQUISITES = {
   },
   LowCharge: {
     conditions: { ParticipantsAvailable: 'None', Progressing: 'Normal' },
+    message: (counts: string) => `${counts}; waiting for nodes to charge`,
     advice: info(
       'The campaign is waiting for its nodes to charge.',
       'Connect the nodes to mains power, or lower spec.participants.minCharge.',
@@ -150,6 +166,8 @@ export const PREREQUISITES = {
   },
   OutsideWindow: {
     conditions: { ParticipantsAvailable: 'None', Progressing: 'Normal' },
+    message: (time: string, counts: string) =>
+      `outside spec.participants.windows; the next round starts at ${time}; ${counts}`,
     advice: info(
       'The campaign is waiting for its next window.',
       'Wait until status.nextStart, or change spec.participants.windows.',
@@ -165,11 +183,16 @@ export const PREREQUISITES = {
   },
   StartDeadlineExceeded: {
     conditions: { ParticipantsAvailable: 'Warning', Failed: 'Warning' },
+    message: (seconds: number, cause: string) =>
+      `timed out after ${seconds} s (startDeadlineSeconds): ${cause}`,
     advice: critical(
       'The campaign waited too long for its model or its nodes.',
       'Provide what the message names, or raise spec.startDeadlineSeconds.',
     ),
   },
-  ModelReady: { conditions: { ModelReady: 'None' } },
+  ModelReady: {
+    conditions: { ModelReady: 'None' },
+    message: (model: string) => `EdgeModel ${model} is admitted`,
+  },
   EnoughNodes: { conditions: { ParticipantsAvailable: 'None' } },
 } satisfies Rows

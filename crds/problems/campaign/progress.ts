@@ -4,6 +4,8 @@ import { DESCRIBE_CAMPAIGN, LIST_NODES, LIST_PODS, LIST_VERSIONS, WHY_MODEL } fr
 import { HUB_ADVICE } from '../hub.ts'
 import type { Rows } from '../row.ts'
 
+type ShortRound = Readonly<Record<'round' | 'attempt' | 'received' | 'minimumUpdates', number>>
+
 export const PROGRESS = {
   HubUnreachable: {
     conditions: {
@@ -21,6 +23,8 @@ export const PROGRESS = {
   },
   ModelReplaced: {
     conditions: { Failed: 'Warning' },
+    message: (model: string) =>
+      `EdgeModel ${model} was deleted and recreated after the campaign started: create a new FederatedRound`,
     advice: critical(
       'EdgeModel {model} was deleted and created again while the campaign ran.',
       'Check that the new model is the intended one.',
@@ -37,6 +41,7 @@ export const PROGRESS = {
   },
   DeadlineExceeded: {
     conditions: { Failed: 'Warning' },
+    message: (seconds: number) => `the campaign did not complete within ${seconds} s (activeDeadlineSeconds)`,
     advice: critical(
       'The campaign did not finish in the time allowed.',
       'Raise spec.activeDeadlineSeconds, or lower spec.rounds.',
@@ -44,6 +49,8 @@ export const PROGRESS = {
   },
   RetryingRound: {
     conditions: { Progressing: 'None' },
+    message: (short: ShortRound, blocker: string, time: string, failure: string) =>
+      `round ${short.round}, attempt ${short.attempt} received ${short.received} of ${short.minimumUpdates} required updates${blocker}; retrying at ${time}${failure}`,
     advice: warning(
       'The round received too few updates and is being repeated.',
       'Check the training pods. If they are only slow, raise spec.completion.deadlineSeconds.',
@@ -53,6 +60,8 @@ export const PROGRESS = {
   },
   QuorumNotReached: {
     conditions: { Failed: 'Warning' },
+    message: (short: ShortRound, required: number, causes: string) =>
+      `round ${short.round} received ${short.received} of ${required} required updates after ${short.attempt} attempt${short.attempt === 1 ? '' : 's'}${causes}`,
     advice: critical(
       'No attempt at a round received enough updates.',
       'Raise spec.completion.deadlineSeconds, or lower spec.completion.minUpdates.',
@@ -78,6 +87,8 @@ export const PROGRESS = {
   },
   DiskFull: {
     conditions: { ControllersAvailable: 'Warning', Progressing: 'Warning' },
+    message: (round: number, cause: string) =>
+      `round ${round}: ${cause}; accepted updates are kept; free up disk space to resume the round`,
     advice: {
       ...HUB_ADVICE.DiskFull,
       byCondition: {
@@ -107,6 +118,8 @@ export const PROGRESS = {
   },
   NoZones: {
     conditions: { ControllersAvailable: 'Warning' },
+    message: (label: string) =>
+      `no matching node has the label ${label}; all nodes connect directly to the hub`,
     advice: warning(
       'No node has the zone label, so all nodes use the hub directly.',
       'Give the nodes the label that the message names.',
@@ -115,6 +128,8 @@ export const PROGRESS = {
   },
   AwaitingPods: {
     conditions: { Progressing: 'None' },
+    message: (time: string, pods: string) =>
+      `deleting; waiting until ${time} for these pods to terminate: ${pods}`,
     advice: info(
       'The campaign is deleted, and waits for its pods to stop.',
       'Wait for their nodes to return, or for spec.maxOfflineSeconds.',
@@ -123,6 +138,8 @@ export const PROGRESS = {
   },
   PodsGivenUp: {
     conditions: { Progressing: 'Warning' },
+    message: (seconds: number, pods: string) =>
+      `deletion timed out after ${seconds} s (maxOfflineSeconds); these pods may still be running: ${pods}`,
     advice: warning(
       'The deleted campaign stopped waiting for pods on unreachable nodes. They may still run.',
       'Check these nodes when they return.',
@@ -143,6 +160,7 @@ export const PROGRESS = {
   },
   Suspended: {
     conditions: { Progressing: 'Normal' },
+    message: () => 'spec.suspend is true; accepted updates are kept',
     advice: info(
       'The campaign is suspended.',
       'To resume it, set spec.suspend to false.',
@@ -154,7 +172,11 @@ export const PROGRESS = {
     advice: critical('The campaign has failed.', 'Read the condition Failed.', DESCRIBE_CAMPAIGN),
   },
   AllConnected: { conditions: { ControllersAvailable: 'None' } },
-  RoundPlanned: { conditions: { Progressing: 'None' } },
+  RoundPlanned: {
+    conditions: { Progressing: 'None' },
+    message: (round: number, attempt: number, nodes: number, problem: string) =>
+      `round ${round}, attempt ${attempt}: starting with ${nodes} nodes${problem && `; the hub cannot open the round yet: ${problem}`}`,
+  },
   RoundRunning: { conditions: { Progressing: 'None' } },
   Restored: {
     conditions: { Complete: 'Normal' },
@@ -165,9 +187,17 @@ export const PROGRESS = {
     note: 'The operator recognizes the campaign by its namespace, name and spec.',
   },
   RoundsDone: { conditions: { Complete: 'Normal' } },
-  TargetReached: { conditions: { Complete: 'Normal', Progressing: 'None' } },
-  StoppedImproving: { conditions: { Complete: 'Normal' } },
+  TargetReached: {
+    conditions: { Complete: 'Normal', Progressing: 'None' },
+    message: (metric: string, value: number, target: string, round: number) =>
+      `${metric} ${value.toFixed(4)} is ${target} after round ${round}`,
+  },
+  StoppedImproving: {
+    conditions: { Complete: 'Normal' },
+    message: (metric: string, from: number, to: number) =>
+      `${metric} has not improved from round ${from} to round ${to} (until.patience)`,
+  },
   Completed: { conditions: { Progressing: 'None' } },
-  InProgress: { conditions: { Complete: 'None' } },
-  NotFailed: { conditions: { Failed: 'None' } },
+  InProgress: { conditions: { Complete: 'None' }, message: () => 'the campaign is not complete' },
+  NotFailed: { conditions: { Failed: 'None' }, message: () => 'the campaign has not failed' },
 } satisfies Rows

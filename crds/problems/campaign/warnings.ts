@@ -61,6 +61,8 @@ export const WARNINGS = {
   },
   NoBetterThanBaseline: {
     conditions: { BetterThanBaseline: 'Warning' },
+    message: (model: string, baseline: string, values: string) =>
+      `${model} is no better than the baseline ${baseline}: ${values}`,
     advice: warning(
       'The model does not beat a trivial predictor.',
       'Check the labels and their scale. For rare classes, set spec.training.classWeights. To change spec.training, create another FederatedRound.',
@@ -68,6 +70,8 @@ export const WARNINGS = {
   },
   GlobalModelServed: {
     conditions: { PersonalizationServed: 'Warning' },
+    message: (hasLocalParameters: boolean) =>
+      `the metrics describe the personalized models, but agents serve the global model${hasLocalParameters ? ', whose local parameters are untrained' : ''}: create the campaign with personalization.serve Personalized`,
     advice: info(
       'The metrics describe personalized models, but nodes serve the global one.',
       'To serve them, train with spec.personalization.serve: Personalized. To change spec.personalization, create another FederatedRound.',
@@ -75,6 +79,8 @@ export const WARNINGS = {
   },
   GlobalModelEvaluated: {
     conditions: { PersonalizationServed: 'Warning' },
+    message: (version: number, node: string) =>
+      `the metrics describe the global model of version ${version}, but nodes such as ${node} serve a personalized one: see the metrics of the campaign that trained it`,
     advice: info(
       'The metrics describe the global model, but nodes serve personalized ones.',
       'For the served models, use the metrics of the campaign that trained the version.',
@@ -97,6 +103,8 @@ export const WARNINGS = {
   },
   HeldOutChanged: {
     conditions: { RoundsComparable: 'Warning' },
+    message: (cause: string, effects: readonly string[]) =>
+      `${cause}, so the rounds are not comparable: ${effects.join(', and ')}`,
     advice: warning(
       'The rounds were evaluated on different samples, so none is the best.',
       'Remove spec.until.patience and spec.publish: BestRound, or train on files that do not change.',

@@ -18,6 +18,7 @@ export const ADMISSION = {
   },
   ModelRefused: {
     conditions: { Admitted: 'Warning' },
+    message: (reason: string, cause: string) => `${reason}: ${cause}`,
     phase: 'Refused',
     advice: critical(
       'The hub rejected the model file, so the model has no version.',
@@ -27,6 +28,8 @@ export const ADMISSION = {
   },
   HubDataLost: {
     conditions: { Admitted: 'Warning', RolledOut: 'None' },
+    message: (hasRecord: boolean, version: number) =>
+      `the hub has ${hasRecord ? 'an older' : 'no'} record of this EdgeModel, whose status lists version ${version}; running agents keep their current version`,
     phase: 'Recovering',
     advice: HUB_ADVICE.HubDataLost,
   },
@@ -50,6 +53,7 @@ export const ADMISSION = {
   },
   SourceUnreachable: {
     conditions: { Admitted: 'Warning', SourceImported: 'Warning' },
+    message: (reason: string, cause: string) => `${reason}: ${cause}; the hub will retry`,
     advice: {
       ...critical('The hub cannot fetch the model file. It retries.', CHECK_SOURCE, EDIT_MODEL),
       byCondition: {
@@ -105,5 +109,8 @@ export const ADMISSION = {
     advice: HUB_ADVICE.HubOutdated,
     note: 'A hub without any support for `rollout` publishes no version until then.',
   },
-  Admitted: { conditions: { Admitted: 'Normal' } },
+  Admitted: {
+    conditions: { Admitted: 'Normal' },
+    message: (parameters: number) => `the model has ${parameters} trainable parameters`,
+  },
 } satisfies Rows

@@ -4,9 +4,17 @@ import { DESCRIBE_MODEL, EDIT_MODEL, FOLLOW, HUB_LOG, VERSIONS } from '../comman
 import { HUB_ADVICE } from '../hub.ts'
 import type { Rows } from '../row.ts'
 
+const describeDrift = (drifted: number, serving: number, version: number): string =>
+  `predictions on ${drifted} of ${serving} nodes have drifted since the first day of version ${version}`
+
+const describeExportFailure = (version: number, uri: string, cause: string): string =>
+  `failed to export version ${version} to ${uri}: ${cause}; the hub will retry`
+
 export const FEATURES = {
   NameConflict: {
     conditions: { ShortNameAmbiguous: 'Warning' },
+    message: (others: string, name: string) =>
+      `nodes of this model also serve ${others}; clients must use qualified names, here ${name}`,
     advice: warning(
       'Another EdgeModel on the same nodes has this name, so requests for the short name fail.',
       'Make clients request {namespace}.{name}, or separate the models with spec.serving.nodeSelector.',
@@ -33,6 +41,8 @@ export const FEATURES = {
       Drifted: 'None',
       RetrainingReady: 'Warning',
     },
+    message: (consequence: string) =>
+      `agents compute no predictions with a safetensors model, so ${consequence}`,
     phase: 'RollingOut',
     advice: warning(
       'Agents do not run a safetensors model, so settings that need predictions cannot work.',
@@ -41,7 +51,11 @@ export const FEATURES = {
     ),
     note: 'Gates block a rollout until then.',
   },
-  HistoryLimited: { conditions: { HistoryLimited: 'None' } },
+  HistoryLimited: {
+    conditions: { HistoryLimited: 'None' },
+    message: (stored: number, pruned: number, extra: number) =>
+      `versions: ${stored} stored, ${pruned} pruned${extra > 0 ? `; ${extra} beyond the limit will be pruned once nothing needs them` : ''}`,
+  },
   VolumeAlmostFull: {
     conditions: { StorageAvailable: 'Warning' },
     advice: HUB_ADVICE.VolumeAlmostFull,
@@ -57,6 +71,7 @@ export const FEATURES = {
   ThreadsApplied: { conditions: { ThreadsApplied: 'None' } },
   Drifted: {
     conditions: { Drifted: 'None' },
+    message: describeDrift,
     advice: warning(
       "Predictions have drifted since the version's first day. A campaign starts automatically.",
       'Check the sensors, and that status.retraining names a new campaign.',
@@ -65,6 +80,7 @@ export const FEATURES = {
   },
   CampaignNotFound: {
     conditions: { RetrainingReady: 'Warning' },
+    message: (name: string) => `FederatedRound "${name}" not found`,
     advice: warning(
       'The model is never retrained, because the campaign to repeat does not exist.',
       'Create it, or correct spec.retraining.federatedRoundRef.',
@@ -89,14 +105,18 @@ export const FEATURES = {
   },
   AwaitingRollout: {
     conditions: { Published: 'None' },
+    message: () => 'no version is rolled out yet',
     advice: info('The version is exported once it is rolled out.', ...FOLLOW),
   },
   Publishing: {
     conditions: { Published: 'None' },
+    message: (place?: { next: number; storageUri: string }) =>
+      place ? `exporting version ${place.next} to ${place.storageUri}` : 'sending spec.publishTo to the hub',
     advice: info('The hub is exporting the version.', "Wait. If it takes long, read the hub's log.", HUB_LOG),
   },
   CredentialsMissing: {
     conditions: { Published: 'Warning' },
+    message: describeExportFailure,
     advice: warning(
       'Versions are not exported, because the hub has no credentials for spec.publishTo.',
       'Add them to the Secret that the message names (docs/guides/export.md).',
@@ -104,6 +124,7 @@ export const FEATURES = {
   },
   PublishDenied: {
     conditions: { Published: 'Warning' },
+    message: describeExportFailure,
     advice: warning(
       "Versions are not exported, because the server of spec.publishTo denies the hub's request.",
       'Renew the credentials, or let them write there (docs/guides/export.md).',
@@ -111,6 +132,7 @@ export const FEATURES = {
   },
   VersionTaken: {
     conditions: { Published: 'Warning' },
+    message: describeExportFailure,
     advice: warning(
       'The version is not exported, because the destination already has another file under its name.',
       'Delete that file, or change storageUri in spec.publishTo.',
@@ -120,6 +142,7 @@ export const FEATURES = {
   },
   PublishFailed: {
     conditions: { Published: 'Warning' },
+    message: describeExportFailure,
     advice: warning(
       'Versions are not exported, because the server of spec.publishTo fails or is unreachable. The hub retries.',
       'Check the server, and that the hub can reach it.',
@@ -151,6 +174,9 @@ export const FEATURES = {
   },
   TfliteAvailable: { conditions: { TfliteAvailable: 'None' } },
   RetrainingReady: { conditions: { RetrainingReady: 'None' } },
-  NotDrifted: { conditions: { Drifted: 'None' } },
-  Published: { conditions: { Published: 'Normal' } },
+  NotDrifted: { conditions: { Drifted: 'None' }, message: describeDrift },
+  Published: {
+    conditions: { Published: 'Normal' },
+    message: (addresses: readonly string[]) => addresses.join(', '),
+  },
 } satisfies Rows

@@ -108,6 +108,7 @@ export const ROLLOUT = {
   },
   GateFailed: {
     conditions: { GatesPassed: 'Warning' },
+    message: (gates: readonly string[]) => `threshold violated for ${gates.join(', ')}`,
     advice: info(
       'The last measured version failed a gate.',
       'Compare status.rollout.gates with spec.rollout.gates.',
@@ -116,6 +117,10 @@ export const ROLLOUT = {
   },
   NotEnoughData: {
     conditions: { GatesPassed: 'None', Drifted: 'None' },
+    message: (gates?: readonly string[]) =>
+      gates
+        ? `too few predictions to evaluate ${gates.join(', ')}`
+        : "no node has made enough predictions yet on both the version's first day and a later day",
     advice: info(
       'The model has answered too few requests for a decision.',
       'Wait for more requests, or add nodes in spec.rollout.steps.',
@@ -123,6 +128,7 @@ export const ROLLOUT = {
   },
   NoMeasurements: {
     conditions: { GatesPassed: 'None' },
+    message: (gates: readonly string[]) => `no measurements recorded for ${gates.join(', ')}`,
     advice: info(
       'A gate has no measurements: the model gets no requests or no labels, or its agents are outdated.',
       "Send requests to the step's nodes, or remove the gate from spec.rollout.gates.",
@@ -130,6 +136,7 @@ export const ROLLOUT = {
   },
   NodesNotReady: {
     conditions: { RolledOut: 'None' },
+    message: (count: string) => `${count}; the remaining nodes are not Ready`,
     phase: 'RollingOut',
     advice: info(
       'The nodes that still lack the version are offline. They load it when they return.',
@@ -139,6 +146,7 @@ export const ROLLOUT = {
   },
   AgentsNotConnected: {
     conditions: { RolledOut: 'None' },
+    message: (count: string) => `${count}; the others are not connected to the hub, see status.agents`,
     phase: 'NotConnected',
     advice: warning(
       'Ready nodes have no agent that is connected to the hub. Running agents keep serving, but get no new version.',
@@ -149,11 +157,15 @@ export const ROLLOUT = {
   },
   AgentsFailing: {
     conditions: { RolledOut: 'None' },
+    message: (count: string) => `${count}; see status.agents for the failures`,
     phase: 'Degraded',
     advice: critical('Agents cannot load the version.', 'Read status.agents.', DESCRIBE_MODEL),
   },
   AllAgentsUpdated: { conditions: { RolledOut: 'Normal' } },
   Pinned: { conditions: { RolledOut: 'Normal' } },
-  GatesPassed: { conditions: { GatesPassed: 'None' } },
-  NotServed: { conditions: { RolledOut: 'Normal' } },
+  GatesPassed: {
+    conditions: { GatesPassed: 'None' },
+    message: (gates: readonly string[]) => `passed: ${gates.join(', ')}`,
+  },
+  NotServed: { conditions: { RolledOut: 'Normal' }, message: () => 'spec.serving is not set' },
 } satisfies Rows

@@ -2,6 +2,7 @@
 import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
 import { accountCurve, entryCurve, formatEpsilon, isAdmitted } from '#crds/privacy-budget/account.ts'
 import { MAX_ENTRIES, type Entry } from '#crds/privacy-budget/privacy-budget.ts'
+import { campaignProblem } from '#crds/problems/problems.ts'
 import { compose, epsilonOf } from '#federation/privacy/accountant.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#lib/memoize.ts'
@@ -66,8 +67,7 @@ export const assessBudgets = memoize((observed: Observation): Verdict | undefine
 })
 
 function describeUnlimited({ spec }: FederatedRound): ConditionState | undefined {
-  const message = `data set ${spec.dataset} has no PrivacyBudget`
-  return spec.privacy?.guarantee && { status: 'True', reason: 'NotLimited', message }
+  return spec.privacy?.guarantee && { status: 'True', ...campaignProblem('NotLimited', spec.dataset) }
 }
 
 function findMissingGuarantee({ spec }: FederatedRound, budgets: readonly Budget[]): Verdict | undefined {
@@ -131,8 +131,7 @@ function describeRejection(
     const { name } = demand.budget
     const rejection = rejectedAccounts?.get(name)
     if (!rejection || !isFresh(rejection, now) || demand.wanted <= countStored(demand)) continue
-    const message = `the API server rejected the reservation in PrivacyBudget ${name}: ${rejection.message}`
-    return { status: 'False', reason: 'ReservationRejected', message }
+    return { status: 'False', ...campaignProblem('ReservationRejected', name, rejection.message) }
   }
   return undefined
 }
@@ -156,8 +155,8 @@ function measure(budget: Budget, entry: Entry, count: (entry: Entry) => number):
 }
 
 function describeFit(budgets: readonly Budget[], isTemplate: boolean): ConditionState | undefined {
-  const message = `the rounds fit into PrivacyBudget ${budgets.map(({ name }) => name).join(', ')}`
-  return isTemplate ? undefined : { status: 'True', reason: 'Reserved', message }
+  const names = budgets.map(({ name }) => name)
+  return isTemplate ? undefined : { status: 'True', ...campaignProblem('Reserved', names) }
 }
 
 const countRounds = (count: number, more = ''): string => `${count} ${more}round${count === 1 ? '' : 's'}`

@@ -1,6 +1,7 @@
 // Builds status.tiers and the ControllersAvailable condition. The condition also reports excess zones.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { campaignProblem } from '#crds/problems/problems.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import type { ConditionInput, ConditionState } from '#operator/runtime/conditions.ts'
 import { hubUnreachable, truncate } from '#operator/runtime/conditions.ts'
@@ -108,10 +109,7 @@ export function buildControllerConditions(observed: Observation, placements: Pla
   const tiers = placements
     .map((placement) => toZoneStatus(observed, placement))
     .filter(({ state }) => state !== 'Empty')
-  if (tiers.length === 0) {
-    const message = `no matching node has the label ${zones.nodeLabel}; all nodes connect directly to the hub`
-    return [{ type, status: 'False', reason: 'NoZones', message }]
-  }
+  if (tiers.length === 0) return [{ type, status: 'False', ...campaignProblem('NoZones', zones.nodeLabel) }]
   const missing = tiers.filter((tier) => !isAvailable(tier))
   const verdict = evaluateAvailability(missing)
   const message = `${tiers.length - missing.length} of ${tiers.length} zones have a working edge controller`

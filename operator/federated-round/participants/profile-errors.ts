@@ -1,6 +1,6 @@
 // Checks that a campaign's DeviceProfiles exist and declare the data sets and link bandwidth that it needs.
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
-import type { Reason } from '#crds/problems/problems.ts'
+import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import type { DataProfile } from '#operator/runtime/types.ts'
 import { findDatasetConflict } from '../privacy-conflicts.ts'
 import type { Observation } from '../types.ts'
@@ -8,27 +8,21 @@ import { findDataMismatch } from './data-mismatch.ts'
 import { getCampaignDataConfig, isLinkUnknown } from './participants.ts'
 import { findChartDenial, findDatasetDenial } from './trainer-access.ts'
 
-type ProfileError = { reason: Reason; message: string } | undefined
+type ProfileError = Problem | undefined
 
 export function findProfileError(observed: Observation): ProfileError {
   const { campaign, profiles, missingProfiles } = observed
   const { dataset, participants } = campaign.spec
-  if (missingProfiles.length > 0) {
-    const message = `DeviceProfile ${missingProfiles.join(', ')} not found in namespace ${campaign.namespace}`
-    return { reason: 'ProfileNotFound', message }
-  }
-  if (!profiles.some(({ spec }) => spec.datasets.some((entry) => entry.name === dataset))) {
-    const message = `data set ${dataset} not found in DeviceProfile ${participants.profiles.join(', ')}`
-    return { reason: 'DatasetNotFound', message }
-  }
+  if (missingProfiles.length > 0)
+    return campaignProblem('ProfileNotFound', missingProfiles, campaign.namespace)
+  if (!profiles.some(({ spec }) => spec.datasets.some((entry) => entry.name === dataset)))
+    return campaignProblem('DatasetNotFound', dataset, participants.profiles)
   const accessError = getContainerTrainer(campaign.spec)
     ? findTrainerError(observed)
     : (findPrivacyError(observed) ?? findReaderError(observed))
   if (accessError) return accessError
   const unknown = profiles.filter((profile) => isLinkUnknown(campaign, profile)).map(({ name }) => name)
-  if (unknown.length === 0) return undefined
-  const message = `transfer.linkFraction needs link.bandwidth of DeviceProfile ${unknown.join(', ')}`
-  return { reason: 'LinkUnknown', message }
+  return unknown.length === 0 ? undefined : campaignProblem('LinkUnknown', unknown)
 }
 
 /** A container trainer reads the data in its own way, so it needs only permission. */
@@ -50,10 +44,8 @@ function findPrivacyError({ campaign, profiles }: Observation): ProfileError {
 function findReaderError({ campaign, model, profiles }: Observation): ProfileError {
   const { dataset, participants } = campaign.spec
   const source = model?.data?.later?.dataset
-  if (source !== undefined && !hasLabels(profiles, dataset, source)) {
-    const message = `the EdgeModel's outputs.later reads labels from data set ${source} of the same DeviceProfile: ${participants.profiles.join(', ')} must have both ${dataset} and ${source}, each with a sensor`
-    return { reason: 'DatasetNotFound', message }
-  }
+  if (source !== undefined && !hasLabels(profiles, dataset, source))
+    return campaignProblem('DatasetNotFound', dataset, participants.profiles, source)
   const mismatch = findMismatchedProfile({ campaign, model, profiles })
   return mismatch === undefined ? undefined : { reason: 'DataMismatch', message: mismatch }
 }

@@ -1,5 +1,5 @@
 // Sums up whether enough nodes are left for a round and, if not, whether waiting helps. Pure.
-import type { Problem, Reason } from '#crds/problems/problems.ts'
+import { campaignProblem, type Problem, type Reason } from '#crds/problems/problems.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import { memoize } from '#lib/memoize.ts'
@@ -56,8 +56,7 @@ export function findShortage(observed: Observation, kept: readonly string[]): Sh
   const opening = findNextOpening(observed)
   if (opening === undefined || (shortage && outlastsWait(observed, shortage))) return shortage
   const nextStart = shortage?.nextStart ?? opening
-  const wait = `outside spec.participants.windows; the next round starts at ${formatTimestamp(nextStart)}`
-  return { reason: 'OutsideWindow', message: `${wait}; ${message}`, details, nextStart }
+  return { ...campaignProblem('OutsideWindow', formatTimestamp(nextStart), message), details, nextStart }
 }
 
 /** Nodes may be switched off until the window opens, but they will be no more, and their links no better. */
@@ -72,11 +71,9 @@ function explain(observed: Observation, excluded: Excluded[], missing: number, m
   if (excluded.length - permanent.length < missing) return explainPermanent(permanent, message)
   const times = excluded.map(([, { untilMs = Infinity }]) => untilMs)
   const enoughAt = Float64Array.from(times).sort()[missing - 1] ?? Infinity
-  if (enoughAt === Infinity)
-    return { reason: 'LowCharge', message: `${message}; waiting for nodes to charge` }
+  if (enoughAt === Infinity) return campaignProblem('LowCharge', message)
   const nextStart = findStart(observed, enoughAt)
-  const wait = `the next round starts at ${formatTimestamp(nextStart)}`
-  return { reason: 'DataAllowanceUsed', message: `${message}; ${wait}`, nextStart }
+  return { ...campaignProblem('DataAllowanceUsed', formatTimestamp(nextStart), message), nextStart }
 }
 
 function explainPermanent(permanent: Excluded[], message: string): Shortage {

@@ -1,5 +1,5 @@
 // Computes a FederatedRound's conditions from the observation and the assessed situation. Pure.
-import { isValidReason, type Reason } from '#crds/problems/problems.ts'
+import { campaignProblem, isValidReason, type Problem, type Reason } from '#crds/problems/problems.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
@@ -35,11 +35,8 @@ export function buildConditions(
     { type: 'Ready', ...ready },
     ...buildPrerequisiteConditions(observed, situation, placements),
     { type: 'Progressing', ...progressing },
-    {
-      type: 'Complete',
-      ...evaluateOutcome(situation, 'Complete', 'InProgress', 'the campaign is not complete'),
-    },
-    { type: 'Failed', ...evaluateOutcome(situation, 'Failed', 'NotFailed', 'the campaign has not failed') },
+    { type: 'Complete', ...evaluateOutcome(situation, 'Complete', campaignProblem('InProgress')) },
+    { type: 'Failed', ...evaluateOutcome(situation, 'Failed', campaignProblem('NotFailed')) },
     // A suspended campaign is neither reconciling nor stalled.
     ...(situation.kind === 'suspended' ? [] : buildKstatusConditions(ready, situation.kind === 'ended')),
   ]
@@ -71,22 +68,24 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
     case 'waiting':
       return { ...toState('False', situation), reason: getWaitingReason(situation.reason) }
     case 'suspended':
-      return {
-        status: 'False',
-        reason: 'Suspended',
-        message: 'spec.suspend is true; accepted updates are kept',
-      }
+      return toState('False', campaignProblem('Suspended'))
     case 'backingOff': {
       const { round, until } = situation
       return {
         status: 'True',
-        reason: 'RetryingRound',
-        message: `round ${round.round}, attempt ${round.attempt} received ${round.received} of ${round.minimumUpdates} required updates${formatBlocker(round)}; retrying at ${formatTimestamp(until)}${formatNodeFailure(observed)}`,
+        ...campaignProblem(
+          'RetryingRound',
+          round,
+          formatBlocker(round),
+          formatTimestamp(until),
+          formatNodeFailure(observed),
+        ),
         details: { receivedUpdates: round.received, requiredUpdates: round.minimumUpdates },
       }
     }
     case 'running':
-      if (situation.round.reason === 'DiskFull') return toDiskFullVerdict(situation.round)
+      if (situation.round.reason === 'DiskFull')
+        return toState('False', campaignProblem('DiskFull', situation.round.round, situation.round.message))
       return {
         status: 'True',
         reason: 'RoundRunning',
@@ -107,7 +106,7 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
         message: situation.message,
       }
     case 'planning':
-      return { status: 'True', reason: 'RoundPlanned', message: describePlan(situation.plan, observed.hub) }
+      return toState('True', describePlan(situation.plan, observed.hub))
   }
 }
 
@@ -122,15 +121,9 @@ function getFinalReason({ outcome, reason }: Extract<Situation, { kind: 'ended' 
   return reason === 'TargetReached' ? reason : 'Completed'
 }
 
-function describePlan({ round, attempt, participants }: RoundPlan, hub: Observation['hub']): string {
+function describePlan({ round, attempt, participants }: RoundPlan, hub: Observation['hub']): Problem {
   const problem = hub.kind === 'known' ? hub.state.problem : ''
-  const summary = `round ${round}, attempt ${attempt}: starting with ${participants.length} nodes`
-  return problem === '' ? summary : `${summary}; the hub cannot open the round yet: ${problem}`
-}
-
-function toDiskFullVerdict({ round, message }: RoundState): ConditionState {
-  const remedy = 'accepted updates are kept; free up disk space to resume the round'
-  return { status: 'False', reason: 'DiskFull', message: `round ${round}: ${message}; ${remedy}` }
+  return campaignProblem('RoundPlanned', round, attempt, participants.length, problem)
 }
 
 /** Omits the number of updates received so far, so that the message does not change with every update. */
@@ -174,17 +167,12 @@ function evaluateModelReady(observed: Observation, situation: Situation, name: s
     return toState('False', situation)
   }
   if (observed.model && observed.hub.kind === 'unreachable') return hubUnreachable(observed.hub.message)
-  if (!observed.model)
-    return {
-      status: 'False',
-      reason: 'ModelNotFound',
-      message: `EdgeModel ${name} not found in this namespace`,
-    }
+  if (!observed.model) return toState('False', campaignProblem('ModelNotFound', name))
   if (observed.model.admitted !== 'Yes') {
     const reason = observed.model.admitted === 'Refused' ? 'ModelRefused' : 'ModelNotReady'
     return { status: 'False', reason, message: observed.model.message }
   }
-  return { status: 'True', reason: 'ModelReady', message: `EdgeModel ${name} is admitted` }
+  return toState('True', campaignProblem('ModelReady', name))
 }
 
 function evaluateParticipants(observed: Observation, situation: Situation): ConditionState {
@@ -214,10 +202,8 @@ function listWorkingNodes(observed: Observation, situation: Situation): string[]
 function evaluateOutcome(
   situation: Situation,
   outcome: 'Complete' | 'Failed',
-  fallbackReason: Reason,
-  message: string,
+  otherwise: Problem,
 ): ConditionState {
-  if (situation.kind !== 'ended' || situation.outcome !== outcome)
-    return { status: 'False', reason: fallbackReason, message }
+  if (situation.kind !== 'ended' || situation.outcome !== outcome) return toState('False', otherwise)
   return toState('True', situation)
 }

@@ -9,7 +9,13 @@ import {
   isTrainingSpec,
 } from '#crds/federated-round/spec-access.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
-import { isWarningType, type Reason, type WarningType } from '#crds/problems/problems.ts'
+import {
+  campaignProblem,
+  isWarningType,
+  type Problem,
+  type Reason,
+  type WarningType,
+} from '#crds/problems/problems.ts'
 import { findMetric, isBetter, MEAN_METRICS } from '#federation/metrics/settings.ts'
 import { describeUnreported, NO_STATISTICS } from '#federation/metrics/trainer.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
@@ -51,7 +57,7 @@ export function keepWarnings({ campaign }: Observation): ConditionInput[] {
   }))
 }
 
-type Warning = { reason: Reason; message: string } | undefined
+type Warning = Problem | undefined
 
 export function buildWarnings(
   observed: Observation,
@@ -235,20 +241,12 @@ function checkBaseline({ campaign }: Observation, evaluation: EvaluationStatus):
   if (!failed) return undefined
   const values = failed.map(({ name, value, trivial }) => `${name} ${value} against ${trivial}`).join(', ')
   const subject = isTrainingSpec(campaign.spec) ? `the model of round ${round}` : 'the model'
-  return {
-    reason: 'NoBetterThanBaseline',
-    message: `${subject} is no better than the baseline ${baseline.type}: ${values}`,
-  }
+  return campaignProblem('NoBetterThanBaseline', subject, baseline.type, values)
 }
 
 function checkPersonalization({ campaign: { spec } }: Observation): Warning {
   if (!spec.personalization || servesPersonalized(spec) || spec.publish === 'Never') return undefined
-  const untrained =
-    spec.personalization.type === 'LocalParameters' ? ', whose local parameters are untrained' : ''
-  return {
-    reason: 'GlobalModelServed',
-    message: `the metrics describe the personalized models, but agents serve the global model${untrained}: create the campaign with personalization.serve Personalized`,
-  }
+  return campaignProblem('GlobalModelServed', spec.personalization.type === 'LocalParameters')
 }
 
 function checkNote(data: FederatedRoundStatus['data'], start: string, reason: Reason): Warning {
