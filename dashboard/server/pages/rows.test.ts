@@ -39,3 +39,9 @@ it.each([
     expect(formatNoisy(metric?.value, metric?.error)).toBe(status.metric)
   }
 })
+
+it('reads the metric from the rounds, whatever the METRIC column says', () => {
+  const live = campaign({ ...COMPLETE, metric: 'reworded', metricName: 'loss', history: [LAST] })
+  for (const source of [{ campaign: live }, { record: record(live, ROUNDS) }])
+    expect(toCampaignRow(source).metric).toEqual({ name: 'loss', value: 0.456, error: 0.031 })
+})

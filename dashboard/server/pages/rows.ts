@@ -1,5 +1,7 @@
 // Reduces objects to the rows of the overview, whose size then depends on neither rounds nor nodes.
+import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
+import type { RoundSummary } from '#crds/round-summary/summary.ts'
 import type { CampaignSource } from '#insights/campaign-source.ts'
 import { getMetric } from '#insights/curve.ts'
 import type { Campaign, Metadata, Model, Profile } from '#insights/snapshot.ts'
@@ -34,14 +36,17 @@ export function toCampaignRow({ campaign, record }: CampaignSource): CampaignRow
     model: spec.campaign.model,
     round: spec.roundCounts.finished,
     rounds: spec.campaign.spec.rounds ?? 1,
-    ...describeMetric(spec, spec.rounds.slice(-TREND_ROUNDS)),
+    metric: findRecordedMetric(spec),
+    trend: listTrend(spec.rounds, spec.metricName),
     modelVersion: spec.modelVersion,
     createdAt: spec.campaign.createdAt,
   }
 }
 
 function toLiveRow({ metadata, spec, status = {} }: Campaign): CampaignRow {
-  const { updates, history = [] } = status
+  const { updates, history = [], evaluation, publishedRound, metricName } = status
+  // The status evaluates an earlier round than the last only if that round was published as the result.
+  const shown = evaluation && evaluation.round === publishedRound ? evaluation : history[0]
   return {
     ref: { kind: 'campaigns', ...toRef(metadata) },
     name: metadata.name,
@@ -52,39 +57,38 @@ function toLiveRow({ metadata, spec, status = {} }: Campaign): CampaignRow {
     round: status.round ?? 0,
     rounds: getRounds(spec),
     updates: updates && { received: updates.received, wanted: updates.wanted },
-    ...describeMetric(status, history.slice(0, TREND_ROUNDS).reverse()),
+    metric: readMetric(shown, metricName),
+    trend: listTrend(history.toReversed(), metricName),
     modelVersion: status.modelVersion,
     createdAt: metadata.creationTimestamp,
   }
 }
 
-interface Measured {
-  round: number
-  metrics: Record<string, number>
+type Measured = Pick<RoundSummary, 'metrics' | 'metricError'>
+
+function readMetric(round: Measured | undefined, name = ''): CampaignRow['metric'] {
+  const [value, error] = [round && getMetric(round, name), round?.metricError]
+  return value === undefined ? undefined : { name, value, ...(error !== undefined && { error }) }
 }
 
-interface Results {
-  metric?: string | undefined
-  metricName?: string | undefined
-  best?: Measured | undefined
-  publishedRound?: number | undefined
+function findRecordedMetric(spec: CampaignRecordSpec): CampaignRow['metric'] {
+  const { outcome, publishedRound, rounds, best, metricName } = spec
+  const number = (outcome === 'Completed' ? publishedRound : undefined) ?? rounds.at(-1)?.round
+  const shown = [...rounds, best].find((each) => each?.round === number)
+  return readMetric(shown, metricName) ?? parseMetricColumn(spec)
 }
 
-function describeMetric(
-  { metric, metricName: name = '', best, publishedRound }: Results,
-  rounds: readonly Measured[],
-): Pick<CampaignRow, 'metric' | 'trend'> {
-  // The METRIC column has three decimals, which would show a small loss as 0.
-  const exact = [best?.round === publishedRound ? best : undefined, rounds.at(-1)]
-    .map((round) => round && getMetric(round, name))
-    .find((each) => each?.toFixed(3) === metric)
-  const [shown = NaN, error] = (metric ?? '').split('±').map((text) => Number.parseFloat(text))
-  const value = exact ?? shown
-  return {
-    metric: Number.isFinite(value) ? { name, value, ...(error !== undefined && { error }) } : undefined,
-    trend: rounds.flatMap((round) => getMetric(round, name) ?? []),
-  }
+/** Adapter for record format 1, which may have thinned out the round that its METRIC column shows. */
+function parseMetricColumn({
+  metric = '',
+  metricName: name = '',
+}: CampaignRecordSpec): CampaignRow['metric'] {
+  const [value = NaN, metricError] = metric.split('±').map((text) => Number.parseFloat(text))
+  return Number.isFinite(value) ? readMetric({ metrics: { [name]: value }, metricError }, name) : undefined
 }
+
+const listTrend = (oldestFirst: readonly Measured[], name = ''): number[] =>
+  oldestFirst.slice(-TREND_ROUNDS).flatMap((round) => getMetric(round, name) ?? [])
 
 export function toModelRow({ metadata, status = {} }: Model): ModelRow {
   return {
