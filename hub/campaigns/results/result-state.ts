@@ -38,18 +38,13 @@ export function buildCampaignResults(
 export function buildRoundResults(
   { rounds }: Campaign,
   round: Round,
-): Pick<
-  RoundState,
-  'metrics' | 'metricError' | 'evaluations' | 'details' | 'noMetrics' | 'partlyEvaluated' | 'trainer'
-> {
+): Pick<RoundState, keyof SummaryRecord | 'noMetrics' | 'partlyEvaluated' | 'trainer'> {
   const summary = getSummary(round)
   const isSuperseded = [...rounds.values()].some(
     ({ number, closed }) => number > round.number && closed?.results?.summary.details !== undefined,
   )
   return {
-    metrics: summary.metrics,
-    metricError: summary.metricError,
-    evaluations: summary.evaluations,
+    ...summary,
     details: isSuperseded ? undefined : decodeDetails(summary),
     noMetrics: round.closed?.results?.noMetrics,
     trainer: round.closed?.results?.trainer,
@@ -58,6 +53,5 @@ export function buildRoundResults(
 }
 
 function toEvaluationSummary(round: number, summary: SummaryRecord): EvaluationSummary {
-  const { evaluations, metrics, metricError } = summary
-  return { round, evaluations, metrics, metricError, details: decodeDetails(summary) }
+  return { round, ...summary, details: decodeDetails(summary) }
 }
