@@ -1,31 +1,33 @@
 // Learning curves. A record is up to 30 s old and a status has only the last ten rounds, so a live curve needs both.
-import type { RecordedRound } from '#crds/round-summary/stored.ts'
-import { getKnownSamples } from '#crds/round-summary/summary.ts'
+import { keep, omit, selectFields, type Omitted, type Selection } from '#crds/round-summary/rules.ts'
+import { getKnownSamples, type RoundSummary } from '#crds/round-summary/summary.ts'
 import type { CampaignSource } from './campaign-source.ts'
 
-export interface CurvePoint {
-  round: number
-  metrics: Record<string, number>
-  /** Standard deviation of the noise in the metric. Set only with a guarantee. */
-  metricError?: number | undefined
-  clipping?: RecordedRound['clipping']
-  trainingLoss?: number | undefined
-  updates: number
-  wanted: number
+const IN_CURVE = {
+  ...keep('round', 'metrics', 'trainingLoss', 'updates', 'wanted', 'samples', 'completedAt', 'partialTotals'),
+  ...keep('evaluations', 'metricError', 'clipping'),
+  ...omit(
+    'bytes and totalBytes add up both directions.',
+    'bytesUp',
+    'bytesDown',
+    'totalBytesUp',
+    'totalBytesDown',
+  ),
+  ...omit('seconds is known for the rounds of a status too.', 'startedAt', 'totalSeconds'),
+  ...omit('Pages and comparisons read these from the record.', 'baseline', 'spread'),
+  ...omit('A record lacks these, so most points would too.', 'trainingMetrics', 'receivedMetrics', 'cutOff'),
+  ...omit('No chart shows these yet.', 'attempts', 'late'),
+} satisfies Selection<RoundSummary>
+
+export interface CurvePoint extends Omit<RoundSummary, Omitted<typeof IN_CURVE> | 'samples'> {
   /** Absent if `privacy` withholds it. */
   samples?: number | undefined
-  /** Nodes whose evaluation is in the metrics. */
-  evaluations: number
-  /** RFC 3339. */
-  completedAt: string
   /** Seconds from the campaign's start to the end of this round. */
   seconds: number
   /** Bytes of this round. Absent until the record has the round. */
   bytes?: number | undefined
   /** Bytes of all rounds up to this one, including those that were thinned out. */
   totalBytes?: number | undefined
-  /** True if `totalBytes` is a lower bound, because the hub restarted or did not log earlier rounds. */
-  partialTotals?: boolean | undefined
 }
 
 export interface Curve {
@@ -45,7 +47,7 @@ export interface Curve {
 
 export function buildCurve(source: CampaignSource): Curve {
   const { campaign, record } = source
-  const known: RecordedRound[] = [...(campaign?.status?.history ?? []), ...(record?.spec.rounds ?? [])]
+  const known: RoundSummary[] = [...(campaign?.status?.history ?? []), ...(record?.spec.rounds ?? [])]
   const byRound = new Map(known.map((round) => [round.round, round]))
   const startMs = Date.parse(getStartTime(source) ?? '')
   const points = [...byRound.values()]
@@ -68,22 +70,11 @@ export function getStartTime({ campaign, record }: CampaignSource): string | und
   return record?.spec.startedAt ?? campaign?.metadata.creationTimestamp
 }
 
-function toPoint(recorded: RecordedRound, startMs: number): CurvePoint {
-  const { round, metrics, trainingLoss, updates, wanted, completedAt, partialTotals } = recorded
-  const samples = getKnownSamples(recorded)
+function toPoint(recorded: RoundSummary, startMs: number): CurvePoint {
   return {
-    round,
-    metrics,
-    trainingLoss,
-    updates,
-    wanted,
-    samples,
-    completedAt,
-    partialTotals,
-    evaluations: recorded.evaluations,
-    ...(recorded.metricError !== undefined && { metricError: recorded.metricError }),
-    ...(recorded.clipping && { clipping: recorded.clipping }),
-    seconds: Math.max(0, (Date.parse(completedAt) - startMs) / 1000) || 0,
+    ...selectFields(recorded, IN_CURVE),
+    samples: getKnownSamples(recorded),
+    seconds: Math.max(0, (Date.parse(recorded.completedAt) - startMs) / 1000) || 0,
     bytes: addKnown(recorded.bytesUp, recorded.bytesDown),
     totalBytes: addKnown(recorded.totalBytesUp, recorded.totalBytesDown),
   }

@@ -1,8 +1,7 @@
 // What a campaign's status says about its guarantee, its groups and clipping.
 import { describeGuarantee, type PrivacyStatus } from '#crds/federated-round/privacy-status.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
-
-type FinishedRound = NonNullable<FederatedRoundStatus['history']>[number]
+import type { StatusRound } from '#crds/round-summary/stored.ts'
 
 /** Two standard deviations to either side then span all possible accuracies. */
 const USELESS_ACCURACY_ERROR = 0.25
@@ -28,7 +27,7 @@ function describeGroups({ groups }: NonNullable<PrivacyStatus['secureAggregation
   return `secure aggregation, groups: ${counts.join(', ')}${note}`
 }
 
-function describeClipping({ round, updates, clipping = {} }: FinishedRound): string | undefined {
+function describeClipping({ round, updates, clipping = {} }: StatusRound): string | undefined {
   const { norm, clipped, capped } = clipping
   const parts = [
     ...(norm === undefined ? [] : [`clipping norm ${Number(norm.toPrecision(3))}`]),
@@ -38,7 +37,7 @@ function describeClipping({ round, updates, clipping = {} }: FinishedRound): str
   return parts.length === 0 ? undefined : `round ${round}: ${parts.join(', ')}`
 }
 
-function describeMetricNoise({ metrics, metricError = 0 }: FinishedRound): string | undefined {
+function describeMetricNoise({ metrics, metricError = 0 }: StatusRound): string | undefined {
   return 'accuracy' in metrics && metricError >= USELESS_ACCURACY_ERROR
     ? 'the accuracy is mostly noise, so until and BestRound act on chance'
     : undefined

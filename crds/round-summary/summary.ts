@@ -87,10 +87,10 @@ export const ONLY_FROM_HUB = [
   'totalSeconds',
   'partialTotals',
 ] as const
-type FromState = Exclude<keyof RoundSummary, (typeof ONLY_FROM_HUB)[number]>
+export type ReportedRound = Omit<RoundSummary, (typeof ONLY_FROM_HUB)[number]>
 
 /** Summarizes the state that the hub discloses. The values are not rounded yet. */
-export function toRoundSummary(state: RoundState, isTraining: boolean): Pick<RoundSummary, FromState> {
+export function toRoundSummary(state: RoundState, isTraining: boolean): ReportedRound {
   const { attempt, trainingLoss, trainer, cutOff = 0 } = state
   return {
     round: state.round,
@@ -108,7 +108,7 @@ export function toRoundSummary(state: RoundState, isTraining: boolean): Pick<Rou
     receivedMetrics: unlessEmpty(trainer?.received),
     cutOff: cutOff > 0 ? cutOff : undefined,
     completedAt: new Date(state.closedUnixMs).toISOString(),
-  } satisfies Record<FromState, unknown>
+  } satisfies Record<keyof ReportedRound, unknown>
 }
 
 const unlessEmpty = (metrics: Record<string, number> = {}) =>

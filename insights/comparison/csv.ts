@@ -1,58 +1,40 @@
 // Writes the curves of a comparison as CSV (RFC 4180), one row per campaign and round. No cell can become a formula.
-import { getMetric } from '../curve.ts'
+import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
+import { getMetric, type CurvePoint } from '../curve.ts'
 import { sanitize } from '../sanitize.ts'
-import type { Comparison } from './comparison.ts'
+import type { ComparedCampaign, Comparison } from './comparison.ts'
 
 type Cell = string | number | undefined
+/** `index` is the campaign's position in the comparison, and selects its settings. */
+type Row = CurvePoint &
+  Pick<ComparedCampaign, 'namespace' | 'name' | 'uid' | 'baseVersion'> & { index: number }
 
-const COLUMNS = [
-  'namespace',
-  'campaign',
-  'uid',
-  'round',
-  'completedAt',
-  'seconds',
-  'bytes',
-  'totalBytes',
-  'updates',
-  'wanted',
-  'samples',
-  'evaluations',
-  'trainingLoss',
-  'baseVersion',
-]
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?$/
 
 export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): string {
   const isNoised = campaigns.some(({ curve }) =>
     curve.points.some((point) => point.metricError !== undefined),
   )
-  const header = [
-    ...COLUMNS,
-    ...metrics.map(({ name }) => `metrics.${name}`),
-    ...settings.map(({ path }) => `spec.${path}`),
-    ...(isNoised ? ['metricError'] : []),
-  ]
+  const toCells = ({ index = 0, metrics: measured = {}, ...row }: Partial<Row>) =>
+    toColumns<Row, Cell>(row, {
+      namespace: true,
+      name: 'campaign',
+      ...keep('uid', 'round', 'completedAt', 'seconds', 'bytes', 'totalBytes'),
+      ...keep('updates', 'wanted', 'samples', 'evaluations', 'trainingLoss', 'baseVersion'),
+      metrics: Object.fromEntries(
+        metrics.map(({ name }) => [`metrics.${name}`, getMetric({ metrics: measured }, name)]),
+      ),
+      index: Object.fromEntries(
+        settings.map(({ path, values }) => [`spec.${path}`, values[index] ?? undefined]),
+      ),
+      metricError: isNoised ? true : {},
+      ...omit('Only the JSON output has these so far.', 'clipping', 'partialTotals'),
+    })
+  const header = Object.keys(toCells({}))
   const rows = campaigns.flatMap(({ namespace, name, uid, curve, baseVersion }, index) =>
-    curve.points.map((point): Cell[] => [
-      namespace,
-      name,
-      uid,
-      point.round,
-      point.completedAt,
-      point.seconds,
-      point.bytes,
-      point.totalBytes,
-      point.updates,
-      point.wanted,
-      point.samples,
-      point.evaluations,
-      point.trainingLoss,
-      baseVersion,
-      ...metrics.map((metric) => getMetric(point, metric.name)),
-      ...settings.map(({ values }) => values[index] ?? undefined),
-      ...(isNoised ? [point.metricError] : []),
-    ]),
+    curve.points.map((point) =>
+      Object.values(toCells({ ...point, namespace, name, uid, baseVersion, index })),
+    ),
   )
   return [header, ...rows].map((cells) => `${cells.map(formatCell).join(',')}\r\n`).join('')
 }

@@ -2,6 +2,8 @@
 import { findCondition } from '#crds/common/find-condition.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { getRounds } from '#crds/federated-round/spec-access.ts'
+import { omit, toColumns } from '#crds/round-summary/rules.ts'
+import type { StatusRound } from '#crds/round-summary/stored.ts'
 import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
 import { hasEnded } from '../runtime/views.ts'
 import type { ObjectSample } from './gauges.ts'
@@ -43,11 +45,22 @@ export function listCampaignSamples(campaign: FederatedRoundResource): ObjectSam
 }
 
 export function listResultSamples({ status }: FederatedRoundResource): ObjectSample[] {
-  const { metrics, trainingLoss, metricError } = status?.history?.[0] ?? {}
-  const results = Object.entries({ trainingLoss, ...metrics })
+  const round: Partial<StatusRound> = status?.history?.[0] ?? {}
+  const results = toColumns<StatusRound, number | undefined>(round, {
+    trainingLoss: true,
+    metrics: round.metrics ?? {},
+    ...omit('It has its own gauge.', 'metricError'),
+    ...omit('Other gauges report the progress.', 'round', 'updates', 'wanted', 'completedAt'),
+    ...omit('These do not measure a model.', 'samples', 'evaluations', 'late', 'cutOff', 'clipping'),
+    ...omit('Their names can equal those of metrics.', 'trainingMetrics', 'receivedMetrics'),
+  })
   return [
-    ...results.map(([metric, value]): ObjectSample => ['tributary_campaign_metric', value, { metric }]),
-    ['tributary_campaign_metric_noise', metricError],
+    ...Object.entries(results).map(([metric, value]): ObjectSample => [
+      'tributary_campaign_metric',
+      value,
+      { metric },
+    ]),
+    ['tributary_campaign_metric_noise', round.metricError],
   ]
 }
 

@@ -1,7 +1,7 @@
 // Drives one FederatedRound to completion in virtual time, coordinating the operator, the hub and the virtual devices.
+import { toRoundSummary, type ReportedRound } from '#crds/round-summary/summary.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { ParticipantHandler } from '#federation/coordinator/nodes/participant-handler.ts'
-import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { getProgressKey } from '#hub/campaigns/progress-key.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import type { ObjectStore } from '#local/kube/store.ts'
@@ -13,21 +13,13 @@ import { NO_OUTAGE, type Outage, type OutageSchedule } from '../fleet/speeds-and
 import type { SimulatedHub } from './hub.ts'
 import type { SimulatedOperator } from './operator.ts'
 
-export interface FinishedRound {
-  readonly round: number
-  /** The participants' metrics, as reported in the campaign's status. */
-  readonly metrics: Readonly<Record<string, number>>
+export interface FinishedRound extends Omit<ReportedRound, 'late' | 'cutOff'> {
   /** Metrics of the merged model on the test set, if there is one. Empty if the model has diverged. */
   readonly test?: Readonly<Record<string, number>> | undefined
-  /** Standard deviation of a guarantee's noise in `metrics`. */
-  readonly metricError?: number
-  /** Absent for a task that does not train, and with `privacy`. */
-  readonly trainingLoss?: number | undefined
   /** Virtual time since the campaign started. `sentBytes`, `late` and `dropped` are also cumulative. */
   readonly seconds: number
   readonly sentBytes: number
   readonly fetchedBytes: number
-  readonly updates: number
   /** Number of updates that missed their own round and were aggregated in a later round. */
   readonly late: number
   readonly dropped: number
@@ -207,13 +199,9 @@ export class SimulationRun {
       this.#cutOff += round.cutOff ?? 0
       this.#recordDevices(campaign.rounds.get(round.round))
       onRound({
-        ...(this.#cutOff > 0 && { cutOff: this.#cutOff }),
+        ...toRoundSummary(round, !campaign.plan.task),
+        cutOff: this.#cutOff > 0 ? this.#cutOff : undefined,
         devices: { asked: this.#asked.size, merged: this.#merged.size },
-        round: round.round,
-        metrics: round.metrics,
-        trainingLoss: campaign.plan.task || isPrivate(campaign.plan) ? undefined : round.trainingLoss,
-        ...(round.metricError !== undefined && { metricError: round.metricError }),
-        updates: round.received,
         late: this.#late,
         seconds: (round.closedUnixMs - this.#startedMs) / 1000,
         ...traffic,

@@ -1,3 +1,4 @@
+import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
 import type { FinishedRound } from '../engine/simulation-run.ts'
 import type { RunResult } from '../engine/engine.ts'
 import { chooseCurves, hasPersonalModels } from './curves.ts'
@@ -78,44 +79,44 @@ const formatDevices = ({ devices }: FinishedRound): string =>
 
 /** One row per round of each campaign. Scripts read columns by position, so new ones go last, also new default metrics. */
 export function formatResultsCsv(runs: readonly RunResult[]): string {
-  const all = runs.flatMap((run) =>
-    run.rounds.map((round) => ({ name: run.name, round, notice: getNotice(run) })),
-  )
-  const hasGuarantee = runs.some(getNotice)
-  const getMetricNames = (metrics: FinishedRound['test']): string[] => Object.keys(metrics ?? {})
-  const metrics = [...new Set(all.flatMap(({ round }) => getMetricNames(round.metrics)))].sort()
-  const tests = [...new Set(all.flatMap(({ round }) => getMetricNames(round.test)))].sort()
-  const fields = [
-    'seconds',
-    'sentBytes',
-    'fetchedBytes',
-    'updates',
-    'late',
-    'dropped',
-    'parameters',
-    'trainingLoss',
-    ...(runs.some(hasCutOff) ? (['cutOff'] as const) : []),
-  ] as const
-  return [
-    [
-      'campaign',
-      'round',
-      ...metrics,
-      ...tests.map((metric) => `test ${metric}`),
-      ...fields,
-      ...(hasGuarantee ? ['metricError', 'notice'] : []),
-    ],
-    ...all.map(({ name, round, notice }) => [
-      name,
-      round.round,
-      ...metrics.map((metric) => round.metrics[metric] ?? ''),
-      ...tests.map((metric) => round.test?.[metric] ?? ''),
-      ...fields.map((field) => round[field] ?? (field === 'cutOff' ? 0 : '')),
-      ...(hasGuarantee ? [round.metricError ?? '', notice ?? ''] : []),
-    ]),
-  ]
-    .map((line) => `${line.join(',')}\n`)
-    .join('')
+  const all = runs.flatMap((run) => run.rounds)
+  const [hasGuarantee, showsCutOff] = [runs.some(getNotice), runs.some(hasCutOff)]
+  const listNames = (field: 'metrics' | 'test'): string[] =>
+    [...new Set(all.flatMap((round) => Object.keys(round[field] ?? {})))].sort()
+  const [metrics, tests] = [listNames('metrics'), listNames('test')]
+  const toCells = (round: Partial<FinishedRound>, run?: RunResult) => ({
+    campaign: run?.name,
+    ...toColumns<FinishedRound, string | number | undefined>(round, {
+      round: true,
+      metrics: Object.fromEntries(metrics.map((name) => [name, round.metrics?.[name]])),
+      test: Object.fromEntries(tests.map((name) => [`test ${name}`, round.test?.[name]])),
+      ...keep(
+        'seconds',
+        'sentBytes',
+        'fetchedBytes',
+        'updates',
+        'late',
+        'dropped',
+        'parameters',
+        'trainingLoss',
+      ),
+      cutOff: showsCutOff ? { cutOff: round.cutOff ?? 0 } : {},
+      metricError: hasGuarantee ? { metricError: round.metricError, notice: run && getNotice(run) } : {},
+      ...omit('seconds has the virtual time.', 'completedAt'),
+      ...omit('A container trainer cannot be simulated.', 'trainingMetrics', 'receivedMetrics'),
+      ...omit(
+        'These have no column yet.',
+        'attempts',
+        'wanted',
+        'samples',
+        'evaluations',
+        'clipping',
+        'devices',
+      ),
+    }),
+  })
+  const rows = runs.flatMap((run) => run.rounds.map((round) => Object.values(toCells(round, run))))
+  return [Object.keys(toCells({})), ...rows].map((line) => `${line.join(',')}\n`).join('')
 }
 
 /** Left-aligns the first column and right-aligns the others. */

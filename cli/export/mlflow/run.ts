@@ -2,6 +2,7 @@
 // MLflow only appends to a metric.
 import { hash } from 'node:crypto'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
+import { omit, toColumns } from '#crds/round-summary/rules.ts'
 import type { RecordedRound } from '#crds/round-summary/stored.ts'
 import { getKnownSamples } from '#crds/round-summary/summary.ts'
 import type { Entry, Point, RunStatus } from './api.ts'
@@ -110,35 +111,31 @@ function toPoints(values: Values, step: number, time: string): Point[] {
 }
 
 function listRoundValues(round: RecordedRound): Values {
-  const {
+  const { metrics, attempts = 1, late, spread = [] } = round
+  return toColumns<RecordedRound, number | undefined>(round, {
     metrics,
-    spread = [],
-    trainingLoss,
-    metricError,
-    updates,
-    wanted,
-    evaluations,
-    attempts = 1,
-  } = round
-  const { late, bytesUp, bytesDown, totalBytesUp, totalBytesDown, totalSeconds } = round
-  return Object.assign(
-    { ...metrics },
-    prefix('round', {
-      trainingLoss,
-      metricError,
-      updates,
-      wanted,
-      samples: getKnownSamples(round),
-      evaluations,
-      attempts,
-      lateCounted: late?.counted ?? 0,
-      lateDropped: late?.dropped ?? 0,
-      bytesUp,
-      bytesDown,
-    }),
-    prefix('total', { bytesUp: totalBytesUp, bytesDown: totalBytesDown, seconds: totalSeconds }),
-    ...spread.map(({ metric, ...values }) => prefix(`nodes/${metric}`, values)),
-  ) as Values
+    trainingLoss: '_round/trainingLoss',
+    metricError: '_round/metricError',
+    updates: '_round/updates',
+    wanted: '_round/wanted',
+    samples: { '_round/samples': getKnownSamples(round) },
+    evaluations: '_round/evaluations',
+    attempts: { '_round/attempts': attempts },
+    late: { '_round/lateCounted': late?.counted ?? 0, '_round/lateDropped': late?.dropped ?? 0 },
+    bytesUp: '_round/bytesUp',
+    bytesDown: '_round/bytesDown',
+    totalBytesUp: '_total/bytesUp',
+    totalBytesDown: '_total/bytesDown',
+    totalSeconds: '_total/seconds',
+    spread: Object.assign(
+      {},
+      ...spread.map(({ metric, ...values }) => prefix(`nodes/${metric}`, values)),
+    ) as Values,
+    ...omit('These are the step and the time of every point.', 'round', 'completedAt'),
+    ...omit('A point has only one time.', 'startedAt'),
+    ...omit("The run has the last round's value as a tag.", 'partialTotals'),
+    ...omit('The run has no metric for it yet.', 'clipping'),
+  })
 }
 
 function listResults({ best, baseline, statistics, rounds }: CampaignRecordSpec): Values {

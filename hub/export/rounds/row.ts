@@ -1,6 +1,7 @@
 // The row of one round. Every row has the same columns, so that engines which infer a schema agree on it. Names are
 // lowercase for Athena, and differ from the partition keys. Metric names are values, because users choose them.
 import * as z from 'zod'
+import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
 import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import { getKnownSamples } from '#crds/round-summary/summary.ts'
 import { name, uid } from '#federation/coordinator/plan/fields.ts'
@@ -24,22 +25,25 @@ export function toLine(campaign: ExportedCampaign, round: LoggedRound): string {
     campaign_uid: campaign.uid,
     task: campaign.task,
     model: campaign.model,
-    round: round.round,
-    attempts: round.attempts ?? 1,
-    started_at: round.startedAt && toTimestamp(round.startedAt),
-    completed_at: toTimestamp(round.completedAt),
-    updates: round.updates,
-    wanted: round.wanted,
-    late_counted: round.late?.counted ?? 0,
-    late_dropped: round.late?.dropped ?? 0,
-    samples: getKnownSamples(round),
-    evaluations: round.evaluations,
-    bytes_up: round.bytesUp,
-    bytes_down: round.bytesDown,
-    training_loss: round.trainingLoss,
-    baseline_type: round.baseline?.type,
-    metrics: listMetrics(round),
-    metric_error: round.metricError,
+    ...toColumns<LoggedRound, unknown>(round, {
+      round: true,
+      attempts: { attempts: round.attempts ?? 1 },
+      startedAt: { started_at: round.startedAt && toTimestamp(round.startedAt) },
+      completedAt: { completed_at: toTimestamp(round.completedAt) },
+      ...keep('updates', 'wanted'),
+      late: { late_counted: round.late?.counted ?? 0, late_dropped: round.late?.dropped ?? 0 },
+      samples: { samples: getKnownSamples(round) },
+      evaluations: true,
+      bytesUp: 'bytes_up',
+      bytesDown: 'bytes_down',
+      trainingLoss: 'training_loss',
+      baseline: { baseline_type: round.baseline?.type },
+      metrics: { metrics: listMetrics(round) },
+      metricError: 'metric_error',
+      ...omit('Each entry of metrics has its own.', 'spread'),
+      ...omit('A query adds up the rows.', 'totalBytesUp', 'totalBytesDown', 'totalSeconds', 'partialTotals'),
+      ...omit('The table has no column for it yet.', 'clipping'),
+    }),
   }
   return `${JSON.stringify(row, (_key, value: unknown) => value ?? null)}\n`
 }

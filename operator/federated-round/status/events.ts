@@ -1,6 +1,7 @@
 // Derives a FederatedRound's events from two consecutive statuses. A crash may lose events, not conditions.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
+import type { StatusRound } from '#crds/round-summary/stored.ts'
 import type { StatusEvent } from '#operator/runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '#operator/runtime/status-events.ts'
 import { rejectionEvents } from './rejections.ts'
@@ -86,10 +87,8 @@ function roundDoneEvents(
     }))
 }
 
-type FinishedRound = NonNullable<FederatedRoundStatus['history']>[number]
-
 function describeRound(
-  { round, updates, wanted, cutOff, clipping }: FinishedRound,
+  { round, updates, wanted, cutOff, clipping }: StatusRound,
   task: string | undefined,
 ): string {
   const clipped = clipping?.clipped ? ` (${clipping.clipped} clipped)` : ''
@@ -98,7 +97,7 @@ function describeRound(
     : `received the results of ${updates} of ${wanted} nodes`
 }
 
-function formatMetrics({ metrics, metricError }: FinishedRound): string {
+function formatMetrics({ metrics, metricError }: StatusRound): string {
   return Object.entries(metrics)
     .map(
       ([name, value]) =>
