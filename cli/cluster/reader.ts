@@ -90,7 +90,7 @@ export class ClusterReader implements Disposable {
 
   #explain(error: ApiError, { kind, plural }: ResourceType<KubeObject>, namespace?: string): string {
     const server = `the API server at ${this.#config.getCurrentCluster()?.server ?? '(no cluster in the context)'}`
-    const detail = error.message.replace(/^GET \S+: (\d{3} )?/, '').trim()
+    const { detail } = error
     if (error.reason === 'Timeout')
       return `${server} did not respond within ${this.#timeoutMs / 1000} s; check the network, or raise --request-timeout`
     switch (error.status) {

@@ -13,6 +13,8 @@ export interface ApiErrorInit {
   status: number
   reason: string
   message: string
+  /** Precedes `message` in the error's message, for example "GET /api: 404 ". */
+  prefix?: string
   retryAfterMs?: number | undefined
   cause?: unknown
 }
@@ -23,12 +25,15 @@ export class ApiError extends Error {
   readonly status: number
   /** `reason` of the API server's Status object, or a LocalReason. */
   readonly reason: string
+  /** The message without the request and the status. */
+  readonly detail: string
   readonly retryAfterMs: number | undefined
 
   constructor(init: ApiErrorInit) {
-    super(init.message, init.cause === undefined ? undefined : { cause: init.cause })
+    super((init.prefix ?? '') + init.message, init.cause === undefined ? undefined : { cause: init.cause })
     this.status = init.status
     this.reason = init.reason
+    this.detail = init.message.trim()
     this.retryAfterMs = init.retryAfterMs
   }
 

@@ -185,7 +185,8 @@ function parseJson(body: Buffer, request: TransportRequest): unknown {
     throw new ApiError({
       status: 0,
       reason: 'MalformedResponse',
-      message: `${describeRequest(request)}: response is not JSON: ${getErrorMessage(error)}`,
+      prefix: toPrefix(request),
+      message: `response is not JSON: ${getErrorMessage(error)}`,
       cause: error,
     })
   }
@@ -209,7 +210,8 @@ function statusError(response: http.IncomingMessage, body: Buffer, request: Tran
     status,
     reason:
       typeof parsed.reason === 'string' && parsed.reason !== '' ? parsed.reason : `Http${String(status)}`,
-    message: `${describeRequest(request)}: ${String(status)} ${detail}`,
+    prefix: `${toPrefix(request)}${status} `,
+    message: detail,
     retryAfterMs: parseRetryAfter(response.headers['retry-after'], parsed.details?.retryAfterSeconds),
   })
 }
@@ -229,13 +231,11 @@ function parseRetryAfter(header: string | undefined, fromBody: unknown): number 
   return Math.min(seconds * 1000, MAX_RETRY_AFTER_MS)
 }
 
-function describeRequest(request: TransportRequest): string {
-  return `${request.method} ${request.path}`
-}
+const toPrefix = ({ method, path }: TransportRequest): string => `${method} ${path}: `
 
 function timeoutError(request: TransportRequest): ApiError {
-  const message = `${describeRequest(request)}: timed out after ${String(request.timeoutMs)} ms`
-  return new ApiError({ status: 0, reason: 'Timeout', message })
+  const message = `timed out after ${String(request.timeoutMs)} ms`
+  return new ApiError({ status: 0, reason: 'Timeout', prefix: toPrefix(request), message })
 }
 
 function abortError(request: TransportRequest): ApiError {
@@ -244,12 +244,13 @@ function abortError(request: TransportRequest): ApiError {
   return new ApiError({
     status: 0,
     reason: 'Aborted',
-    message: `${describeRequest(request)}: aborted`,
+    prefix: toPrefix(request),
+    message: 'aborted',
     cause: reason,
   })
 }
 
 function connectionError(request: TransportRequest, cause: unknown): ApiError {
-  const message = `${describeRequest(request)}: ${getErrorMessage(cause)}`
-  return new ApiError({ status: 0, reason: 'ConnectionFailed', message, cause })
+  const message = getErrorMessage(cause)
+  return new ApiError({ status: 0, reason: 'ConnectionFailed', prefix: toPrefix(request), message, cause })
 }

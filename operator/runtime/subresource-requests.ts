@@ -30,7 +30,7 @@ export function isApiMissing({ status, reason, message }: ApiError): boolean {
 
 export function explainApiError(error: ApiError): string {
   if (isApiMissing(error)) return API_MISSING
-  const detail = error.message.replace(/^(GET|POST) \S+: (\d{3} )?/, '').trim()
+  const { detail } = error
   if (error.status === 0) return `the request to the API server failed: ${detail}`
   if (error.status === 503 && ['Http503', 'ServiceUnavailable'].includes(error.reason))
     return `${API_UNAVAILABLE} (${detail})`
