@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { readBounded } from '#lib/files/bounded.ts'
-import { listDataDirs, readCampaignFolder, SELECTOR_CONFLICT_MESSAGE } from '#local/folder/campaign-folder.ts'
+import { listDataDirs, readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { type Downloader, downloadModels } from '#local/folder/download-models.ts'
 import { FLEET_FILE } from '#local/folder/manifests.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
-import { InvalidFolderError } from '#local/folder/errors.ts'
+import { InvalidFolderError, SelectorConflictError } from '#local/folder/errors.ts'
 import { hasTrainer } from '#local/folder/trainers.ts'
 import { validateCandidates } from './candidates.ts'
 import { listVirtualDevices } from './fleet-data.ts'
@@ -40,7 +40,7 @@ export async function prepareSimulation(folder: string, downloader?: Downloader)
 
 /** Node manifests, which the usual advice names, do not apply to devices that share a data set. */
 function adviseGroups(error: unknown): never {
-  if (!(error instanceof InvalidFolderError) || error.message !== SELECTOR_CONFLICT_MESSAGE) throw error
+  if (!(error instanceof SelectorConflictError)) throw error
   const example = 'groups: [{ profile: NAME, devices: 10 }]'
   throw new InvalidFolderError([
     `cannot generate labels that match every nodeSelector in these manifests; in ${FLEET_FILE}, give every device a DeviceProfile: ${example}`,

@@ -6,9 +6,8 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import {
   type FolderManifests,
-  type Manifest,
-  SELECTOR_CONFLICT_MESSAGE,
   listDataDirs,
+  type Manifest,
   readFolderManifests,
 } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
@@ -16,7 +15,7 @@ import { resolveDataset } from '#local/folder/dataset.ts'
 import { buildNodes } from '#local/folder/nodes.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
 import { hasTrainer } from '#local/folder/trainers.ts'
-import { InvalidFolderError } from '#local/folder/errors.ts'
+import { InvalidFolderError, SelectorConflictError } from '#local/folder/errors.ts'
 import {
   type NodeDataset,
   buildNodeDataset,
@@ -144,7 +143,7 @@ function findNodes(path: string, { found, others }: FolderManifests, device?: st
   const nodeManifests = others.filter(({ kind }) => kind === 'Node') as unknown as Node[]
   // Ignore the models: their serving selectors do not affect which devices read data.
   const nodes = buildNodes(nodeManifests, [...listDataDirs(path).keys()], { ...found, models: [] })
-  if (!nodes) throw new InvalidFolderError([SELECTOR_CONFLICT_MESSAGE])
+  if (!nodes) throw new SelectorConflictError()
   const names = nodes.map(({ metadata }) => metadata.name)
   if (names.length === 0)
     throw new InvalidFolderError([

@@ -15,7 +15,7 @@ import { DATA_DIR, findManifests, readAndValidate, formatKindAndName } from './m
 import { findModelFiles, type ModelFiles } from './model-files.ts'
 import { isServedBy, buildNodes } from './nodes.ts'
 import { validateReferences } from './references.ts'
-import { InvalidFolderError } from './errors.ts'
+import { InvalidFolderError, SelectorConflictError } from './errors.ts'
 
 export interface Manifest<Spec> extends KubeObject {
   spec: Spec
@@ -39,9 +39,6 @@ export interface CampaignFolder extends Pick<ModelFiles, 'configMaps' | 'downloa
   /** Warnings about manifests that are valid but cannot work. */
   readonly warnings: readonly string[]
 }
-
-export const SELECTOR_CONFLICT_MESSAGE =
-  'cannot generate labels that match every nodeSelector in these manifests; add a Node manifest with metadata.name and metadata.labels for each device'
 
 /** The device that serves the models if the folder has no campaign and no devices. */
 const DEFAULT_DEVICE = 'device-1'
@@ -141,7 +138,7 @@ function resolveNodes(
   const onlyServes = found.rounds.length === 0
   const isUnnamed = nodeManifests.length + names.length === 0
   const nodes = buildNodes(nodeManifests, onlyServes && isUnnamed ? [DEFAULT_DEVICE] : names, found)
-  if (!nodes) throw new InvalidFolderError([SELECTOR_CONFLICT_MESSAGE])
+  if (!nodes) throw new SelectorConflictError()
   if (nodes.length === 0) {
     throw new InvalidFolderError([
       `${join(folder, DATA_DIR)}: no devices found; expected one directory of data per device`,

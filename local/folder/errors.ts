@@ -8,3 +8,11 @@ export class InvalidFolderError extends Error {
     this.lines = lines
   }
 }
+
+export class SelectorConflictError extends InvalidFolderError {
+  constructor() {
+    super([
+      'cannot generate labels that match every nodeSelector in these manifests; add a Node manifest with metadata.name and metadata.labels for each device',
+    ])
+  }
+}
