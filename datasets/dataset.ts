@@ -3,6 +3,7 @@ import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { Samples, TrainingManifest } from '#training/index.ts'
 import { copyRows, type Labels, toSource } from '#training/runtime/sample-source.ts'
 
+import { DatasetFailure } from './dataset-failure.ts'
 import { type Table, type TableOptions, readTable } from './read.ts'
 import { type DatasetConfiguration, NO_LABEL_COLUMN } from './configuration.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
@@ -235,5 +236,5 @@ function getRowNoun({ spans }: Table): string {
 }
 
 function mismatchError(table: Table, message: string): TrainingFailure {
-  return new TrainingFailure('DatasetMismatch', `data set ${table.path}: ${message}`)
+  return new DatasetFailure('DatasetMismatch', table.path, message)
 }

@@ -2,6 +2,7 @@
 import { GROUPS_DIVIDED } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
+import { DatasetFailure } from './dataset-failure.ts'
 import { hashNumbers } from './independent-split.ts'
 import type { SplitIndices } from './sample-set.ts'
 import { countByClass } from './stratified.ts'
@@ -36,10 +37,7 @@ export function splitByGroup(
 
 function noGroupsError(path: string): TrainingFailure {
   const remedy = "check the data set's groupBy, or choose another evaluation.split"
-  return new TrainingFailure(
-    'DatasetMismatch',
-    `data set ${path}: a Groups split needs at least two groups; ${remedy}`,
-  )
+  return new DatasetFailure('DatasetMismatch', path, `a Groups split needs at least two groups; ${remedy}`)
 }
 
 /** The note leaves the node, so it names no group and no count. */

@@ -3,13 +3,13 @@
 // in file order. Unused columns may contain anything. Errors leave the node, so they cite files, lines and columns by
 // number. They quote only names from the manifests, never file contents.
 import { redactError } from '#lib/redact-errors.ts'
-import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { DatasetFailure } from './dataset-failure.ts'
 import { expandArrays, inferArrayShape } from './table/arrays.ts'
 import { quote } from './table/diagnosis.ts'
 import type { Rows } from './table/table.ts'
 import type { Limits } from './table/settings.ts'
 import { type LabelsFrom, readDelayedLabels } from './read-delayed-labels.ts'
-import { MismatchError, UnreadableError } from './table/errors.ts'
+import { getPlaces, MismatchError, UnreadableError } from './table/errors.ts'
 import { withReport } from './table/report.ts'
 import { GroupNumbers } from './table/row-keys.ts'
 import { type SampleRows, type SampleSettings, buildSamples } from './windows/samples.ts'
@@ -112,7 +112,7 @@ async function readSamples(
     }
   } catch (error) {
     const reason = error instanceof MismatchError ? 'DatasetMismatch' : 'DatasetUnreadable'
-    throw new TrainingFailure(reason, `data set ${file}: ${describeError(error)}`)
+    throw new DatasetFailure(reason, file, describeError(error), getPlaces(error))
   }
 }
 

@@ -5,6 +5,7 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { DatasetFailure } from './dataset-failure.ts'
 import { splitByGroup } from './groups.ts'
 import type { SplitIndices, SplitOptions } from './sample-set.ts'
 import { chooseStratified, isOneClassEach } from './stratified.ts'
@@ -74,7 +75,7 @@ function splitInTime(
 }
 
 function mismatchError(path: string, message: string): TrainingFailure {
-  return new TrainingFailure('DatasetMismatch', `data set ${path}: ${message}`)
+  return new DatasetFailure('DatasetMismatch', path, message)
 }
 
 function shuffleSamples(count: number, seed: number): Uint32Array {

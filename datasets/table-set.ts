@@ -6,6 +6,7 @@ import { memoize } from '#lib/memoize.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
+import { DatasetFailure } from './dataset-failure.ts'
 import { type Dataset, fitToModel, toDataReport, toTableSource } from './dataset.ts'
 import { noteDividedGroups } from './groups.ts'
 import { splitTableIndependently } from './independent-split.ts'
@@ -113,5 +114,5 @@ function randomSplitError({ path }: Table): TrainingFailure {
     'it is reread every round, so a random split would hold out rows that were already trained on'
   const remedy =
     "set evaluation.split of the FederatedRound to Tail, or, for files, remove the data set's reread setting"
-  return new TrainingFailure('DatasetMismatch', `data set ${path}: ${problem}; ${remedy}`)
+  return new DatasetFailure('DatasetMismatch', path, `${problem}; ${remedy}`)
 }

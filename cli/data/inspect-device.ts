@@ -1,6 +1,7 @@
 // Reads one device's data as a training pod would. The result contains cell values and must stay on this machine.
 import { resolve } from 'node:path'
 import { getSeed } from '#crds/federated-round/spec-access.ts'
+import { DatasetFailure } from '#datasets/dataset-failure.ts'
 import { type Dataset, fitToModel, readDataset } from '#datasets/dataset.ts'
 import { type DatasetConfiguration, readDatasetConfiguration } from '#datasets/configuration.ts'
 import { divideTable } from '#datasets/table-set.ts'
@@ -105,7 +106,10 @@ export async function inspectDevice(target: Target, examples: number): Promise<I
     return { ...inspection, heldOut, notes: [...notes, ...inspection.notes] }
   } catch (error) {
     if (!(error instanceof TrainingFailure)) throw error
-    const errorAt = configuration ? await resolveErrorLocations(error.message, configuration) : []
+    const errorAt =
+      configuration && error instanceof DatasetFailure
+        ? await resolveErrorLocations(error.places, configuration)
+        : []
     return { ...inspection, error: `${error.reason}: ${error.message}`, errorAt }
   }
 }

@@ -3,28 +3,32 @@ import { readRows } from '#datasets/formats/read.ts'
 import type { DatasetConfiguration } from '#datasets/configuration.ts'
 import { readTextChunks } from '#datasets/formats/text-chunks.ts'
 import { listFiles } from '#datasets/files/list-files.ts'
+import type { Place } from '#datasets/table/errors.ts'
 
-const FILE = /(?=file \d+ of \d+ by name)/
 const MAX_LOCATIONS = 5
 const MAX_LINE_LENGTH = 200
 
 /** Returns the content of each location in an error, such as `line 7: 21.5,I/O Timeout`. Skips unreadable locations. */
 export async function resolveErrorLocations(
-  message: string,
+  places: readonly Place[],
   dataset: DatasetConfiguration,
 ): Promise<string[]> {
   const listed = await listFiles(dataset.path).catch(() => undefined)
-  if (!listed) return await lookUpInFile(message, dataset.path, dataset)
+  if (!listed) return await lookUpInFile(places, dataset.path, dataset)
   const locations: string[] = []
-  for (const part of message.split(FILE)) {
-    const file = listed.files.find(({ title }) => part.startsWith(title))
+  for (const [cited, part] of Map.groupBy(places, ({ file }) => file)) {
+    const file = listed.files.find(({ title }) => title === cited)
     if (file) locations.push(`${file.title}: ${file.name}`, ...(await lookUpInFile(part, file.path, dataset)))
   }
   return locations
 }
 
-async function lookUpInFile(message: string, path: string, dataset: DatasetConfiguration): Promise<string[]> {
-  const [lines, columns] = [findNumbers(message, 'line'), findNumbers(message, 'column')]
+async function lookUpInFile(
+  places: readonly Place[],
+  path: string,
+  dataset: DatasetConfiguration,
+): Promise<string[]> {
+  const [lines, columns] = [listNumbers(places, 'line'), listNumbers(places, 'column')]
   const names = columns.length > 0 ? await readColumnNames(path, dataset) : []
   return [
     ...(lines.length > 0 ? await readLines(path, lines, dataset).catch(() => []) : []),
@@ -32,11 +36,8 @@ async function lookUpInFile(message: string, path: string, dataset: DatasetConfi
   ]
 }
 
-function findNumbers(message: string, unit: string): number[] {
-  const numbers = [...message.matchAll(new RegExp(`\\b${unit} (\\d+)`, 'g'))].map(([, digits]) =>
-    Number(digits),
-  )
-  return [...new Set(numbers)].slice(0, MAX_LOCATIONS)
+function listNumbers(places: readonly Place[], unit: 'line' | 'column'): number[] {
+  return [...new Set(places.flatMap((place) => place[unit] ?? []))].slice(0, MAX_LOCATIONS)
 }
 
 /** Returns no names for CSV, where the printed lines already show the columns. */

@@ -4,14 +4,20 @@ import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { andMore } from '#lib/text/shorten.ts'
 import type { DataFile, DataFiles } from './list-files.ts'
 import { getBadRowLimit } from '../table/problems.ts'
-import { MismatchError, NoRowsError, UnreadableError } from '../table/errors.ts'
+import { getPlaces, MismatchError, NoRowsError, UnreadableError } from '../table/errors.ts'
 
 const MAX_SHOWN = 3
 const DELETED = 'it was deleted while the data set was being read'
 
+interface Failure {
+  readonly title: string
+  readonly problem: string
+  readonly error: unknown
+}
+
 export class FileFailures {
   readonly #describeError: (error: unknown) => string
-  readonly #fatal: string[] = []
+  readonly #fatal: Failure[] = []
   readonly #empty: { readonly title: string; readonly error: NoRowsError }[] = []
   #isMismatch = false
 
@@ -27,17 +33,24 @@ export class FileFailures {
     const isDeleted = (error as NodeJS.ErrnoException).code === 'ENOENT'
     this.#isMismatch ||= error instanceof MismatchError
     if (error instanceof NoRowsError) this.#empty.push({ title, error })
-    else this.#fatal.push(`${title}: ${isDeleted ? DELETED : this.#describeError(error)}`)
+    else this.#fatal.push({ title, error, problem: isDeleted ? DELETED : this.#describeError(error) })
   }
 
   /** @param rows number of rows in the readable files */
   check(rows: number): void {
     const excess = this.#empty.length > getBadRowLimit(rows + this.#empty.length, rows) ? this.#empty : []
-    const all = [...this.#fatal, ...excess.map(({ title, error }) => `${title}: ${error.message}`)]
+    const all = [
+      ...this.#fatal,
+      ...excess.map(({ title, error }) => ({ title, error, problem: error.message })),
+    ]
     if (all.length === 0) return
+    const shown = all.slice(0, MAX_SHOWN)
     const more = all.length > MAX_SHOWN ? [`${all.length - MAX_SHOWN} more files cannot be read`] : []
     throw new (this.#isMismatch ? MismatchError : UnreadableError)(
-      [...all.slice(0, MAX_SHOWN), ...more].join('; '),
+      [...shown.map(({ title, problem }) => `${title}: ${problem}`), ...more].join('; '),
+      shown.flatMap(({ title, error }) =>
+        [{}, ...getPlaces(error)].map((place) => ({ ...place, file: title })),
+      ),
     )
   }
 

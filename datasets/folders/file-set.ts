@@ -10,6 +10,7 @@ import type { TrainingManifest } from '#training/index.ts'
 import type { SampleSource } from '#training/runtime/sample-source.ts'
 
 import { DEFAULT_CACHE_BYTES, type DatasetConfiguration } from '../configuration.ts'
+import { DatasetFailure } from '../dataset-failure.ts'
 import { hasClassLabels, noteLabelScale } from '../label-notes.ts'
 import type {
   Division,
@@ -253,7 +254,7 @@ export class FileSet implements SampleSet {
       `skipped: ${formatCounts(skipped) || 'none'}`,
       ...notes,
     ]
-    return new TrainingFailure('DatasetUnreadable', `data set ${this.#files.path}: ${problems.join('; ')}`)
+    return new DatasetFailure('DatasetUnreadable', this.#files.path, problems.join('; '))
   }
 
   #getPrepared(): Prepared {

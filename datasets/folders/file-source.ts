@@ -1,9 +1,10 @@
 // The SampleSource of a data set's files. If a file is neither cached nor readable any more, another sample from the
 // same side of the split takes its place, so that a deletion does not fail the round.
-import { TrainingFailure, toTrainingFailure } from '#federation/wire/training-failures.ts'
+import { toTrainingFailure } from '#federation/wire/training-failures.ts'
 import { redactError } from '#lib/redact-errors.ts'
 import type { Labels, SampleContent, SampleRows, SampleSource } from '#training/runtime/sample-source.ts'
 
+import { DatasetFailure } from '../dataset-failure.ts'
 import { type Records, forEachFile } from './records.ts'
 
 /** How many samples after a lost one are searched for a substitute with the same labels. */
@@ -122,7 +123,7 @@ export class FileSource implements SampleSource {
     if (substitute === undefined) {
       const side = this.#isHeldOut[lost] ? 'held-out' : 'training'
       const problem = `all its ${side} files were deleted or damaged during the round`
-      throw new TrainingFailure('DatasetUnreadable', `data set ${this.#records.files.path}: ${problem}`)
+      throw new DatasetFailure('DatasetUnreadable', this.#records.files.path, problem)
     }
     this.#isLost[lost] = 1
     this.#substitutes.set(lost, substitute)

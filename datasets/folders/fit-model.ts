@@ -7,6 +7,7 @@ import { BINARY_LABEL } from '#training/manifest.ts'
 import type { Labels } from '#training/runtime/sample-source.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
+import { DatasetFailure } from '../dataset-failure.ts'
 import { describeValidLabel, isLabel, toClassIndices } from '../dataset.ts'
 import { formatShape } from '../shapes.ts'
 import type { EncodedFiles } from './encoded-files.ts'
@@ -14,7 +15,7 @@ import type { MaskLabels } from './sample-codec.ts'
 import type { SkipLog } from './skip-log.ts'
 
 export function mismatchError({ path }: Pick<EncodedFiles, 'path'>, message: string): TrainingFailure {
-  return new TrainingFailure('DatasetMismatch', `data set ${path}: ${message}`)
+  return new DatasetFailure('DatasetMismatch', path, message)
 }
 
 export function describeInput(

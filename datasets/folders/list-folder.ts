@@ -6,6 +6,7 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { redactError } from '#lib/redact-errors.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
+import { DatasetFailure } from '../dataset-failure.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { encodeLabels } from '../windows/encode-labels.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
@@ -123,7 +124,7 @@ function toFailure(error: unknown, path: string, { skipped, notes }: SkipLog): T
   const counts = formatCounts(skipped)
   const isDenied =
     (error as NodeJS.ErrnoException | undefined)?.code === 'EACCES' || skipped.unreadableFile !== undefined
-  const message = [`data set ${path}: ${problem}`, ...(counts ? [`skipped: ${counts}`] : []), ...notes]
+  const message = [problem, ...(counts ? [`skipped: ${counts}`] : []), ...notes]
   if (isDenied) message.push(suggestReadAccess())
-  return new TrainingFailure(isMismatch ? 'DatasetMismatch' : 'DatasetUnreadable', message.join('; '))
+  return new DatasetFailure(isMismatch ? 'DatasetMismatch' : 'DatasetUnreadable', path, message.join('; '))
 }

@@ -1,10 +1,10 @@
 // Lists the labeled frames of a camera as encoded files, oldest first. A frame that the collector deletes afterwards is
 // a deleted file. Errors and notes quote neither devices nor labels.
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
-import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { redactError } from '#lib/redact-errors.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
+import { DatasetFailure } from '../dataset-failure.ts'
 import type { EncodedFiles } from '../folders/encoded-files.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { encodeLabels } from '../windows/encode-labels.ts'
@@ -33,7 +33,7 @@ export async function listFrames(
     const isMismatch = error instanceof MismatchError
     const text = isMismatch || error instanceof UnreadableError ? error.message : redactError(error)
     const reason = isMismatch ? 'DatasetMismatch' : 'DatasetUnreadable'
-    throw new TrainingFailure(reason, `data set ${configuration.path}: ${text}`)
+    throw new DatasetFailure(reason, configuration.path, text)
   }
 }
 

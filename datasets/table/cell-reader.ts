@@ -7,7 +7,7 @@ import { type CellFormat, type ColumnRole, readCell } from './columns.ts'
 import { DecimalMarks } from './decimal-marks.ts'
 import { DeclaredMissing, isMissing } from './missing.ts'
 import { LOST_IN_FLOAT32, PrecisionCheck } from './precision.ts'
-import { Problems, type Unit } from './problems.ts'
+import { type Problem, Problems, type Unit } from './problems.ts'
 import type { TableSettings } from './settings.ts'
 import { toNotesField } from './notes.ts'
 import {
@@ -75,7 +75,7 @@ export class CellReader {
 
   /** Records a fatal problem. Call endLine after a line's last problem. */
   addError(diagnosis: Diagnosis, place: number, role?: ColumnRole): void {
-    this.#problems.add(...this.#describe(diagnosis, place, role))
+    this.#problems.add(this.#describe(diagnosis, place, role))
   }
 
   /** For a cell that `read` rejected: returns the reason to skip its row, or undefined if the problem is fatal. */
@@ -129,19 +129,19 @@ export class CellReader {
   }
 
   #tolerate(diagnosis: Diagnosis, place: number, role?: ColumnRole): void {
-    this.#problems.tolerate(...this.#describe(diagnosis, place, role))
+    this.#problems.tolerate(this.#describe(diagnosis, place, role))
     this.#problems.endLine(place)
   }
 
-  #describe(
-    { what, remedies, kind = what }: Diagnosis,
-    place: number,
-    role?: ColumnRole,
-  ): Parameters<Problems['add']> {
+  #describe({ what, remedies, kind = what }: Diagnosis, place: number, role?: ColumnRole): Problem {
     const useless = this.#areFeaturesNamed ? NAME_COLUMNS : LIST_CATEGORIES
-    const useful = remedies.filter((remedy) => remedy !== useless)
-    // The elements of an array share a title, and so count as one problem.
-    return [`${role?.title} ${kind}`, `${this.#formatLocation(place, role)} ${what}`, useful]
+    return {
+      // The elements of an array share a title, and so count as one problem.
+      kind: `${role?.title} ${kind}`,
+      text: `${this.#formatLocation(place, role)} ${what}`,
+      place: { line: this.#unit === 'line' ? place : undefined, column: role?.number },
+      remedies: remedies.filter((remedy) => remedy !== useless),
+    }
   }
 
   #formatWarning({ what, remedies }: Diagnosis, place: number, role?: ColumnRole): string {

@@ -19,6 +19,8 @@ export interface ColumnRole {
   readonly column: number
   /** Identifies the column in messages. Includes its name only if a manifest mentions that name. */
   readonly title: string
+  /** The number in the title of a column without a name. */
+  readonly number?: number
   /** Maps class or category names to indices. Absent for numeric columns. */
   readonly classes: ReadonlyMap<string, number> | undefined
   readonly isOptional?: boolean
@@ -68,8 +70,12 @@ class UnnamedFeature implements ColumnRole {
     this.column = column
   }
 
+  get number(): number {
+    return this.column + 1
+  }
+
   get title(): string {
-    return `column ${this.column + 1}`
+    return `column ${this.number}`
   }
 }
 

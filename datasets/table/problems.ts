@@ -2,7 +2,7 @@
 // message leaves the node, so columns are identified by number unless a manifest names them.
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
 
-import { NoRowsError, UnreadableError } from './errors.ts'
+import { NoRowsError, type Place, UnreadableError } from './errors.ts'
 
 /** If the file is certain to be rejected, stop reading after this many lines with problems. */
 const MAX_PROBLEM_LINES = 100_000
@@ -12,10 +12,16 @@ const TOLERATED_PERCENT = 10
 /** Exceeds the bad-row limit of the largest data set, which has 50 million usable rows. */
 const MAX_TOLERATED = 5_600_000
 
-interface Problem {
-  /** The first occurrence, with its location. */
+export interface Problem {
+  /** Problems of the same kind are counted together. */
+  readonly kind: string
   readonly text: string
+  readonly place: Place
   readonly remedies: readonly string[]
+}
+
+/** The first problem of a kind. */
+interface CountedProblem extends Problem {
   lines: number
   /** The latest occurrence. Several elements of an array may report the same one. */
   last: string
@@ -29,7 +35,7 @@ export function getBadRowLimit(all: number, usable: number): number {
 }
 
 export class Problems {
-  readonly #found = new Map<string, Problem>()
+  readonly #found = new Map<string, CountedProblem>()
   readonly #unit: Unit
   #lines = 0
   #tolerated = 0
@@ -39,33 +45,37 @@ export class Problems {
     this.#unit = unit
   }
 
-  /** Records a problem that makes the file invalid. Problems of the same `kind` are counted together. */
-  add(kind: string, text: string, remedies: readonly string[]): void {
+  /** Records a problem that makes the file invalid. */
+  add(problem: Problem): void {
     this.#isFatal = true
-    this.#record(kind, text, remedies)
+    this.#record(problem)
   }
 
   /** Records why a row was skipped. Call it once per skipped row. The file is rejected if too many are skipped. */
-  tolerate(kind: string, text: string, remedies: readonly string[]): void {
+  tolerate(problem: Problem): void {
     this.#tolerated += 1
-    this.#record(kind, text, remedies)
+    this.#record(problem)
   }
 
   /** Call it after each line with problems. Throws early once the file is certain to be rejected. */
   endLine(line: number): void {
     this.#lines += 1
     if (this.#isFatal ? this.#lines >= MAX_PROBLEM_LINES : this.#tolerated > MAX_TOLERATED)
-      throw new UnreadableError(`${this.#formatMessage()} (read up to ${this.#unit} ${line})`)
+      throw new UnreadableError(`${this.#formatMessage()} (read up to ${this.#unit} ${line})`, [
+        ...this.#listPlaces(),
+        this.#unit === 'line' ? { line } : {},
+      ])
   }
 
   /** `rows` is the number of rows read; `exempt` is the number of skipped rows exempt from the limit. */
   check(rows: number, exempt: number, skipped: Skipped): void {
-    if (this.#isFatal) throw new UnreadableError(this.#formatMessage())
+    if (this.#isFatal) throw new UnreadableError(this.#formatMessage(), this.#listPlaces())
     const all = rows + exempt + this.#tolerated
     if (this.#tolerated <= getBadRowLimit(all, rows)) return
     const share = `${this.#tolerated} of ${all} rows cannot be used, and at most ${TOLERATED_PERCENT} % may be skipped`
     const message = `${this.#formatMessage()}; ${rows === 0 ? 'no usable row is left' : share}`
-    throw all === 1 ? new NoRowsError(message, skipped) : new UnreadableError(message)
+    const places = this.#listPlaces()
+    throw all === 1 ? new NoRowsError(message, skipped, places) : new UnreadableError(message, places)
   }
 
   /** Describes each kind of problem with its first line, without remedies. */
@@ -78,13 +88,18 @@ export class Problems {
     return all.length > MAX_SHOWN ? [...shown, `${all.length - MAX_SHOWN} more problems`] : shown
   }
 
-  #record(kind: string, text: string, remedies: readonly string[]): void {
+  #record(problem: Problem): void {
+    const { kind, text } = problem
     const known = this.#found.get(kind)
-    if (!known) this.#found.set(kind, { text, remedies, lines: 1, last: text })
+    if (!known) this.#found.set(kind, { ...problem, lines: 1, last: text })
     else if (text !== known.last) {
       known.lines += 1
       known.last = text
     }
+  }
+
+  #listPlaces(): Place[] {
+    return [...this.#found.values()].slice(0, MAX_SHOWN).map(({ place }) => place)
   }
 
   #formatMessage(): string {

@@ -1,6 +1,7 @@
 // Measures whether a node has collected enough for a campaign. Counting samples reads the whole data set, so it is done
 // rarely, and not while a backlog such as a replayed history is still arriving.
 import { DatabaseSync } from 'node:sqlite'
+import { DatasetFailure } from '#datasets/dataset-failure.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 
 export interface ReadingsOptions {
@@ -62,7 +63,7 @@ export class NodeReadings {
       this.state = `${samples} ${samples === 1 ? 'sample' : 'samples'}`
       this.isEnough = samples >= minSamples
     } catch (error) {
-      this.state = getErrorMessage(error).replace(`data set ${this.#options.file}: `, '')
+      this.state = error instanceof DatasetFailure ? error.problem : getErrorMessage(error)
     }
     this.#nextCountMs = startMs + (now() - startMs) / MAX_LOAD
   }

@@ -56,7 +56,8 @@ export async function labelByTable(folder: Folder): Promise<LabeledFiles> {
     const title = `labels.file ${configuration.labels?.file}`
     if (error instanceof MismatchError) throw new MismatchError(`${title}: ${error.message}`)
     const problem = error instanceof UnreadableError ? error.message : redactError(error)
-    const hint = problem.includes('ENOENT') ? '; the path is relative to hostPath, and case matters' : ''
+    const isAbsent = (error as NodeJS.ErrnoException).code === 'ENOENT'
+    const hint = isAbsent ? '; the path is relative to hostPath, and case matters' : ''
     throw new UnreadableError(`${title}: ${problem}${hint}`)
   })
   Object.assign(log.skipped, sumSkipped([log.skipped, table.skipped]))

@@ -115,6 +115,7 @@ function checkLengths({ first, cells }: Cells, list: NonNullable<Column['list']>
       throw new UnreadableError(
         `row ${first + row + 1}, column ${columnIndex + 1} begins a list of ${values} values, expected ${list.values} as in row 1; ` +
           "write lists of one length, or name the values to read in the EdgeModel's inputs, such as values.0",
+        [{ column: columnIndex + 1 }],
       )
   }
 }

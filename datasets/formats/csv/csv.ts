@@ -200,7 +200,8 @@ export class CsvReader {
 
   /** Several NUL runs in one line indicate two power failures or a binary file. */
   #skipCorruptLine(line: number): void {
-    if (!this.#rows) throw new UnreadableError([`line ${line} ${ZEROS.what}`, ...ZEROS.remedies].join('; '))
+    if (!this.#rows)
+      throw new UnreadableError([`line ${line} ${ZEROS.what}`, ...ZEROS.remedies].join('; '), [{ line }])
     this.#rows.skipBrokenLine(ZEROS, line)
   }
 

@@ -155,6 +155,7 @@ export class HeaderSearch {
     const cells = Math.max(...this.#cellCounts(line))
     return new UnreadableError(
       `line ${line.line} has ${cells} cells, expected ${names.length} as in ${HEADER_SETTING}`,
+      [{ line: line.line }],
     )
   }
 
@@ -209,16 +210,22 @@ export class HeaderSearch {
         `it has no header with several column names; name the columns in ${HEADER_SETTING}, or set csv.delimiter`,
       )
     if (!this.#hasAllNames(best))
-      return mismatchError(best.missing, this.#settings, `in the header: ${describe(best)}`)
+      return mismatchError(best.missing, this.#settings, `in the header: ${describe(best)}`, best.line)
     return new MismatchError(
       `line ${best.line} has the expected column names, but also numbers; if it is the header, list the lines above it in the data set's csv.skipLines`,
+      [{ line: best.line }],
     )
   }
 }
 
-function mismatchError(missing: readonly string[], settings: TableSettings, where: string): Error {
+function mismatchError(
+  missing: readonly string[],
+  settings: TableSettings,
+  where: string,
+  line?: number,
+): Error {
   if (missing.length === 0) return new UnreadableError('every column is a label; expected features too')
-  return new MismatchError(`${describeMissing(missing, settings)} not ${where}`)
+  return new MismatchError(`${describeMissing(missing, settings)} not ${where}`, [{ line }])
 }
 
 function countNonEmpty(columns: readonly string[]): number {

@@ -1,0 +1,16 @@
+import { type FailureReason, TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { Place } from './table/errors.ts'
+
+/** The data set at `path` cannot be used. Only the reason and the message leave the node. */
+export class DatasetFailure extends TrainingFailure {
+  readonly path: string
+  readonly problem: string
+  readonly places: readonly Place[]
+
+  constructor(reason: FailureReason, path: string, problem: string, places: readonly Place[] = []) {
+    super(reason, `data set ${path}: ${problem}`)
+    this.path = path
+    this.problem = problem
+    this.places = places
+  }
+}
