@@ -1,5 +1,4 @@
 // Reads the node's data set and validates it against the compiled model.
-import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { Samples, TrainingManifest } from '#training/index.ts'
 import { copyRows, type Labels, toSource } from '#training/runtime/sample-source.ts'
 
@@ -9,6 +8,7 @@ import { type DatasetConfiguration, NO_LABEL_COLUMN } from './configuration.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { noteLabelScale } from './label-notes.ts'
 import { mayShareRows } from './row-protection.ts'
+import { type LocalReport, toReportedNotes } from './table/notes.ts'
 import { listIndices, selectSamples } from './windows/select.ts'
 import { findShapeProblems, formatShape } from './shapes.ts'
 import type { Extent, LabeledSource } from './sample-set.ts'
@@ -77,8 +77,8 @@ function dropUnusedValues<Data extends Table>(data: Data, { input, label }: Trai
   )
 }
 
-export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: Table): DataReport {
-  return { rows: rowsRead, samples: rows, skipped, notes: [...notes] }
+export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: Table): LocalReport {
+  return { rows: rowsRead, samples: rows, skipped, ...toReportedNotes(notes) }
 }
 
 /** Drops sensor samples with invalid labels, which users cannot fix. If all labels are invalid, drops nothing. */

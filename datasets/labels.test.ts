@@ -11,6 +11,7 @@ import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { DatasetConfiguration } from './configuration.ts'
 import { fitToModel, readDataset, toSamples } from './dataset.ts'
 import { type Columns, FORMATS } from './formats/testing/files.ts'
+import { getNoteTexts } from './table/notes.ts'
 import { splitSamples } from './testing/samples.ts'
 import { gatherInputs } from './windows/inputs.ts'
 import { aManifest } from './testing/models.ts'
@@ -214,6 +215,6 @@ it.each([
 ])('notes $want for $rows labels of $size with $settings', async ({ size, rows, settings, want }) => {
   const table = await read({ x: count(rows), y: count(rows).fill(size) }, settings)
   const { notes = [] } = fitToModel(table, aManifest({ input: [1], label: [1] }))
-  expect(notes.map((note) => /far \w+ unit scale/.exec(note)?.[0])).toEqual(want)
-  expect(notes.join()).not.toMatch(/\d/)
+  expect(getNoteTexts(notes).map((note) => /far \w+ unit scale/.exec(note)?.[0])).toEqual(want)
+  expect(getNoteTexts(notes).join()).not.toMatch(/\d/)
 })

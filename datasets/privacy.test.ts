@@ -11,6 +11,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 
 import { readTable } from './read.ts'
 import { FORMATS } from './formats/testing/files.ts'
+import { getNoteTexts } from './table/notes.ts'
 import type { TableSettings } from './table/settings.ts'
 
 /** Appears in every cell and column name. */
@@ -127,7 +128,7 @@ it.each([1, 2, 3, 4])('never quotes the contents of a malformed text file (seed 
     fc.asyncProperty(file, labelColumns, settings, async (content, labels, given) => {
       writeFileSync(path, content)
       const { message, isRefused } = await readTable(path, labels, { ...LIMITS, ...given }).then(
-        ({ notes = [] }) => ({ message: notes.filter(isAboutFile).join(), isRefused: false }),
+        ({ notes = [] }) => ({ message: getNoteTexts(notes).filter(isAboutFile).join(), isRefused: false }),
         (error: unknown) => ({ message: String(error), isRefused: true }),
       )
       if (isRefused) rejected += 1

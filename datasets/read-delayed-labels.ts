@@ -5,6 +5,7 @@ import { NoReadingsError } from './formats/sqlite/readings.ts'
 import { Classes } from './table/classes.ts'
 import { readCell } from './table/columns.ts'
 import { DeclaredMissing } from './table/missing.ts'
+import { prefixNote } from './table/notes.ts'
 import type { Rows } from './table/table.ts'
 import type { TableSettings } from './table/settings.ts'
 import { UnreadableError } from './table/errors.ts'
@@ -54,7 +55,7 @@ export async function readDelayedLabels(
     withinMs: withinSeconds * SECOND_MS,
     otherwise: otherwise === undefined ? undefined : parseLabel(otherwise, settings),
   })
-  const notes = (rows.notes ?? []).map((note) => `delayed labels: ${note}`)
+  const notes = (rows.notes ?? []).map((note) => prefixNote('delayed labels', note))
   return { labels, lastRow: rows.lastRow, report: { skipped: rows.skipped, detected: rows.detected, notes } }
 }
 

@@ -1,11 +1,11 @@
 // The interface between a campaign and a data set of any kind: a table, a folder of files, or a camera's frames.
 import type { Summary } from '#federation/survey/summary.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { type SampleSource, selectRows, selectSource } from '#training/runtime/sample-source.ts'
 
 import type { LastRows } from './read.ts'
+import type { LocalReport } from './table/notes.ts'
 
 /** Identifies a data set and how far it was read, so that the same samples can be read again. */
 export interface Extent {
@@ -82,7 +82,7 @@ export interface SampleSet {
   /** Summarizes the training samples before the model is compiled. */
   summarize: (split: SplitOptions, request: SurveyRequest) => Summary | Promise<Summary>
   /** The counts and notes so far. Called after `divide`, even if it failed, and after each training and evaluation. */
-  getReport: () => DataReport
+  getReport: () => LocalReport
   /** Releases files and caches. Called before the data set is read again. */
   close?: () => void | Promise<void>
 }

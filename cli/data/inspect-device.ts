@@ -5,6 +5,7 @@ import { DatasetFailure } from '#datasets/dataset-failure.ts'
 import { type Dataset, fitToModel, readDataset } from '#datasets/dataset.ts'
 import { type DatasetConfiguration, readDatasetConfiguration } from '#datasets/configuration.ts'
 import { divideTable } from '#datasets/table-set.ts'
+import { getNoteTexts } from '#datasets/table/notes.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { DetectedFormat } from '#datasets/table/detected-format.ts'
 import { dropPandasIndex } from '#datasets/table/pandas-index.ts'
@@ -135,16 +136,13 @@ function describeReading(
   table: Pick<Rows, 'detected' | 'timeFormat' | 'skipped' | 'skippedAt' | 'notes'>,
 ): Partial<Inspection> {
   const { detected: files = [], timeFormat = null, skipped = {}, skippedAt = [], notes = [] } = table
-  return { files, timeFormat, skipped, skippedAt, notes }
+  return { files, timeFormat, skipped, skippedAt, notes: getNoteTexts(notes) }
 }
 
 function splitData(data: Dataset, { training }: Target): Pick<Inspection, 'heldOut' | 'notes'> {
   if (!training) {
     if (data.rows > 0) return { heldOut: null, notes: [] }
-    throw new TrainingFailure(
-      'DatasetMismatch',
-      `data set ${data.path}: it has no rows; expected at least one`,
-    )
+    throw new DatasetFailure('DatasetMismatch', data.path, 'it has no rows; expected at least one')
   }
   const { spec, manifest, holdout } = training
   const { heldOut, notes } = divideTable(data, manifest, { ...holdout, seed: getSeed(spec) })

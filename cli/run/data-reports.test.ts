@@ -1,7 +1,7 @@
 import { pino } from 'pino'
 import { expect, it } from 'vitest'
 import { createFolder } from '#datasets/folders/testing/folder.ts'
-import { toNotesField } from '#datasets/table/notes.ts'
+import { noteGap, prefixNote, toNotesField, toReportedNotes } from '#datasets/table/notes.ts'
 import { createDataLog } from '#edge-agent/trainer/data/data-log.ts'
 import { restrictLog } from '#edge-agent/trainer/privacy/disclosure.ts'
 import { UNCOVERED } from '#federation/privacy/uncovered.ts'
@@ -14,8 +14,13 @@ it("shows a gap in the guarantee from a private pod's log, which has nothing els
   )
   const logRead = createDataLog(pino({ enabled: false }), podLog)
   const others = Array.from({ length: 20 }, (_, line) => `line ${line} is odd`)
-  const { notes = [] } = toNotesField([...others, `file 2: ${UNCOVERED.fieldOrder}`])
-  const report = { rows: 9, samples: 9, skipped: {}, notes: [...notes, `file 3: ${UNCOVERED.fieldSpelling}`] }
+  const { notes = [] } = toNotesField([...others, prefixNote('file 2', noteGap('fieldOrder'))])
+  const report = {
+    rows: 9,
+    samples: 9,
+    skipped: {},
+    ...toReportedNotes([...notes, prefixNote('file 3', noteGap('fieldSpelling'))]),
+  }
   logRead(report)
   logRead(report)
   const detail = `${UNCOVERED.fieldSpelling}. ${UNCOVERED.fieldOrder}`

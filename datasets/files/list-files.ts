@@ -5,6 +5,7 @@ import { basename, dirname, relative, sep } from 'node:path'
 
 import { type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
+import type { Note } from '../table/notes.ts'
 import { DirectoryWalk, type Match } from './directory-walk.ts'
 import { isPartition, parsePartitions } from './partitions.ts'
 import { UnreadableError } from '../table/errors.ts'
@@ -27,7 +28,7 @@ export interface DataFile {
 export interface DataFiles {
   readonly files: readonly DataFile[]
   readonly skipped: Skipped
-  readonly notes: readonly string[]
+  readonly notes: readonly Note[]
 }
 
 /** Expands a glob path such as /data/counts-*.csv. Returns undefined if the path names a single file. */

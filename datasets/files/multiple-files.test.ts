@@ -8,6 +8,7 @@ import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { type Table, type TableOptions, readTable } from '../read.ts'
+import { getNoteTexts } from '../table/notes.ts'
 import { gatherInputs } from '../windows/inputs.ts'
 
 const LIMITS = { maximumBytes: 1e6, maximumRows: 1000 }
@@ -66,7 +67,9 @@ describe('multi-file data sets', () => {
       `a,y\n${'987,0\n'.repeat(day + 1)}7.125,1\n5,\n`,
     ])
     const { notes, skipped } = await read(Object.fromEntries(days) as Record<string, string>)
-    expect(notes).toEqual([expect.stringMatching(/^file 1 of 12 by name and 11 more: line 3 has a number/)])
+    expect(getNoteTexts(notes)).toEqual([
+      expect.stringMatching(/^file 1 of 12 by name and 11 more: line 3 has a number/),
+    ])
     expect(skipped).toEqual({ missingLabel: 12 })
   })
 

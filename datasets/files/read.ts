@@ -1,5 +1,4 @@
 // Reads files into one table, whatever their format and column order. Reports all files' errors together.
-import { UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { sumBy } from '#lib/sum.ts'
@@ -10,7 +9,7 @@ import { type DataFile, type DataFiles, listFiles } from './list-files.ts'
 import { inferArrayShape } from '../table/arrays.ts'
 import { quote } from '../table/diagnosis.ts'
 import { isMissing } from '../table/missing.ts'
-import { toNotesField } from '../table/notes.ts'
+import { type Note, noteGap, prefixNote, toDetailed, toNotesField } from '../table/notes.ts'
 import { renameColumns } from '../table/match-columns.ts'
 import { getBadRowLimit } from '../table/problems.ts'
 import type { ReadFile, Rows } from '../table/table.ts'
@@ -31,7 +30,7 @@ export async function readFiles(
   if (!listed) return limitRows(await read(path, settings, limits), settings)
   const groupNumbers = settings.groupNumbers ?? new GroupNumbers()
   const parts: Part[] = []
-  const notes = new Set(listed.notes)
+  let gaps: Note[] = []
   const failures = new FileFailures(reasonOf)
   let { maximumBytes, maximumRows } = limits
   for (const file of listed.files) {
@@ -45,7 +44,7 @@ export async function readFiles(
       checkArrays(first, table)
       const aligned = alignColumns(first, table)
       // Without its only row, the first file would be skipped, and the next file would set the order of the features.
-      if (settings.independentRows && first.rows === 1 && aligned !== table) notes.add(UNCOVERED.columnOrder)
+      if (settings.independentRows && first.rows === 1 && aligned !== table) gaps = [noteGap('columnOrder')]
       parts.push({ file, table: aligned })
     } catch (error) {
       failures.add(file, error)
@@ -57,7 +56,10 @@ export async function readFiles(
   return limitRows(
     {
       ...concatTables(tables),
-      ...mergeReports(parts, failures.addSkippedTo({ ...listed, notes: [...notes] })),
+      ...mergeReports(
+        parts,
+        failures.addSkippedTo({ ...listed, notes: [...new Set(listed.notes), ...gaps] }),
+      ),
     },
     settings,
   )
@@ -101,14 +103,14 @@ function mergeReports(parts: readonly Part[], listed: DataFiles): Partial<Rows> 
 }
 
 /** Merges notes that differ only in their line or row number. */
-function mergeNotes(parts: readonly Part[]): string[] {
+function mergeNotes(parts: readonly Part[]): Note[] {
   const all = parts.flatMap(({ file, table }) =>
-    (table.notes ?? []).map((note) => ({ title: file.title, note })),
+    (table.notes ?? []).map((note) => ({ title: file.title, note, ...toDetailed(note) })),
   )
-  const similar = Map.groupBy(all, ({ note }) => note.replaceAll(/\b(line|row) \d+/g, '$1'))
-  return [...similar.values()].map((notes) => {
-    const more = new Set(notes.map(({ title }) => title)).size - 1
-    return `${notes[0]?.title}${andMore(more)}: ${notes[0]?.note}`
+  return [...Map.groupBy(all, ({ text, pattern = text }) => pattern).values()].flatMap((similar) => {
+    const [first] = similar
+    const more = new Set(similar.map(({ title }) => title)).size - 1
+    return first ? prefixNote(first.title + andMore(more), first.note) : []
   })
 }
 

@@ -1,6 +1,7 @@
 // A list of encoded images or recordings with their labels. Folders and camera frames implement it.
 import type { SkipReason, Skipped } from '#federation/wire/reports/skipped.ts'
 
+import type { Note } from '../table/notes.ts'
 import { pickRows } from '../windows/select.ts'
 
 export interface EncodedFile {
@@ -33,7 +34,7 @@ export interface EncodedFiles {
   readonly ends?: { readonly rows: number; readonly labels?: number | undefined } | undefined
   /** Counts the entries that are not in the list. */
   readonly skipped: Skipped
-  readonly notes: readonly string[]
+  readonly notes: readonly Note[]
   /** Unique and stable. Names are data: they must not reach a report, an error or a log. */
   getName(index: number): string
   /** A number that changes whenever the content under this name does. A constant will do for immutable files. */

@@ -8,19 +8,23 @@ import { type SkipLog, noteCount } from './skip-log.ts'
 import { findOriginals } from './name-split.ts'
 
 const MAX_DETAILS = 4
-const ADJUSTMENTS: Readonly<Record<string, string>> = {
-  Cut: "recordings that are longer than the model's input, and are cut",
-  Padded: "recordings that are shorter than the model's input, and are padded with silence",
-}
 
 /** Counts the other files in `log`, and adds notes with the most frequent details. */
-export function listUsable({ files, index }: Records, log: SkipLog): Uint32Array {
+export function listUsable(
+  { files, index }: Records,
+  log: SkipLog,
+  length = "the model's input",
+): Uint32Array {
+  const adjustments: Readonly<Record<string, string>> = {
+    Cut: `recordings that are longer than ${length}, and are cut`,
+    Padded: `recordings that are shorter than ${length}, and are padded with silence`,
+  }
   const details = new Map<string, number>()
   const countDetail = (text: string | undefined) => text && details.set(text, (details.get(text) ?? 0) + 1)
   const usable = listIndices(files.count, (file) => {
     const { reason, detail = '' } = index.getVerdict(file)
     if (!reason) {
-      countDetail(ADJUSTMENTS[detail])
+      countDetail(adjustments[detail])
       return true
     }
     const name = files.getName(file)

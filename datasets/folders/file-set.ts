@@ -1,7 +1,7 @@
 // The SampleSet of a list of images or recordings: scans the files, splits them, and reports what was skipped.
 import { type Summary, summarize } from '#federation/survey/summary.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import { type DataReport, formatCounts } from '#federation/wire/reports/data-report.ts'
+import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { computeDigest } from '#lib/digest.ts'
@@ -21,6 +21,7 @@ import type {
   SurveyRequest,
 } from '../sample-set.ts'
 import { assertNoRowsChosen, assertRowsProtectable, mayShareRows } from '../row-protection.ts'
+import { type LocalReport, toReportedNotes } from '../table/notes.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
 import { type FileSplit, type SplitFiles, splitFiles } from './split-files.ts'
 import type { EncodedFiles, OnSkip } from './encoded-files.ts'
@@ -46,6 +47,8 @@ export interface FileSetOptions extends Pick<ScanOptions, 'onDecode' | 'onProgre
   /** Pass the same store for each read of a data set. By default nothing is cached or remembered. */
   readonly store?: FileStore | undefined
   readonly onSkip?: OnSkip | undefined
+  /** How notes refer to the length that recordings are cut or padded to. */
+  readonly lengthName?: string | undefined
 }
 
 interface Prepared extends Scan {
@@ -172,7 +175,7 @@ export class FileSet implements SampleSet {
     return summarize({ ...samples, labelRows }, { ...request, classes, columns: 0, columnOf: () => 0 })
   }
 
-  getReport(): DataReport {
+  getReport(): LocalReport {
     const { count, notes, times } = this.#files
     const { samples = { length: count }, source = { lost: 0 } } = this.#prepared ?? {}
     const skipped = sumSkipped([this.#files.skipped, this.#log.skipped, { deletedFile: source.lost }])
@@ -183,7 +186,13 @@ export class FileSet implements SampleSet {
       rows: count,
       samples: samples.length - source.lost,
       skipped,
-      notes: [...this.#noteStorage(), ...access, ...notes, ...this.#log.notes, ...this.#splitNotes],
+      ...toReportedNotes([
+        ...this.#noteStorage(),
+        ...access,
+        ...notes,
+        ...this.#log.notes,
+        ...this.#splitNotes,
+      ]),
     }
   }
 
@@ -191,7 +200,7 @@ export class FileSet implements SampleSet {
     const { records } = scan
     const { files, codec } = records
     this.#log = new SkipLog(this.#options.onSkip)
-    const usable = listUsable(records, this.#log)
+    const usable = listUsable(records, this.#log, this.#options.lengthName)
     const added = this.#files.count - files.count
     const when = this.grows ? 'in the next round' : 'after a restart, or with reread: EachRound'
     this.#log.notes.push(...noteCount(added, `files that were added later, and are read ${when}`))

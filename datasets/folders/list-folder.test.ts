@@ -3,10 +3,9 @@ import { join } from 'node:path'
 
 import { describe, expect, it } from 'vitest'
 
-import { UNCOVERED } from '#federation/privacy/uncovered.ts'
-
 import type { DatasetConfiguration } from '../configuration.ts'
 import { FORMATS } from '../formats/testing/files.ts'
+import { noteGap } from '../table/notes.ts'
 import { listFolder } from './list-folder.ts'
 import { type Contents, aPng, configure, createFolder, toImages } from './testing/folder.ts'
 
@@ -192,6 +191,6 @@ describe('masks', () => {
     expect([Object.keys(found.labels), found.notes]).toEqual([['x/b.png'], ['masks without an image: 1']])
     const labels = { type: 'Masks', directory: 'masks' } as const
     const { skipped, notes } = await list(createFolder(contents), { labels, independentRows: true })
-    expect([skipped, notes]).toEqual([{ noMask: 2 }, [UNCOVERED.sharedMask, ...found.notes]])
+    expect([skipped, notes]).toEqual([{ noMask: 2 }, [noteGap('sharedMask'), ...found.notes]])
   })
 })

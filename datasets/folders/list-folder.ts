@@ -8,6 +8,7 @@ import { redactError } from '#lib/redact-errors.ts'
 import type { DatasetConfiguration } from '../configuration.ts'
 import { DatasetFailure } from '../dataset-failure.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
+import { getNoteTexts } from '../table/notes.ts'
 import { encodeLabels } from '../windows/encode-labels.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
 import { labelByDirectory, matchUndeclared } from './labels/directory-labels.ts'
@@ -124,7 +125,7 @@ function toFailure(error: unknown, path: string, { skipped, notes }: SkipLog): T
   const counts = formatCounts(skipped)
   const isDenied =
     (error as NodeJS.ErrnoException | undefined)?.code === 'EACCES' || skipped.unreadableFile !== undefined
-  const message = [problem, ...(counts ? [`skipped: ${counts}`] : []), ...notes]
+  const message = [problem, ...(counts ? [`skipped: ${counts}`] : []), ...getNoteTexts(notes)]
   if (isDenied) message.push(suggestReadAccess())
   return new DatasetFailure(isMismatch ? 'DatasetMismatch' : 'DatasetUnreadable', path, message.join('; '))
 }

@@ -1,12 +1,13 @@
 // Counts skipped files by reason. A name goes only to the local `onSkip` callback.
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
+import type { Note } from '../table/notes.ts'
 import type { OnSkip } from './encoded-files.ts'
 import { hasMediaExtension } from './file-names.ts'
 
 export class SkipLog {
   readonly skipped: Skipped = {}
-  readonly notes: string[] = []
+  readonly notes: Note[] = []
   readonly #onSkip: OnSkip | undefined
 
   constructor(onSkip?: OnSkip) {

@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 import { type TableOptions, readTable } from '../read.ts'
+import { getNoteTexts } from '../table/notes.ts'
 import { gatherInputs } from '../windows/inputs.ts'
 import { type Columns, FORMATS } from './testing/files.ts'
 
@@ -71,8 +72,11 @@ it('reads 1.234 in a comma-separated file as a decimal and warns if it may mean 
   expect(await readTable(join(folder, 'part-*'), ['y'], LIMITS)).toMatchObject({
     features: Float32Array.of(1.5, 987, 7.125),
     notes: [
-      'file 2 of 2 by name: line 3 has a number like 1.234, which may mean 1234 or 1.234, and is read with a decimal point; ' +
-        "name the decimal mark in the data set's csv.decimal",
+      {
+        text:
+          'file 2 of 2 by name: line 3 has a number like 1.234, which may mean 1234 or 1.234, and is read with a decimal point; ' +
+          "name the decimal mark in the data set's csv.decimal",
+      },
     ],
   })
 })
@@ -131,8 +135,10 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     const columns = { at: [1772434800100, 1772434800200, 1772434800300], y: [0, 1, 0] }
     const { rows, notes } = await read(columns)
     expect(rows).toBe(3)
-    expect(notes).toEqual([expect.stringContaining('column 1 changes in steps too small for float32')])
-    expect(notes?.join()).not.toContain('177')
+    expect(getNoteTexts(notes)).toEqual([
+      expect.stringContaining('column 1 changes in steps too small for float32'),
+    ])
+    expect(getNoteTexts(notes).join()).not.toContain('177')
   })
 
   it('treats declared numbers and strings as missing values', async () => {

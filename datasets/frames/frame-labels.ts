@@ -6,6 +6,7 @@ import type { DatasetConfiguration } from '../configuration.ts'
 import { type LabelsFrom, readDelayedLabels } from '../read-delayed-labels.ts'
 import { Classes } from '../table/classes.ts'
 import { MismatchError } from '../table/errors.ts'
+import type { Note } from '../table/notes.ts'
 import { parseNumber } from '../table/parse-cell.ts'
 import { GroupNumbers } from '../table/row-keys.ts'
 import { readReadings } from '../formats/sqlite/readings.ts'
@@ -19,7 +20,7 @@ export interface FrameLabels {
   readonly labelRows?: Float64Array
   /** Why frames have no label. */
   readonly skipped: Skipped
-  readonly notes: readonly string[]
+  readonly notes: readonly Note[]
   /** Last row of the other sensor that was read. */
   readonly lastRow?: number | undefined
 }

@@ -1,6 +1,7 @@
 // Lets an array's name stand for all its elements. Readers name the elements by index, such as mask.0.1. The cost is
 // linear in the number of columns.
 import { matchColumns, renameColumns } from './match-columns.ts'
+import type { Note } from './notes.ts'
 import type { TableSettings } from './settings.ts'
 
 /** The element names of each array that a manifest names as a whole, in row-major order. */
@@ -14,7 +15,7 @@ export interface FoundArray {
 
 interface FoundArrays {
   readonly arrays: ReadonlyMap<string, FoundArray>
-  readonly notes: readonly string[]
+  readonly notes: readonly Note[]
 }
 
 const INDEX = /^\d+$/
@@ -32,7 +33,7 @@ export function findArrays(
   const { positions, missing } = matchColumns(names, renamed)
   const absent = new Set(missing)
   const arrays = new Map<string, FoundArray>()
-  const notes: string[] = []
+  const notes: Note[] = []
   for (const [name, place] of positions) {
     if (absent.has(name)) continue
     const stem = stems[place] ?? ''
@@ -40,9 +41,10 @@ export function findArrays(
     const toName = (column: number): string => name + (columns[column] ?? '').slice(stem.length)
     arrays.set(name, { names: elements.map(toName), positions: elements })
     if (renamed[place] !== name)
-      notes.push(
-        `an array is read as ${JSON.stringify(name)}, although its name differs in case, spaces, - or _`,
-      )
+      notes.push({
+        text: `an array is read as ${JSON.stringify(name)}, although its name differs in case, spaces, - or _`,
+        inexactName: name,
+      })
   }
   return { arrays, notes }
 }

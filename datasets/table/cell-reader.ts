@@ -9,7 +9,7 @@ import { DeclaredMissing, isMissing } from './missing.ts'
 import { LOST_IN_FLOAT32, PrecisionCheck } from './precision.ts'
 import { type Problem, Problems, type Unit } from './problems.ts'
 import type { TableSettings } from './settings.ts'
-import { toNotesField } from './notes.ts'
+import { type Note, toNotesField } from './notes.ts'
 import {
   LIST_CATEGORIES,
   NAME_COLUMNS,
@@ -34,7 +34,7 @@ const MAYBE_CLASS: Diagnosis = {
 }
 
 interface CheckResult {
-  readonly notes?: readonly string[]
+  readonly notes?: readonly Note[]
   readonly skipped?: Skipped
   readonly skippedAt?: readonly string[]
 }
@@ -50,7 +50,7 @@ export class CellReader {
   readonly #skipped: Skipped = {}
   /** Number of rows whose label is declared as missing. They do not count toward the bad-row limit. */
   #exempt = 0
-  #classNote: string | undefined
+  #classNote: Note | undefined
 
   constructor({ csv, missing, featureColumns, time }: TableSettings, unit: Unit) {
     this.#timeColumns = [time?.column, time?.timeOfDayColumn]
@@ -144,8 +144,12 @@ export class CellReader {
     }
   }
 
-  #formatWarning({ what, remedies }: Diagnosis, place: number, role?: ColumnRole): string {
-    return [`${this.#formatLocation(place, role)} ${what}`, ...remedies].join('; ')
+  #formatWarning({ what, remedies }: Diagnosis, place: number, role?: ColumnRole): Note {
+    const advice = [what, ...remedies].join('; ')
+    return {
+      text: `${this.#formatLocation(place, role)} ${advice}`,
+      pattern: `${this.#unit} ${role?.title ?? ''} ${advice}`,
+    }
   }
 
   #formatLocation(place: number, role?: ColumnRole): string {

@@ -1,5 +1,6 @@
 // Finds the columns that the manifests name, tolerating differences in case, spacing and Unicode form.
 import { formatList } from '#lib/text/shorten.ts'
+import type { Note } from './notes.ts'
 import { listKeyColumns } from './row-keys.ts'
 import type { ModelColumns, TableSettings } from './settings.ts'
 import { quote } from './diagnosis.ts'
@@ -12,7 +13,7 @@ export interface ColumnMatches {
   /** Names that match no column. */
   readonly missing: readonly string[]
   /** One note for each name that matched only approximately. */
-  readonly notes: readonly string[]
+  readonly notes: readonly Note[]
 }
 
 export function listNamedColumns(model: ModelColumns): string[] {
@@ -24,13 +25,14 @@ export function matchColumns(names: readonly string[], columns: readonly string[
   const positions = new Map<string, number>()
   const taken = new Set<number>()
   const missing: string[] = []
-  const notes: string[] = []
+  const notes: Note[] = []
   for (const name of names) {
     const position = index.find(name)
     positions.set(name, position)
     // Two names must not match the same column.
     if (position < 0 || taken.has(position)) missing.push(name)
-    else if (!isSameName(columns[position] ?? '', name)) notes.push(describeInexactMatch(name, position))
+    else if (!isSameName(columns[position] ?? '', name))
+      notes.push({ text: describeInexactMatch(name, position), inexactName: name })
     taken.add(position)
   }
   return { positions, missing, notes }

@@ -1,23 +1,22 @@
 // Merges the skip counts, notes and detected formats of one reading step into a table's report.
-import { UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { type Skipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { DetectedFormat } from './detected-format.ts'
-import { toNotesField } from './notes.ts'
+import { type Gap, type Note, noteGap, toNotesField } from './notes.ts'
 
 export interface ReadReport {
   readonly skipped?: Skipped | undefined
-  readonly notes?: readonly string[] | undefined
+  readonly notes?: readonly Note[] | undefined
   readonly detected?: readonly DetectedFormat[] | undefined
 }
 
 /** Under a Rows guarantee, adds the warning that some lines have decided how others are read. */
 export function warnUncovered<T extends ReadReport>(
   table: T,
-  gap: keyof typeof UNCOVERED,
+  gap: Gap,
   { independentRows }: { readonly independentRows?: boolean | undefined },
 ): T {
-  return independentRows ? withReport(table, { notes: [UNCOVERED[gap]] }) : table
+  return independentRows ? withReport(table, { notes: [noteGap(gap)] }) : table
 }
 
 export function withReport<T extends ReadReport>(

@@ -1,6 +1,7 @@
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
 
 import type { Arrays } from './arrays.ts'
+import type { Note } from './notes.ts'
 import type { RowKeys } from './row-keys.ts'
 import type { DetectedFormat } from './detected-format.ts'
 import type { Parts } from './matrix.ts'
@@ -17,7 +18,7 @@ export interface Rows extends Parts, RowKeys {
   /** Locations and reasons of the first skipped rows. Contains file names, so it must stay on the node. */
   readonly skippedAt?: readonly string[]
   /** See notes.ts. */
-  readonly notes?: readonly string[]
+  readonly notes?: readonly Note[]
   /** One entry per file. */
   readonly detected?: readonly DetectedFormat[]
   /** Pass this as the `lastRow` setting to read the same rows again, ignoring any appended since. */

@@ -1,6 +1,7 @@
 // Infers settings that only a whole column reveals: yyyymmddhh times, a separate time-of-day column, and long form.
 // After each guess, reads the data again with the guessed setting and adds a note that names the setting.
 import { toLooseName } from '../table/match-columns.ts'
+import { toDetailed } from '../table/notes.ts'
 import type { Rows } from '../table/table.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { quote } from '../table/diagnosis.ts'
@@ -206,7 +207,7 @@ function ignoreRejection(error: unknown): undefined {
 /** @param guessed inferred column names; notes about their inexact matches are removed */
 function addNote(raw: RawTable, note: string, guessed: readonly string[] = []): RawTable {
   const notes = (raw.table.notes ?? []).filter(
-    (other) => !guessed.some((name) => other.includes(`is read as ${quote(name)}, although its name`)),
+    (other) => !guessed.some((name) => name === toDetailed(other).inexactName),
   )
   return { ...raw, table: withReport({ ...raw.table, notes }, { notes: [note] }) }
 }

@@ -1,5 +1,6 @@
 // Reads a long-form file, which has one tag and one value per row. Cells are interpreted after reading, because a value
 // may precede its tag and unused tags may have any text. Messages quote only tags that a manifest names.
+import type { Note } from '../table/notes.ts'
 import { parseNumber } from '../table/parse-cell.ts'
 import { Classes } from '../table/classes.ts'
 import { type CellFormat, type ColumnRole, readCell } from '../table/columns.ts'
@@ -127,12 +128,12 @@ export class LongCells {
   }
 
   /** Tags are matched like column names. */
-  #matchTags(): { indices: Int32Array; notes: string[] } {
+  #matchTags(): { indices: Int32Array; notes: Note[] } {
     const names = listTags(this.#settings)
     const written = renameColumns([...this.#tags.keys()], this.#settings.rename)
     const { positions } = matchColumns(names, written)
     const byText = new Map<string | undefined, number>()
-    const notes: string[] = []
+    const notes: Note[] = []
     for (const [index, name] of names.entries()) {
       const text = written[positions.get(name) ?? -1]
       if (text === undefined || (text !== name && byText.has(text))) continue

@@ -7,6 +7,7 @@ import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { readDataset } from '../dataset.ts'
+import { getNoteTexts } from '../table/notes.ts'
 import { createInputReader } from './inputs.ts'
 import { DatasetConfiguration } from '../configuration.ts'
 import { buildSamples } from './samples.ts'
@@ -34,7 +35,7 @@ async function read(settings: object, ...files: (readonly string[])[]) {
   )
   const readInputs = createInputReader(table)
   const x = range(table.rows).map((row) => readInputs(row).join(' '))
-  return { ...table, x, skipped: table.skipped ?? {}, notes: (table.notes ?? []).join('\n') }
+  return { ...table, x, skipped: table.skipped ?? {}, notes: getNoteTexts(table.notes).join('\n') }
 }
 
 /** Each row's feature is its index. */

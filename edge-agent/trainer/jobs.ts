@@ -1,5 +1,6 @@
 // The Trainer seam, and the messages between the main thread and the built-in engine's thread. Jobs carry the paths of
 // verified files.
+import type { LocalReport } from '#datasets/table/notes.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { RowsGuarantee } from '#federation/privacy/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'
@@ -201,7 +202,7 @@ export type ThreadReply =
 /** The thread sends this notice, unprompted, whenever it has read a data set. */
 export interface ReadNotice {
   readonly kind: 'read'
-  readonly data: DataReport
+  readonly data: LocalReport
 }
 
 /** Counts the files that are new or changed. */

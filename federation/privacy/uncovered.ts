@@ -16,8 +16,3 @@ export const UNCOVERED = {
   groupSpelling: `${START} long form that spells a group's id differently, because one sample can decide whether the groups are merged; use one spelling for each group`,
   sharedMask: `${START} a mask that fits images in several directories, because one image makes the node skip the other; give each image its own mask`,
 } as const
-
-/** Returns the warnings among these notes, without anything that was added to them, such as a file's title. */
-export function listUncovered(notes: readonly string[]): string[] {
-  return Object.values(UNCOVERED).filter((text) => notes.some((note) => note.includes(text)))
-}

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import type { DatasetConfiguration } from '#datasets/configuration.ts'
 import { type EncodedFiles, selectFiles } from '#datasets/folders/encoded-files.ts'
 import { listFiles } from '#datasets/folders/open.ts'
+import { getNoteTexts, prefixNote } from '#datasets/table/notes.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
@@ -29,7 +30,7 @@ export async function listFolders(folders: ListedFiles['folders'], maximum = Inf
   const { path, count, labelColumns, skipped, notes } = all
   const selection = count > maximum ? spreadIndices(count, maximum) : undefined
   const { labels, count: rows } = selection ? selectFiles(all, selection) : all
-  const report = { rows: count, samples: count, skipped, notes: [...notes] }
+  const report = { rows: count, samples: count, skipped, notes: getNoteTexts(notes) }
   const namesDigest = digestNames(all)
   return { folders, path, rows, labelColumns, labels, report, namesDigest, ...(selection && { selection }) }
 }
@@ -77,7 +78,7 @@ function concatenateFiles(parts: readonly [EncodedFiles, ...EncodedFiles[]]): En
     times: times && Float64Array.from(parts.flatMap((part) => [...(part.times ?? [])])),
     skipped: sumSkipped(parts.map(({ skipped }) => skipped)),
     notes: parts.flatMap((part) =>
-      part.notes.map((note) => (part.path === path ? note : `${part.path}: ${note}`)),
+      part.notes.map((note) => (part.path === path ? note : prefixNote(part.path, note))),
     ),
     getName: use(({ part, files, own }) => `${part}/${files.getName(own)}`),
     getStamp: use(({ files, own }) => files.getStamp(own)),

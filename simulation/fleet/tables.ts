@@ -6,7 +6,7 @@ import { readTable, type Table, type TableOptions } from '#datasets/read.ts'
 import { concatenateStarts } from '#datasets/windows/inputs.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { TrainingFailure, type FailureReason } from '#federation/wire/training-failures.ts'
-import { toNotesField } from '#datasets/table/notes.ts'
+import { prefixNote, toNotesField } from '#datasets/table/notes.ts'
 import type { KeyColumn } from '#datasets/table/key-column.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
@@ -116,7 +116,7 @@ function combineTables(tables: readonly [Table, ...Table[]]): Table {
     skipped: sumSkipped(tables.map(({ skipped }) => skipped)),
     ...toNotesField(
       tables.flatMap(({ path, notes = [] }) =>
-        notes.map((note) => (path === first.path ? note : `${path}: ${note}`)),
+        notes.map((note) => (path === first.path ? note : prefixNote(path, note))),
       ),
     ),
     features: toSharedArray(...tables.map(({ features }) => features)),

@@ -1,11 +1,13 @@
 // Reads one device's images or recordings as a training pod would. The result names files and must stay on this machine.
 import { getSeed } from '#crds/federated-round/spec-access.ts'
 import { DEFAULT_CACHE_BYTES, type DatasetConfiguration } from '#datasets/configuration.ts'
+import { DatasetFailure } from '#datasets/dataset-failure.ts'
 import { type EncodedFiles, selectFiles } from '#datasets/folders/encoded-files.ts'
 import { FileSet } from '#datasets/folders/file-set.ts'
 import { describeInput, describeMasks, mismatchError } from '#datasets/folders/fit-model.ts'
 import { listFiles } from '#datasets/folders/open.ts'
 import { SampleCodec } from '#datasets/folders/sample-codec.ts'
+import { toSentReport } from '#datasets/table/notes.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { getStoredBytes } from '#lib/cache/record-cache.ts'
@@ -85,7 +87,7 @@ export async function inspectFiles(
     model: model?.metadata.name ?? null,
     ...EMPTY,
     ...tally.facts,
-    ...(set && getReport(set, target)),
+    ...(set && toSentReport(set.getReport())),
     ...found,
   })
   try {
@@ -93,7 +95,11 @@ export async function inspectFiles(
     const manifest = training?.manifest
     const listed = await listFiles(configuration, { onSkip: tally.onSkip })
     const media = manifest ? describeInput(configuration, manifest) : assumeInput(configuration)
-    set = new FileSet(listed, configuration, { onSkip: tally.onSkip, onDecode: tally.onDecode })
+    set = new FileSet(listed, configuration, {
+      onSkip: tally.onSkip,
+      onDecode: tally.onDecode,
+      lengthName: nameLength(target),
+    })
     await set.prepare({ manifest, media })
     const files = selectFiles(listed, set.usable)
     const codec = new SampleCodec(
@@ -118,11 +124,9 @@ export async function inspectFiles(
 }
 
 /** Notes on cut and padded recordings name the assumed length if no model gives one. */
-function getReport(set: FileSet, { dataset: { audio }, model, training }: Target): DataReport {
-  const report = set.getReport()
-  if (!audio || training || (model && audio.seconds !== undefined)) return report
-  const assumed = `the assumed length of ${audio.seconds ?? PREVIEW.seconds} s`
-  return { ...report, notes: report.notes.map((note) => note.replace("the model's input", assumed)) }
+function nameLength({ dataset: { audio }, model, training }: Target): string | undefined {
+  if (!audio || training || (model && audio.seconds !== undefined)) return undefined
+  return `the assumed length of ${audio.seconds ?? PREVIEW.seconds} s`
 }
 
 function assumeInput(configuration: DatasetConfiguration): MediaDescription {
@@ -152,7 +156,7 @@ async function splitFiles(
     return (await set.divide(manifest, { ...holdout, seed: getSeed(spec) })).heldOut
   }
   if (files.count > 0) return undefined
-  throw new TrainingFailure('DatasetUnreadable', `data set ${files.path}: none of its files can be used`)
+  throw new DatasetFailure('DatasetUnreadable', files.path, 'none of its files can be used')
 }
 
 function measureCaches(

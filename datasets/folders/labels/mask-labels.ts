@@ -1,5 +1,5 @@
 // Pairs each image with its mask: a PNG with the same name, in another directory or with a suffix.
-import { UNCOVERED } from '#federation/privacy/uncovered.ts'
+import { noteGap } from '#datasets/table/notes.ts'
 
 import type { DatasetConfiguration } from '../../configuration.ts'
 import { MismatchError } from '../../table/errors.ts'
@@ -28,7 +28,8 @@ export async function labelByMasks(folder: Folder): Promise<LabeledFiles> {
   const pattern = `${directory === undefined ? '' : `${directory}/`}**/*${suffix}.png`
   const masks = await walkFolder(root, pattern, { log: new SkipLog(), signal })
   const partners = findPartners(folder, masks)
-  if (configuration.independentRows && partners.includes(SHARED_MASK)) log.notes.unshift(UNCOVERED.sharedMask)
+  if (configuration.independentRows && partners.includes(SHARED_MASK))
+    log.notes.unshift(noteGap('sharedMask'))
   const indices = listIndices(files.count, (index) => {
     const partner = partners[index] as number
     if (partner < 0) log.addUnlabeled(files.getName(index), 'noMask')

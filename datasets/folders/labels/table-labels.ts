@@ -2,6 +2,7 @@
 // without a usable row are counted. A file whose rows disagree is skipped.
 import { join } from 'node:path'
 
+import { prefixNote, toDetailed } from '#datasets/table/notes.ts'
 import { type SkipReason, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { redactError } from '#lib/redact-errors.ts'
 
@@ -180,8 +181,8 @@ function assignRows({ files, log }: Folder, table: LabelTable): Int32Array {
     ...noteCount(count(NO_FILE), 'rows of the label table whose file is not in the data set'),
     // Inexact column names are expected, because the default ones are spelled loosely.
     ...(table.notes ?? [])
-      .filter((note) => !note.includes('name differs'))
-      .map((note) => `label table: ${note}`),
+      .filter((note) => toDetailed(note).inexactName === undefined)
+      .map((note) => prefixNote('label table', note)),
   )
   return rows
 }

@@ -2,7 +2,7 @@
 import { type Arrays, expandArrays, findArrays } from '../../table/arrays.ts'
 import { type Roles, assignRoles } from '../../table/columns.ts'
 import type { Parts } from '../../table/matrix.ts'
-import { toNotesField } from '../../table/notes.ts'
+import { type Note, toNotesField } from '../../table/notes.ts'
 import { describeMissing, listNamedColumns, matchColumns, renameColumns } from '../../table/match-columns.ts'
 import type { Rows } from '../../table/table.ts'
 import type { Limits, TableSettings } from '../../table/settings.ts'
@@ -32,7 +32,7 @@ export class TypedLayout {
   readonly #featureColumns: readonly string[]
   readonly #keys: RowKeyReader
   readonly maximumRows: number
-  readonly #notes: readonly string[]
+  readonly #notes: readonly Note[]
   #columns: ReadonlySet<number> | undefined
 
   /** @param names column names in file order */

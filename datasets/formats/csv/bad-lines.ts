@@ -1,4 +1,5 @@
 // Classifies each unusable line below the header. Either the line is skipped or the file is rejected.
+import { type Note, noteAtLine } from '#datasets/table/notes.ts'
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { CellReader } from '../../table/cell-reader.ts'
@@ -32,7 +33,7 @@ export class BadLines {
   readonly #rename: TableSettings['rename']
   /** Line number of the last repeated header. */
   #repeatedAt = -Infinity
-  readonly notes: string[] = []
+  readonly notes: Note[] = []
 
   constructor(header: Header, cells: CellReader, skipped: Skipped, rename: TableSettings['rename']) {
     this.#rename = rename
@@ -54,7 +55,10 @@ export class BadLines {
     if (reason === 'repeatedHeader') this.#repeatedAt = line.line
     if (reason === 'comment' && names === 'reordered' && this.notes.length === 0)
       this.notes.push(
-        `line ${line.line} is a comment that ${OTHER_HEADERS.reordered.what}; if it applies to the rows below it, ${SPLIT_FILE}`,
+        noteAtLine(
+          line.line,
+          `is a comment that ${OTHER_HEADERS.reordered.what}; if it applies to the rows below it, ${SPLIT_FILE}`,
+        ),
       )
     if (reason) countSkipped(this.#skipped, reason)
     else if (names && names !== 'same') this.#reject(OTHER_HEADERS[names], line.line)

@@ -5,7 +5,7 @@ import { type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { RowKeyReader } from '../../table/row-keys.ts'
 import { type HeaderMatch, HeaderSearch } from './header.ts'
-import { toNotesField } from '../../table/notes.ts'
+import { noteAtLine, toNotesField } from '../../table/notes.ts'
 import { CsvRowReader } from './row-reader.ts'
 import type { Rows } from '../../table/table.ts'
 import type { TableSettings } from '../../table/settings.ts'
@@ -98,7 +98,10 @@ export class CsvReader {
       ...rows
     } = await (this.#rows ?? this.#startRows(this.#search.end())).end()
     if (this.#windowsLine === undefined) return { ...rows, ...toNotesField(notes), detected }
-    const guess = `line ${this.#windowsLine} is not UTF-8, and is read as Windows-1252; set the data set's csv.encoding if it is not`
+    const guess = noteAtLine(
+      this.#windowsLine,
+      "is not UTF-8, and is read as Windows-1252; set the data set's csv.encoding if it is not",
+    )
     return {
       ...rows,
       ...toNotesField([guess, ...notes]),

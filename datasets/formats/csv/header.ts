@@ -1,5 +1,6 @@
 // Finds the CSV header and delimiter. The header is the first line that has every column named in the manifests. Titles
 // and comments may precede it. Messages never quote a candidate line, because it might be data.
+import { type Note, noteAtLine } from '#datasets/table/notes.ts'
 import { type Delimiter, isNumber, splitCells } from '../../table/parse-cell.ts'
 import {
   type ColumnMatches,
@@ -32,7 +33,7 @@ export interface Header {
   /** Index of each column that the manifests name. */
   readonly positions: ReadonlyMap<string, number>
   /** Notes about guesses made while finding the header. */
-  readonly notes: readonly string[]
+  readonly notes: readonly Note[]
 }
 
 type Candidate = Header & ColumnMatches
@@ -163,7 +164,7 @@ export class HeaderSearch {
   #toMatch(header: Header, rows: readonly Line[], doubt?: string): HeaderMatch {
     const below = this.#settings.independentRows ? this.#all.filter(({ line }) => line > header.line) : rows
     const notes = [
-      ...(doubt ? [`line ${header.line} is used as the header, although ${doubt}`] : []),
+      ...(doubt ? [noteAtLine(header.line, `is used as the header, although ${doubt}`)] : []),
       ...matchColumns(Object.keys(this.#settings.rename ?? {}), header.cells).notes,
       ...header.notes,
     ]

@@ -1,4 +1,5 @@
 // Recognizes comments, repeated headers and unit lines. Applies only to lines that failed to parse as a row.
+import { type Note, noteAtLine } from '#datasets/table/notes.ts'
 import type { SkipReason } from '#federation/wire/reports/skipped.ts'
 
 import { isBlank, isNumber } from '../../table/parse-cell.ts'
@@ -64,11 +65,11 @@ export function beginsInNumber({ cells }: SplitLine, { used: [first] }: Layout):
 export function noteIncompleteRow(
   { cells, line, isUnterminated, afterZeros }: SplitLine,
   { used }: Layout,
-): string[] {
+): Note[] {
   if (afterZeros && used[0]?.column === 0)
-    return [`line ${line} follows zero bytes, so its first value may be incomplete`]
+    return [noteAtLine(line, 'follows zero bytes, so its first value may be incomplete')]
   if (isUnterminated && used.some(({ column }) => column === cells.length - 1))
-    return [`line ${line} has no trailing newline, so its last value may be incomplete`]
+    return [noteAtLine(line, 'has no trailing newline, so its last value may be incomplete')]
   return []
 }
 

@@ -1,4 +1,5 @@
 // Reads CSV rows. The byte scanner reads simple rows (fast path); other rows are parsed as text (slow path).
+import type { Note } from '#datasets/table/notes.ts'
 import { type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { RowKeyReader } from '../../table/row-keys.ts'
@@ -57,7 +58,7 @@ export class CsvRowReader {
   readonly #bad: BadLines
   readonly #short: ShortRows
   readonly #totals: Totals
-  readonly #notes: string[] = []
+  readonly #notes: Note[] = []
   /** Bytes consumed by the rows so far. */
   #bytes = 0
   #sampledBytes = 0

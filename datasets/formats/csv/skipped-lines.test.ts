@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
+import { getNoteTexts } from '#datasets/table/notes.ts'
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { readText } from '../text.ts'
@@ -321,7 +322,9 @@ it.each([...DAMAGE, ...NO_ROWS])(
     const { features, skipped, notes = [] } = await read(content, settings)
     expect([...features]).toEqual(want.features)
     expect(skipped).toEqual(want.skipped ?? {})
-    expect(notes).toEqual((want.notes ?? []).map((part): unknown => expect.stringContaining(part)))
+    expect(getNoteTexts(notes)).toEqual(
+      (want.notes ?? []).map((part): unknown => expect.stringContaining(part)),
+    )
   },
 )
 

@@ -1,5 +1,6 @@
 // Detects totals lines by their first word. A word such as "average" can also be data. A valid row is therefore dropped
 // only if it is among the last lines, equals the sum of the rows above, or has an unambiguous keyword.
+import { type Note, noteAtLine } from '#datasets/table/notes.ts'
 import { isBlank } from '../../table/parse-cell.ts'
 import type { SplitLine } from './non-data-lines.ts'
 
@@ -28,7 +29,7 @@ export class Totals {
   readonly #buffered = new Map<string, SplitLine>()
   /** Index of the first row after the last keyword line. */
   #firstRow = 0
-  readonly #notes: string[] = []
+  readonly #notes: Note[] = []
   /** The first line that was skipped only because its keyword had marked a sum on an earlier line. */
   #firstUncertain: number | undefined
   count = 0
@@ -70,14 +71,14 @@ export class Totals {
   }
 
   /** Returns the notes. */
-  end(): readonly string[] {
+  end(): readonly Note[] {
     if (this.#buffered.size > this.#sink.rows()) this.release()
     this.count += this.#buffered.size
     const lines = [...this.#buffered.values()].map(({ line }) => line)
     if (this.#firstUncertain !== undefined) lines.unshift(this.#firstUncertain)
     return [
       ...this.#notes,
-      ...lines.map((line) => `line ${line} is skipped as totals, because of its first word`),
+      ...lines.map((line) => noteAtLine(line, 'is skipped as totals, because of its first word')),
     ]
   }
 
@@ -90,7 +91,9 @@ export class Totals {
 
   #markAsData(word: string, { line }: SplitLine): void {
     this.#meanings.set(word, false)
-    this.#notes.push(`line ${line} begins like a line of totals, but is read as a row, as are others like it`)
+    this.#notes.push(
+      noteAtLine(line, 'begins like a line of totals, but is read as a row, as are others like it'),
+    )
   }
 
   #isCertain(word: string, line: SplitLine): boolean {

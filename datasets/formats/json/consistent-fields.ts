@@ -1,6 +1,6 @@
 // The first lines of a file decide which field is which column. Under a Rows guarantee, each of these lines must lead to
 // the same decision, or one line could change the values of all others.
-import { UNCOVERED } from '#federation/privacy/uncovered.ts'
+import { type Gap, type Note, noteGap } from '#datasets/table/notes.ts'
 
 import { renameColumns, toLooseName } from '../../table/match-columns.ts'
 import type { TableSettings } from '../../table/settings.ts'
@@ -12,21 +12,21 @@ export function checkFields(
   lines: readonly { readonly object: object }[],
   { columns, rows }: { readonly columns: JsonFields; readonly rows: TypedRows },
   { rename, featureColumns }: TableSettings,
-): string[] {
+): Note[] {
   const chosen = describeFields(columns, rename)
   const unnamed = featureColumns ? [] : rows.inputColumns
   const features = new Map(unnamed.map((column) => [chosen[column]?.path, column]))
-  const notes = new Set<string>()
+  const gaps = new Set<Gap>()
   for (const { object } of lines) {
     const own = describeFields(new JsonFields([object]), rename)
     const paths = new Set(own.map(({ path }) => path))
     const lacking = chosen.filter(({ path }, column) => rows.columns.has(column) && !paths.has(path))
     const names = new Set(lacking.map(({ name }) => name))
-    if (own.some(({ name }) => names.has(name))) notes.add(UNCOVERED.fieldSpelling)
+    if (own.some(({ name }) => names.has(name))) gaps.add('fieldSpelling')
     const order = own.flatMap(({ path }) => features.get(path) ?? [])
-    if (order.some((column, place) => column < (order[place - 1] ?? -1))) notes.add(UNCOVERED.fieldOrder)
+    if (order.some((column, place) => column < (order[place - 1] ?? -1))) gaps.add('fieldOrder')
   }
-  return [...notes]
+  return [...gaps].map(noteGap)
 }
 
 function describeFields({ fields, names }: JsonFields, rename: TableSettings['rename']) {

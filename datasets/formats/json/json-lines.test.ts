@@ -5,6 +5,7 @@ import { gzipSync } from 'node:zlib'
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
+import { getNoteTexts } from '#datasets/table/notes.ts'
 import { type TableOptions, readTable } from '../../read.ts'
 
 const LIMITS = { maximumBytes: 1024 * 1024, maximumRows: 3000 }
@@ -28,7 +29,7 @@ async function readCounts(lines: readonly string[], options: Partial<TableOption
   const path = join(folder, 'counted.jsonl')
   await writeFile(path, lines.join(''))
   const { rows, skipped, notes } = await readTable(path, ['y'], { ...LIMITS, ...options })
-  return { rows, skipped, notes }
+  return { rows, skipped, notes: notes && getNoteTexts(notes) }
 }
 
 async function readError(...given: Parameters<typeof read>): Promise<string> {

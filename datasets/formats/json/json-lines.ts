@@ -3,7 +3,7 @@
 import { type SkipReason, type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { locateNames } from '../../table/arrays.ts'
-import { toNotesField } from '../../table/notes.ts'
+import { type Note, noteAtLine, toNotesField } from '../../table/notes.ts'
 import { matchColumns, renameColumns } from '../../table/match-columns.ts'
 import { getBadRowLimit } from '../../table/problems.ts'
 import type { Rows } from '../../table/table.ts'
@@ -76,8 +76,8 @@ export class JsonLinesReader {
   /** The status messages since the last data row. */
   #lastMessages: { readonly line: number; count: number } | undefined
   /** At most one note of each kind, for the first affected line. */
-  readonly #notes: { lateFields?: string; zeros?: string } = {}
-  #uncovered: string[] = []
+  readonly #notes: { lateFields?: Note; zeros?: Note } = {}
+  #uncovered: Note[] = []
 
   constructor(settings: TableSettings, limits: Limits) {
     this.#settings = settings
@@ -140,7 +140,7 @@ export class JsonLinesReader {
     let isWhole = true
     for (const part of line.split(/\0+/)) if (!this.#processObject(part)) isWhole = false
     if (isWhole)
-      this.#notes.zeros ??= `line ${this.#lineCount} has zero bytes, which may have replaced whole lines`
+      this.#notes.zeros ??= noteAtLine(this.#lineCount, 'has zero bytes, which may have replaced whole lines')
     else countSkipped(this.#skipped, 'zeroBytes')
   }
 
@@ -195,7 +195,10 @@ export class JsonLinesReader {
     if (!rows.add(getCell, number, share) || this.#notes.lateFields || columns.covers(object)) return
     if (!this.#settings.featureColumns) rows.cells.addError(OTHER_FIELDS, number)
     else
-      this.#notes.lateFields = `line ${number} has more fields or longer lists than the first ${SAMPLE_LINES} lines; these values are not read`
+      this.#notes.lateFields = noteAtLine(
+        number,
+        `has more fields or longer lists than the first ${SAMPLE_LINES} lines; these values are not read`,
+      )
   }
 
   #skipMessage(object: object, line: number, { columns, rows }: Table): void {
@@ -214,10 +217,11 @@ export class JsonLinesReader {
   }
 
   /** If a firmware update renames the fields, all later readings look like status messages. */
-  #noteLastMessages(rows: number): string[] {
+  #noteLastMessages(rows: number): Note[] {
     const { line, count = 0 } = this.#lastMessages ?? {}
     if (count < MIN_LAST_MESSAGES || count <= getBadRowLimit(rows + count, rows)) return []
-    return [`from line ${line} on, no line has the model's fields; check whether they were renamed`]
+    const pattern = "no line has the model's fields; check whether they were renamed"
+    return [{ text: `from line ${line} on, ${pattern}`, pattern }]
   }
 
   #skipBroken(line: number): void {

@@ -1,5 +1,6 @@
 // Loads a node's samples and splits them into training and held-out sets. Reads static data once, and growing data once
 // per round. A restarted round sees the same samples. A sample that was trained on is never held out.
+import { type LocalReport, toSentReport } from '#datasets/table/notes.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { type DataReport, MAX_NOTES } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
@@ -39,7 +40,7 @@ export type ReadData = (
 
 export class CampaignSamples {
   readonly #readData: ReadData
-  readonly #onRead: ((report: DataReport) => void) | undefined
+  readonly #onRead: ((report: LocalReport) => void) | undefined
   readonly #records: SampleRecords
   #cached: CachedSamples | undefined
   #surveyed: { readonly device: string | undefined; readonly data: SampleSet } | undefined
@@ -47,7 +48,7 @@ export class CampaignSamples {
   #reported: string | undefined
 
   /** Persists the sample record in `file`. Without `file`, the record is kept only in memory. */
-  constructor(readData: ReadData, file?: string, onRead?: (report: DataReport) => void) {
+  constructor(readData: ReadData, file?: string, onRead?: (report: LocalReport) => void) {
     this.#onRead = onRead
     this.#readData = readData
     this.#records = new SampleRecords(file)
@@ -79,7 +80,7 @@ export class CampaignSamples {
     const own = this.#cached.data.getReport()
     const report = { ...own, notes: [...notes, ...own.notes].slice(0, MAX_NOTES) }
     if (JSON.stringify(report) !== this.#reported) this.#send(report)
-    return report
+    return toSentReport(report)
   }
 
   async survey(job: SurveyJob, signal?: AbortSignal): Promise<Summary> {
@@ -146,7 +147,7 @@ export class CampaignSamples {
     return surveyed
   }
 
-  #send(report: DataReport): void {
+  #send(report: LocalReport): void {
     this.#reported = JSON.stringify(report)
     this.#onRead?.(report)
   }

@@ -12,7 +12,7 @@ import { type Cell, FORMATS } from '#datasets/formats/testing/files.ts'
 import { aManifest } from '#datasets/testing/models.ts'
 import { readAll } from '#datasets/testing/samples.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
-import { listUncovered, UNCOVERED } from '#federation/privacy/uncovered.ts'
+import { UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { markScratch } from '#lib/files/scratch.ts'
@@ -66,7 +66,8 @@ async function load(dir: string, settings: Settings, job: GraphJob, manifest = T
   )
   const samples = new CampaignSamples(read)
   const { training, heldOut, countForMinRows } = await samples.load(job, manifest)
-  const uncovered = listUncovered(samples.updateReport().notes)
+  const { notes } = samples.updateReport()
+  const uncovered = Object.values(UNCOVERED).filter((text) => notes.some((note) => note.endsWith(text)))
   return {
     training: await list(training, manifest),
     heldOut: await list(heldOut, manifest),

@@ -1,4 +1,5 @@
 // Trains and evaluates with ONNX Runtime in the training thread. On one processor, a job always gives the same bits.
+import { type LocalReport, toSentReport } from '#datasets/table/notes.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
@@ -42,7 +43,7 @@ export interface OnnxTrainerSettings extends LoadSettings {
   readonly readData: ReadData
   /** Where the sample record is persisted. Without this file, the record is kept only in memory. */
   readonly samplesFile?: string
-  readonly onRead?: (report: DataReport) => void
+  readonly onRead?: (report: LocalReport) => void
   /** Where the features of a frozen backbone are kept. Without it, every epoch runs the backbone. */
   readonly featureCache?: FeatureCacheSettings | undefined
 }
@@ -132,7 +133,7 @@ export class OnnxTrainer {
     }
     const result = computeStatistics(data, request)
     this.#settings.onRead?.(result.data)
-    return { ...result, metrics: {} }
+    return { ...result, data: toSentReport(result.data), metrics: {} }
   }
 
   async survey(job: SurveyJob, signal?: AbortSignal): Promise<Summary> {

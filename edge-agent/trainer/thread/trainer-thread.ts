@@ -1,9 +1,9 @@
 // Runs the Trainer in a worker thread, so that training cannot block gRPC. Restarts the thread after a crash.
 import type { ResourceLimits } from 'node:worker_threads'
 
+import type { LocalReport } from '#datasets/table/notes.ts'
 import '#training/onnx/no-telemetry.ts'
 import type { Summary } from '#federation/survey/summary.ts'
-import type { DataReport } from '#federation/wire/reports/data-report.ts'
 
 import { sleep } from '#lib/sleep.ts'
 
@@ -31,7 +31,7 @@ const CANCEL_TIMEOUT_MS = 5_000
 
 interface TrainerThreadOptions {
   readonly limits?: ResourceLimits | undefined
-  readonly onRead?: (data: DataReport) => void
+  readonly onRead?: (data: LocalReport) => void
   readonly onDecode?: (progress: DecodeProgress) => void
 }
 

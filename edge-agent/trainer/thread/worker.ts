@@ -3,8 +3,8 @@
 import { dirname } from 'node:path'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 
+import type { LocalReport } from '#datasets/table/notes.ts'
 import { serveRequests } from '#lib/worker-requests.ts'
-import type { DataReport } from '#federation/wire/reports/data-report.ts'
 
 import { redactError } from '#lib/redact-errors.ts'
 import { toTrainingFailure } from '#federation/wire/training-failures.ts'
@@ -49,7 +49,7 @@ if (parentPort && settings?.role === 'trainer') {
   })
   const featureCache = locateCache(settings as ThreadSettings, 'features')
   reclaimCachesOnFullDisk(dirname(samplesFile))
-  const onRead = (data: DataReport) => {
+  const onRead = (data: LocalReport) => {
     port.postMessage({ kind: 'read', data } satisfies ReadNotice)
   }
   serveJobs(
