@@ -85,7 +85,8 @@ export function openWatch(
   if (signal?.aborted) close()
   const next = async (): Promise<WatchEvent<KubeObject> | undefined> => {
     for (;;) {
-      if (signal?.aborted) throw new ApiError({ status: 0, reason: 'Aborted', message: 'watch: aborted' })
+      if (signal?.aborted)
+        throw new ApiError({ status: 0, reason: 'Aborted', prefix: 'watch: ', message: 'aborted' })
       if (phase === 'closed') return undefined
       const change = history.after(seen)
       if (change) {

@@ -35,8 +35,8 @@ export class LineSplitter {
     if (piece.length === 0) return
     this.#size += piece.length
     if (this.#size > this.#maxLineBytes) {
-      const message = `watch: line longer than ${String(this.#maxLineBytes)} bytes`
-      throw new ApiError({ status: 0, reason: 'ResponseTooLarge', message })
+      const message = `line longer than ${String(this.#maxLineBytes)} bytes`
+      throw new ApiError({ status: 0, reason: 'ResponseTooLarge', prefix: 'watch: ', message })
     }
     this.#pieces.push(piece)
   }

@@ -61,8 +61,8 @@ async function nextChunk(
   idleTimeoutMs: number,
 ): Promise<Buffer | undefined> {
   const timer = setTimeout(() => {
-    const message = `watch: no data for ${String(idleTimeoutMs)} ms`
-    response.destroy(new ApiError({ status: 0, reason: 'Timeout', message }))
+    const message = `no data for ${String(idleTimeoutMs)} ms`
+    response.destroy(new ApiError({ status: 0, reason: 'Timeout', prefix: 'watch: ', message }))
   }, idleTimeoutMs)
   try {
     const result = await chunks.next()
@@ -73,10 +73,11 @@ async function nextChunk(
 }
 
 function watchError(error: unknown, signal: AbortSignal | undefined): ApiError {
-  if (signal?.aborted) return new ApiError({ status: 0, reason: 'Aborted', message: 'watch: aborted' })
+  if (signal?.aborted)
+    return new ApiError({ status: 0, reason: 'Aborted', prefix: 'watch: ', message: 'aborted' })
   if (error instanceof ApiError) return error
-  const message = `watch: ${getErrorMessage(error)}`
-  return new ApiError({ status: 0, reason: 'ConnectionFailed', message, cause: error })
+  const message = getErrorMessage(error)
+  return new ApiError({ status: 0, reason: 'ConnectionFailed', prefix: 'watch: ', message, cause: error })
 }
 
 function parseEvent<T extends KubeObject>(line: Buffer): WatchEvent<T> {
@@ -109,10 +110,16 @@ function serverError(object: object): ApiError {
   return new ApiError({
     status: typeof status.code === 'number' ? status.code : 0,
     reason: typeof status.reason === 'string' ? status.reason : 'WatchError',
-    message: `watch: ${message}`,
+    prefix: 'watch: ',
+    message,
   })
 }
 
 function malformedError(what: string): ApiError {
-  return new ApiError({ status: 0, reason: 'MalformedResponse', message: `watch: malformed ${what}` })
+  return new ApiError({
+    status: 0,
+    reason: 'MalformedResponse',
+    prefix: 'watch: ',
+    message: `malformed ${what}`,
+  })
 }

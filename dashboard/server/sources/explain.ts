@@ -6,10 +6,10 @@ import type { WatchedKind } from './watched-kind.ts'
 
 /** Without the method and path that start the message of an ApiError. */
 export function getDetail(error: unknown): string {
-  return getErrorMessage(error)
-    .replace(/^([A-Z]+ \S+|watch): (\d{3} )?/, '')
-    .replace(/[.\s]+$/, '')
+  return removePeriod(error instanceof ApiError ? error.detail : getErrorMessage(error))
 }
+
+const removePeriod = (text: string): string => text.replace(/[.\s]+$/, '')
 
 export function explainFailure(error: unknown): string {
   const status = error instanceof ApiError ? error.status : undefined
