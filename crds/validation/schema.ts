@@ -34,6 +34,7 @@ export interface FieldError {
   readonly text: string
   /** If set, this error makes the API server skip the object's CEL rules. */
   readonly blocksRules?: true
+  readonly hasTooManyItems?: true
 }
 
 export const isFields = (value: unknown): value is Fields =>

@@ -72,7 +72,12 @@ function* validateList(schema: Schema, value: readonly unknown[], path: string):
   const { items = {}, minItems = 0, maxItems = Infinity } = schema
   if (value.length < minItems) yield invalid(path, value.length, `have at least ${minItems} items`)
   if (value.length > maxItems) {
-    yield { path, text: `Too many: ${value.length}: must have at most ${maxItems} items`, blocksRules: true }
+    yield {
+      path,
+      text: `Too many: ${value.length}: must have at most ${maxItems} items`,
+      blocksRules: true,
+      hasTooManyItems: true,
+    }
     return
   }
   for (const [index, item] of value.entries()) yield* validateStructure(items, item, `${path}[${index}]`)

@@ -21,8 +21,15 @@ export const isTributaryManifest = ({ apiVersion }: Fields): boolean =>
 const NOT_CHECKED =
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
 
-/** @param before the stored object, if the manifest is an update */
-export function validate(manifest: Fields, before?: Fields): ValidationResult {
+/**
+ * @param before the stored object, if the manifest is an update
+ * @param advise returns a text to append to an error
+ */
+export function validate(
+  manifest: Fields,
+  before?: Fields,
+  advise?: (error: FieldError) => string,
+): ValidationResult {
   const { apiVersion, kind, status: _ignoredByTheServer, ...content } = manifest
   const schema = apiVersion === API_VERSION ? getKindSchema(kind) : undefined
   if (!schema) {
@@ -40,7 +47,7 @@ export function validate(manifest: Fields, before?: Fields): ValidationResult {
     object,
     errors: [
       ...unknown.map((path) => `unknown field "${path}"`),
-      ...faults.map(formatError),
+      ...faults.map((fault) => formatError(fault) + (advise?.(fault) ?? '')),
       ...(isBlocked ? [NOT_CHECKED] : []),
     ],
   }

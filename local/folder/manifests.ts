@@ -6,7 +6,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { untilWarnings } from '#crds/federated-round/until.ts'
 import { isTributaryManifest, validate } from '#crds/validation/validate.ts'
 import { MAX_MANIFEST_BYTES, readManifests } from '#crds/validation/read.ts'
-import type { Fields } from '#crds/validation/schema.ts'
+import type { FieldError, Fields } from '#crds/validation/schema.ts'
 import { profileWarnings } from '#crds/device-profile/warnings.ts'
 import { readBounded, withFileErrors } from '#lib/files/bounded.ts'
 import { getErrorMessage } from '#lib/errors.ts'
@@ -51,11 +51,11 @@ export async function readAndValidate(file: string): Promise<ValidatedFile> {
     const message = getErrorMessage(error)
     return { errors: [escapeControlChars(`${file}: ${message}`)], warnings: [], valid: [], others: [] }
   }
-  const results = objects.filter(isTributaryManifest).map((manifest) => validate(manifest))
+  const results = objects.filter(isTributaryManifest).map((manifest) => validate(manifest, undefined, advise))
   const valid = results.filter(({ errors }) => errors.length === 0).map(({ object }) => object)
   return {
     errors: results.flatMap(({ object, errors }) =>
-      errors.map((error) => escapeControlChars(`${file}: ${formatKindAndName(object)}: ${addRemedy(error)}`)),
+      errors.map((error) => escapeControlChars(`${file}: ${formatKindAndName(object)}: ${error}`)),
     ),
     warnings: valid.flatMap((object) =>
       getWarnings(object).map((warning) =>
@@ -68,10 +68,10 @@ export async function readAndValidate(file: string): Promise<ValidatedFile> {
 }
 
 /** The API server's message for a list that is too long names no remedy. */
-function addRemedy(error: string): string {
-  return error.includes('.labelColumns: Too many')
-    ? `${error}; store the labels as an array, whose name stands for all its elements`
-    : error
+function advise({ path, hasTooManyItems }: FieldError): string {
+  return hasTooManyItems && path.endsWith('.labelColumns')
+    ? '; store the labels as an array, whose name stands for all its elements'
+    : ''
 }
 
 function getWarnings({ kind, spec }: Fields): string[] {
