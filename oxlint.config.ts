@@ -129,7 +129,8 @@ export default defineConfig({
         ...restrict(ENVIRONMENT),
       },
     },
-    { files: PRODUCT, rules: restrict(...IN_PRODUCT) },
+    { files: PRODUCT, rules: { ...restrict(...IN_PRODUCT), 'tributary/no-message-parsing': 'error' } },
+    { files: ['**/released-messages.ts', ...TESTS], rules: { 'tributary/no-message-parsing': 'off' } },
     {
       files: ['**/decide.ts'],
       rules: {

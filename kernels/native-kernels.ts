@@ -54,6 +54,7 @@ export function loadKernels(path: string = ADDON): LoadedKernels {
     if (fastest) return { kernels: fastest, description: `compiled for ${fastest.variant}`, native: true }
     return fallBackToTypeScript('the add-on does not support this CPU')
   } catch (error) {
+    // eslint-disable-next-line tributary/no-message-parsing -- Node.js appends the stack of requiring modules
     return fallBackToTypeScript(error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error))
   }
 }

@@ -38,6 +38,8 @@ const NUMBER = /[+-]?\d[\d.]*(?:[eE][+-]?\d+)?/g
 /** ONNX Runtime errors may quote sample values, so mask all numbers except those in the ONNX operator's name. */
 export function redactGraphError(error: unknown): string {
   const text = getErrorMessage(error)
+  /* eslint-disable tributary/no-message-parsing -- the message is ONNX Runtime's */
   const operator = OPERATOR.exec(text)?.[0] ?? ''
   return operator + text.slice(operator.length).replaceAll(NUMBER, '…')
+  /* eslint-enable tributary/no-message-parsing -- end of ONNX Runtime's message */
 }

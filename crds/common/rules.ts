@@ -23,7 +23,8 @@ export function rule(expression: string, message: string, options: RuleOptions =
     message,
     ...(value === undefined
       ? {}
-      : { messageExpression: `'"' + ${value} + '": ${message.replaceAll("'", "\\'")}'` }),
+      : // eslint-disable-next-line tributary/no-message-parsing -- only escapes quotes
+        { messageExpression: `'"' + ${value} + '": ${message.replaceAll("'", "\\'")}'` }),
     ...(fieldPath === undefined ? {} : { fieldPath }),
   }
 }

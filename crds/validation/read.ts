@@ -34,6 +34,7 @@ function documentToJs(document: Document, text: string): unknown {
   const [problem] = document.errors
   if (problem?.code === 'RESOURCE_EXHAUSTION') throw new Error('its lists and objects are nested too deeply')
   // Lines after the first are an excerpt of the file.
+  // eslint-disable-next-line tributary/no-message-parsing -- the YAML parser appends an excerpt
   if (problem) throw new Error(`invalid YAML: ${problem.message.replace(/:?\n.*/s, '')}`)
   visit(document, { Map: (_key, { items }) => assertUniqueKeys(items, text) })
   return document.toJS({ maxAliasCount: MAX_ALIASES })

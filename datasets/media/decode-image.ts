@@ -47,6 +47,7 @@ const corrupt = (format: string): MediaError => new MediaError('Corrupt', `trunc
 
 function rejectAs(format: string): (error: unknown) => never {
   return (error) => {
+    // eslint-disable-next-line tributary/no-message-parsing -- libtiff's errors have no code
     if (!String(error).includes('compression support is not configured')) throw corrupt(format)
     throw new MediaError('UnsupportedFormat', `${format} with an unsupported compression; use LZW or Deflate`)
   }

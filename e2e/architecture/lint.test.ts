@@ -27,6 +27,17 @@ const BAD_COMMENTS = {
   'one end for two disabled ranges': `${DISABLE}/* eslint-disable no-var -- a reason */\n${DEBUGGER}export var a = 1\n/* eslint-enable no-debugger, no-var -- a reason */\n`,
 }
 
+const withError = (expression: string): string =>
+  `declare const getErrorMessage: (error: unknown) => string\nexport const a = (error: Error): unknown[] => [getErrorMessage, ${expression}]\n`
+const PARSED_MESSAGES = {
+  'a message that is searched': withError("error.message.includes('full')"),
+  'a message that is matched': withError('/(\\d+) rows/.exec(error.message)'),
+  'a message that is split': withError("getErrorMessage(error).trim().split(': ')"),
+  'a message that is compared': withError("error.message === 'the disk is full'"),
+  'a message that is parsed under another name':
+    "export function a(error: Error): boolean {\n  const text = String(error)\n  return text.startsWith('full')\n}\n",
+}
+
 const REJECTED: readonly (Case & { rule: string })[] = [
   {
     name: 'a floating promise',
@@ -142,6 +153,12 @@ const REJECTED: readonly (Case & { rule: string })[] = [
     file: `operator/comment-${index}.ts`,
     source,
     rule: 'tributary/disable-comments',
+  })),
+  ...Object.entries(PARSED_MESSAGES).map(([name, source], index) => ({
+    name,
+    file: `operator/message-${index}.ts`,
+    source,
+    rule: 'tributary/no-message-parsing',
   })),
   {
     name: 'a disable comment that suppresses nothing',
@@ -284,6 +301,16 @@ const ALLOWED: readonly Case[] = [
     file: 'operator/absent.ts',
     source: `export const a = (x?: { y?: { z?: string } }): string => ${Array.from({ length: 12 }, (_, n) => `(x?.y?.z ?? '${n}')`).join(' + ')}\n`,
   },
+  {
+    name: 'a message that is quoted, or compared with another one or with the empty string',
+    file: 'operator/quoted-message.ts',
+    source: withError("`failed: ${error.message}`, error.message === '', error.message === error.name"),
+  },
+  ...['operator/released-messages.ts', 'operator/message.test.ts'].map((file) => ({
+    name: `a message that is parsed in ${file}`,
+    file,
+    source: PARSED_MESSAGES['a message that is searched'],
+  })),
   {
     name: 'conditional spreads',
     file: 'operator/conditional-spread.ts',

@@ -8,6 +8,7 @@ import { AgentAccessError, type AgentConnection } from '../collector/predictions
 import { MAX_TFLITE_BYTES } from '../server/store/tflite-files.ts'
 import type { ModelName } from '../server/store/verify.ts'
 import { OfferError, type OfferSource } from './offer.ts'
+import { isUnknownPath } from './released-messages.ts'
 
 const TIMEOUT_MS = 30_000
 const MAX_ERROR_BYTES = 64 * 1024
@@ -64,7 +65,7 @@ async function readBody(response: IncomingMessage, limit: number): Promise<Buffe
 
 async function readError(response: IncomingMessage): Promise<string> {
   const text = (await readBody(response, MAX_ERROR_BYTES)).toString()
-  if (text.includes('is not part of this API')) return 'it is too old to provide .tflite files; upgrade it'
+  if (isUnknownPath(text)) return 'it is too old to provide .tflite files; upgrade it'
   try {
     return String((JSON.parse(text) as { error: unknown }).error)
   } catch {

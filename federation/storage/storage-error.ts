@@ -40,6 +40,7 @@ export function explainTlsErrors(fetch: Fetch): Fetch {
     } catch (cause) {
       const { message = '', code } = cause as Partial<NodeJS.ErrnoException>
       const { host } = new URL(url)
+      // eslint-disable-next-line tributary/no-message-parsing -- OpenSSL's cause is only in its message
       if (PLAIN_HTTP.test(message))
         throw new StorageError('PlainHttp', `${host} speaks plain HTTP, not HTTPS`, { cause })
       if (!UNTRUSTED.test(String(code))) throw cause

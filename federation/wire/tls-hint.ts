@@ -7,6 +7,7 @@ const TLS_HINT =
   'this is not the certificate of the hub: a load balancer or proxy on the way must pass TCP through and not end TLS; if the certificate was replaced, restart the hub and this pod'
 
 /** gRPC reports the TLS library's error only as text. */
+// eslint-disable-next-line tributary/no-message-parsing -- gRPC passes on only OpenSSL's message
 export const isCertificateError = (message: string): boolean => NOT_VERIFIED.test(message)
 
 /** Appends the hint to the message of a certificate verification error. Returns the same error object. */

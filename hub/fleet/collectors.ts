@@ -176,6 +176,7 @@ function sumReasons(all: readonly Partial<ByReason>[]): ByReason {
 
 /** Only SourceUnreachable has causes with different remedies. Numbers in a message may change with every report. */
 function getCause({ reason, message }: ReportSummary['problems'][number]): string {
+  // eslint-disable-next-line tributary/no-message-parsing -- the cause is the error of a protocol's library
   return reason === 'SourceUnreachable' ? message.replaceAll(/\d+/g, '') : ''
 }
 

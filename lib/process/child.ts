@@ -93,6 +93,7 @@ async function waitForReply(child: ChildProcess, work: unknown, signal: AbortSig
 }
 
 function toError({ name, message, code }: Reply & { ok: false }, memoryBytes: number): Error {
+  // eslint-disable-next-line tributary/no-message-parsing -- these errors of V8 and ONNX Runtime have no code
   if (OUT_OF_MEMORY.test(message)) return outOfMemoryError(memoryBytes, message)
   return Object.assign(new Error(message), { name, ...(code !== undefined && { code }) })
 }

@@ -42,6 +42,7 @@ export async function readPrograms(folder: string): Promise<Program[]> {
   try {
     content = parse(text, { logLevel: 'error' })
   } catch (error) {
+    // eslint-disable-next-line tributary/no-message-parsing -- the YAML parser appends an excerpt
     throw toError([getErrorMessage(error).replace(/:?\n.*/s, '')])
   }
   const { data, error } = RunFile.safeParse(content ?? {}, { reportInput: true })

@@ -40,5 +40,6 @@ export class Rejections {
 /** Admission returns 403 and validation 400 or 422. A webhook may return any code; one that is down causes 500. */
 function isRejection(error: unknown): error is ApiError {
   if (!(error instanceof ApiError)) return false
+  // eslint-disable-next-line tributary/no-message-parsing -- the API server gives this cause only in its message
   return [400, 403, 422].includes(error.status) || /admission webhook|calling webhook/.test(error.message)
 }

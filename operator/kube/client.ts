@@ -147,6 +147,7 @@ async function apply<T extends KubeObject>(
 
 /** The server answers 422 if an applied UID differs from the object's. We treat that as a failed precondition. */
 function isApplyUidMismatch({ status, message }: ApiError): boolean {
+  // eslint-disable-next-line tributary/no-message-parsing -- the API server gives this cause only in its message
   return status === 422 && message.includes('metadata.uid: Invalid value')
 }
 
@@ -220,6 +221,7 @@ async function deleteObject(
 
 /** The name now belongs to a different object, so the object that we meant to delete is already gone. */
 function isDeleteUidMismatch(error: ApiError): boolean {
+  // eslint-disable-next-line tributary/no-message-parsing -- the API server gives this cause only in its message
   return error.isConflict && /\bUID in (the )?precondition\b/.test(error.message)
 }
 

@@ -39,6 +39,7 @@ export async function ensureDeclaredStatus<Status extends object>(
 
 function listUndeclared(error: unknown): string[] {
   if (!(error instanceof ApiError)) return []
+  // eslint-disable-next-line tributary/no-message-parsing -- the API server names the fields only in its message
   return [...error.message.matchAll(UNDECLARED)].map(([, path = '']) => path.replaceAll(LIST_INDEX, ''))
 }
 

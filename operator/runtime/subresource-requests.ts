@@ -25,6 +25,7 @@ export function getSubresourcePath({ resource, subresource, query, ...ref }: Sub
 
 /** The API server answers for a missing group in plain text, or with a Status that names no object. */
 export function isApiMissing({ status, reason, message }: ApiError): boolean {
+  // eslint-disable-next-line tributary/no-message-parsing -- the API server gives this cause only in its message
   return status === 404 && (reason === 'Http404' || message.endsWith('could not find the requested resource'))
 }
 
@@ -35,6 +36,7 @@ export function explainApiError(error: ApiError): string {
   if (error.status === 503 && ['Http503', 'ServiceUnavailable'].includes(error.reason))
     return `${API_UNAVAILABLE} (${detail})`
   if (error.status === 401) return `the API server did not accept the kubeconfig's credentials: ${detail}`
+  // eslint-disable-next-line tributary/no-message-parsing -- the API server names the forbidden group in its message
   if (error.status === 403 && detail.includes(API_GROUP))
     return `${detail}; push and pull need the role edit in the namespace, and versions and nodes need view`
   return detail

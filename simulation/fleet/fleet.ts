@@ -177,6 +177,7 @@ function parseYaml(source: string): unknown {
   try {
     return parse(source, { maxAliasCount: 10 })
   } catch (error) {
+    // eslint-disable-next-line tributary/no-message-parsing -- the YAML parser appends an excerpt
     const [line = ''] = getErrorMessage(error).split('\n')
     throw new FleetError(`${FLEET_FILE}: ${line.replace(/:$/, '')}`)
   }

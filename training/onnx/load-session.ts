@@ -28,6 +28,7 @@ const FAILED_NODE = /^.* running (\w+) node\. Name:'([^']*)' Status Message: (?:
 /** Formats an ONNX Runtime error without its C++ source location. */
 export function formatOrtError(error: unknown): string {
   const message = getErrorMessage(error)
+  // eslint-disable-next-line tributary/no-message-parsing -- the message is ONNX Runtime's
   const text = message.replace(FAILED_NODE, 'node "$2" ($1): ').trim()
   return text.length > 500 ? `${text.slice(0, 200)} ... ${text.slice(-295)}` : text
 }

@@ -96,6 +96,7 @@ function explainConnection(server: string, cause: unknown): MlflowError {
     )
   if (UNTRUSTED.test(code))
     return fail("no trusted CA signed its certificate; set MLFLOW_TRACKING_SERVER_CERT_PATH to the CA's file")
+  // eslint-disable-next-line tributary/no-message-parsing -- OpenSSL's cause is only in its message
   if (/wrong version number|packet length too long/.test(message))
     return fail('it speaks plain HTTP; use http://')
   if (code.includes('CERTIFICATE_REQUIRED'))

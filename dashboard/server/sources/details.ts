@@ -25,9 +25,9 @@ async function load(reader: DetailReader, request: DetailRequest): Promise<Detai
       data: await (subresource === 'nodes' ? reader.nodes(plural, ref, query) : reader.versions(ref, query)),
     }
   } catch (error) {
-    const message = getErrorMessage(error).replace(/\.$/, '')
-    return {
-      unavailable: `${message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1))}.`,
-    }
+    return { unavailable: toSentence(getErrorMessage(error)) }
   }
 }
+
+const toSentence = (text: string): string =>
+  `${text.replace(/\.$/, '').replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase())}.`

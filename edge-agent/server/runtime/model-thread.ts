@@ -156,6 +156,7 @@ export class ModelThread {
     const body = { kind: 'run', inputs, outputs } as const
     const reply = await this.#enqueue({ body, timeoutMs: this.#limits.inferenceMs, isOrdinary }, options)
     const toError = ({ message }: { message: string }) =>
+      // eslint-disable-next-line tributary/no-message-parsing -- ONNX Runtime's errors have no code
       new InferenceError('failed', message, isOrdinary || !OUT_OF_MEMORY.test(message))
     return expectReply(reply, 'ran', toError).outputs
   }

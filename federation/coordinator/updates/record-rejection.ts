@@ -53,6 +53,7 @@ export async function recordRejection(
 
 /** The message quotes the node's headers, and ends up in terminals. */
 function sanitize({ plan }: Campaign, message: string): string {
+  // eslint-disable-next-line tributary/no-message-parsing -- only replaces unprintable characters
   const printable = message.slice(0, MAX_MESSAGE_LENGTH).replace(/[^ -~±]/g, '?')
   // With the digest of an update, anyone could test a guess about the node's data.
   return getGuarantee(plan) ? printable.replace(/sha256:[0-9a-f]+/g, '(digest withheld)') : printable

@@ -41,6 +41,6 @@ export function formatKeyReport(key: string): string {
   return `tributary-identity-v1:${key}`
 }
 
-export function parseKeyReport(message: string): string | undefined {
-  return /^tributary-identity-v1:([\w-]{43})$/.exec(message)?.[1]
+export function parseKeyReport(report: string): string | undefined {
+  return /^tributary-identity-v1:([\w-]{43})$/.exec(report)?.[1]
 }

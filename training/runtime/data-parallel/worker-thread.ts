@@ -26,8 +26,8 @@ async function serve(port: MessagePort, { graph, manifest, memory }: ShardSettin
     toFailure: (error) => ({ message: String(error) }),
   })
   await new Promise<void>((resolve) =>
-    port.on('message', (message) => {
-      if (message === 'close') resolve()
+    port.on('message', (command) => {
+      if (command === 'close') resolve()
     }),
   )
   // Closing the port lets the worker exit. If `shard.close` rejects, the parent gets an `error` event.

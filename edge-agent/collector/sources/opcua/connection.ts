@@ -97,6 +97,7 @@ export abstract class OpcUaConnection extends ReconnectingClient<OpcUaOptions> {
 }
 
 export function getFirstLine(error: unknown): string {
+  // eslint-disable-next-line tributary/no-message-parsing -- node-opcua appends lines of details
   return getErrorMessage(error).split('\n')[0] ?? ''
 }
 
