@@ -2,46 +2,10 @@
 // that follow the specification in kernels.ts. Each implementation's test file calls testKernels.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type ElementwiseProgram, INSTRUCTION_WORDS, OPERATIONS } from './elementwise.ts'
-import { GRAM_BLOCK, medianRange, type Kernels } from './kernels.ts'
-
-const f32 = (...values: number[]): Float32Array => Float32Array.from(values)
-const f64 = (...values: number[]): Float64Array => Float64Array.from(values)
-
-/** Bitwise equality, so +0 and −0 differ. */
-export function sameBits(a: ArrayBufferView, b: ArrayBufferView): boolean {
-  const bytes = (v: ArrayBufferView): Buffer => Buffer.from(v.buffer, v.byteOffset, v.byteLength)
-  return bytes(a).equals(bytes(b))
-}
-
-/** Values that expose a wrong summation order, flushed denormals or a fused multiply-add. */
-const value = fc.oneof(
-  fc.float({ noNaN: true, noDefaultInfinity: true }),
-  fc.constantFrom(0, -0, 1, -1, 1e-45, -1e-45, 3.4e38, -3.4e38, 1e-30, 16777216, 0.1).map(Math.fround),
-  fc.integer({ min: -3, max: 3 }),
-)
-
-interface Updates {
-  readonly updates: Float32Array[]
-  readonly length: number
-}
-
-const arbitraryUpdates = (maximum: number): fc.Arbitrary<Updates> =>
-  fc
-    .tuple(fc.integer({ min: 1, max: maximum }), fc.integer({ min: 0, max: 70 }))
-    .chain(([n, length]) =>
-      fc
-        .array(fc.array(value, { minLength: length, maxLength: length }), { minLength: n, maxLength: n })
-        .map((rows) => ({ length, updates: rows.map((row) => Float32Array.from(row)) })),
-    )
-
-function column({ updates }: Updates, i: number): number[] {
-  return updates.map((update) => update[i]!).sort((a, b) => a - b)
-}
-
-function mean(values: readonly number[]): number {
-  return values.reduce((sum, one) => sum + one, 0) / values.length
-}
+import { testElementwise } from './elementwise.case.ts'
+import { GRAM_BLOCK, type Kernels } from './kernels.ts'
+import { testSorted } from './sorted.case.ts'
+import { arbitraryUpdates, f32, f64, sameBits, type Updates, value } from './testing/values.ts'
 
 export function testKernels(name: string, kernels: Kernels): void {
   describe(`kernels (${name})`, () => {
@@ -156,89 +120,6 @@ function testGram(kernels: Kernels): void {
   })
 }
 
-function testSorted(kernels: Kernels): void {
-  describe('sortedMean', () => {
-    it.each([
-      { name: 'the median of an odd number of values', range: medianRange(3), want: [2, 0] },
-      { name: 'the minimum', range: { lo: 0, hi: 1 }, want: [1, -7] },
-      { name: 'the mean of all values', range: { lo: 0, hi: 3 }, want: [4, -2] },
-      { name: 'the mean of the two largest values', range: { lo: 1, hi: 3 }, want: [5.5, 0.5] },
-    ])('returns $name', ({ range, want }) => {
-      const out = new Float32Array(2)
-      kernels.sortedMean(out, [f32(9, 1), f32(1, 0), f32(2, -7)], range)
-      expect([...out]).toEqual(want)
-    })
-
-    it('matches a naive float64 implementation for any number of updates and any range', () => {
-      fc.assert(
-        fc.property(arbitraryUpdates(40), fc.nat(39), fc.nat(39), (input, a, b) => {
-          const n = input.updates.length
-          const lo = Math.min(a % n, b % n)
-          const hi = Math.max(a % n, b % n) + 1
-          const want = Float32Array.from({ length: input.length }, (_, i) =>
-            mean(column(input, i).slice(lo, hi)),
-          )
-          const got = new Float32Array(input.length)
-          kernels.sortedMean(got, input.updates, { lo, hi })
-          expect(sameBits(got, want)).toBe(true)
-        }),
-        { numRuns: 300 },
-      )
-    })
-  })
-
-  describe('meanAroundMedian', () => {
-    it.each([
-      { name: 'drops the value farthest from the median', values: [0, 1, 2, 3, 100], count: 3, want: 2 },
-      { name: 'drops the larger of two equidistant values', values: [0, 2, 4], count: 2, want: 1 },
-      {
-        name: 'uses the mean of the two middle values as the median of an even count',
-        values: [0, 1, 3, 9],
-        count: 2,
-        want: 2,
-      },
-      {
-        name: 'averages all values when count equals the number of updates',
-        values: [5, 1, 3],
-        count: 3,
-        want: 3,
-      },
-      { name: 'returns the median when count is 1', values: [5, 1, 3], count: 1, want: 3 },
-    ])('$name', ({ values, count, want }) => {
-      const out = new Float32Array(1)
-      kernels.meanAroundMedian(
-        out,
-        values.map((one) => f32(one)),
-        count,
-      )
-      expect([...out]).toEqual([want])
-    })
-
-    it('matches a naive implementation for any number of updates and any value of `count`', () => {
-      fc.assert(
-        fc.property(arbitraryUpdates(40), fc.nat(39), (input, a) => {
-          const n = input.updates.length
-          const count = (a % n) + 1
-          const want = Float32Array.from({ length: input.length }, (_, i) => {
-            const sorted = column(input, i)
-            const { lo, hi } = medianRange(n)
-            const median = mean(sorted.slice(lo, hi))
-            while (sorted.length > count) {
-              if (median - sorted[0]! > sorted.at(-1)! - median) sorted.shift()
-              else sorted.pop()
-            }
-            return mean(sorted)
-          })
-          const got = new Float32Array(input.length)
-          kernels.meanAroundMedian(got, input.updates, count)
-          expect(sameBits(got, want)).toBe(true)
-        }),
-        { numRuns: 300 },
-      )
-    })
-  })
-}
-
 function testSquares(kernels: Kernels): void {
   describe('addSquares', () => {
     it('adds the square of each element to the lane for the index of that element', () => {
@@ -273,81 +154,6 @@ function testSquares(kernels: Kernels): void {
       expect(Number.isFinite(lanes[1])).toBe(false)
     })
   })
-}
-
-/** Operand slots: three vectors, two registers, two scalars. */
-const operand = fc.integer({ min: -2, max: 4 })
-const instruction = fc.tuple(fc.nat(OPERATIONS.length - 1), fc.nat(4), operand, operand)
-
-function testElementwise(kernels: Kernels): void {
-  describe('runElementwise', () => {
-    // Computes first = sqrt((first + second) * scalar) and leaves the second vector unchanged.
-    const program: ElementwiseProgram = {
-      vectors: 2,
-      registers: 1,
-      scalars: 1,
-      code: Int32Array.of(0, 2, 0, 1, 2, 2, 2, -1, 4, 0, 2, 2),
-    }
-
-    it('runs the instructions for each element', () => {
-      const [first, second] = [f32(1, 2, 3), f32(7, 6, 15)]
-      kernels.runElementwise(program, f32(2), [first, second], 1)
-      expect([...first]).toEqual([4, 4, 6])
-      expect([...second]).toEqual([7, 6, 15])
-    })
-
-    it('computes every operation correctly and rounds to float32 after each instruction', () => {
-      const programs = fc.array(instruction, { minLength: 1, maxLength: 12 })
-      fc.assert(
-        fc.property(programs, fc.array(fc.tuple(value, value, value), { maxLength: 9 }), (code, rows) => {
-          const vectors = [0, 1, 2].map((k) => Float32Array.from(rows, (row) => row[k]!))
-          const scalars = f32(0.1, -3)
-          // Initialize the registers, because some implementations do not zero them.
-          const starts = [3, 4].map((register) => [OPERATIONS.indexOf('Copy'), register, -1, -1])
-          const numbers = Int32Array.from([...starts, ...code].flat())
-          const want = rows.map((row) => evaluateElement(numbers, [...row], scalars))
-          kernels.runElementwise({ vectors: 3, registers: 2, scalars: 2, code: numbers }, scalars, vectors, 1)
-          for (const [k, vector] of vectors.entries()) expect([...vector]).toEqual(want.map((row) => row[k]))
-        }),
-      )
-    })
-
-    it.each([1, 511, 2049, 70_000, 200_001])(
-      'gives identical results for %d elements with any number of threads',
-      (length) => {
-        const run = (threads: number): Float32Array => {
-          const vectors = [1, 2].map((k) => Float32Array.from({ length }, (_, i) => Math.cos(i * k) + 1))
-          kernels.runElementwise(program, f32(0.3), vectors, threads)
-          return vectors[0]!
-        }
-        const want = Float32Array.from({ length }, (_, i) => {
-          const [a, b] = [Math.fround(Math.cos(i) + 1), Math.fround(Math.cos(i * 2) + 1)]
-          return Math.sqrt(Math.fround(Math.fround(a + b) * Math.fround(0.3)))
-        })
-        for (const threads of [1, 2, 3]) expect(sameBits(run(threads), want)).toBe(true)
-      },
-    )
-  })
-}
-
-function evaluateElement(code: Int32Array, vectors: number[], scalars: Float32Array): number[] {
-  const places = [...vectors, 0, 0]
-  const at = (place: number): number => (place < 0 ? scalars[-1 - place]! : places[place]!)
-  for (let i = 0; i < code.length; i += INSTRUCTION_WORDS) {
-    const [a, b] = [at(code[i + 2]!), at(code[i + 3]!)]
-    const results = [
-      a + b,
-      a - b,
-      a * b,
-      a / b,
-      Math.sqrt(a),
-      a > 0 ? a : 0,
-      Number(a > 0) - Number(a < 0),
-      a,
-    ]
-    places[code[i + 1]!] = Math.fround(results[code[i]!]!)
-  }
-  return places.slice(0, vectors.length)
 }
 
 function testMean(kernels: Kernels): void {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { sameBits } from '#kernels/kernels.case.ts'
+import { sameBits } from '#kernels/testing/values.ts'
 import { GRAM_BLOCK } from '#kernels/kernels.ts'
 import { measureGeometry } from './measure.ts'
 import { inMemory, Sources } from './reader.ts'
