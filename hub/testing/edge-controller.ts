@@ -61,6 +61,7 @@ export class TestEdgeController {
       certificate = scenario.test.authority,
       supportsTrainers = true,
       supportsProtection = true,
+      revision = undefined as number | undefined,
     } = {},
   ) {
     this.zone = zone
@@ -85,6 +86,7 @@ export class TestEdgeController {
       certificate,
       supportsTrainers,
       supportsProtection,
+      revision,
     }
     this.send({ kind: { $case: 'hello', value: hello } })
   }
