@@ -8,7 +8,7 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 # T limits a target to a directory or a file: make test T=operator/kube, make lint T=federation/wire.
 T ?=
 FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent local simulation insights dashboard cli charts build e2e examples bench)
-GENERATED := version crds wire chart cli openapi
+GENERATED := version crds wire chart cli openapi capabilities
 LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
 SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
@@ -125,6 +125,9 @@ generate-cli: deps
 generate-openapi: deps
 	node build/openapi/main.ts
 	oxfmt docs/reference/twins.openapi.json
+
+generate-capabilities: deps
+	node e2e/compatibility/capabilities/main.ts
 
 verify-%: deps
 	node build/test-runner/verify.ts $*

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 
 import { Registry, collectDefaultMetrics } from 'prom-client'
 
+import { announce } from '#federation/capabilities/capabilities.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
 import { CrashJournal } from '#lib/process/crash-journal.ts'
 import { type HealthServer, startHealthServer } from '#federation/coordinator/server/health.ts'
@@ -61,8 +62,7 @@ export async function runAggregation(options: AggregateOptions): Promise<string>
       softwareVersion,
       address,
       certificate,
-      supportsTrainers: true,
-      supportsProtection: true,
+      ...announce('AggregatorHello'),
       revision: NEWEST_REVISION,
     })
     const deletion = waitForDeletion([getCertificateDir(stateFolder)], stopSignal)

@@ -3,6 +3,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { CrashJournal } from '#lib/process/crash-journal.ts'
+import { announce } from '#federation/capabilities/capabilities.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
@@ -190,8 +191,8 @@ function createListener(
         campaign,
         softwareVersion,
         round,
-        runsTasks: true,
-        ...(trainerFolder !== undefined && { hasTrainer: true }),
+        ...announce('ParticipantHello'),
+        ...(trainerFolder === undefined && { hasTrainer: undefined }),
         ...(hasSeenController() && { kept: resender.listKept() }),
       }
     },

@@ -1,4 +1,5 @@
 // Builds the campaign state for the operator. The state is rebuilt on every request; results/ has the stored parts.
+import { announce } from '#federation/capabilities/capabilities.ts'
 import { getProtection } from '#federation/coordinator/plan/protection.ts'
 import { serializeProtection } from '#federation/privacy/settings.ts'
 import {
@@ -78,9 +79,7 @@ export function buildCampaignState(campaign: Campaign, published: Published | un
     ...describeCompilation(campaign),
     awaitedPermit: getAwaitedPermit(campaign),
     revision: campaign.plan.revision ?? 0,
-    supportsTasks: true,
-    supportsProtection: true,
-    supportsTrainers: true,
+    ...announce('CampaignState'),
   })
 }
 
@@ -140,9 +139,7 @@ export function unknownCampaign(uid: string): CampaignState {
     survey: undefined,
     problem: '',
     revision: NEWEST_REVISION,
-    supportsTasks: true,
-    supportsTrainers: true,
-    supportsProtection: true,
+    ...announce('CampaignState'),
   }
 }
 

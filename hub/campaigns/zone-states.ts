@@ -1,4 +1,5 @@
 // Builds the edge controller states reported to the operator, one short entry per zone.
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { TierState } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { isProtected } from '#federation/coordinator/plan/protection.ts'
@@ -7,17 +8,6 @@ import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
 import { formatList } from '#lib/text/shorten.ts'
 
 const MAX_NAMED_NODES = 5
-
-const LACKS_PROTECTION = {
-  problemReason: 'ProtectionNotSupported',
-  problemMessage:
-    "the edge controller's release cannot enforce clipping, maxSamples or privacy settings, so the zone's nodes use the hub: upgrade the edge image",
-}
-const LACKS_TRAINERS = {
-  problemReason: 'TrainerNotSupported',
-  problemMessage:
-    "the edge controller's release cannot run a container trainer's campaign, so the zone's nodes use the hub: upgrade the edge image",
-}
 
 export function buildZoneStates(campaign: Campaign): TierState[] {
   return campaign.plan.tiers.map((zone) => buildZoneState(campaign, zone))
@@ -32,7 +22,8 @@ function buildZoneState(campaign: Campaign, zone: PlannedZone): TierState {
   const round = current?.number ?? 0
   const states = report?.round === round ? [...report.participants.values()] : []
   const received = states.filter(({ updateAccepted }) => updateAccepted)
-  const outdated = isProtected(plan) ? LACKS_PROTECTION : LACKS_TRAINERS
+  const { reason, message } = CAPABILITIES[isProtected(plan) ? 'protection' : 'trainers'].controller.failure
+  const outdated = { problemReason: reason, problemMessage: message }
   return {
     name,
     epoch,

@@ -1,4 +1,5 @@
 // Describes a model to the operator. Pure.
+import { announce } from '#federation/capabilities/capabilities.ts'
 import { MAX_IMPORTS } from '#federation/artifact/origin.ts'
 import { summarizePrivacy } from '#federation/artifact/privacy.ts'
 import { limitFailureMessages } from '#federation/coordinator/nodes/failure-messages.ts'
@@ -17,7 +18,7 @@ import { getSourceState } from './imports/source-state.ts'
 import type { Model } from './stored-model.ts'
 
 const MAX_VERSIONS_SHOWN = 20
-const SUPPORTED = { supportsThreads: true, supportsLabelSettings: true, supportsImports: true }
+const SUPPORTED = announce('ModelState')
 const AWAITING_PUSH = {
   reason: 'AwaitingPush',
   message: 'the model has no file yet: set spec.source, or run kubectl tributary push',

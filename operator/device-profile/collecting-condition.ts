@@ -1,6 +1,7 @@
 // Computes the Collecting condition: whether a profile's sensors deliver readings and, if not, why.
 import type { Sensor } from '#crds/device-profile/sensors.ts'
 import { profileProblem, type Reason } from '#crds/problems/problems.ts'
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
 import type { ConditionState } from '../runtime/conditions.ts'
@@ -53,10 +54,7 @@ function evaluateReports(
   const { hub } = collection
   if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
   const { state } = hub
-  if (!state) {
-    const message = 'the hub runs an older release that does not support collector reports'
-    return { status: 'Unknown', reason: 'HubOutdated', message }
-  }
+  if (!state) return CAPABILITIES.collectors.hub.condition
   const problem = checkReportedProblems(state)
   if (problem) return problem
   const expected = countExpectedCollectors(nodes, collection)

@@ -1,6 +1,7 @@
 // Computes the ModelsOffered condition: whether the nodes announce their models to microcontrollers and, if not, why.
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import { profileProblem, type Reason } from '#crds/problems/problems.ts'
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
@@ -46,10 +47,7 @@ function evaluateReports(
   state: CollectionState | undefined,
   expected: number,
 ): ConditionState {
-  if (!state || (state.collectors > 0 && !state.offers)) {
-    const message = 'the hub runs an older release that does not report offers'
-    return { status: 'Unknown', reason: 'HubOutdated', message }
-  }
+  if (!state || (state.collectors > 0 && !state.offers)) return CAPABILITIES.offers.hub.condition
   const { problems = [], complete = 0 } = state.offers ?? {}
   const progress = `${complete} of ${expected} nodes announce all models`
   const [first] = problems

@@ -2,6 +2,7 @@
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import { type ReportedDataset, listReports } from '#crds/device-profile/twins.ts'
 import { profileProblem, type Reason } from '#crds/problems/problems.ts'
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { TwinsState } from '#federation/wire/generated/tributary.ts'
 import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
 import { matchesSelector } from '../runtime/selector.ts'
@@ -39,12 +40,8 @@ export function evaluateReporting(
   if (failure) return failure
   if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
   const twins = hub.state?.twins
-  if (twins) return checkProblems(profile, twins) ?? evaluateTwins(profile, twins, { nodes, expected })
-  return {
-    status: 'Unknown',
-    reason: 'HubOutdated',
-    message: 'the hub runs an older release that keeps no twins',
-  }
+  if (!twins) return CAPABILITIES.twins.hub.condition
+  return checkProblems(profile, twins) ?? evaluateTwins(profile, twins, { nodes, expected })
 }
 
 function checkReports(

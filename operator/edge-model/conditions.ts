@@ -1,4 +1,5 @@
 // Computes an EdgeModel's conditions and phase from the hub's state and the state of the agent pods.
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
 import { findReason, modelProblem } from '#crds/problems/problems.ts'
@@ -98,7 +99,8 @@ function evaluateRolledOut(observed: Observation, rollout: AgentSummary | undefi
   if (!model.spec.serving) return { status: 'True', ...modelProblem('NotServed') }
   const staged = getStagedRollout(observed)
   if (staged) return evaluateBlockedStep(observed, staged) ?? evaluateStagedRollout(staged)
-  return isHubOutdated(observed) ? HUB_OUTDATED : evaluateAgents(rollout, rollout.latest.version)
+  if (isHubOutdated(observed)) return CAPABILITIES.rollouts.hub.condition
+  return evaluateAgents(rollout, rollout.latest.version)
 }
 
 function evaluateAgents({ behind, serving }: AgentSummary, version: number): ConditionState {
@@ -114,13 +116,6 @@ function evaluateAgents({ behind, serving }: AgentSummary, version: number): Con
   if (hasOnlyReasons([...BENIGN_REASONS, 'NoAgent']))
     return { status: 'False', reason: 'RollingOut', message: count }
   return { status: 'False', ...modelProblem('AgentsFailing', count) }
-}
-
-const HUB_OUTDATED: ConditionState = {
-  status: 'Unknown',
-  reason: 'HubOutdated',
-  message:
-    'the hub runs an older release that does not support spec.rollout: upgrade it; no version is published until then',
 }
 
 /** Ignores offline nodes. Returns Unknown if an agent on a Ready node is disconnected, as it may have crashed. */

@@ -1,5 +1,6 @@
 // Serializes an EdgeModel's inputs and outputs for the hub. The value is immutable once applied, so the same spec must
 // produce the same JSON in every release.
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
 import type { PlannedData } from '#training/data/data.ts'
@@ -25,7 +26,7 @@ export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inpu
 /** Lists the fields that the hub would ignore. It admits a model only once, so an upgrade would not apply them either. */
 export function listUnsupportedSettings({ hub, model }: Pick<Observation, 'hub' | 'model'>): string[] {
   const sourceFields = listUnsupportedSourceFields({ hub, model })
-  if (hub.kind !== 'known' || hub.state.supportsLabelSettings) return sourceFields
+  if (hub.kind !== 'known' || CAPABILITIES.labelSettings.hub.has(hub.state)) return sourceFields
   const data = serializeDataSpec(model.spec)
   return [...sourceFields, ...(data === '' ? [] : listNewerSettings(JSON.parse(data) as PlannedData))]
 }

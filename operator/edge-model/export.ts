@@ -1,6 +1,7 @@
 // Handles spec.publishTo: builds the hub's export plan and the Published condition. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { PlaceState, PublishingPlan } from '#federation/wire/generated/tributary.ts'
 import {
   type ConditionInput,
@@ -41,7 +42,9 @@ function evaluatePublished(observed: Observation): ConditionState {
   if (hub.kind === 'unreachable') return hubUnreachable(hub.message)
   if (isExportUnacknowledged(observed)) {
     const wasPlanSent = model.status?.observedGeneration === model.generation
-    return wasPlanSent ? HUB_OUTDATED : { status: 'False', ...modelProblem('Publishing') }
+    return wasPlanSent
+      ? CAPABILITIES.exports.hub.condition
+      : { status: 'False', ...modelProblem('Publishing') }
   }
   const { places } = hub.state
   const failed = places.find(({ reason }) => reason !== '')
@@ -60,9 +63,3 @@ function evaluatePublished(observed: Observation): ConditionState {
 
 /** A newer hub may send other reasons. */
 const KNOWN_FAILURES = ['CredentialsMissing', 'PublishDenied', 'VersionTaken'] as const
-
-const HUB_OUTDATED: ConditionState = {
-  status: 'Unknown',
-  reason: 'HubOutdated',
-  message: 'the hub runs an older release that does not support spec.publishTo: upgrade it',
-}

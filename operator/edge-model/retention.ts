@@ -1,5 +1,6 @@
 // Reports the effect of spec.revisionHistoryLimit, and warns before the hub's volume is full. Pure.
 import { modelProblem } from '#crds/problems/problems.ts'
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { RetentionState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
@@ -22,11 +23,7 @@ export function buildRetentionConditions({
 }
 
 function evaluateLimit(limit: number, retention: RetentionState | undefined): ConditionState {
-  if (!retention) {
-    const message =
-      'the hub runs an older release that does not support spec.revisionHistoryLimit: upgrade it'
-    return { status: 'False', reason: 'HubOutdated', message }
-  }
+  if (!retention) return CAPABILITIES.retention.hub.condition
   const { stored, pruned } = retention
   return { status: 'True', ...modelProblem('HistoryLimited', stored, pruned, stored - limit - 1) }
 }

@@ -2,6 +2,7 @@
 import { formatList } from '#lib/text/shorten.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import type { NodeView } from '../runtime/types.ts'
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from './types.ts'
 import { hasWeightsOnly, needsPredictions } from './weights-only.ts'
@@ -22,10 +23,7 @@ export function buildThreadsConditions(
 }
 
 function evaluateThreads(wanted: number, state: ModelState, serving: readonly NodeView[]): ConditionState {
-  if (!state.supportsThreads && wanted > 1) {
-    const message = 'the hub runs an older release that does not support spec.serving.threads: upgrade it'
-    return { status: 'False', reason: 'HubOutdated', message }
-  }
+  if (wanted > 1 && !CAPABILITIES.threads.hub.has(state)) return CAPABILITIES.threads.hub.condition
   const names = new Set(serving.map(({ name }) => name))
   const loaded = state.agents.filter(({ node, version }) => version > 0 && names.has(node))
   // An older agent reports no threads, and has one.

@@ -1,5 +1,6 @@
 // Reports what became of spec.source once the model has versions. None of this affects Ready. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import { getSourceId } from '#federation/artifact/origin.ts'
 import { ModelState_Phase as Phase, type SourceState } from '#federation/wire/generated/tributary.ts'
 import type { ModelHistory } from '#federation/wire/reports/model-history.ts'
@@ -26,7 +27,7 @@ const IMPORTING: ConditionState = {
 
 /** Lists what a hub of 0.2.0 or older would ignore, or reject for good. */
 export function listUnsupportedSourceFields({ hub, model }: ModelView): string[] {
-  if (hub.kind !== 'known' || hub.state.supportsImports) return []
+  if (hub.kind !== 'known' || CAPABILITIES.imports.hub.has(hub.state)) return []
   const { source, promotion } = model.spec
   if (!source) return ['a model without spec.source']
   const { storageUri, digest } = source
@@ -45,7 +46,7 @@ export function buildSourceStatus({ hub, model }: ModelView): Pick<EdgeModelStat
   if (hub.kind !== 'known' || hub.state.phase === Phase.UNKNOWN) return {}
   const { source } = model.spec
   // An older hub does not say which source it has, so the status remembers it.
-  if (!hub.state.supportsImports) {
+  if (!CAPABILITIES.imports.hub.has(hub.state)) {
     const kept = model.status?.source ?? (source && { id: getSourceId(source) })
     return kept ? { source: kept } : {}
   }
@@ -64,7 +65,7 @@ export function buildSourceConditions(observed: ModelView, hasState: boolean): C
     const last = model.status?.conditions?.find(({ type }) => type === TYPE)
     return last ? [{ ...toCondition(last), type: TYPE }] : []
   }
-  if (!hub.state.supportsImports || hub.state.versions.length === 0) return []
+  if (!CAPABILITIES.imports.hub.has(hub.state) || hub.state.versions.length === 0) return []
   const state = findSourceState(observed)
   return [{ ...(state ? toCondition(state) : IMPORTING), type: TYPE }]
 }

@@ -1,5 +1,8 @@
-// Finds the fields of a campaign that must never reach a hub which does not announce support for them. Pure.
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+// Finds the fields of a campaign that the hub's release would ignore or misread. Pure.
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getContainerTrainer, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { CAPABILITIES, type Capability } from '#federation/capabilities/capabilities.ts'
+import { MEAN_METRICS } from '#federation/metrics/settings.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
 import type { Observation } from './types.ts'
 
@@ -8,25 +11,46 @@ export function getRevision({ hub }: Pick<Observation, 'hub'>): number {
   return hub.kind === 'known' && hub.state.known ? (hub.state.revision ?? 0) : NEWEST_REVISION
 }
 
-export function listUnsupportedProtections({ hub, campaign: { spec } }: Observation): string[] {
-  if (hub.kind !== 'known') return []
-  const { supportsProtection, known, revision } = hub.state
-  // A hub of 0.3.0 may finish its Rows campaigns, but would reject the settings of a new one.
-  const lacksRows = spec.privacy?.guarantee?.type === 'Rows' && !known && revision === undefined
-  if (supportsProtection) return lacksRows ? ['spec.privacy.guarantee'] : []
-  const { clipping, maxSamples } = spec.aggregation
-  const fields = {
-    'aggregation.clipping': clipping,
-    'aggregation.maxSamples': maxSamples,
-    privacy: spec.privacy,
+type Uses = Record<string, (spec: FederatedRoundSpec) => boolean>
+
+/** The fields that need each capability. */
+const FIELDS = {
+  tasks: {
+    'task.type': (spec) => !isTrainingSpec(spec),
+    'training.loss.type': ({ training }) => training?.loss?.type === 'Model',
+    'training.classWeights': ({ training }) => training?.classWeights === 'SquareRoot',
+    'training.augmentation': ({ training }) => training?.augmentation !== undefined,
+    'evaluation.metrics': ({ evaluation }) => evaluation.metrics !== undefined,
+    'evaluation.split': ({ evaluation }) => evaluation.split === 'Stratified',
+    'until.metric': ({ until }) => until !== undefined && !MEAN_METRICS.some((name) => name === until.metric),
+    'until.patience': ({ until }) => until?.patience !== undefined,
+    publish: ({ publish }) => publish === 'BestRound',
+  },
+  protection: {
+    'aggregation.clipping': ({ aggregation }) => aggregation.clipping !== undefined,
+    'aggregation.maxSamples': ({ aggregation }) => aggregation.maxSamples !== undefined,
+    privacy: ({ privacy }) => privacy !== undefined,
+  },
+  independentRows: { 'privacy.guarantee': ({ privacy }) => privacy?.guarantee?.type === 'Rows' },
+  trainers: { trainer: (spec) => getContainerTrainer(spec) !== undefined },
+} satisfies Partial<Record<Capability, Uses>>
+
+/** Returns the fields that need the first of these capabilities that the campaign uses and the hub lacks. */
+export function listUnsupported(
+  { hub, campaign }: Observation,
+  ...needed: (keyof typeof FIELDS)[]
+): string[] {
+  for (const capability of needed) {
+    if (hub.kind !== 'known' || CAPABILITIES[capability].hub.has(hub.state)) continue
+    const used = Object.entries<Uses[string]>(FIELDS[capability]).filter(([, isUsed]) =>
+      isUsed(campaign.spec),
+    )
+    if (used.length > 0) return used.map(([field]) => `spec.${field}`)
   }
-  return Object.entries(fields).flatMap(([field, value]) => (value === undefined ? [] : [`spec.${field}`]))
+  return []
 }
 
 /** Such a hub must get no plan. */
 export function isHubTooOld(observed: Observation): boolean {
-  const { hub, campaign } = observed
-  const lacksTrainers =
-    hub.kind === 'known' && !hub.state.supportsTrainers && getContainerTrainer(campaign.spec) !== undefined
-  return lacksTrainers || listUnsupportedProtections(observed).length > 0
+  return listUnsupported(observed, 'protection', 'independentRows', 'trainers').length > 0
 }

@@ -27,8 +27,8 @@ import { getCampaignDataConfig } from './participants/participants.ts'
 import { findProfileError } from './participants/profile-errors.ts'
 import { findChartDenial, findDatasetDenial } from './participants/trainer-access.ts'
 import { formatNodeFailure, formatSuspect } from './status/node-failure.ts'
-import { listUnsupportedFields } from './task-plan.ts'
-import { isHubTooOld, listUnsupportedProtections } from './hub-support.ts'
+import { listPlannedFields } from './planner/facts.ts'
+import { isHubTooOld, listUnsupported } from './hub-support.ts'
 import { findModelConflict, findSettingsConflict } from './privacy-conflicts.ts'
 import { planNextRound } from './next-round.ts'
 import { awaitsSizes } from './planner/round-cost.ts'
@@ -127,7 +127,7 @@ function checkProtection(observed: Observation): Situation | undefined {
   const { campaign, model = {} } = observed
   const conflict = findSettingsConflict(observed) ?? findModelConflict(campaign.spec, model)
   if (conflict !== undefined) return toFailed({ reason: 'PrivacyConflict', message: conflict })
-  const fields = listUnsupportedProtections(observed)
+  const fields = listUnsupported(observed, 'protection', 'independentRows')
   return fields.length === 0 ? undefined : (checkSuspended(observed) ?? toHubOutdated(fields.join(', ')))
 }
 
@@ -199,7 +199,8 @@ function checkRoundOpen(observed: Observation): Situation | undefined {
 }
 
 function checkHubOutdated(observed: Observation): Situation | undefined {
-  const fields = listUnsupportedFields(observed)
+  const unplanned = observed.planning ? [] : listPlannedFields(observed)
+  const fields = [...listUnsupported(observed, 'tasks'), ...unplanned]
   return fields.length === 0 ? undefined : toHubOutdated(fields.join(', '))
 }
 

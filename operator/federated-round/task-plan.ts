@@ -1,9 +1,8 @@
 // The parts of a campaign's plan that depend on its task and its metrics. Pure.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
-import { MEAN_METRICS, type EvaluationSettings } from '#federation/metrics/settings.ts'
+import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { CampaignPlan } from '#federation/wire/generated/tributary.ts'
-import { listPlannedFields } from './planner/facts.ts'
 import type { Observation } from './types.ts'
 
 export function buildTaskPlan(spec: FederatedRoundSpec): Pick<CampaignPlan, 'task' | 'bestBy'> {
@@ -27,27 +26,4 @@ export function buildEvaluationSettings({ campaign: { spec }, model }: Observati
 /** Whether a plan can be built: every task except Statistics needs its EdgeModel. */
 export function hasRequiredModel({ campaign, model }: Observation): boolean {
   return model !== undefined || getTaskType(campaign.spec) === 'Statistics'
-}
-
-/** Fields that a hub of 0.2.0 or older would ignore or misread. */
-const NEWER_FIELDS: Record<string, (spec: FederatedRoundSpec) => boolean> = {
-  'task.type': (spec) => !isTrainingSpec(spec),
-  'training.loss.type': ({ training }) => training?.loss?.type === 'Model',
-  'training.classWeights': ({ training }) => training?.classWeights === 'SquareRoot',
-  'training.augmentation': ({ training }) => training?.augmentation !== undefined,
-  'evaluation.metrics': ({ evaluation }) => evaluation.metrics !== undefined,
-  'evaluation.split': ({ evaluation }) => evaluation.split === 'Stratified',
-  'until.metric': ({ until }) => until !== undefined && !MEAN_METRICS.some((name) => name === until.metric),
-  'until.patience': ({ until }) => until?.patience !== undefined,
-  publish: ({ publish }) => publish === 'BestRound',
-}
-
-export function listUnsupportedFields(observed: Observation): string[] {
-  const { hub, campaign, planning } = observed
-  if (hub.kind !== 'known') return []
-  const newer = hub.state.supportsTasks ? [] : Object.entries(NEWER_FIELDS)
-  return [
-    ...newer.flatMap(([field, isUsed]) => (isUsed(campaign.spec) ? [`spec.${field}`] : [])),
-    ...(planning ? [] : listPlannedFields(observed)),
-  ]
 }

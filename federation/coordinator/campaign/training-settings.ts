@@ -51,5 +51,5 @@ export function getLocalTraining(
   node: string,
 ): LocalTraining {
   const local = { ...plan.training.local, learningRate: attempt.learningRate }
-  return presence.get(node).lacksTasks ? withReleasedSplit(local) : local
+  return presence.get(node).lacks.includes('tasks') ? withReleasedSplit(local) : local
 }

@@ -74,7 +74,8 @@ function assignRound(campaign: Campaign, node: string): Assignment {
   const { start, current } = campaign
   if (!start) return idle('CompilingTraining')
   if (!current) return idle('WaitingForRound')
-  if (usesTrainer(campaign.plan) && campaign.presence.get(node).lacksTrainer) return idle('FailedInThisRound')
+  if (usesTrainer(campaign.plan) && campaign.presence.get(node).lacks.includes('trainers'))
+    return idle('FailedInThisRound')
   return assignOpenRound(campaign, current, start, node)
 }
 

@@ -1,23 +1,10 @@
 // Pods that cannot do a campaign's work get none. They fail in every attempt, so that no round waits for them.
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { isPrivate } from '../plan/protection.ts'
 import { usesTrainer } from '../planned-trainer.ts'
 import { recordFailure } from './node-reports.ts'
-
-const TASK = {
-  reason: 'TaskNotSupported',
-  message: "the training pod's release cannot run Evaluation or Statistics tasks: upgrade the edge image",
-}
-const TRAINER = {
-  reason: 'TrainerNotSupported',
-  message: "the training pod's release cannot run a container trainer: upgrade the edge image",
-}
-const PROTECTION = {
-  reason: 'ProtectionNotSupported',
-  message:
-    "the training pod has not announced the campaign's privacy settings, so it gets no work: upgrade the edge image",
-}
 
 export async function failOutdatedPods(campaign: Campaign): Promise<void> {
   const { current, plan } = campaign
@@ -28,11 +15,10 @@ export async function failOutdatedPods(campaign: Campaign): Promise<void> {
   }
 }
 
-function findObstacle({ plan, presence }: Campaign, node: string): typeof TASK | undefined {
-  const { lacksProtection, lacksTrainer, lacksTasks } = presence.get(node)
-  if (lacksProtection) return PROTECTION
-  if (usesTrainer(plan)) return lacksTrainer ? TRAINER : undefined
-  return plan.task && lacksTasks ? TASK : undefined
+function findObstacle({ plan, presence }: Campaign, node: string) {
+  const needed = ['protection', usesTrainer(plan) ? 'trainers' : plan.task && 'tasks'] as const
+  const lacking = needed.find((capability) => capability && presence.get(node).lacks.includes(capability))
+  return lacking && CAPABILITIES[lacking].pod.failure
 }
 
 function listAwaited(round: Round): string[] {

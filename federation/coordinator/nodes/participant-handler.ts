@@ -1,4 +1,5 @@
 // Handles a training pod's connection on any transport: records its reports and computes its assignments.
+import { listLacking } from '#federation/capabilities/capabilities.ts'
 import type {
   Assignment,
   KeptUpdate,
@@ -38,14 +39,9 @@ export class ParticipantHandler {
     this.#helloRound = hello.round
     this.#lacksProtection = lacksProtection(campaign.plan, hello)
     const kept = sanitizeKeptUpdates(hello.kept)
-    this.#updatePresence({
-      stream: this,
-      trainsFrom: hello.round,
-      kept,
-      lacksTasks: hello.runsTasks !== true,
-      lacksTrainer: hello.hasTrainer !== true,
-      lacksProtection: this.#lacksProtection,
-    })
+    const lacks = listLacking('ParticipantHello', hello)
+    if (this.#lacksProtection) lacks.push('protection')
+    this.#updatePresence({ stream: this, trainsFrom: hello.round, kept, lacks })
     this.#recordLeftController(hello)
   }
 
@@ -105,12 +101,7 @@ export class ParticipantHandler {
   end(): void {
     // A newer stream from the same pod may have replaced this one.
     if (this.#campaign.presence.get(this.#node).stream !== this) return
-    this.#updatePresence({
-      stream: undefined,
-      lacksTasks: false,
-      lacksTrainer: false,
-      lacksProtection: false,
-    })
+    this.#updatePresence({ stream: undefined, lacks: [] })
     this.#campaign.changedFor(this.#node)
   }
 

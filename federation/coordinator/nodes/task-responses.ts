@@ -76,6 +76,6 @@ function getIdleReason({ presence, plan }: Campaign, round: Round, node: string)
   if (round.isShort()) return 'RoundShort'
   if (!round.isChosen(node)) return 'NotInThisRound'
   if (round.evaluations.has(node)) return 'ResponseAccepted'
-  const isOutdated = presence.get(node)[usesTrainer(plan) ? 'lacksTrainer' : 'lacksTasks']
+  const isOutdated = presence.get(node).lacks.includes(usesTrainer(plan) ? 'trainers' : 'tasks')
   return round.getFailure(node) || isOutdated ? 'FailedInThisRound' : undefined
 }

@@ -1,4 +1,5 @@
 // Tracks each node's pod, the edge controllers, and where each node should connect.
+import type { Capability } from '#federation/capabilities/capabilities.ts'
 import type { KeptUpdate, Parent, ParticipantState } from '#federation/wire/generated/tributary.ts'
 import { getZoneMap } from '../plan/zone-map.ts'
 import type { PlannedZone } from '../plan/zones.ts'
@@ -23,12 +24,8 @@ export interface NodeRecord {
   readonly assignedMs: number
   /** Updates that the pod still stores in case its edge controller is lost. */
   readonly kept: readonly KeptUpdate[]
-  /** The pod is from a release that cannot run tasks. */
-  readonly lacksTasks: boolean
-  /** The pod has no container trainer, or is from a release that cannot use one. */
-  readonly lacksTrainer: boolean
-  /** The pod has not announced the campaign's privacy settings. */
-  readonly lacksProtection: boolean
+  /** What the connected pod has not announced. */
+  readonly lacks: readonly Capability[]
 }
 
 const UNKNOWN: NodeRecord = {
@@ -38,9 +35,7 @@ const UNKNOWN: NodeRecord = {
   trainsFrom: 0,
   assignedMs: Number.NEGATIVE_INFINITY,
   kept: [],
-  lacksTasks: false,
-  lacksTrainer: false,
-  lacksProtection: false,
+  lacks: [],
 }
 
 export type NodeRoute =

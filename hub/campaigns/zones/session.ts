@@ -8,9 +8,9 @@ import type {
   TierAssignment,
   TokenKeys,
 } from '#federation/wire/generated/tributary.ts'
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import { hasControllers } from '#federation/coordinator/plan/plan.ts'
 import { getGuarantee, isProtected } from '#federation/coordinator/plan/protection.ts'
-import { hasCorrection } from '#federation/revision.ts'
 import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { requireController } from '#federation/coordinator/campaign/authorization.ts'
 import type { Campaign, CampaignsByUid } from '#federation/coordinator/campaign/campaign.ts'
@@ -84,12 +84,12 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     this.#name = hello.tier
     const { plan } = parts.campaign
     const guarantee = getGuarantee(plan)
-    this.#isOutdated =
-      (usesTrainer(plan) && hello.supportsTrainers !== true) ||
-      (isProtected(plan) && hello.supportsProtection !== true) ||
-      (guarantee?.type === 'Rows' &&
-        guarantee.independentRows === true &&
-        !hasCorrection(hello, 'independentRows'))
+    const needed = [
+      usesTrainer(plan) && CAPABILITIES.trainers,
+      isProtected(plan) && CAPABILITIES.protection,
+      guarantee?.type === 'Rows' && guarantee.independentRows && CAPABILITIES.independentRows,
+    ]
+    this.#isOutdated = needed.some((row) => row && !row.controller.has(hello))
   }
 
   async receive({ kind }: AggregatorMessage): Promise<void> {

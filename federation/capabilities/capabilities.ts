@@ -1,0 +1,183 @@
+// Each row is a feature, the release that introduced it, and what happens if a program is older.
+// `make generate` writes the rows to docs/reference/compatibility.md.
+import { hasCorrection } from '../revision.ts'
+import type { AggregatorHello, CampaignState } from '../wire/generated/tributary.ts'
+import { bypassesZone, type Cell, failsNode, flag, type Messages, reports, type Row } from './cells.ts'
+
+const CAMPAIGN_WAITS = { without: 'The campaign waits with `HubOutdated`.' }
+const MODEL_WAITS = { without: 'The EdgeModel waits with `HubOutdated`, and its nodes keep serving.' }
+const COLLECTOR_EXITS = 'It exits with a message that names the key, so it also stops collecting.'
+const CANNOT_PROTECT = bypassesZone(
+  'ProtectionNotSupported',
+  'enforce clipping, maxSamples or privacy settings',
+)
+const NO_ROLLOUTS = 'does not support spec.rollout: upgrade it; no version is published until then'
+const NO_THREADS = 'does not support spec.serving.threads: upgrade it'
+const NO_TASKS = "the training pod's release cannot run Evaluation or Statistics tasks"
+const NO_TRAINER = "the training pod's release cannot run a container trainer"
+const NO_PRIVACY = "the training pod has not announced the campaign's privacy settings, so it gets no work"
+
+export const CAPABILITIES = {
+  rollouts: {
+    since: '0.2.0',
+    feature: '`rollout`',
+    hub: reports('RolledOut', 'Unknown', NO_ROLLOUTS),
+    agent: 'It measures no gates, ignores `shadowPercent`, and never switches under `requireConfirmation`.',
+  },
+  exports: {
+    since: '0.2.0',
+    feature: '`publishTo`',
+    hub: reports('Published', 'Unknown', 'does not support spec.publishTo: upgrade it'),
+  },
+  collectors: {
+    since: '0.2.0',
+    feature: 'Sensors and actuators',
+    hub: reports('Collecting', 'Unknown', 'does not support collector reports'),
+  },
+  labelSettings: {
+    since: '0.3.0',
+    feature:
+      'Images, audio, cameras, array columns; `steps`, `scale`, `ignore` and `reconstruct` in `outputs`',
+    hub: flag('ModelState', 'supportsLabelSettings', MODEL_WAITS),
+    controller: 'One of 0.1.0 drops frozen image or audio layers, so its nodes fail with `GraphsUnusable`.',
+    pod: 'The node fails with `DatasetUnreadable`, or with `GraphsUnusable` if layers are frozen.',
+    agent: 'It accepts no files and has no `predict` for `reconstruct`. Actuators report `ModelMismatch`.',
+    collector: 'It exits if it has a camera, an actuator with `class`, or such a model to actuate with.',
+  },
+  tasks: {
+    since: '0.3.0',
+    feature: 'Tasks; on the hub also `patience`, `BestRound` and `augmentation`',
+    hub: flag('CampaignState', 'supportsTasks', CAMPAIGN_WAITS),
+    pod: flag('ParticipantHello', 'runsTasks', failsNode('TaskNotSupported', NO_TASKS)),
+  },
+  losses: {
+    since: '0.3.0',
+    feature: 'The loss `Model`, the class weights `SquareRoot`, the split `Stratified`',
+    hub: CAMPAIGN_WAITS,
+    controller: 'The zone reports `PlanNotFollowed`, except for `Stratified`.',
+    pod: 'The node fails with `GraphsUnusable` for `Model`, and `DatasetUnreadable` for `Stratified`.',
+  },
+  pooledMetrics: {
+    since: '0.3.0',
+    feature: 'Metrics other than the loss, the accuracy and the mean errors',
+    hub: 'If its spec names them, the campaign waits with `HubOutdated`.',
+    controller: 'Its nodes are excluded from these metrics, and counted as `NotSupported`.',
+    pod: 'The node is excluded from these metrics, and counted as `NotSupported`.',
+  },
+  trainers: {
+    since: '0.3.0',
+    feature: 'A container trainer',
+    hub: flag('CampaignState', 'supportsTrainers', CAMPAIGN_WAITS),
+    controller: flag(
+      'AggregatorHello',
+      'supportsTrainers',
+      bypassesZone('TrainerNotSupported', "run a container trainer's campaign"),
+    ),
+    pod: flag('ParticipantHello', 'hasTrainer', failsNode('TrainerNotSupported', NO_TRAINER)),
+    agent: 'It reports `AgentOutdated` for a safetensors version. It serves other models, but is not Ready.',
+  },
+  protection: {
+    since: '0.3.0',
+    feature: '`clipping`, `maxSamples`, `privacy`, PrivacyBudgets',
+    operator: 'It **trains without protection**. A newer one fails that campaign with `PrivacyConflict`.',
+    hub: flag('CampaignState', 'supportsProtection', CAMPAIGN_WAITS),
+    controller: flag('AggregatorHello', 'supportsProtection', CANNOT_PROTECT),
+    pod: {
+      ...failsNode('ProtectionNotSupported', NO_PRIVACY),
+      without:
+        'It exits on `--protection`. Without that flag, `privacy` fails it with `ProtectionNotSupported`.',
+    },
+  },
+  planning: {
+    since: '0.3.0',
+    feature: '`selection`, `overProvision`, `minCharge`, `maxRefusals`, `bytesPerDay`',
+    hub: CAMPAIGN_WAITS,
+    controller: "It waits for all its nodes, and does not report each node's time, bytes or rejections.",
+    fetcher: 'It reports no charge, so its node is always asked.',
+  },
+  imports: {
+    since: '0.3.0',
+    feature: 'A changed or absent `source`; `oci://`, `s3://`, `hf://`, `edgemodel://`; `promotion`',
+    hub: flag('ModelState', 'supportsImports', MODEL_WAITS),
+  },
+  retention: {
+    since: '0.3.0',
+    feature: '`revisionHistoryLimit`',
+    hub: reports('HistoryLimited', 'False', 'does not support spec.revisionHistoryLimit: upgrade it'),
+  },
+  rolloutRequests: {
+    since: '0.3.0',
+    feature: '`abort`, `reject`, `retry` and `promote` in `rollout`; local rollbacks',
+    hub: 'It ignores the requests, and `RolledOut` reports `HubOutdated`.',
+    agent: 'It never rolls back locally, and a `retry` lifts its quarantine only when its pod is replaced.',
+  },
+  threads: {
+    since: '0.3.0',
+    feature: '`serving.threads`',
+    hub: flag('ModelState', 'supportsThreads', reports('ThreadsApplied', 'False', NO_THREADS)),
+    agent: 'If it or its fetcher is older, it uses one thread, and `ThreadsApplied` reports `ThreadsDiffer`.',
+  },
+  twins: {
+    since: '0.3.0',
+    feature: '`report`',
+    hub: reports('Reporting', 'Unknown', 'keeps no twins'),
+    collector: COLLECTOR_EXITS,
+  },
+  offers: {
+    since: '0.3.0',
+    feature: '`microcontrollers`, which needs a `.tflite` source that an older hub rejects',
+    hub: reports('ModelsOffered', 'Unknown', 'does not report offers'),
+    collector: COLLECTOR_EXITS,
+  },
+  records: {
+    since: '0.3.0',
+    feature: 'CampaignRecords, lists of nodes, memory estimates, recovery, personalized serving',
+    hub: 'Records have only the rounds of the status. There are no lists of nodes or memory warnings.',
+    agent: 'It cannot upload a version that the hub has lost, and it serves the global model.',
+  },
+  independentRows: {
+    since: '0.4.0',
+    feature: 'A new campaign with a `Rows` guarantee',
+    operator: 'The campaign gets the split of 0.3.0, in which **one row can move others**, and keeps it.',
+    // A hub of 0.3.0 may finish its Rows campaigns, but would reject the settings of a new one.
+    hub: { ...CAMPAIGN_WAITS, has: ({ known, revision }: CampaignState) => known || revision !== undefined },
+    controller: {
+      ...CANNOT_PROTECT,
+      has: (hello: AggregatorHello) => hasCorrection(hello, 'independentRows'),
+    },
+    pod: 'It exits with a message that names the key `independentRows`.',
+  },
+  groups: {
+    since: '0.4.0',
+    feature: '`evaluation.split: Groups`',
+    operator: 'It cannot send the plan, so no round starts.',
+    pod: 'The node fails with `DatasetUnreadable`.',
+  },
+  coarseSurvey: {
+    since: '0.4.0',
+    feature: 'Coarse scales for sparse columns',
+    hub: 'If no node has a column in 10 rows, the campaign fails with `TrainingNotPossible`.',
+    pod: 'It sends the exact mean and deviation, even if these reveal a cell.',
+  },
+} satisfies Record<string, Row>
+
+export type Capability = keyof typeof CAPABILITIES
+
+function listFlags(message: keyof Messages): [Capability, PropertyKey][] {
+  return Object.entries(CAPABILITIES).flatMap(([name, row]) =>
+    Object.values<Cell | string>(row).flatMap((cell): [Capability, PropertyKey][] =>
+      typeof cell !== 'string' && cell.flag?.message === message
+        ? [[name as Capability, cell.flag.field]]
+        : [],
+    ),
+  )
+}
+
+/** The flags that this release sets in a message. */
+export function announce<Name extends keyof Messages>(message: Name): Partial<Messages[Name]> {
+  return Object.fromEntries(listFlags(message).map(([, field]) => [field, true])) as Partial<Messages[Name]>
+}
+
+export function listLacking<Name extends keyof Messages>(message: Name, peer: Messages[Name]): Capability[] {
+  return listFlags(message).flatMap(([name, field]) => (Reflect.get(peer, field) === true ? [] : name))
+}
