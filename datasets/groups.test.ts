@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import { GROUPS_DIVIDED } from '#federation/wire/reports/data-report.ts'
 
+import { GROUPS_DIVIDED } from '#federation/wire/reports/released-messages.ts'
 import { DatasetConfiguration } from './configuration.ts'
 import { readDataset } from './dataset.ts'
 import { createFolder } from './folders/testing/folder.ts'

@@ -1,5 +1,5 @@
 // Holds out whole groups, such as patients, and detects groups that another split has divided.
-import { GROUPS_DIVIDED } from '#federation/wire/reports/data-report.ts'
+import { GROUPS_DIVIDED } from '#federation/wire/reports/released-messages.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 import { DatasetFailure } from './dataset-failure.ts'

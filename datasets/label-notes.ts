@@ -1,6 +1,6 @@
 // Warns about labels that train or evaluate badly. Notes leave the node, so they state no label value and no class, and
 // need a minimum number of samples.
-import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
+import { UNEVEN_SPLIT } from '#federation/wire/reports/released-messages.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { BINARY_LABEL } from '#training/manifest.ts'
 import { type Labels, selectRows } from '#training/runtime/sample-source.ts'

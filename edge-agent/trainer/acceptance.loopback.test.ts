@@ -8,8 +8,8 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { updatePath } from '#federation/wire/protocol.ts'
-import { LOCAL_STATE_LOST } from '#federation/wire/reports/data-report.ts'
 
+import { LOCAL_STATE_LOST } from '#federation/wire/reports/released-messages.ts'
 import { ScriptedCampaign, rowsAsCsv } from '../testing/scripted-campaign.ts'
 import { ENTRY } from '../testing/edge-process.ts'
 import { runTraining } from './trainer.ts'

@@ -1,5 +1,6 @@
 // What differs in the summary of a container trainer's evaluations. A trainer reports the metrics that the campaign
 // declares, and sends statistics only for `evaluation.metrics`.
+import { NO_STATISTICS } from '../wire/reports/released-messages.ts'
 import type { Group } from './group.ts'
 import type { Metric } from './metric.ts'
 import { type EvaluationSettings, listRequested } from './settings.ts'
@@ -35,8 +36,6 @@ export function explainTrainerSenders({ name, needs }: Metric, { nodes, model }:
 function describeScores(name: string): string {
   return `${name}: left out, because a trainer's statistics have no scores; compute it in the trainer and declare it`
 }
-
-export const NO_STATISTICS = 'no node sent statistics'
 
 export function explainNoTrainerStatistics(
   requested: readonly Metric[],

@@ -2,7 +2,8 @@
 // shows only each node's newest report.
 import * as z from 'zod'
 
-import { type DataReport, LOCAL_STATE_LOST } from '#federation/wire/reports/data-report.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
+import { LOCAL_STATE_LOST } from '#federation/wire/reports/released-messages.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { tryReadRecord, writeRecord } from '#lib/files/records.ts'
 

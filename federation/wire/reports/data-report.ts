@@ -10,19 +10,6 @@ export const MAX_NOTE_LENGTH = 512
 /** Dropping more than this share of the data triggers a warning. */
 const WARNING_SHARE = 0.01
 
-/** The start of the note about a Tail split whose held-out classes differ from the trained ones. */
-export const UNEVEN_SPLIT = 'the held-out rows have classes that are much rarer in the training rows'
-
-/** The start of the note about groups that have rows on both sides of the split. */
-export const GROUPS_DIVIDED = 'rows of one group (groupBy) are both trained on and held out'
-
-/** The note of a node that has trained without its local state. It has no round, so that the hub can count the nodes. */
-export const LOCAL_STATE_LOST =
-  'the local state of earlier rounds was missing or corrupt on the node, so training continued without it'
-
-/** The start of the note about a container trainer's metric that stays on the node because its value is invalid. */
-export const describeDroppedMetric = (name: string): string => `the trainer's metric ${name} is dropped:`
-
 /** Capped so that fleet-wide sums remain safe integers. */
 const Count = z.int().min(0).max(1e11)
 

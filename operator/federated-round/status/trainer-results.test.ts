@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { toStatusRound } from '#crds/round-summary/stored.ts'
 import { toRoundSummary } from '#crds/round-summary/summary.ts'
-import { describeUnreported, NO_STATISTICS } from '#federation/metrics/trainer.ts'
+import { describeUnreported } from '#federation/metrics/trainer.ts'
 import { TRAINER_WARNINGS } from '#federation/trainer/report.ts'
 import {
   EvaluationDetails,
@@ -10,7 +10,7 @@ import {
   RoundState_Phase as Phase,
 } from '#federation/wire/generated/tributary.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
-import { describeDroppedMetric } from '#federation/wire/reports/data-report.ts'
+import { describeDroppedMetric, NO_STATISTICS } from '#federation/wire/reports/released-messages.ts'
 import { aCampaign, aHubState, anObservation, aRoundState } from '#operator/testing/builders.ts'
 import { buildResults } from './evaluation.ts'
 import { buildWarnings } from './warnings.ts'

@@ -6,7 +6,7 @@ import {
   RoundState_Phase as Phase,
 } from '#federation/wire/generated/tributary.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
-import { GROUPS_DIVIDED, LOCAL_STATE_LOST, UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
+import { GROUPS_DIVIDED, LOCAL_STATE_LOST, UNEVEN_SPLIT } from '#federation/wire/reports/released-messages.ts'
 import { aCampaign, aHubState, anObservation, aRoundState } from '#operator/testing/builders.ts'
 import { decide } from '../decide.ts'
 import type { ModelView } from '../types.ts'

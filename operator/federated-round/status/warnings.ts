@@ -17,14 +17,16 @@ import {
   type WarningType,
 } from '#crds/problems/problems.ts'
 import { findMetric, isBetter, MEAN_METRICS } from '#federation/metrics/settings.ts'
-import { describeUnreported, NO_STATISTICS } from '#federation/metrics/trainer.ts'
+import { describeUnreported } from '#federation/metrics/trainer.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import {
   describeDroppedMetric,
+  explainsNoStatistics,
+  findNote,
   GROUPS_DIVIDED,
   LOCAL_STATE_LOST,
   UNEVEN_SPLIT,
-} from '#federation/wire/reports/data-report.ts'
+} from '#federation/wire/reports/released-messages.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import { checkMemory } from '../memory.ts'
 import { checkReleasedMetric } from '../privacy-warnings.ts'
@@ -155,7 +157,7 @@ const listTrainerMetrics = ({ campaign }: Observation) => getContainerTrainer(ca
 /** Finds a node's note on why it did not forward a metric that its trainer reported. */
 function findDropNote({ hub }: Observation, name: string): string | undefined {
   const notes = hub.kind === 'known' ? hub.state.data?.notes : undefined
-  return notes?.find(({ message }) => message.startsWith(describeDroppedMetric(name)))?.message
+  return findNote(notes, describeDroppedMetric(name))?.message
 }
 
 function listUnreported(observed: Observation, missing: readonly string[]): string[] {
@@ -181,7 +183,7 @@ const WITHHELD: Partial<Record<string, string>> = {
 function listTrainerCauses(evaluation: EvaluationStatus | undefined, declared: readonly string[]): string[] {
   const repeated = new Set(declared.map(describeUnreported))
   const notes = (evaluation?.notes ?? []).filter((note) => !repeated.has(note))
-  return notes.some((note) => note.includes(NO_STATISTICS)) ? notes : listCauses({ ...evaluation, notes })
+  return notes.some(explainsNoStatistics) ? notes : listCauses({ ...evaluation, notes })
 }
 
 function listCauses(evaluation: Pick<EvaluationStatus, 'withheld' | 'notes'> | undefined): string[] {
@@ -250,7 +252,7 @@ function checkPersonalization({ campaign: { spec } }: Observation): Warning {
 }
 
 function checkNote(data: FederatedRoundStatus['data'], start: string, reason: Reason): Warning {
-  const note = data?.notes?.find(({ message }) => message.startsWith(start))
+  const note = findNote(data?.notes, start)
   if (!note) return undefined
   const nodes = note.count === 1 ? `node ${note.node}` : `${note.count} nodes, such as ${note.node}`
   return { reason, message: `${nodes}: ${note.message}` }

@@ -1,0 +1,19 @@
+// Released pods and hubs send notes as plain text, and round logs store them so. The operator recognizes the notes below
+// by these phrases, which are therefore part of the wire and must not be reworded. The rest of a note is free text.
+
+export const UNEVEN_SPLIT = 'the held-out rows have classes that are much rarer in the training rows'
+export const GROUPS_DIVIDED = 'rows of one group (groupBy) are both trained on and held out'
+/** The note has no round, so that the hub can count the nodes. */
+export const LOCAL_STATE_LOST =
+  'the local state of earlier rounds was missing or corrupt on the node, so training continued without it'
+export const describeDroppedMetric = (name: string): string => `the trainer's metric ${name} is dropped:`
+export const NO_STATISTICS = 'no node sent statistics'
+
+export function findNote<T extends { message: string }>(
+  notes: T[] | undefined,
+  start: string,
+): T | undefined {
+  return notes?.find(({ message }) => message.startsWith(start))
+}
+
+export const explainsNoStatistics = (note: string): boolean => note.includes(NO_STATISTICS)
