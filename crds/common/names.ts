@@ -38,3 +38,5 @@ export const COMPONENTS = {
   controller: 'edge-controller',
   collector: 'collector',
 } as const
+
+export const TRAINER_CONTAINER = 'trainer'

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { KINDS, openApiSchema } from '../definition.ts'
 import { type Advice, fillCommand, fillText } from './advice.ts'
-import { AGENT_ADVICE, PARTICIPANT_ADVICE } from './nodes.ts'
+import { AGENT_ADVICE, PARTICIPANT_ADVICE } from './nodes/reasons.ts'
 import { REASONS } from './problems.ts'
 import type { Rows } from './row.ts'
 

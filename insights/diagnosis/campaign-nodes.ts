@@ -1,16 +1,16 @@
 // Ranks and rates the problem nodes of a campaign. The status also lists offline nodes that the round did not select.
 import { findCondition } from '#crds/common/find-condition.ts'
-import { DESCRIBE_POD, PARTICIPANT_ADVICE, WEAK_REASONS } from '#crds/problems/nodes.ts'
+import { listNodeReasons, PARTICIPANT_ADVICE } from '#crds/problems/nodes/reasons.ts'
+import { DESCRIBE_POD } from '#crds/problems/nodes/row.ts'
 import type { Severity } from '../finding.ts'
 import { isExclusionReason, isShortageReason } from '../participation.ts'
 import type { Campaign } from '../snapshot.ts'
 import { getLastProgress } from './campaign-progress.ts'
-import { listNodeProblems, MAX_LISTED, type NodeProblem } from './node-groups.ts'
+import { listNodeProblems, MAX_LISTED, type NodeProblem, WEAK_REASONS } from './node-groups.ts'
 
 /** Pods normally start and connect within this time. */
 const POD_START_MS = 120_000
-/** Nodes are listed with these reasons whether or not they take part in the round. */
-const UNSELECTED_REASONS = ['NodeUnreachable', 'NodeNotReady', 'TrainerNotAllowed']
+const UNSELECTED_REASONS = listNodeReasons('Unselected')
 
 export const isSelected = ({ reason }: NodeProblem): boolean =>
   !UNSELECTED_REASONS.includes(reason) && !isExclusionReason(reason)

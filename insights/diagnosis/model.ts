@@ -1,7 +1,8 @@
 // Diagnoses an EdgeModel.
 import { type Advice, findRow, info } from '#crds/problems/advice.ts'
 import { DESCRIBE_MODEL, SHOW_ROLLOUT } from '#crds/problems/commands.ts'
-import { AGENT_ADVICE, DESCRIBE_AGENT } from '#crds/problems/nodes.ts'
+import { AGENT_ADVICE } from '#crds/problems/nodes/reasons.ts'
+import { DESCRIBE_AGENT } from '#crds/problems/nodes/row.ts'
 import { parseRejection } from '#crds/problems/released-messages.ts'
 import type { Model } from '../snapshot.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'

@@ -1,11 +1,12 @@
 // Groups the problem nodes of a status by reason.
 import { type Advice, findRow, warning } from '#crds/problems/advice.ts'
-import { WEAK_REASONS } from '#crds/problems/nodes.ts'
+import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { NodeGroup } from '../finding.ts'
 import { countOf, type Problem } from './symptom.ts'
 
 /** The length at which the operator cuts off the lists. */
 export const MAX_LISTED = 50
+export const WEAK_REASONS = listNodeReasons('Weak')
 
 export interface NodeProblem extends Problem {
   nodes: [NodeGroup]

@@ -3,6 +3,7 @@ import { findCondition } from '#crds/common/find-condition.ts'
 import { listReports } from '#crds/device-profile/twins.ts'
 import { critical, info } from '#crds/problems/advice.ts'
 import { COLLECTOR_LOGS, DESCRIBE_PROFILE } from '#crds/problems/commands.ts'
+import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import { namesDataset } from '#crds/problems/released-messages.ts'
 import type { Finding, NodeGroup } from '../finding.ts'
 import type { Profile } from '../snapshot.ts'
@@ -106,7 +107,7 @@ function checkOfflineNodes(profile: Profile): Problem | undefined {
     'kubectl get nodes',
   )
   const isMany = offline > matchedNodes * TOLERATED_OFFLINE_SHARE
-  const nodes = listNodes(profile, ['NodeUnreachable', 'NodeNotReady'])
+  const nodes = listNodes(profile, listNodeReasons('Offline'))
   return { reason: 'NodesNotReady', nodes, advice: isMany ? { ...advice, severity: 'Warning' } : advice }
 }
 

@@ -1,22 +1,25 @@
 // Builds the part of a DeviceProfile's status that describes its collectors. Pure.
 import { type DeviceProfileStatus, MAX_PROBLEM_NODES } from '#crds/device-profile/device-profile.ts'
+import { classifyReadiness } from '#crds/problems/nodes/classify.ts'
+import { toStatusCause } from '#crds/problems/nodes/describe.ts'
 import type { CollectionState, SourcesState } from '#federation/wire/generated/tributary.ts'
 import { truncate } from '../runtime/conditions.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
 import { countExpectedCollectors, listFailingPods } from './collecting-condition.ts'
 import type { CollectionView } from './observe.ts'
 
-const MAX_MESSAGE_LENGTH = 512
-
 type ProblemNode = NonNullable<DeviceProfileStatus['problemNodes']>[number]
 
 /** For a profile without collectors, whose nodes can have no other problem. */
 export function buildOfflineStatus(nodes: readonly NodeView[]): DeviceProfileStatus {
-  const problemNodes = nodes.filter(isOffline).slice(0, MAX_PROBLEM_NODES).map(describeUnready)
+  const problemNodes = nodes.flatMap(describeOffline).slice(0, MAX_PROBLEM_NODES)
   return problemNodes.length > 0 ? { problemNodes } : {}
 }
 
-const isOffline = ({ ready }: NodeView): boolean => ready !== 'True'
+function describeOffline(node: NodeView): ProblemNode[] {
+  const problem = classifyReadiness(node)
+  return problem ? [{ node: node.name, ...toStatusCause(problem) }] : []
+}
 
 /** Keeps what the collectors last reported while the hub is unreachable. */
 export function buildCollectorStatus(
@@ -83,15 +86,9 @@ function listProblemNodes(
   const all: ProblemNode[] = [
     ...reported.filter(({ source }) => source !== undefined),
     ...pods.map(({ node, reason, message }) => ({ node, reason: truncate(reason, 64), message })),
-    ...nodes.filter(isOffline).map(describeUnready),
+    ...nodes.flatMap(describeOffline),
   ]
   return [...Map.groupBy(all, ({ node }) => node).values()]
     .slice(0, MAX_PROBLEM_NODES)
-    .flatMap(([first]) => (first ? [{ ...first, message: truncate(first.message, MAX_MESSAGE_LENGTH) }] : []))
-}
-
-function describeUnready({ name: node, ready, readySince }: NodeView): ProblemNode {
-  return ready === 'Unknown'
-    ? { node, reason: 'NodeUnreachable', message: `the node has been unreachable since ${readySince}` }
-    : { node, reason: 'NodeNotReady', message: `the node has not been Ready since ${readySince}` }
+    .flatMap(([first]) => (first ? [{ ...first, ...toStatusCause(first) }] : []))
 }

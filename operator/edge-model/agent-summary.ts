@@ -1,10 +1,17 @@
 // Uses the reported digests to determine which agents serve the target version, and explains why the others do not.
 // Agents keep serving without the cloud, so a disconnected agent may or may not be serving.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
-import { HOLD_LABEL } from '#crds/common/names.ts'
+import {
+  classifySilence,
+  classifyReadiness,
+  classifyVersion,
+  hasJustStarted,
+  KEYS_CHANGED,
+} from '#crds/problems/nodes/classify.ts'
+import { toStatusCause } from '#crds/problems/nodes/describe.ts'
+import type { NodeProblem } from '#crds/problems/nodes/observed.ts'
 import type { AgentState, ModelState, ModelVersion } from '#federation/wire/generated/tributary.ts'
-import { KEYS_CHANGED } from '../runtime/changed-keys.ts'
-import { formatTimestamp, truncate } from '../runtime/conditions.ts'
+import { formatTimestamp } from '../runtime/conditions.ts'
 import type { AgentPods } from '../runtime/system-pods.ts'
 import { nodesByName } from '../runtime/nodes.ts'
 import type { NodeView, PodView } from '../runtime/types.ts'
@@ -61,8 +68,7 @@ export function summarizeAgents(
       if (hasLoaded(agent, latest)) updated++
       continue
     }
-    const message = truncate(cause.message, 512)
-    const issue = { node: node.name, version: agent?.version ?? 0, reason: cause.reason, message }
+    const issue = { node: node.name, version: agent?.version ?? 0, ...toStatusCause(cause) }
     if (hasLoaded(agent, latest)) disconnected.push(issue)
     else behind.push(issue)
   }
@@ -77,7 +83,8 @@ export function hasAgentInGracePeriod(
 ): boolean {
   const byName = nodesByName(nodes)
   return state.agents.some(
-    (agent) => !agent.connected && !isPastGracePeriod(agent, byName.get(agent.node), now),
+    (agent) =>
+      !agent.connected && classifyLink(agent, byName.get(agent.node), now)?.reason !== 'NotConnected',
   )
 }
 
@@ -89,72 +96,31 @@ interface AgentInput extends AgentContext {
   hasHoldLabel: boolean
 }
 
-interface Cause {
-  reason: string
-  message: string
-}
-
-function diagnoseAgent(input: AgentInput): Cause | undefined {
+function diagnoseAgent(input: AgentInput): NodeProblem | undefined {
   const { node, agent, agentPods } = input
   // Kubernetes may mark a node as not Ready while its agent is still connected to the hub.
-  if (node.ready !== 'True' && !agent?.connected) return diagnoseOfflineNode(node, agent)
-  const pod = agentPods.serving.get(node.name)
-  if (pod) return { reason: pod.reason, message: `agent pod ${pod.name} is not running: ${pod.message}` }
+  if (node.ready !== 'True' && !agent?.connected) return classifyReadiness(node, agent?.version)
+  const agentPod = agentPods.serving.get(node.name)
+  if (agentPod) return { reason: agentPod.reason, agentPod }
   const fetcher = agentPods.fetching.get(node.name)
   // This fetcher will never reconnect, so it gets no grace period.
   if (fetcher?.reason === KEYS_CHANGED && !agent?.connected) return fetcher
-  return diagnoseConnection(input, fetcher)
+  return agent ? diagnoseReport(input, agent, fetcher) : { reason: 'NoAgent', fetcher }
 }
 
-function diagnoseConnection(input: AgentInput, fetcher: PodView | undefined): Cause | undefined {
-  const { node, agent, latest, now } = input
-  const fetcherNote = fetcher ? `; fetcher pod ${fetcher.name} is not running: ${fetcher.reason}` : ''
-  if (!agent) return { reason: 'NoAgent', message: `no agent has reported from this node${fetcherNote}` }
-  if (isPastGracePeriod(agent, node, now)) {
+function diagnoseReport(input: AgentInput, agent: AgentState, fetcher?: PodView): NodeProblem | undefined {
+  const { node, latest, versions, hasHoldLabel, now } = input
+  const { version, failureReason: reason, failureMessage: message, heldSinceUnixMs: held = 0 } = agent
+  const failure = reason !== '' && agent.failedVersion === latest.version ? { reason, message } : undefined
+  const link = classifyLink(agent, node, now)
+  if (link?.reason === 'NotConnected') {
     const since = formatTimestamp(agent.silentSinceUnixMs)
-    return {
-      reason: 'NotConnected',
-      message: `the agent has been disconnected from the hub since ${since}${fetcherNote || formatLastReport(agent, latest)}`,
-    }
+    return { ...link, lastSeen: { since, servedVersion: version, failure, fetcher } }
   }
-  return hasLoaded(agent, latest) ? undefined : diagnoseVersion(input, agent)
-}
-
-/** Explains why a connected agent lacks the target version. Undefined if the agent's version is allowed. */
-function diagnoseVersion(
-  { latest, versions, hasHoldLabel }: AgentInput,
-  agent: AgentState,
-): Cause | undefined {
-  if (agent.failureReason !== '' && agent.failedVersion === latest.version)
-    return { reason: agent.failureReason, message: agent.failureMessage }
-  if (agent.heldSinceUnixMs)
-    return {
-      reason: 'Held',
-      message: `held by a local override since ${formatTimestamp(agent.heldSinceUnixMs)}; serving version ${agent.version}`,
-    }
-  if (hasHoldLabel)
-    return { reason: 'Held', message: `held by the label ${HOLD_LABEL}; serving version ${agent.version}` }
-  if (versions.some((version) => hasLoaded(agent, version))) return undefined
-  return {
-    reason: 'NotLoadedYet',
-    message: `has loaded version ${agent.version}; waiting for version ${latest.version}`,
-  }
-}
-
-function diagnoseOfflineNode(node: NodeView, agent: AgentState | undefined): Cause {
-  const lastServed = agent?.version ? `; last seen serving version ${agent.version}` : ''
-  return node.ready === 'Unknown'
-    ? {
-        reason: 'NodeUnreachable',
-        message: `the node has been unreachable since ${node.readySince}${lastServed}`,
-      }
-    : { reason: 'NodeNotReady', message: `the node has not been Ready since ${node.readySince}${lastServed}` }
-}
-
-function formatLastReport(agent: AgentState, latest: ModelVersion): string {
-  if (agent.failureReason !== '' && agent.failedVersion === latest.version)
-    return `; last reported ${agent.failureReason}: ${agent.failureMessage}`
-  return agent.version > 0 ? `; last seen serving version ${agent.version}` : ''
+  if (hasLoaded(agent, latest)) return undefined
+  const isAllowed = versions.some((each) => hasLoaded(agent, each))
+  const hold = { isOverridden: held !== 0, overriddenSince: formatTimestamp(held), hasHoldLabel }
+  return classifyVersion({ version, targetVersion: latest.version, isAllowed, failure, ...hold })
 }
 
 function hasLoaded(agent: AgentState | undefined, latest: ModelVersion | undefined): boolean {
@@ -164,14 +130,9 @@ function hasLoaded(agent: AgentState | undefined, latest: ModelVersion | undefin
 }
 
 /** An older hub does not report the disconnect time; silentSinceUnixMs is then 0. */
-function isPastGracePeriod(
-  { connected, silentSinceUnixMs }: AgentState,
-  node: NodeView | undefined,
-  now: number,
-): boolean {
-  const isExpired = !connected && silentSinceUnixMs > 0 && now - silentSinceUnixMs >= DISCONNECT_GRACE_MS
-  // Use the absolute difference, because the node's clock may be far ahead.
-  const hasNodeJustReturned = (): boolean =>
-    Math.abs(now - Date.parse(node?.readySince ?? '')) < DISCONNECT_GRACE_MS
-  return isExpired && !hasNodeJustReturned()
+function classifyLink({ connected, silentSinceUnixMs }: AgentState, node: NodeView | undefined, now: number) {
+  if (connected) return undefined
+  const isStarting = hasJustStarted(Date.parse(node?.readySince ?? ''), now)
+  const silentMs = silentSinceUnixMs > 0 ? now - silentSinceUnixMs : 0
+  return classifySilence('the agent', { isStarting, silentMs, graceMs: DISCONNECT_GRACE_MS })
 }

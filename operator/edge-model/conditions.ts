@@ -1,5 +1,6 @@
 // Computes an EdgeModel's conditions and phase from the hub's state and the state of the agent pods.
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
+import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
 import { findReason, modelProblem } from '#crds/problems/problems.ts'
@@ -20,10 +21,8 @@ import { evaluateBlockedStep, hasWeightsOnly, needsPredictions } from './weights
 
 export const MAX_AGENTS = 50
 
-const OFFLINE_REASONS = ['NodeNotReady', 'NodeUnreachable']
-
-/** Agent reasons that resolve on their own and need no warning event. */
-export const BENIGN_REASONS = [...OFFLINE_REASONS, 'NotLoadedYet', 'NotConnected', 'Held']
+const OFFLINE_REASONS = listNodeReasons('Offline')
+export const BENIGN_REASONS = listNodeReasons('Benign')
 
 export function buildConditions(observed: Observation, rollout: AgentSummary | undefined): ConditionInput[] {
   const recovery = evaluateRecovery(observed)

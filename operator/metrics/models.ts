@@ -1,13 +1,14 @@
 // The metrics of an EdgeModel, its rollout and its gates. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { Reason } from '#crds/problems/problems.ts'
 import type { EdgeModelResource } from '../runtime/custom-resources.ts'
 import type { ObjectSample } from './gauges.ts'
 import { findTopReasons, getReadyReason, type ReasonCount } from './labels.ts'
 import type { Priority } from './select.ts'
 
-const UNREACHABLE = ['NodeNotReady', 'NodeUnreachable', 'NotConnected', 'NoAgent']
-const BEHIND = ['NotLoadedYet', 'Held']
+const UNREACHABLE = listNodeReasons('Unreachable')
+const BEHIND = listNodeReasons('Behind')
 
 /** Waits that the user asked for. */
 const INTENDED: readonly string[] = ['Paused', 'WaitingForWindow'] satisfies Reason[]

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Toleration } from '../kube/resources.ts'
-import { explainUnschedulable } from './taints.ts'
+import { findObstacle } from './taints.ts'
 import { aNode } from '../testing/builders.ts'
 
 const taint = { key: 'dedicated', value: 'video', effect: 'NoSchedule' }
@@ -17,11 +17,11 @@ describe('taint toleration', () => {
   ])(
     'checks whether a toleration matches (case: $name, tolerated: $tolerated)',
     ({ toleration, tolerated }) => {
-      const isSchedulable = explainUnschedulable(aNode('a', { taints: [taint] }), [toleration]) === undefined
+      const isSchedulable = findObstacle(aNode('a', { taints: [taint] }), [toleration]) === undefined
       expect(isSchedulable).toBe(tolerated)
       const both = aNode('a', { taints: [taint, { key: 'other', effect: 'NoExecute' }] })
       const toleratesAll = toleration.key === undefined && toleration.effect === undefined
-      expect(explainUnschedulable(both, [toleration]) === undefined).toBe(toleratesAll)
+      expect(findObstacle(both, [toleration]) === undefined).toBe(toleratesAll)
     },
   )
 })
@@ -31,14 +31,13 @@ it.each([
   { node: aNode('a', { labels: { 'kubernetes.io/os': 'linux' } }), reason: undefined },
   {
     node: aNode('a', { labels: { 'kubernetes.io/os': 'windows' } }),
-    reason: 'the node runs windows, and training pods need linux',
+    reason: { system: 'windows' },
   },
-  { node: aNode('a', { unschedulable: true }), reason: 'the node is cordoned' },
+  { node: aNode('a', { unschedulable: true }), reason: { isCordoned: true } },
   {
     node: aNode('a', { taints: [taint] }),
-    reason:
-      'the node has the taint dedicated=video:NoSchedule, which spec.template.tolerations does not tolerate',
+    reason: { taint },
   },
 ])('explains why a node is unschedulable: $reason', ({ node, reason }) => {
-  expect(explainUnschedulable(node, [])).toBe(reason)
+  expect(findObstacle(node, [])).toEqual(reason)
 })

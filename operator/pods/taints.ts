@@ -1,4 +1,5 @@
 // Predicts whether the scheduler would place one of our pods on a node. Pure.
+import type { Obstacle } from '#crds/problems/nodes/observed.ts'
 import type { Taint, Toleration } from '../kube/resources.ts'
 import type { NodeView } from '../runtime/types.ts'
 
@@ -6,22 +7,15 @@ import type { NodeView } from '../runtime/types.ts'
 const OPERATING_SYSTEM = 'kubernetes.io/os'
 
 /** Returns why the pod cannot be scheduled on the node, or undefined if it can. Does not check node readiness. */
-export function explainUnschedulable(
+export function findObstacle(
   { labels, unschedulable, taints }: NodeView,
   tolerations: readonly Toleration[],
-): string | undefined {
+): Obstacle | undefined {
   const { [OPERATING_SYSTEM]: system = 'linux' } = labels
-  if (system !== 'linux') return `the node runs ${system}, and training pods need linux`
-  if (unschedulable) return 'the node is cordoned'
+  if (system !== 'linux') return { system }
+  if (unschedulable) return { isCordoned: true }
   const taint = taints.find((each) => !tolerates(tolerations, each))
-  return (
-    taint && `the node has the taint ${formatTaint(taint)}, which spec.template.tolerations does not tolerate`
-  )
-}
-
-/** Uses kubectl's key=value:effect notation. */
-function formatTaint({ key, value = '', effect }: Taint): string {
-  return `${key}${value === '' ? '' : `=${value}`}:${effect}`
+  return taint && { taint }
 }
 
 export function tolerates(tolerations: readonly Toleration[], taint: Taint): boolean {

@@ -1,9 +1,8 @@
 // Finds running edge pods that trust an earlier certificate of the hub. They cannot connect, so they cannot report
 // this themselves, and would look like nodes with a network problem.
 import { LABELS } from '#crds/common/names.ts'
+import { KEYS_CHANGED } from '#crds/problems/nodes/classify.ts'
 import type { Pod } from '../kube/resources.ts'
-
-export const KEYS_CHANGED = 'KeysChanged'
 
 export interface HubCertificate {
   /** PEM of its certificate authority. */

@@ -4,6 +4,7 @@ import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profil
 import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { FilesSpec } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import type { TrainerProblem } from '#crds/problems/nodes/observed.ts'
 import type { Taint } from '../kube/resources.ts'
 
 export interface ObjectIdentity {
@@ -72,14 +73,6 @@ export interface TrainerView {
   awaitedFile?: string
   /** Set if the pod replaces one whose trainer hung (stopped-trainers.ts). */
   replacedIn?: string
-}
-
-export interface TrainerProblem {
-  reason: 'TrainerNotStarted' | 'TrainerOutOfMemory' | 'TrainerExited'
-  /** The kubelet's reason and the exit code; never a message. */
-  code: string
-  /** Whether the log is that of the container before the current one. */
-  isPrevious?: boolean
 }
 
 export interface EdgeControllerView extends PodView {

@@ -1,14 +1,13 @@
 // The roster of a campaign: every node that could take part, with the state of its training pod.
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { DEFAULT_ZONE_LABEL, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { classifyTrainer, classifyTrainingPod, KEYS_CHANGED } from '#crds/problems/nodes/classify.ts'
+import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { NodeCause, NodeRoster } from '#federation/wire/node-roster.ts'
-import { describePending } from '../../federated-round/participants/availability.ts'
 import { findCandidates } from '../../federated-round/participants/participants.ts'
-import { diagnoseTrainer } from '../../federated-round/status/trainer-issues.ts'
 import { getModelDataConfig } from '../../federated-round/training-pod/dataset-config.ts'
-import { explainUnschedulable } from '../../pods/taints.ts'
+import { findObstacle } from '../../pods/taints.ts'
 import type { Caches } from '../../runtime/caches.ts'
-import { KEYS_CHANGED } from '../../runtime/changed-keys.ts'
 import type { FederatedRoundResource } from '../../runtime/custom-resources.ts'
 import type { FederatedRound, NodeView, PodView } from '../../runtime/types.ts'
 import { hasEnded, toDataProfile, toNodeViews, toObserved, toTrainingPodView } from '../../runtime/views.ts'
@@ -61,20 +60,15 @@ function indexTrainingPods(
   return new Map(own.map(toTrainingPodView).map((pod) => [pod.node, pod]))
 }
 
-function diagnosePod(campaign: FederatedRound, pod: PodView, now: number): NodeCause | undefined {
-  if (pod.reason === KEYS_CHANGED) return { state: 'Failed', reason: pod.reason, message: pod.message }
-  const trainer = diagnoseTrainer({ campaign, now }, pod)
-  if (trainer) return { state: 'Failed', ...trainer }
-  if (pod.phase === 'Failed')
-    return { state: 'Failed', reason: 'PodFailed', message: pod.message || pod.reason }
-  if (pod.reason !== '') return { state: 'Failed', reason: 'PodPending', message: describePending(pod) }
-  if (pod.phase === 'Pending')
-    return { state: 'Pending', reason: 'PodPending', message: describePending(pod) }
-  return pod.phase === 'Succeeded' ? { state: 'Idle' } : undefined
+function diagnosePod({ namespace }: FederatedRound, pod: PodView, now: number): NodeCause | undefined {
+  const trainer = pod.reason === KEYS_CHANGED ? undefined : classifyTrainer(namespace, pod, now)
+  const problem = trainer ?? classifyTrainingPod(pod)
+  if (!problem) return pod.phase === 'Succeeded' ? { state: 'Idle' } : undefined
+  return toApiCause(problem.reason === 'PodPending' && pod.reason === '' ? 'Pending' : 'Failed', problem)
 }
 
 function explainAbsence({ spec }: FederatedRound, node: NodeView): NodeCause {
-  if (spec.suspend) return { state: 'Idle', reason: 'Suspended', message: 'the campaign is suspended' }
-  const message = explainUnschedulable(node, spec.template.tolerations)
-  return message === undefined ? { state: 'Idle' } : { state: 'Idle', reason: 'NodeNotReady', message }
+  if (spec.suspend) return toApiCause('Idle', { reason: 'Suspended' })
+  const obstacle = findObstacle(node, spec.template.tolerations)
+  return obstacle ? toApiCause('Idle', { reason: 'NodeNotReady', ...obstacle }) : { state: 'Idle' }
 }

@@ -1,6 +1,6 @@
 // Reads from a campaign's status why nodes are not asked. Only the reconciler has the hub's facts that decide it.
-import { isPauseReason } from '#crds/federated-round/participants.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
+import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { NodeFacts } from '#federation/wire/node-roster.ts'
 
 export interface Exclusions {
@@ -10,9 +10,8 @@ export interface Exclusions {
 }
 
 export function readExclusions({ participants = [], excluded = {} }: FederatedRoundStatus): Exclusions {
-  const listed = participants.filter(
-    ({ reason }) => reason === 'TooSlow' || reason === 'TooManyRefusals' || isPauseReason(reason),
-  )
+  const reasons = listNodeReasons('Excluded')
+  const listed = participants.filter(({ reason }) => reasons.includes(reason))
   const byNode = new Map(listed.map(({ node, reason, message }) => [node, { reason, message }]))
   // The window concerns every node that has no other reason.
   const window = [...byNode.values()].find(({ reason }) => reason === 'OutsideWindow')

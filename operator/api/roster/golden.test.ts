@@ -1,7 +1,7 @@
 // Records what the statuses and the `nodes` API report for every combination of a node's circumstances. A golden file
 // lists each distinct result once, with the number of combinations that give it and the first of them.
 import { expect, it } from 'vitest'
-import { COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { COMPONENTS, LABELS, TRAINER_CONTAINER } from '#crds/common/names.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { ModelState, ModelVersion, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { NodeFacts } from '#federation/wire/node-roster.ts'
@@ -22,7 +22,6 @@ import { formatNodeFailure } from '#operator/federated-round/status/node-failure
 import { listParticipantIssues } from '#operator/federated-round/status/participant-issues.ts'
 import { findRetainedPods } from '#operator/federated-round/training-pod/retained-logs.ts'
 import { DATA_VOLUME } from '#operator/federated-round/training-pod/profile-config.ts'
-import { TRAINER_CONTAINER } from '#operator/federated-round/training-pod/trainer-sidecar.ts'
 import { Cache } from '#operator/kube/cache.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'
 import type { KubeObject } from '#operator/kube/types.ts'

@@ -1,14 +1,13 @@
 // Collects a roster's nodes into groups of equal facts, within the size of one message to the hub. Pure.
+import { classifyReadiness, hasJustStarted } from '#crds/problems/nodes/classify.ts'
+import { MAX_NODE_MESSAGE, toApiCause } from '#crds/problems/nodes/describe.ts'
 import { NO_ZONE } from '#federation/wire/node-pages.ts'
 import type { NodeCause, NodeFacts, NodeRoster } from '#federation/wire/node-roster.ts'
 import { truncate } from '../../runtime/conditions.ts'
 import type { NodeView } from '../../runtime/types.ts'
 
-/** A program that has not connected within this time counts as cut off. */
-const START_MS = 120_000
 /** Messages often name a pod, so thousands of failing nodes would each need their own. */
 const MAX_MESSAGES = 1000
-const MAX_MESSAGE_LENGTH = 512
 
 export interface RosterNode {
   readonly node: NodeView
@@ -26,15 +25,15 @@ export function groupNodes(nodes: readonly RosterNode[], zoneLabel: string, nowM
   const limitMessage = (cause: NodeCause | undefined): NodeCause | undefined => {
     if (cause?.message === undefined) return cause
     if (messages.size < MAX_MESSAGES) messages.add(cause.message)
-    if (messages.has(cause.message)) return { ...cause, message: truncate(cause.message, MAX_MESSAGE_LENGTH) }
+    if (messages.has(cause.message)) return { ...cause, message: truncate(cause.message, MAX_NODE_MESSAGE) }
     omitted += 1
     return { state: cause.state, reason: cause.reason }
   }
   for (const { node, exclusion, ...facts } of nodes) {
     const zone = getZone(node, zoneLabel)
-    const cause = limitMessage(diagnoseNode(node) ?? facts.cause)
-    // The time may come from a node's clock, which can be far ahead.
-    const startedMs = !cause && Math.abs(nowMs - facts.startedMs) < START_MS ? facts.startedMs : undefined
+    const offline = classifyReadiness(node)
+    const cause = limitMessage(offline ? toApiCause('Unreachable', offline) : facts.cause)
+    const startedMs = !cause && hasJustStarted(facts.startedMs, nowMs) ? facts.startedMs : undefined
     const key = (cause ?? startedMs ?? exclusion) ? JSON.stringify([zone, cause, startedMs, exclusion]) : zone
     const group = groups.get(key) ?? { zone, cause, startedMs, ...(exclusion && { exclusion }), nodes: [] }
     groups.set(key, group)
@@ -46,17 +45,4 @@ export function groupNodes(nodes: readonly RosterNode[], zoneLabel: string, nowM
 
 function getZone({ labels }: NodeView, label: string): string {
   return Object.hasOwn(labels, label) && labels[label] ? labels[label] : NO_ZONE
-}
-
-function diagnoseNode({ ready, readySince }: NodeView): NodeCause | undefined {
-  if (ready === 'True') return undefined
-  const since = readySince && ` since ${readySince}`
-  return ready === 'Unknown'
-    ? { state: 'Unreachable', reason: 'NodeUnreachable', message: `the node has been unreachable${since}` }
-    : { state: 'Unreachable', reason: 'NodeNotReady', message: `the node has not been Ready${since}` }
-}
-
-/** A DaemonSet's pod starts when both its object and its node exist. */
-export function getDaemonStart(createdMs: number, { readySince }: NodeView): number {
-  return Math.max(createdMs, Date.parse(readySince) || 0)
 }

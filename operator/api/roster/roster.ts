@@ -1,6 +1,9 @@
 // Builds the roster of an object's nodes from the operator's caches. It reads only the object's own pods and profiles,
 // and the agents' pods, whose messages it leaves out because agents serve all namespaces.
+import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import { DEFAULT_ZONE_LABEL } from '#crds/federated-round/hierarchy.ts'
+import { KEYS_CHANGED } from '#crds/problems/nodes/classify.ts'
+import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { NodeCause, NodeRoster } from '#federation/wire/node-roster.ts'
 import type { Resource } from '#federation/wire/subresources.ts'
 import { isCollectorOf, toleratesNode } from '../../device-profile/collector-pods.ts'
@@ -14,12 +17,11 @@ import type {
   FederatedRoundResource,
 } from '../../runtime/custom-resources.ts'
 import { selectNodes } from '../../runtime/nodes.ts'
-import { KEYS_CHANGED } from '../../runtime/changed-keys.ts'
 import { indexAgentPods } from '../../runtime/system-pods.ts'
 import type { NodeView } from '../../runtime/types.ts'
 import { toNodeViews, toObserved, toPodView } from '../../runtime/views.ts'
 import { buildCampaignRoster } from './campaign-roster.ts'
-import { getDaemonStart, groupNodes } from './groups.ts'
+import { groupNodes } from './groups.ts'
 
 export interface RosterSources {
   readonly caches: Pick<Caches, 'nodes' | 'pods' | 'ownPods' | 'profiles' | 'models'>
@@ -39,36 +41,21 @@ export function buildRoster(sources: RosterSources, resource: Resource, object: 
   }
 }
 
-function buildModelRoster({ caches, nowMs }: RosterSources, model: EdgeModelResource): NodeRoster {
+function buildModelRoster(sources: RosterSources, model: EdgeModelResource): NodeRoster {
   const { spec, createdAt } = toObserved(model)
   if (!spec.serving)
     return { groups: [], notes: ['no node serves the model, because it has no spec.serving'] }
-  const { serving, fetching } = indexAgentPods(caches.ownPods)
-  const diagnose = ({ name }: NodeView): NodeCause | undefined => {
+  const { serving, fetching } = indexAgentPods(sources.caches.ownPods)
+  return buildDaemonRoster(sources, spec.serving.nodeSelector, createdAt, ({ name }) => {
     const pod = serving.get(name) ?? fetching.get(name)
-    if (pod?.reason === KEYS_CHANGED) return { state: 'Failed', reason: pod.reason, message: pod.message }
     return (
-      pod && { state: 'Failed', reason: pod.reason, message: `the agent's pod ${pod.name} is not running` }
+      pod && toApiCause('Failed', pod.reason === KEYS_CHANGED ? pod : { reason: pod.reason, agentPod: pod })
     )
-  }
-  const nodes = selectNodes(spec.serving.nodeSelector, toNodeViews(caches.nodes.list())).map((node) => ({
-    node,
-    cause: diagnose(node),
-    startedMs: getDaemonStart(createdAt, node),
-  }))
-  return groupNodes(nodes, DEFAULT_ZONE_LABEL, nowMs)
+  })
 }
 
-const NOT_TOLERATED: NodeCause = {
-  state: 'Idle',
-  reason: 'TaintNotTolerated',
-  message: "the node has a taint that the chart's collector.tolerations does not tolerate",
-}
-
-function buildProfileRoster(
-  { caches, collector, nowMs }: RosterSources,
-  profile: DeviceProfileResource,
-): NodeRoster {
+function buildProfileRoster(sources: RosterSources, profile: DeviceProfileResource): NodeRoster {
+  const { caches, collector } = sources
   const { spec, createdAt, ...identity } = toObserved(profile)
   if (!needsCollectors(profile))
     return {
@@ -78,15 +65,24 @@ function buildProfileRoster(
   if (!collector) return { groups: [], notes: ['a local run starts no collectors'] }
   const failing = caches.pods.list(isCollectorOf(identity)).map(toPodView)
   const pods = new Map(failing.filter(({ deleting }) => !deleting).map((pod) => [pod.node, pod]))
-  const diagnose = (node: NodeView): NodeCause | undefined => {
+  return buildDaemonRoster(sources, spec.nodeSelector, createdAt, (node) => {
     const pod = pods.get(node.name)
-    if (pod) return { state: 'Failed', reason: pod.reason, message: pod.message }
-    return toleratesNode(collector, node) ? undefined : NOT_TOLERATED
-  }
-  const nodes = selectNodes(spec.nodeSelector, toNodeViews(caches.nodes.list())).map((node) => ({
+    if (pod) return toApiCause('Failed', pod)
+    return toleratesNode(collector, node) ? undefined : toApiCause('Idle', { reason: 'TaintNotTolerated' })
+  })
+}
+
+function buildDaemonRoster(
+  { caches, nowMs }: RosterSources,
+  selector: LabelSelector,
+  createdMs: number,
+  diagnose: (node: NodeView) => NodeCause | undefined,
+): NodeRoster {
+  const nodes = selectNodes(selector, toNodeViews(caches.nodes.list())).map((node) => ({
     node,
     cause: diagnose(node),
-    startedMs: getDaemonStart(createdAt, node),
+    // A DaemonSet's pod starts when both its object and its node exist.
+    startedMs: Math.max(createdMs, Date.parse(node.readySince) || 0),
   }))
   return groupNodes(nodes, DEFAULT_ZONE_LABEL, nowMs)
 }

@@ -10,7 +10,7 @@ import type { NodeView } from '#operator/runtime/types.ts'
 import { isReady } from '#operator/runtime/types.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
-import { explainUnschedulable } from '#operator/pods/taints.ts'
+import { findObstacle } from '#operator/pods/taints.ts'
 import type { Observation } from '../types.ts'
 import { compareNames } from '../participants/participants.ts'
 import { findNode, getPool } from '../participants/pool.ts'
@@ -195,7 +195,7 @@ function listEligibleNodes({ observed, zones, nodes }: ZoneFacts): NodeView[] {
     (node) =>
       isReady(node) &&
       matchesSelector(nodeSelector, node.labels) &&
-      explainUnschedulable(node, tolerations) === undefined,
+      findObstacle(node, tolerations) === undefined,
   )
 }
 

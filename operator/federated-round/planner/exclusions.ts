@@ -1,7 +1,7 @@
 // Decides which of the usable nodes are not asked in the next round, and why. Pure.
+import type { Cause } from '#crds/problems/nodes/observed.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import { memoize } from '#lib/memoize.ts'
-import type { Cause } from '../participants/availability.ts'
 import type { Candidate } from '../participants/participants.ts'
 import { getUsableNodes } from '../participants/pool.ts'
 import { findCompletion, findLastDoneRound, findOpenRound, listCarriedNodes } from '../progress.ts'

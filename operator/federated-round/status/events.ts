@@ -2,9 +2,12 @@
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import type { StatusRound } from '#crds/round-summary/stored.ts'
+import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { StatusEvent } from '#operator/runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '#operator/runtime/status-events.ts'
 import { rejectionEvents } from './rejections.ts'
+
+const QUIET_REASONS = listNodeReasons('Quiet')
 
 export function deriveEvents(
   before: FederatedRoundStatus | undefined,
@@ -17,8 +20,7 @@ export function deriveEvents(
     ...(isRestored
       ? []
       : [roundStartedEvents, roundDoneEvents, publishEvents].flatMap((find) => find(before, after))),
-    // These reasons are normal while a pod starts, or concern all nodes alike, so emit no events for them.
-    ...nodeEvents(before?.participants, after.participants, ['PodPending', 'NotConnected', 'OutsideWindow']),
+    ...nodeEvents(before?.participants, after.participants, QUIET_REASONS),
     ...conflictEvents(before, after),
     ...rejectionEvents(before, after),
     ...dataDroppedEvents(before, after),

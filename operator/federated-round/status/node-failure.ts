@@ -1,10 +1,11 @@
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { classifyTrainer } from '#crds/problems/nodes/classify.ts'
+import { toStatusCause } from '#crds/problems/nodes/describe.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
 import { getParticipantStates } from '../progress.ts'
 import { getReportedRejection } from '../training-pod/rejected-pods.ts'
 import type { Observation } from '../types.ts'
 import { listParticipantIssues } from './participant-issues.ts'
-import { diagnoseTrainer } from './trainer-issues.ts'
 
 /** Formats the first node failure, or else a trainer's problem or the pod rejection, as a message suffix. */
 export function formatNodeFailure(observed: Observation): string {
@@ -18,8 +19,8 @@ export function formatNodeFailure(observed: Observation): string {
 /** A pod whose trainer cannot start never reaches the hub. */
 function describeTrainerProblem(observed: Observation): string | undefined {
   for (const pod of observed.pods) {
-    const cause = diagnoseTrainer(observed, pod)
-    if (cause) return `${pod.node} ${cause.reason}: ${cause.message}`
+    const cause = classifyTrainer(observed.campaign.namespace, pod, observed.now)
+    if (cause) return `${pod.node} ${cause.reason}: ${toStatusCause(cause).message}`
   }
   return undefined
 }

@@ -1,24 +1,26 @@
 // Builds status.participants with one reason per node: a node problem, a reported failure, or a pod problem.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { classifySilence, classifyTrainer, classifyTrainingPod } from '#crds/problems/nodes/classify.ts'
+import { toStatusCause } from '#crds/problems/nodes/describe.ts'
+import type { Cause, NodeProblem } from '#crds/problems/nodes/observed.ts'
+import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { ParticipantState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import { KEYS_CHANGED } from '#operator/runtime/changed-keys.ts'
-import { truncate } from '#operator/runtime/conditions.ts'
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
 import type { Observation } from '../types.ts'
 import { compareNames } from '../participants/participants.ts'
 import { isBuffered } from '../plan.ts'
 import { getBlockedNodes, findNode, getPoolByName } from '../participants/pool.ts'
-import { getBlockerFinder, describePending } from '../participants/availability.ts'
-import type { Cause } from '../participants/availability.ts'
+import { getBlockerFinder } from '../participants/availability.ts'
 import { assessNodes, listExclusions } from '../planner/exclusions.ts'
 import { findChartDenial, getDeniedNodes } from '../participants/trainer-access.ts'
-import { diagnoseTrainer, explainFailure, MAX_ISSUE_LENGTH, withLogPointer } from './trainer-issues.ts'
 
 type ParticipantIssue = NonNullable<FederatedRoundStatus['participants']>[number]
 
 const MAX_ISSUES = 50
+const OPERATOR_REASONS = listNodeReasons('WithoutHub')
+const LOGGED_FAILURES = listNodeReasons('Logged')
 
 export function listParticipantIssues(observed: Observation): ParticipantIssue[] {
   const { current, participants = [] } = observed.hub.kind === 'known' ? observed.hub.state : {}
@@ -41,8 +43,7 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
       buffered: isBuffered(observed.campaign.spec),
     }
     const cause = hasTrainer ? diagnoseTrainerNode(observed, name, facts) : diagnoseNode(facts)
-    if (cause)
-      found.push({ node: name, reason: cause.reason, message: truncate(cause.message, MAX_ISSUE_LENGTH) })
+    if (cause) found.push({ node: name, ...toStatusCause(cause) })
     if (found.length === MAX_ISSUES) break
   }
   return found.sort((a, b) => compareNames(a.node, b.node))
@@ -82,9 +83,6 @@ function findMatchingNode(observed: Observation, name: string): NodeView | undef
     : getPoolByName(observed).get(name)?.node
 }
 
-/** Reasons that the operator can detect without the hub. */
-const OPERATOR_REASONS = ['NodeNotReady', 'NodeUnreachable', 'PodPending', 'TrainerNotAllowed', KEYS_CHANGED]
-
 /** Adds the issues from the hub's last report. Used while the hub is unreachable. */
 export function mergePreviousIssues(
   found: ParticipantIssue[],
@@ -99,7 +97,7 @@ export function mergePreviousIssues(
 
 interface NodeFacts {
   node: NodeView | undefined
-  blocker: Cause | undefined
+  blocker: NodeProblem | undefined
   /** Why the node would not be asked in the next round. */
   exclusion: Cause | undefined
   pod: PodView | undefined
@@ -110,29 +108,33 @@ interface NodeFacts {
   buffered: boolean
 }
 
-function diagnoseNode(facts: NodeFacts): Cause | undefined {
+function diagnoseNode(facts: NodeFacts): NodeProblem | undefined {
   if (facts.blocker) return facts.blocker
   const { round, state, exclusion } = facts
   const roundState = state?.round === round?.round ? state : undefined
-  if (!round || roundState?.updateAccepted) return diagnoseColumns(state) ?? exclusion
-  if (!facts.node) return { reason: 'NodeGone', message: 'the node was deleted or no longer matches' }
+  if (!round || roundState?.updateAccepted)
+    return state?.otherColumns ? { reason: 'ColumnsDiffer' } : exclusion
+  if (!facts.node) return { reason: 'NodeGone' }
   if (roundState?.failureReason)
     return { reason: roundState.failureReason, message: roundState.failureMessage }
-  return diagnoseDelay(facts, round)
+  return exclusion ?? diagnoseDelay(facts, round)
 }
 
 /** Explains why a participant that has not failed has no update. */
-function diagnoseDelay(facts: NodeFacts, round: RoundState): Cause | undefined {
-  const { exclusion, state, buffered } = facts
-  if (exclusion) return exclusion
-  const podIssue = diagnosePod(facts)
-  if (podIssue) return podIssue
-  if (isOpen(round) || buffered || state?.cutOff) return undefined
-  return { reason: 'Late', message: describeLateness(round) }
+function diagnoseDelay({ pod, state, buffered }: NodeFacts, round: RoundState): NodeProblem | undefined {
+  if (!pod) return { reason: 'PodPending', pod }
+  const problem =
+    classifyTrainingPod(pod) ?? (state?.connected ? undefined : classifySilence('the training pod'))
+  if (problem || isOpen(round) || buffered || state?.cutOff) return problem
+  return { reason: 'Late', round: round.round, hasClosedEarly: round.reason === 'QuorumOutOfReach' }
+}
+
+function isOpen({ phase }: RoundState): boolean {
+  return phase === Phase.SURVEYING || phase === Phase.COLLECTING
 }
 
 /** Also shows a failure that follows an accepted update, since the trainer may fail to evaluate. */
-function diagnoseTrainerNode(observed: Observation, name: string, facts: NodeFacts): Cause | undefined {
+function diagnoseTrainerNode(observed: Observation, name: string, facts: NodeFacts): NodeProblem | undefined {
   const denial = getDeniedNodes(observed).get(name) ?? findChartDenial(observed)
   if (denial !== undefined) return { reason: 'TrainerNotAllowed', message: denial }
   const { blocker, pod, state } = facts
@@ -143,47 +145,22 @@ function diagnoseTrainerNode(observed: Observation, name: string, facts: NodeFac
   return findEarlierHang(observed, name, cause) ?? cause
 }
 
+/** Adds the trainer's exit and its pod to a failure that the trainer's log explains. */
+function explainFailure({ campaign }: Observation, pod: PodView | undefined, cause: Cause): NodeProblem {
+  if (!pod || !LOGGED_FAILURES.includes(cause.reason)) return cause
+  const { problem, lastExit } = pod.trainer ?? {}
+  const exit = problem ?? (cause.reason === 'TrainerCrashed' ? lastExit : undefined)
+  return { ...cause, exit, trainerPod: { namespace: campaign.namespace, name: pod.name } }
+}
+
 /** While a hung pod is being replaced, its exit and the new pod's start would hide the reason. */
-function findEarlierHang(
-  { campaign }: Observation,
-  name: string,
-  cause: Cause | undefined,
-): Cause | undefined {
+function findEarlierHang({ campaign }: Observation, name: string, cause?: NodeProblem): Cause | undefined {
   if (cause?.reason !== 'PodFailed' && cause?.reason !== 'PodPending') return undefined
   return campaign.status?.participants?.find(({ node, reason }) => node === name && reason === 'TrainerHung')
 }
 
-function diagnoseTrainerPod(observed: Observation, pod: PodView, facts: NodeFacts): Cause | undefined {
-  const cause = diagnoseTrainer(observed, pod) ?? diagnoseNode(facts)
-  return cause?.reason === 'Late' ? withLogPointer(observed, pod, cause) : cause
-}
-
-function describeLateness({ round, reason }: RoundState): string {
-  return reason === 'QuorumOutOfReach'
-    ? `was still working when round ${round} closed early, because too many other nodes had failed`
-    : `sent no update before round ${round} closed`
-}
-
-function isOpen({ phase }: RoundState): boolean {
-  return phase === Phase.SURVEYING || phase === Phase.COLLECTING
-}
-
-function diagnoseColumns(state: ParticipantState | undefined): Cause | undefined {
-  if (!state?.otherColumns) return undefined
-  const message =
-    "its column names or order differ from those of most nodes: list the columns in the EdgeModel's spec.inputs, or " +
-    'correct the data'
-  return { reason: 'ColumnsDiffer', message }
-}
-
-function diagnosePod({ pod, state }: NodeFacts): Cause | undefined {
-  if (!pod) return { reason: 'PodPending', message: 'the training pod has not been created yet' }
-  if (pod.phase === 'Failed') return { reason: 'PodFailed', message: pod.message || pod.reason }
-  if (pod.reason === KEYS_CHANGED) return { reason: pod.reason, message: pod.message }
-  if (pod.phase === 'Pending' || pod.reason !== '') {
-    return { reason: 'PodPending', message: describePending(pod) }
-  }
-  if (!state?.connected)
-    return { reason: 'NotConnected', message: 'the training pod is running but is not connected to the hub' }
-  return undefined
+function diagnoseTrainerPod(observed: Observation, pod: PodView, facts: NodeFacts): NodeProblem | undefined {
+  const { namespace } = observed.campaign
+  const cause = classifyTrainer(namespace, pod, observed.now) ?? diagnoseNode(facts)
+  return cause?.reason === 'Late' ? { ...cause, trainerPod: { namespace, name: pod.name } } : cause
 }

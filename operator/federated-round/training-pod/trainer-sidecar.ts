@@ -1,11 +1,11 @@
 // Adds a container trainer to a training pod. The trainer gets the data set, scratch directories and one directory that
 // it shares with Tributary's container. It never gets the token or the campaign directory.
+import { TRAINER_CONTAINER } from '#crds/common/names.ts'
 import type { ContainerTrainer } from '#crds/federated-round/trainer.ts'
 import type { Container, PodSpec } from '#operator/kube/resources.ts'
 import { containerSecurity } from '#operator/pods/edge-pod.ts'
 import { DATA_DIR, DATA_VOLUME, splitDatasetPath, type DatasetLocation } from './profile-config.ts'
 
-export const TRAINER_CONTAINER = 'trainer'
 export const TRAINER_VOLUME = 'trainer'
 /** Where both containers mount the shared directory. */
 export const TRAINER_DIR = '/trainer'

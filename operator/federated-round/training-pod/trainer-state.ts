@@ -1,10 +1,10 @@
 // Reads what the kubelet reports about a container trainer. Only codes are taken: the trainer writes its termination
 // message itself, and the runtime's errors may quote it, so both may contain data.
 import type { ContainerState, Pod } from '#operator/kube/resources.ts'
-import { LABELS } from '#crds/common/names.ts'
-import type { TrainerProblem, TrainerView } from '#operator/runtime/types.ts'
+import { LABELS, TRAINER_CONTAINER } from '#crds/common/names.ts'
+import type { TrainerProblem } from '#crds/problems/nodes/observed.ts'
+import type { TrainerView } from '#operator/runtime/types.ts'
 import { DATA_VOLUME } from './profile-config.ts'
-import { TRAINER_CONTAINER } from './trainer-sidecar.ts'
 
 /** Reasons that a waiting container reports during a normal startup. */
 export const STARTING = new Set(['ContainerCreating', 'PodInitializing'])
@@ -39,8 +39,10 @@ function toExit(terminated: ContainerState['terminated'], isPrevious: boolean): 
   if (!terminated) return undefined
   const code = toCode(terminated.reason)
   if (START_ERRORS.has(code)) return { reason: 'TrainerNotStarted', code }
-  const reason = code === 'OOMKilled' ? 'TrainerOutOfMemory' : 'TrainerExited'
-  return { reason, code: `${code}, exit code ${terminated.exitCode}`, isPrevious }
+  const exit = { code: `${code}, exit code ${terminated.exitCode}`, isPrevious }
+  return code === 'OOMKilled'
+    ? { reason: 'TrainerOutOfMemory', ...exit }
+    : { reason: 'TrainerExited', ...exit }
 }
 
 function toWait(

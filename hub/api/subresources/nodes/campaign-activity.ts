@@ -1,4 +1,5 @@
 // Decides what a node is doing in a campaign, and what is wrong with it.
+import { describeProblem, MAX_NODE_MESSAGE, toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { findColumnMismatches } from '#federation/coordinator/nodes/column-mismatch.ts'
@@ -14,7 +15,6 @@ import type { Verdict } from './page.ts'
 type Warning = Pick<Verdict, 'reason' | 'message'>
 
 export const TRAINING_POD = 'the training pod'
-const MAX_MESSAGE_LENGTH = 512
 
 export class CampaignActivity {
   readonly #campaign: Campaign
@@ -69,7 +69,7 @@ export class CampaignActivity {
     const current = this.#current
     if (this.hasUploaded(node)) return { state: 'Uploaded' }
     if (!current?.isChosen(node) || !current.isCollecting()) return { state: 'Idle' }
-    return { state: 'Pending', reason: 'PodPending', message: `${TRAINING_POD} has not been created yet` }
+    return toApiCause('Pending', { reason: 'PodPending', pod: undefined })
   }
 
   #explainUnreachable(node: string, cause: NodeCause): Verdict {
@@ -87,7 +87,7 @@ export class CampaignActivity {
       failure && {
         state: 'Failed',
         reason: failure.reason,
-        message: failure.message.slice(0, MAX_MESSAGE_LENGTH),
+        message: failure.message.slice(0, MAX_NODE_MESSAGE),
       }
     )
   }
@@ -117,8 +117,7 @@ export class CampaignActivity {
   #findWarning(node: string): Warning | undefined {
     const earlier = this.#findEarlierFailure(node)
     if (earlier) return earlier
-    if (this.#otherColumns.has(node))
-      return { reason: 'ColumnsDiffer', message: 'its column names or order differ from those of most nodes' }
+    if (this.#otherColumns.has(node)) return describeProblem({ reason: 'ColumnsDiffer' }, 'Api')
     const outlier = this.#outliers.get(node)
     if (outlier !== undefined) return { reason: 'Outlier', message: outlier }
     const data = this.#results.findData(node)
@@ -137,7 +136,7 @@ export class CampaignActivity {
     const [, previous] = this.#results.rounds
     const failure = previous?.getFailure(node)
     if (!previous || !failure || this.hasUploaded(node)) return undefined
-    const message = `in round ${previous.number}: ${failure.message}`.slice(0, MAX_MESSAGE_LENGTH)
+    const message = `in round ${previous.number}: ${failure.message}`.slice(0, MAX_NODE_MESSAGE)
     return { reason: failure.reason, message }
   }
 }

@@ -1,4 +1,5 @@
 // Lists a campaign's zones and nodes.
+import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { findTrainingRound } from '#federation/coordinator/placement.ts'
@@ -28,10 +29,7 @@ import {
 
 const Parameters = CommonQuery.extend({ state: stateFilter(CAMPAIGN_STATES) })
 
-const GONE: NodeFacts = {
-  zone: NO_ZONE,
-  cause: { state: 'Unreachable', reason: 'NodeGone', message: 'the node was deleted or no longer matches' },
-}
+const GONE: NodeFacts = { zone: NO_ZONE, cause: toApiCause('Unreachable', { reason: 'NodeGone' }) }
 
 export function listCampaignNodes(
   campaign: Campaign | undefined,

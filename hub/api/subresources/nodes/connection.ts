@@ -1,5 +1,7 @@
 // Combines the operator's roster with the hub's connections. An open stream outranks Kubernetes, which may mark a node
 // on a poor link as not Ready for hours.
+import { classifySilence } from '#crds/problems/nodes/classify.ts'
+import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { NodeCause, NodeFacts, NodeRoster } from '#federation/wire/node-roster.ts'
 
 /** A training pod is without a stream for a moment whenever it moves between the hub and its edge controller. */
@@ -42,9 +44,8 @@ export function diagnoseConnection(
 ): NodeCause | undefined {
   if (isConnected) return cause?.state === 'Failed' ? cause : undefined
   if (cause) return cause
-  if (startedMs !== undefined && lastSeenMs < startedMs)
-    return { state: 'Pending', reason: 'Starting', message: `${program} has not connected to the hub yet` }
-  if (Math.abs(nowMs - lastSeenMs) < RECONNECT_MS)
-    return { state: 'Pending', reason: 'Reconnecting', message: `${program} has just disconnected` }
-  return { state: 'Unreachable', reason: 'NotConnected', message: `${program} is not connected to the hub` }
+  const isStarting = startedMs !== undefined && lastSeenMs < startedMs
+  const silentMs = Math.abs(nowMs - lastSeenMs)
+  const problem = classifySilence(program, { isStarting, silentMs, graceMs: RECONNECT_MS })
+  return toApiCause(problem.reason === 'NotConnected' ? 'Unreachable' : 'Pending', problem)
 }

@@ -1,4 +1,6 @@
 // Lists which node serves which version of a model.
+import { classifyVersion } from '#crds/problems/nodes/classify.ts'
+import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import { MODEL_STATES, type ModelNode, type ModelNodePage } from '#federation/wire/node-pages.ts'
 import type { NodeFacts } from '#federation/wire/node-roster.ts'
 import { type AgentView, hasDrifted } from '../../../fleet/agent-states.ts'
@@ -64,26 +66,15 @@ function getConnection({ isConnected, isUnseen, silentSinceMs = 0, record }: Age
 }
 
 function diagnoseVersion(agent: AgentView, target: NodeTarget | undefined, hasHoldLabel: boolean): Verdict {
-  const { record, details } = agent
-  const isServing =
-    record !== undefined &&
-    record.digest === target?.version.digest &&
-    record.version === target.version.version
-  if (!isServing && record?.failureReason) return { state: 'Failed', ...findWarning(agent) }
-  if (details?.heldSinceUnixMs) return { state: 'Held', reason: 'Held', message: 'held by a local override' }
-  if (hasHoldLabel) return { state: 'Held', reason: 'Held', message: "held by the node's hold label" }
-  return isServing ? { state: 'Serving', ...findWarning(agent) } : explainPending(agent, target)
-}
-
-function explainPending({ details }: AgentView, target: NodeTarget | undefined): Verdict {
-  if (!target)
-    return { state: 'Pending', reason: 'NoVersion', message: 'the hub has no version for the node' }
-  const { version } = target.version
-  const isPrepared = details?.preparedVersion === version
-  const message = isPrepared
-    ? `version ${version} is ready, and not active yet`
-    : `waiting for version ${version}`
-  return { state: 'Pending', reason: 'NotLoadedYet', message }
+  const { version = 0, digest, failureReason: reason, failureMessage: message = '' } = agent.record ?? {}
+  const targetVersion = target?.version.version
+  const isAllowed = version === targetVersion && digest === target?.version.digest
+  const failure = reason && !isAllowed ? { reason, message } : undefined
+  const isPrepared = agent.details?.preparedVersion === targetVersion
+  const hold = { isOverridden: Boolean(agent.details?.heldSinceUnixMs), hasHoldLabel }
+  const problem = classifyVersion({ version, targetVersion, isAllowed, isPrepared, failure, ...hold })
+  if (!problem) return { state: 'Serving', ...findWarning(agent) }
+  return toApiCause(failure ? 'Failed' : problem.reason === 'Held' ? 'Held' : 'Pending', problem)
 }
 
 function findWarning({ record, details }: AgentView): Pick<Verdict, 'reason' | 'message'> {
