@@ -1,6 +1,7 @@
 // `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { pointToTrainer } from '#crds/problems/nodes/describe.ts'
 import type { Dashboard } from '#dashboard/server/http/server.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
@@ -13,6 +14,7 @@ import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { readPrograms, type Program } from '#local/folder/programs.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
+import { getPodName } from '#operator/federated-round/participants/participants.ts'
 import { events } from '#operator/kube/resources.ts'
 import { validateCandidates } from '#simulation/candidates.ts'
 import { keepOpen, openDashboard } from '../dashboard/open.ts'
@@ -182,7 +184,12 @@ async function explainFailure(
       ? formatCannotStart(round)
       : formatFailure(failed, await campaign.client.listAll(events), now)
   // The operator points to a pod's log. A local trainer's log follows instead.
-  return text.replaceAll(/; see kubectl logs [\w. -]+/g, '')
+  const { namespace = '', name, uid = '' } = failed.metadata
+  return campaign
+    .listTrainers()
+    .map(({ node }) => ({ namespace, name: getPodName({ name, uid }, node) }))
+    .flatMap((pod) => [pointToTrainer(pod, { isPrevious: true }), pointToTrainer(pod, {})])
+    .reduce((rest, pointer) => rest.replaceAll(`; ${pointer}`, ''), text)
 }
 
 function printTrainerFailures(campaign: LocalCampaign, { incidents, print }: RunContext): void {

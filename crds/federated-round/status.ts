@@ -1,6 +1,6 @@
 // The status of a FederatedRound. Lists of rounds and nodes are bounded; the CampaignRecord has the history.
 import * as z from 'zod'
-import { CampaignDetails } from '../problems/details.ts'
+import { CampaignDetails, ParticipantDetails } from '../problems/details.ts'
 import { DataStatus } from './data-status.ts'
 import { ObservedGeneration, withDetails } from '../common/kubernetes.ts'
 import { StatusRound } from '../round-summary/stored.ts'
@@ -18,6 +18,7 @@ const AttentionNeeded = z.object({
     .max(64)
     .describe('Why it needs attention, in CamelCase; docs/reference/api.md lists the reasons.'),
   message: z.string().max(512).describe('Human-readable details.'),
+  details: ParticipantDetails.optional().describe('Facts of the message, for programs.'),
 })
 
 const RejectedUpdate = z.object({

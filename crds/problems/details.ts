@@ -11,6 +11,12 @@ export const ProfileDetails = z.object({
   datasets: z.array(z.string().max(253)).max(3).optional().describe('Data sets that have the problem.'),
 })
 
+export const ParticipantDetails = z.object({
+  isOffline: z.boolean().optional().describe('Whether the node is not Ready, rather than unschedulable.'),
+  hasTrainerLog: z.boolean().optional().describe("Whether the message points to a container trainer's pod."),
+})
+export type ParticipantDetails = z.infer<typeof ParticipantDetails>
+
 export type ProblemDetails = z.infer<typeof CampaignDetails> & z.infer<typeof ProfileDetails>
 
 export const Rejection = z.object({

@@ -1,6 +1,6 @@
 // Releases up to 0.3.0 state a problem's details only in its message. These functions read that wording, which can no
 // longer change. Callers use them only for a status without the typed field.
-import type { ProblemDetails, Rejection } from './details.ts'
+import type { ParticipantDetails, ProblemDetails, Rejection } from './details.ts'
 
 export function parseCampaignDetails(message: string): ProblemDetails {
   const [, matching, needed] =
@@ -9,6 +9,11 @@ export function parseCampaignDetails(message: string): ProblemDetails {
   const [, received, required] = /received (\d+) of (\d+) required updates/.exec(message) ?? []
   return received ? { receivedUpdates: Number(received), requiredUpdates: Number(required) } : {}
 }
+
+export const parseParticipantDetails = (message: string): ParticipantDetails => ({
+  isOffline: message.includes('been Ready'),
+  hasTrainerLog: message.includes('see kubectl '),
+})
 
 export const namesDataset = (message: string, dataset: string): boolean => message.includes(` ${dataset}: `)
 

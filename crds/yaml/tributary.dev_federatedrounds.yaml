@@ -4101,6 +4101,16 @@ spec:
                         type: string
                         maxLength: 512
                         description: Human-readable details.
+                      details:
+                        description: Facts of the message, for programs.
+                        type: object
+                        properties:
+                          isOffline:
+                            description: Whether the node is not Ready, rather than unschedulable.
+                            type: boolean
+                          hasTrainerLog:
+                            description: Whether the message points to a container trainer's pod.
+                            type: boolean
                     required:
                       - node
                       - reason

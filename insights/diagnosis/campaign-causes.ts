@@ -3,7 +3,7 @@ import { findCondition } from '#crds/common/find-condition.ts'
 import { type Advice, critical } from '#crds/problems/advice.ts'
 import { LIST_NODES } from '#crds/problems/commands.ts'
 import type { ProblemDetails } from '#crds/problems/details.ts'
-import { parseCampaignDetails } from '#crds/problems/released-messages.ts'
+import { parseCampaignDetails, parseParticipantDetails } from '#crds/problems/released-messages.ts'
 import type { Finding } from '../finding.ts'
 import { isShortageReason } from '../participation.ts'
 import type { Campaign, Profile } from '../snapshot.ts'
@@ -107,10 +107,9 @@ export function findProfileCause(problem: NodeProblem, subject: Case): Finding |
   const [profile, ...others] = listProfiles(subject)
   if (!profile || others.length > 0) return undefined
   const { name } = profile.metadata
-  if (
-    reason === 'NodeUnreachable' ||
-    (reason === 'NodeNotReady' && nodes[0].message.includes('been Ready'))
-  ) {
+  const { message = '', details = parseParticipantDetails(message) } =
+    campaign.status?.participants?.find((each) => each.reason === reason) ?? {}
+  if (reason === 'NodeUnreachable' || (reason === 'NodeNotReady' && details.isOffline)) {
     const root = findRoot(context, toNeighborKey(scope, 'DeviceProfile', name), ['NodesNotReady'])
     return root && { ...escalate(root, advice.severity), nodes }
   }

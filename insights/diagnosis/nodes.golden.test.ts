@@ -100,6 +100,11 @@ it('records when a node that cannot train is a problem of its profile', () => {
     each.status?.participants?.[0]?.message ?? '',
     ...why({ campaigns: [each], profiles }),
   ])
+  for (const each of current) {
+    const participants = each.status?.participants?.map((entry) => ({ ...entry, message: 'in other words' }))
+    const reworded = { ...each, status: { ...each.status, participants } }
+    expect(why({ campaigns: [reworded], profiles })).toEqual(why({ campaigns: [each], profiles }))
+  }
   return record('offline-nodes', lines)
 })
 

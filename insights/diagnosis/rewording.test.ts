@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
+import { OBSERVED } from '#crds/problems/nodes/observed.ts'
 import { REASONS } from '#crds/problems/problems.ts'
 import type { Rows } from '#crds/problems/row.ts'
 import { listOutcomes, type Outcome } from '../testing/outcomes.ts'
@@ -12,7 +13,7 @@ it('keeps all decisions, events, diagnoses and metrics if every row rewords its 
   const worded = Object.values(REASONS).flatMap((rows: Rows) =>
     Object.values(rows).filter((row) => row.message),
   )
-  for (const row of worded) {
+  for (const row of [...worded, ...Object.values(OBSERVED)]) {
     const { message } = row
     Object.assign(row, { message: () => 'in other words' })
     onTestFinished(() => void Object.assign(row, { message }))

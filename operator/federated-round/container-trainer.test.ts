@@ -19,6 +19,7 @@ import {
 import { decide } from './decide.ts'
 import { identifyCampaign } from './restore/record.ts'
 import { deriveEvents } from './status/events.ts'
+import { findRetainedPods } from './training-pod/retained-logs.ts'
 import { buildTrainingPod } from './training-pod/training-pod.ts'
 import type { Observation } from './types.ts'
 
@@ -382,6 +383,7 @@ describe("a trainer's problems", () => {
     expect(first(reporting('', {}, aRoundState({ phase: Phase.DONE })))).toEqual({
       node: 'a',
       reason: 'Late',
+      details: { hasTrainerLog: true },
       message: `sent no update before round 1 closed; ${LOGS}`,
     })
   })
@@ -446,8 +448,22 @@ describe('a failed campaign', () => {
     ...changes,
   })
 
+  it.each([
+    ['its details', { message: 'in other words', details: { hasTrainerLog: true } }, 1],
+    ["a released operator's message", { message: `failed; ${LOGS}` }, 1],
+    ['nothing else', { message: 'in other words' }, 0],
+  ])('keeps a pod by %s', (_, entry, count) => {
+    const status = {
+      ...decide(timedOut).status,
+      participants: [{ node: 'a', reason: 'TrainerFailed', ...entry }],
+    }
+    expect(findRetainedPods(timedOut, status).names.size).toBe(count)
+  })
+
   it('keeps the pod whose log the status points to, and tells it to end', () => {
-    expect(issues(timedOut)).toEqual([{ node: 'a', reason: 'TrainerFailed', message: `failed; ${LOGS}` }])
+    expect(issues(timedOut)).toEqual([
+      { node: 'a', reason: 'TrainerFailed', message: `failed; ${LOGS}`, details: { hasTrainerLog: true } },
+    ])
     expect(deleted(timedOut)).toEqual(['b'])
     expect(decide(timedOut).actions).toContainEqual(
       expect.objectContaining({ plan: expect.objectContaining({ finished: true }) as unknown }),

@@ -43,10 +43,16 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
       buffered: isBuffered(observed.campaign.spec),
     }
     const cause = hasTrainer ? diagnoseTrainerNode(observed, name, facts) : diagnoseNode(facts)
-    if (cause) found.push({ node: name, ...toStatusCause(cause) })
+    if (cause) found.push({ node: name, ...toStatusCause(cause), ...pickDetails(cause) })
     if (found.length === MAX_ISSUES) break
   }
   return found.sort((a, b) => compareNames(a.node, b.node))
+}
+
+function pickDetails(problem: NodeProblem | ParticipantIssue): Pick<ParticipantIssue, 'details'> {
+  if ('details' in problem) return { details: problem.details }
+  if ('trainerPod' in problem) return { details: { hasTrainerLog: true } }
+  return problem.reason === 'NodeNotReady' ? { details: { isOffline: 'since' in problem } } : {}
 }
 
 /** Lists the nodes that might have an issue. This avoids checking every node of a large fleet. */
