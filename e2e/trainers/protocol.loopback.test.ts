@@ -1,4 +1,4 @@
-// The pod's side of docs/reference/trainer-protocol.md. The test is the trainer, and also a faulty one.
+// The pod's side of docs/reference/protocol.md#trainer-protocol. The test is the trainer, and also a faulty one.
 import { execFileSync } from 'node:child_process'
 import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { type IncomingMessage, request } from 'node:http'

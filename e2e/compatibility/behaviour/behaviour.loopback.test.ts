@@ -1,4 +1,4 @@
-// Any input that a release accepted must still give the same result. To add a case, see docs/reference/compatibility.md.
+// Any input that a release accepted must still give the same result. To add a case, see ../README.md.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -1,4 +1,4 @@
-// The routes of docs/reference/trainer-protocol.md, on a Unix socket in the shared directory.
+// The routes of docs/reference/protocol.md#trainer-protocol, on a Unix socket in the shared directory.
 import type { Server } from 'node:http'
 
 import { createAdaptorServer } from '@hono/node-server'
