@@ -9,8 +9,8 @@ import { FAILURE_REASONS } from '#federation/wire/training-failures.ts'
 
 const page = readFileSync(new URL('../docs/reference/api.md', import.meta.url), 'utf8')
 
-it('lists the reasons for serving the global model in docs/guides/personalization.md', () => {
-  const guide = readFileSync(new URL('../docs/guides/personalization.md', import.meta.url), 'utf8')
+it('lists the reasons for serving the global model in docs/kinds/federatedround.md', () => {
+  const guide = readFileSync(new URL('../docs/kinds/federatedround.md', import.meta.url), 'utf8')
   for (const [reason, meaning] of Object.entries(PERSONAL_REASONS))
     expect(guide).toContain(`| \`${reason}\` | ${meaning} |`)
 })

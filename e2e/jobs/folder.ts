@@ -24,7 +24,7 @@ const TEST_SITE = 1
 /** By job name. */
 export function readRecipes(): Map<string, Recipe> {
   const page = readFileSync(join(checkoutFolder, 'docs/guides/recipes.md'), 'utf8')
-  const sections = [...page.matchAll(/^## (.+)\n[^]*?```yaml\n([^]*?)```/gm)]
+  const sections = [...page.matchAll(/^### (.+)\n[^]*?```yaml\n([^]*?)```/gm)]
   return new Map(
     sections.map(([, title = '', yaml = '']) => [
       title.toLowerCase().replaceAll(' ', '-'),
