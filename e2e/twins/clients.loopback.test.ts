@@ -84,11 +84,13 @@ it('passes all checks of schemathesis', async () => {
 })
 
 it("keeps the copy of the guide's Python program current, also across a restart", async () => {
-  const guide = await readFile(new URL('../../docs/guides/twins.md', import.meta.url), 'utf8')
+  const guide = await readFile(new URL('../../docs/guides/predictions.md', import.meta.url), 'utf8')
+  // The program is indented, because it is part of a numbered step.
+  const program = (/```python\n(.*?)```/s.exec(guide)?.[1] ?? '').replaceAll(/^ {3}/gm, '')
   const store = createStore(3)
   let api = await startTestApi(store, { tls })
   onTestFinished(() => api.close())
-  const { lines } = start(python, ['-c', /```python\n(.*?)```/s.exec(guide)?.[1] ?? ''], {
+  const { lines } = start(python, ['-c', program], {
     TWINS_URL: `https://127.0.0.1:${api.port}`,
     TWINS_NAMESPACE: 'city',
     TWINS_CA_FILE: caFile,

@@ -1,4 +1,4 @@
-// Exports rounds to SeaweedFS, and reads them with DuckDB and the statements of the guide.
+// Exports rounds to SeaweedFS, and reads them with DuckDB and the statements of the reference.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ import { toLine } from './row.ts'
 import { createRoundTable, type RoundTable } from './table.ts'
 import { aRound, FakeCampaigns, PassClock } from './testing/campaigns.ts'
 
-const guide = await readFile(new URL('../../../docs/guides/warehouse.md', import.meta.url), 'utf8')
+const guide = await readFile(new URL('../../../docs/reference/payloads.md', import.meta.url), 'utf8')
 const [duckDbSql = '', ...otherSql] = [...guide.matchAll(/```sql\n(.*?)```/gs)].map(([, sql = '']) => sql)
 const logger = pino({ level: 'silent' })
 
