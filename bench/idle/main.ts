@@ -1,6 +1,6 @@
 /*
- * Compares the idle memory of a training pod and an agent with that of Flower's SuperNode and SuperExec. The comparison
- * uses RSS, because neither side would share pages on a real node. The report also notes the proportional set sizes.
+ * Compares the idle memory of a training pod, and of an agent with its fetcher, with that of Flower's SuperNode and
+ * SuperExec. The comparison sums RSS, which counts shared pages once per process, and notes the proportional set sizes.
  * node bench/idle/main.ts [--out FILE]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -28,7 +28,7 @@ try {
     report({
       rows: [
         buildRow('memory of an idle training pod', pod, node, baseline),
-        buildRow('memory of an idle agent', agent, node, baseline),
+        buildRow('memory of an idle agent and its fetcher', agent, node, baseline),
       ],
       versions: { flwr: '1.42.0' },
     })

@@ -88,20 +88,22 @@ export class Tributary {
     return { wall: wall.slice(1), cpu: (cpuSeconds(pids) - before) / (rounds - 1) }
   }
 
-  /** Memory, in MB, of an agent that is connected to the hub but serves no model yet. */
+  /** Memory, in MB, of the two processes that the chart runs on each node. They follow the hub but have no model. */
   async agentMemory(settleMs: number): Promise<Memory> {
     const program = join(import.meta.dirname, '../../dist/edge-agent/main.mjs')
     const publicKey = generateKeyPairSync('ed25519')
       .publicKey.export({ type: 'spki', format: 'pem' })
       .toString()
-    const agent = this.#startEdge(program, 'agent', {
-      token: agentToken('c'),
-      flags: ['--state-folder', join(this.#dir, 'agent'), '--port', '0'],
-      env: { TRIBUTARY_SIGNING_PUBLIC_KEY: publicKey },
-    })
+    const flags = ['--state-folder', join(this.#dir, 'agent')]
+    const env = { TRIBUTARY_SIGNING_PUBLIC_KEY: publicKey }
+    const agent = startProcess(process.execPath, [program, 'serve', ...flags, '--port', '0'], { env })
+    this.#processes.push(agent)
+    const fetcher = this.#startEdge(program, 'fetch', { token: agentToken('c'), flags, env: {} })
+    await waitFor(() => /received desired state/.exec(fetcher.output())?.[0], fetcher)
     await new Promise((resolve) => setTimeout(resolve, settleMs))
-    if (agent.exitCode !== null) throw new Error(`the agent exited:\n${agent.output()}`)
-    return readMemoryUsage([agent.pid ?? 0])
+    const exited = [agent, fetcher].find(({ exitCode }) => exitCode !== null)
+    if (exited) throw new Error(`the agent or its fetcher exited:\n${exited.output()}`)
+    return readMemoryUsage([agent.pid ?? 0, fetcher.pid ?? 0])
   }
 
   async end(): Promise<void> {
