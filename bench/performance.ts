@@ -6,10 +6,33 @@ export const PERFORMANCE: Page = {
   command: 'make bench',
   folder: 'bench',
   intro:
-    'Compared systems run on the same machine; Tributary’s figure comes first. Tributary is slower in ' +
-    'parts of [training](#training), [images](#images), [aggregation](#aggregation) and [reading](#reading), whose tables ' +
-    'include the worst case. GPU training is not measured. [performance.json](performance.json) has all ' +
-    'rows, full notes and the project’s goals.',
+    'Compared systems run on the same machine, and Tributary’s figure comes first. Each link leads to the method and ' +
+    'its caveats. GPU training is not measured. [performance.json](performance.json) has all rows, full notes and goals.',
+  headlines: {
+    'Main figures': [
+      ['Accuracy on skewed digits, minus Flower’s', 'accuracy', /^accuracy.*non-IID/],
+      ['A CNN’s training step, against PyTorch', 'training', /^cnn, SGD, batch 10, 1.*eager/],
+      ['A round with almost no training, against Flower', 'round', /^elapsed time per round against/],
+      ['Merging with FedAvg, against Flower', 'aggregation', /from disk.*aggregate_fit/],
+      ['An Int8 upload, against NVFlare', 'bytes', /^upload.*Int8.*CNN/],
+      ['The edge image, against PyTorch and Flower', 'image', /^edge-agent image/],
+      ['An idle agent and its fetcher, against Flower', 'idle', /idle agent/],
+      ['The hub’s CPU time per round, 1,000 of 10,000 nodes', 'fleet', /^hub CPU.*1,000 of 10,000/],
+    ],
+    'Where Tributary is slower or loses accuracy': [
+      [
+        'A ResNet’s training step on two threads, against PyTorch',
+        'training',
+        /^resnet, Adam, batch 10, 2.*eager/,
+      ],
+      ['A DP-SGD step of the 2NN, against Opacus', 'dp-sgd', /^2nn/],
+      ['Receiving and merging, against gRPC and Flower', 'aggregation', /both with TLS/],
+      ['Reading long CSV numbers, against pandas', 'reading', /against pandas, all digits/],
+      ['Serving a JPEG, against bare ONNX Runtime', 'serving', /JPEG/],
+      ['Accuracy lost to `Rows` privacy at epsilon 4', 'privacy', /to Rows/],
+      ['Accuracy lost to an attack on skewed data, despite clipping', 'attacks', /non-IID, Optimal_Inner/],
+    ],
+  },
   parts: {
     training: {
       text:
@@ -89,7 +112,7 @@ export const PERFORMANCE: Page = {
         '4 of 20 nodes run ByzFL’s attacks against the hub’s merge, with `Adaptive` clipping and `maxSamples` equal to a ' +
         'node’s samples, unless a row says otherwise. Softmax regression on the digits at 14 × 14, 20 rounds, one seed. Loss is ' +
         'counted from plain FedAvg without attackers. **With non-IID data, at most about two classes per node, the goal is missed.** ' +
-        'See [hostile participants](../guides/hostile-participants.md).',
+        'See [hostile participants](../guides/privacy.md#limit-hostile-participants).',
       show: /lost, IID|non-IID, no attack|non-IID, SignFlipping$|non-IID, Optimal_Inner|non-IID.*maxSamples 2/,
     },
     jobs: {
@@ -125,7 +148,11 @@ export const PERFORMANCE: Page = {
         'regression at 14 × 14 uses SGD at 0.5, and clipping has its defaults. Delta is 10⁻⁶ for `Nodes` and 10⁻⁵ for `Rows`. ' +
         'The CNN has no goal; it keeps the optimizer of its example, and has 10 rounds with `Rows`.',
     },
-    idle: { text: 'Resident memory; Node.js alone uses 57 MB.' },
+    idle: {
+      text:
+        'Resident memory, summed over processes. The chart runs an agent and a fetcher on each node; here they follow the ' +
+        'hub and have no model. The proportional figure divides shared pages among all processes of the benchmark.',
+    },
     image: { text: 'A node’s download before it can train.' },
     reading: {
       text:

@@ -1,4 +1,4 @@
-/* Renders recorded results as Markdown, with one table per part (benchmark program). Goals appear only in the JSON. */
+/* Renders results as Markdown: headlines, then one table per part (benchmark program). Goals appear only in the JSON. */
 import { type Row, formatWithUnit } from './rows.ts'
 import type { Part, ResultsFile } from './record.ts'
 
@@ -11,11 +11,16 @@ export interface Page {
   readonly command: string
   readonly folder: string
   readonly intro: string
+  /** The tables that open the page, by title. Their figures come from the recorded rows. */
+  readonly headlines?: Readonly<Record<string, readonly Headline[]>>
   /** Parts by name, in page order. */
   readonly parts: Readonly<Record<string, PartDescription>>
   /** Whether the command fails when a goal is missed. */
   readonly mustReach?: boolean
 }
+
+/** `row` must match the name of exactly one row of the part. */
+type Headline = readonly [label: string, part: string, row: RegExp]
 
 export interface PartDescription {
   /** What is measured, how, and with which caveats. */
@@ -29,18 +34,27 @@ export function renderMarkdown(page: Page, recorded: ResultsFile): string {
   const { machine, versions, parts } = recorded
   const order = Object.keys(page.parts)
   const sections = parts.toSorted((a, b) => order.indexOf(a.name) - order.indexOf(b.name))
-  const head = [
+  const behind = sections.flatMap(({ name, rows }) =>
+    rows.some(isWorse) ? [`[${name}](#${name}) (${countLosses(rows)})`] : [],
+  )
+  const paragraphs = [
     `# ${page.title}`,
-    '',
     page.intro,
-    '',
+    ...Object.entries(page.headlines ?? {}).map(([title, headlines]) =>
+      formatTable(
+        title,
+        headlines.map((headline) => formatHeadline(page, parts, headline)),
+      ),
+    ),
+    ...(behind.length === 0 ? [] : [`Tributary is behind in these comparisons: ${behind.join(', ')}.`]),
     `Hardware, unless a section names another machine: ${machine}.`,
-    '',
-    `Versions: ${Object.entries(versions)
+    ...sections.flatMap((part) => renderSection(page, part)),
+    '## versions',
+    `${Object.entries(versions)
       .map(([name, version]) => `${name} ${version}`)
       .join(', ')}.`,
   ]
-  return `${[...head, ...sections.flatMap((part) => renderSection(page, part))].join('\n')}\n`
+  return `${paragraphs.join('\n\n')}\n`
 }
 
 /** Base name of the page, its JSON file and its plot directory. */
@@ -48,34 +62,36 @@ export function getPageName({ title }: Page): string {
   return title.toLowerCase()
 }
 
+function formatHeadline(page: Page, parts: readonly Part[], [label, part, pattern]: Headline): string[] {
+  const rows = parts.find(({ name }) => name === part)?.rows ?? []
+  const [row, another] = rows.filter(({ name }) => pattern.test(name))
+  if (!row || another)
+    throw new Error(`headline "${label}": ${pattern} must match exactly one row of ${part}`)
+  return [`[${label}](#${part})`, ...formatOutcome(page, row)]
+}
+
 function renderSection(page: Page, { name, date, machine, rows, plots }: Part): string[] {
   const { text, show, hideNotes } = page.parts[name] ?? { text: '' }
-  const worse = rows.filter(isWorse).toSorted((a, b) => Number(a.value) - Number(b.value))
-  const shown = rows.filter((row) => (show?.test(row.name) ?? true) || row === worse[0])
+  const [worst] = rows.filter(isWorse).toSorted((a, b) => Number(a.value) - Number(b.value))
+  const shown = rows.filter((row) => (show?.test(row.name) ?? true) || row === worst)
   const summary = [
     `\`${page.command} T=${page.folder}/${name}\`, ${date}${machine === undefined ? '' : `, on ${machine}`}`,
-    ...(worse.length === 0
-      ? []
-      : [`**Tributary is behind in ${worse.length} of ${rows.filter(isComparison).length} comparisons**`]),
+    ...(worst ? [`**Tributary is behind in ${countLosses(rows)} comparisons**`] : []),
   ]
   const links = plots.map(({ title }, index) => `- [${title}](${getPageName(page)}/${name}-${index + 1}.svg)`)
-  const table = shown.map((row) =>
-    page.mustReach && !row.reached
-      ? [row.name, `${formatResult(row)}, **failed**`, row.note]
-      : [row.name, formatResult(row), hideNotes ? '' : shortenNote(row.note)],
+  const table = shown.map((row) => [row.name, ...formatOutcome(page, row, hideNotes)])
+  return [`## ${name}`, text, summary.join('. '), formatTable('Measurement', table), links.join('\n')].filter(
+    (paragraph) => paragraph !== '',
   )
-  return [
-    '',
-    `## ${name}`,
-    '',
-    ...(text === '' ? [] : [text, '']),
-    summary.join('. '),
-    '',
-    '| Measurement | Result | Details |',
-    '|---|---|---|',
-    ...table.map(formatTableRow),
-    ...(links.length === 0 ? [] : ['', ...links]),
-  ]
+}
+
+function formatOutcome({ mustReach }: Page, row: Row, hideNote = false): string[] {
+  if (mustReach && !row.reached) return [`${formatResult(row)}, **failed**`, row.note]
+  return [formatResult(row), hideNote ? '' : shortenNote(row.note)]
+}
+
+function countLosses(rows: readonly Row[]): string {
+  return `${rows.filter(isWorse).length} of ${rows.filter(isComparison).length}`
 }
 
 /** A comparison is a ratio to another system, with a lower bound as its goal. Above 1, Tributary is better. */
@@ -104,6 +120,10 @@ function formatResult(row: Row): string {
 function shortenNote(note: string): string {
   const figures = note.replace(/ \([^()]*best of [^()]*\)/, '')
   return figures.length > MAX_NOTE_LENGTH ? figures.replace(/;.*/s, '') : figures
+}
+
+function formatTable(title: string, rows: readonly string[][]): string {
+  return [`| ${title} | Result | Details |`, '|---|---|---|', ...rows.map(formatTableRow)].join('\n')
 }
 
 function formatTableRow(cells: readonly string[]): string {

@@ -133,6 +133,27 @@ describe('Markdown page', () => {
     expect(text).not.toContain('kernel')
   })
 
+  it('opens with the recorded headline figures and the lost comparisons, and ends with the versions', () => {
+    const rows = [fast, row({ name: 'slow', value: 0.5, goal: 1, note: '2 s against 1 s' })]
+    const text = renderMarkdown(
+      { ...page, headlines: { Costs: [['A step', 'one', /slow/]] } },
+      mergeResults(undefined, [{ name: 'one', result: { ...result, rows } }], environment),
+    )
+    const [opening] = text.split('## one')
+    expect(opening).toContain('| Costs | Result | Details |')
+    expect(opening).toContain('| [A step](#one) | **2× slower** | 2 s against 1 s |')
+    expect(opening).toContain('[one](#one) (1 of 2)')
+    expect(text).toMatch(/## versions\n\nnode 24, peer 1\.\n$/)
+  })
+
+  it.each([/missing/, /kernel|memory/])(
+    'rejects the headline %s, which does not select one row',
+    (pattern) => {
+      const headlines = { Costs: [['A step', 'one', pattern] as const] }
+      expect(() => renderMarkdown({ ...page, headlines }, recorded)).toThrow('exactly one row of one')
+    },
+  )
+
   it('marks a missed goal as failed when the page treats goals as mandatory', () => {
     expect(renderMarkdown({ ...page, mustReach: true }, recorded)).toContain('**failed** | spools')
   })

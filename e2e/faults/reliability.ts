@@ -8,11 +8,38 @@ export const RELIABILITY: Page = {
   mustReach: true,
   intro:
     'Each suite injects faults and checks the outcome. A result outside its limit in ' +
-    '[reliability.json](reliability.json) is marked as failed and fails the command. The recorded runs lost ' +
-    'no acknowledged update, but show three costs: inference requests fail in two [restore ' +
-    'scenarios](#restores), a stalled [transfer](#transfers) takes almost 30 s to resume, and a ' +
-    '[gate](#gates) can fail by chance. Each suite runs on one machine; power loss and real wide-area ' +
-    'networks are not measured.',
+    '[reliability.json](reliability.json) is marked as failed and fails the command. Each suite runs on one ' +
+    'machine; power loss and real wide-area networks are not measured.',
+  headlines: {
+    'What survives faults': [
+      ['Updates sent while links break and processes crash', 'ledger', /^updates sent/],
+      ['Acknowledged updates lost', 'ledger', /^acknowledged updates lost/],
+      ['Updates counted twice', 'ledger', /counted twice/],
+      ['Accepted updates trained again after a crash', 'kills', /retrained/],
+      ['Masked updates lost', 'masks', /updates lost/],
+      ['Injected faults after which the operator does not converge', 'reconcilers', /diverge/],
+      ['Histories that exceed a privacy budget', 'budgets', /violation/],
+      ['Availability of agents in a disconnected zone', 'outages', /^availability/],
+      ['Failed predictions while versions switch', 'rollouts', /^failed requests/],
+      ['Sensor readings lost or stored twice in restarts', 'collector', /lost or stored twice/],
+    ],
+    'What faults cost': [
+      ['Longest time until a restarted hub resumes its round', 'kills', /restarted hub/],
+      ['Time until a stalled download resumes', 'transfers', /download, link stalled/],
+      ['Sensor data that a crash of the collector can lose', 'collector', /^maximum age/],
+      ['False gate failures at the threshold, with unequal nodes', 'gates', /failures, node error rates/],
+      [
+        'Wrong predictions while an EdgeModel is missing (requests fail instead)',
+        'restores',
+        /^model without an object: wrong/,
+      ],
+      [
+        'Wrong predictions during a move to a new cluster (requests fail instead)',
+        'restores',
+        /^new cluster: wrong/,
+      ],
+    ],
+  },
   parts: {
     ledger: {
       text:
@@ -66,7 +93,7 @@ export const RELIABILITY: Page = {
     },
     budgets: {
       text:
-        'The operator’s reconcilers run random histories under one or two [PrivacyBudgets](../guides/privacy-budgets.md), ' +
+        'The operator’s reconcilers run random histories under one or two [PrivacyBudgets](../kinds/privacybudget.md), ' +
         'with an in-memory API server, lagging caches and a fake hub. Campaigns race, change and are deleted, limits ' +
         'change, the operator crashes around any request, and the hub restarts or is restored. Every round that the hub ' +
         'releases must already be in each account, and the total must stay within the limit.',
@@ -94,7 +121,7 @@ export const RELIABILITY: Page = {
     },
     trainers: {
       text:
-        'A Python [trainer](../guides/trainers.md) runs in containers on four nodes, in zones, with `Int8`. ' +
+        'A Python [trainer](../guides/flower-nvflare.md) runs in containers on four nodes, in zones, with `Int8`. ' +
         'Trainers, Tributary’s containers and the hub are killed during training, upload and evaluation. Each ' +
         'update marks its own cell of a tensor with a counter from its local state, which exposes losses and ' +
         'duplicates. Five short campaigns then have one failure each: on one node, or on all for the ' +
@@ -153,7 +180,7 @@ export const RELIABILITY: Page = {
     },
     exports: {
       text:
-        'A campaign runs and is deleted while the [bucket for its rounds](../guides/warehouse.md) is down. The hub ' +
+        'A campaign runs and is deleted while the [bucket for its rounds](../guides/monitoring.md#export-rounds-to-a-data-warehouse) is down. The hub ' +
         'is killed, the bucket returns, and a second campaign reuses the name. Both are then exported to MLflow twice.',
     },
     arm64: {
