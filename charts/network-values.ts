@@ -13,7 +13,9 @@ const httpProxy = (what: string) =>
 
 export const Proxy = z
   .strictObject({
-    edge: httpProxy('from edge nodes to the hub. TLS is tunneled unchanged. Never used within a zone'),
+    edge: httpProxy(
+      'from edge nodes to the hub. TLS is tunneled unchanged. Never used within a zone. hub.address must then be a name or an IPv4 address',
+    ),
     hub: httpProxy('from the hub to HTTPS servers for model downloads and exports'),
     exceptions: z
       .array(z.string().regex(/^[^\s,]+$/))

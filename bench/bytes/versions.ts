@@ -1,4 +1,4 @@
-// Measures and verifies version-to-version deltas for three model families. docs/guides/rollouts.md cites the results.
+// Measures and verifies version-to-version deltas for three model families. docs/kinds/edgemodel.md cites the results.
 // node bench/bytes/versions.ts
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -306,7 +306,7 @@ collector:
 # Proxies for outbound connections. The API server is always reached directly.
 proxy:
   # HTTP proxy (http://host:port) from edge nodes to the hub. TLS is tunneled unchanged. Never used within a
-  # zone. Empty: none.
+  # zone. hub.address must then be a name or an IPv4 address. Empty: none.
   edge: ""
   # HTTP proxy (http://host:port) from the hub to HTTPS servers for model downloads and exports. Empty: none.
   hub: ""

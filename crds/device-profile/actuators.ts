@@ -83,7 +83,9 @@ const Actuator = z
       .describe('Minimum time between delivered state changes. Does not delay failSafe.'),
     repeatSeconds: seconds(0, 86_400)
       .optional()
-      .describe('Interval for resending the current state, set point or failSafe. 0: never. Default: 30.'),
+      .describe(
+        'Interval for resending the current state, set point or failSafe. 0: never. With MQTT 5, queued states expire after this time, or after 1 s with holdSeconds. Default: 30.',
+      ),
     failSafe: FailSafe.optional(),
   })
   .meta(

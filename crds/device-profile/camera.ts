@@ -47,7 +47,9 @@ export const CameraSource = z
       ),
     ),
   )
-  .describe('Reads JPEG frames from a camera over HTTP, with Basic or Digest authentication if it asks.')
+  .describe(
+    'Reads JPEG frames from a camera over HTTP, with Basic or Digest authentication if it asks. Follows up to three redirects on the same origin.',
+  )
 
 export const Frames = z
   .object({

@@ -41,7 +41,7 @@ export const DatasetLabels = z
       .max(256)
       .optional()
       .describe(
-        'Table only: the column of file names. Default: a column with a name such as file, filename, path, image or id.',
+        'Table only: the column of file names. Default: a column with a name such as file, filename, path, image or id. If no listed path exists, the file name alone decides. A name that fits several files labels none.',
       ),
     directory: relativePath('masks')
       .optional()

@@ -109,4 +109,4 @@ export const MqttAnnouncement = z
     clientId: ClientId,
     secretRef: SecretRef,
   })
-  .describe('Where the version, size and digest are announced.')
+  .describe('Where the version, size and digest are announced. The broker must allow retained messages.')

@@ -139,7 +139,7 @@ const Sensor = z
       .optional()
       .describe('Payload format; JSON includes single values. If unset, detected per message, except JPEG.'),
     batch: FieldPath.optional().describe(
-      "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting.",
+      "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting. The paths of device and timestamp fall back to the enclosing message.",
     ),
     requestRebirth: z
       .boolean()

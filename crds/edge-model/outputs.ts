@@ -100,7 +100,7 @@ const Output = z
       .meta(DISTINCT_NUMBERS)
       .optional()
       .describe(
-        'Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels.',
+        'Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels. Applies before below. A sample whose labels are all ignored is skipped.',
       ),
     reconstruct: z
       .boolean()

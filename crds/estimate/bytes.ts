@@ -66,7 +66,7 @@ export function estimateBytes(model: ModelSize, encoding: Encoding, skipped: Ski
   }
 }
 
-/** Shares of the float32 size, from real updates (docs/guides/links.md). Larger matrices compress better. */
+/** Shares of the float32 size, measured by bench/bytes/federation.ts. Larger matrices compress better. */
 const SMALL = { bytes: 24_000, Int8: 0.19, Int4: 0.11, Delta: 0.75 }
 const LARGE = { bytes: 800_000, Int8: 0.107, Int4: 0.05, Delta: 0.56 }
 const CONTAINER_HEADER_BYTES = 100

@@ -27,7 +27,9 @@ const Clipping = z
     fixed: z.object(CLIPPINGS.Fixed.parameters).optional().describe('Parameters of type Fixed.'),
   })
   .meta(validations(...memberRules(CLIPPINGS)))
-  .describe('Scales each update down to a norm, which limits the influence of one node. If unset, none is.')
+  .describe(
+    'Scales each update down to a norm, which limits the influence of one node. The norm covers running statistics too. A late update is clipped with the norm of its own round. Default: no clipping.',
+  )
 
 export const Aggregation = z
   .object({

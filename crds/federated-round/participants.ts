@@ -55,7 +55,9 @@ export const Participants = z
       .min(1)
       .max(100)
       .optional()
-      .describe('A node is no longer drawn once this many of its updates were rejected. Unlimited if unset.'),
+      .describe(
+        'A node is no longer drawn once this many of its updates were rejected. A round counts at most ten per node. Unlimited if unset.',
+      ),
     readmit: Readmit.optional(),
     windows: z
       .array(TimeWindow)
@@ -64,7 +66,7 @@ export const Participants = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe(
-        'When rounds may run. A round starts only if its deadlines end within the window or, if the window is too short for that, in its first half. If unset, at any time.',
+        'When rounds may run. A round starts only if its deadlines end within the window or, if the window is too short for that, in its first half. Windows that touch or overlap count as one. If unset, at any time.',
       ),
   })
   .meta(

@@ -39,7 +39,9 @@ const Spread = z.object({
 
 export const Baseline = z.object({
   type: z.string().max(63).describe('MostFrequentClass, NoChange or Mean.'),
-  metrics: Metrics.describe('Its metrics on the same samples.'),
+  metrics: Metrics.describe(
+    'Its metrics on the same samples. A baseline has no loss, and Mean has no meanAbsoluteError.',
+  ),
 })
 
 export const EvaluationStatus = z
@@ -54,7 +56,9 @@ export const EvaluationStatus = z
       .record(z.string().max(63), z.int().min(0))
       .meta({ maxProperties: 16 })
       .optional()
-      .describe('Number of nodes that sent no statistics, by reason.'),
+      .describe(
+        'Number of nodes that sent no statistics, by reason: TooFewSamples, NotFinite, Inconsistent, NotSent, Invalid, NotSupported, NoPredictions or Other.',
+      ),
     baseline: Baseline.optional().describe('A trivial predictor that the model should beat.'),
     classes: z.array(ClassMetrics).max(MAX_CLASSES).optional().describe('The first 100 classes.'),
     confusion: z
@@ -63,7 +67,12 @@ export const EvaluationStatus = z
       .optional()
       .describe('Confusion matrix. Omitted for more than 32 classes.'),
     spread: z.array(Spread).max(32).optional().describe('How metrics vary between the nodes.'),
-    anomalyThreshold: z.number().optional().describe('Anomaly scores above this value are anomalies.'),
+    anomalyThreshold: z
+      .number()
+      .optional()
+      .describe(
+        'Anomaly scores above this value are anomalies. It is at most 0.6 % above the exact quantile.',
+      ),
     notes: z
       .array(z.string().max(512))
       .max(MAX_NOTES)

@@ -38,7 +38,7 @@ const TrainerMetric = z
         'Name that the trainer reports, such as eval_acc. One with spaces or brackets needs reportAs.',
       ),
     reportAs: AnyMetricName.optional().describe(
-      "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. Default: name.",
+      "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. If a result has several, the first declared one counts. Default: name.",
     ),
     scale: z
       .number()

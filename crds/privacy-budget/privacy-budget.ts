@@ -74,7 +74,7 @@ const Folded = z
       .max(ORDERS.length)
       .describe('The sum of their Rényi divergences at the orders 2 to 64 and at 12 more up to 1024.'),
   })
-  .describe('Old closed entries, combined without loss of precision.')
+  .describe('Old closed entries, combined without loss of precision. The last 64 closed entries stay apart.')
 
 export const Account = z
   .object({

@@ -172,7 +172,8 @@ spec:
                         required:
                           - model
                         description: Sends each device's name, latest prediction and actuator state to the hub, which serves them as
-                          twins. Readings stay on the node. Requires sensor.
+                          twins. Readings stay on the node. Requires sensor. Scores that do not sum to 1 pass
+                          through a softmax. Payloads are cut to 256 characters.
                       hostPath:
                         description: "Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files
                           is set. The directory, which cannot be /, is mounted read-only into training pods.
@@ -228,7 +229,8 @@ spec:
                                   digits, spaces, -, _ and ., without hidden or parent directories'"
                           fileColumn:
                             description: "Table only: the column of file names. Default: a column with a name such as file, filename,
-                              path, image or id."
+                              path, image or id. If no listed path exists, the file name alone decides. A name
+                              that fits several files labels none."
                             type: string
                             minLength: 1
                             maxLength: 256
@@ -448,7 +450,8 @@ spec:
                           maxLength: 256
                         x-kubernetes-list-type: set
                         description: Columns that identify the source of a row, such as a sensor or a road. Rows with equal values
-                          form a group. Not features unless the EdgeModel lists them.
+                          form a group. Case, Unicode form and a trailing .0 make no difference. Not features
+                          unless the EdgeModel lists them.
                       longForm:
                         type: object
                         properties:
@@ -797,6 +800,7 @@ spec:
                             message: "{username} and {password} require secretRef"
                             fieldPath: .address
                         description: Reads JPEG frames from a camera over HTTP, with Basic or Digest authentication if it asks.
+                          Follows up to three redirects on the same origin.
                       frames:
                         type: object
                         properties:
@@ -852,7 +856,8 @@ spec:
                           - JPEG
                       batch:
                         description: Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics
-                          need no setting.
+                          need no setting. The paths of device and timestamp fall back to the enclosing
+                          message.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -1290,7 +1295,8 @@ spec:
                         minimum: 0
                         maximum: 86400
                       repeatSeconds:
-                        description: "Interval for resending the current state, set point or failSafe. 0: never. Default: 30."
+                        description: "Interval for resending the current state, set point or failSafe. 0: never. With MQTT 5, queued
+                          states expire after this time, or after 1 s with holdSeconds. Default: 30."
                         type: integer
                         minimum: 0
                         maximum: 86400
@@ -1410,7 +1416,7 @@ spec:
                             required:
                               - address
                               - topic
-                            description: Where the version, size and digest are announced.
+                            description: Where the version, size and digest are announced. The broker must allow retained messages.
                         required:
                           - name
                           - mqtt

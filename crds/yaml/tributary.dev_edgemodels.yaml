@@ -85,7 +85,8 @@ spec:
                       description: "Location of the file: configmap://NAME/KEY (same namespace, below 1 MiB), https://HOST/PATH,
                         oci://HOST/REPOSITORY:TAG or @DIGEST, s3://BUCKET/KEY,
                         hf://OWNER/REPO[:REVISION]/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version
-                        of another EdgeModel. docs/guides/sources.md describes credentials."
+                        of another EdgeModel. In a Hugging Face revision, write a slash as %2F. Do not
+                        URL-encode an S3 key. docs/guides/sources.md describes credentials."
                     digest:
                       description: Expected digest of the file, sha256:HEX. Required for https.
                       type: string
@@ -543,7 +544,8 @@ spec:
                             fieldPath: .type
                       ignore:
                         description: Label values that count in neither loss nor metrics, such as -100 for padding or 255 for
-                          unlabeled pixels.
+                          unlabeled pixels. Applies before below. A sample whose labels are all ignored is
+                          skipped.
                         minItems: 1
                         maxItems: 64
                         type: array

@@ -376,7 +376,8 @@ spec:
                           message: must be a percentage from 1% to 100%
                           messageExpression: "'\"' + self + '\": must be a percentage from 1% to 100%'"
                     maxRefusals:
-                      description: A node is no longer drawn once this many of its updates were rejected. Unlimited if unset.
+                      description: A node is no longer drawn once this many of its updates were rejected. A round counts at most ten
+                        per node. Unlimited if unset.
                       type: integer
                       minimum: 1
                       maximum: 100
@@ -410,7 +411,8 @@ spec:
                     windows:
                       x-kubernetes-list-type: atomic
                       description: When rounds may run. A round starts only if its deadlines end within the window or, if the window
-                        is too short for that, in its first half. If unset, at any time.
+                        is too short for that, in its first half. Windows that touch or overlap count as one.
+                        If unset, at any time.
                       minItems: 1
                       maxItems: 8
                       type: array
@@ -569,7 +571,8 @@ spec:
                               reportAs:
                                 description: "Name in the status, in until.metric and in published versions: one of Tributary's, such as
                                   accuracy, or your own. Several entries may share it, such as train_loss and
-                                  eval_loss for loss. Default: name."
+                                  eval_loss for loss. If a result has several, the first declared one counts.
+                                  Default: name."
                                 type: string
                                 maxLength: 63
                                 x-kubernetes-validations:
@@ -1151,8 +1154,9 @@ spec:
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 40
-                      description: Random changes to training samples, drawn from the seed. Evaluation uses none. All but
-                        horizontalFlip prevent caching the features of a frozen backbone during training.
+                      description: Random changes to training samples, drawn from the seed. They apply in the order of these fields,
+                        before normalization. Evaluation uses none. All but horizontalFlip prevent caching the
+                        features of a frozen backbone during training.
                     gradientClipping:
                       type: object
                       properties:
@@ -1761,7 +1765,8 @@ spec:
                               maximum: 1000000000
                             quantile:
                               default: 0.5
-                              description: "Share of the updates that should stay unclipped. Default: 0.5."
+                              description: "Share of the updates that should stay unclipped. After each round, the norm is multiplied by
+                                exp(-0.5 * (unclipped share - quantile)). Default: 0.5."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
@@ -1794,7 +1799,9 @@ spec:
                           message: type Fixed requires fixed
                           messageExpression: "'\"' + self.type + '\": type Fixed requires fixed'"
                           fieldPath: .type
-                      description: Scales each update down to a norm, which limits the influence of one node. If unset, none is.
+                      description: "Scales each update down to a norm, which limits the influence of one node. The norm covers
+                        running statistics too. A late update is clipped with the norm of its own round.
+                        Default: no clipping."
                     maxSamples:
                       description: An update weighs at most as much as this many samples, whatever its node claims. Unlimited if
                         unset.
@@ -3458,7 +3465,8 @@ spec:
                       minimum: 0
                       description: Evaluated samples of the nodes that sent statistics.
                     withheld:
-                      description: Number of nodes that sent no statistics, by reason.
+                      description: "Number of nodes that sent no statistics, by reason: TooFewSamples, NotFinite, Inconsistent,
+                        NotSent, Invalid, NotSupported, NoPredictions or Other."
                       type: object
                       additionalProperties:
                         type: integer
@@ -3477,7 +3485,7 @@ spec:
                           additionalProperties:
                             type: number
                           maxProperties: 64
-                          description: Its metrics on the same samples.
+                          description: Its metrics on the same samples. A baseline has no loss, and Mean has no meanAbsoluteError.
                       required:
                         - type
                         - metrics
@@ -3585,7 +3593,7 @@ spec:
                           - median
                           - best
                     anomalyThreshold:
-                      description: Anomaly scores above this value are anomalies.
+                      description: Anomaly scores above this value are anomalies. It is at most 0.6 % above the exact quantile.
                       type: number
                     notes:
                       description: Metrics that are undefined or omitted, and why.

@@ -1,5 +1,6 @@
 // Empties a campaign's directory, but for the records that limit what the hub can get from the node. The hub decides
 // when a pod finishes and how long it idles, so these go only when the operator lists the campaign as deleted.
+// It lists only the last 100, so a node that has been away for longer keeps them.
 import { join } from 'node:path'
 
 import { listDirectory } from '#lib/files/records.ts'

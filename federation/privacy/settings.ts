@@ -18,7 +18,9 @@ export const CLIPPINGS = {
         .gt(0)
         .lt(1)
         .default(0.5)
-        .describe('Share of the updates that should stay unclipped.'),
+        .describe(
+          'Share of the updates that should stay unclipped. After each round, the norm is multiplied by exp(-0.5 * (unclipped share - quantile)).',
+        ),
     },
   },
   Fixed: {

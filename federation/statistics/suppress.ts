@@ -1,4 +1,4 @@
-// Disclosure rules that a node applies before it sends statistics. docs/guides/statistics.md explains their limits.
+// Disclosure rules that a node applies before it sends statistics. docs/kinds/federatedround.md has their limits.
 import { sum } from '#lib/sum.ts'
 
 export const DEFAULT_MIN_CELL_COUNT = 10

@@ -1,4 +1,5 @@
 // Keeps a model's list of imports complete across data loss and adoption. Changes stay in memory until history.save().
+// The list is on the hub's volume, in the status and in the nodes' signed manifests, and survives the loss of any two.
 import type { ImportEntry } from '#federation/artifact/origin.ts'
 import {
   findSourceEntry,

@@ -1,4 +1,4 @@
-// Serves the twins API on a port of its own. See docs/decisions/0082-twins-api.md.
+// Serves the twins API on a port of its own. See docs/decisions/apis.md.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Logger } from 'pino'

@@ -1,4 +1,4 @@
-// Runs the aggregated API in every replica, leader or not. See docs/decisions/0077-aggregated-api.md.
+// Runs the aggregated API in every replica, leader or not. See docs/decisions/apis.md.
 import { getErrorMessage } from '#lib/errors.ts'
 import { sleepUnlessAborted } from '#lib/sleep.ts'
 import type { ServerCertificates } from '../bootstrap/certificates.ts'

@@ -19,11 +19,11 @@ const FLAG = /(?:(?<=')(?=--[a-z-]+ [<[])|(?<=ption\(\s*')(?=--[a-z-]+'))(--[a-z
 const IN_DOCUMENTATION = /`([A-Z][a-z]+[A-Za-z]*)`/g
 
 export function extractNames(sources: string): Names {
-  const code = readAllFiles(SOURCE_DIRS.map((folder) => join(sources, folder)).filter(existsSync), isProduct)
+  const code = readCode(sources)
   const documentation = new Set(
     findUniqueMatches(
       readAllFiles([join(sources, 'docs')], (path) =>
-        /(^|\/)docs\/((guides|reference|concepts)\/)?[a-z-]+\.md$/.test(path),
+        /(^|\/)docs\/((guides|kinds|reference|concepts)\/)?[a-z-]+\.md$/.test(path),
       ),
       IN_DOCUMENTATION,
     ),
@@ -33,6 +33,13 @@ export function extractNames(sources: string): Names {
     metrics: findUniqueMatches(code, METRIC),
     flags: findUniqueMatches(code, FLAG),
   }
+}
+
+/** All names that may be reasons. A released reason must stay in the code, but need not stay in the manual. */
+export const listPossibleReasons = (sources: string): string[] => findUniqueMatches(readCode(sources), REASON)
+
+function readCode(sources: string): string {
+  return readAllFiles(SOURCE_DIRS.map((folder) => join(sources, folder)).filter(existsSync), isProduct)
 }
 
 function isProduct(path: string): boolean {

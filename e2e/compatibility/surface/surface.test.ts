@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { beforeAll, describe, expect, it } from 'vitest'
 
 import { PRESENT, RECORDED, RELEASES } from '../release.ts'
+import { listPossibleReasons } from './names.ts'
 import { findBreakingChanges } from './schemas.ts'
 import { type Surface, readSurface } from './surface.ts'
 
@@ -46,7 +47,7 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
   })
 
   it('keeps every documented condition, reason and phase', () => {
-    expect(missing(released.names.reasons, present.names.reasons)).toEqual([])
+    expect(missing(released.names.reasons, listPossibleReasons(PRESENT))).toEqual([])
   })
 
   it('keeps every metric name', () => {

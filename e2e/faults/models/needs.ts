@@ -1,5 +1,5 @@
 /*
- * Measures the hub compiler's peak memory for text models of several sizes, for the table in docs/guides/operations.md.
+ * Measures the hub compiler's peak memory for text models of several sizes, for the figures in docs/guides/operations.md.
  * Usage: node e2e/faults/models/needs.ts [MEGABYTES …]
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -77,7 +77,7 @@ export async function startTrainerCampaign(
   })
 }
 
-/** Reads the current version where docs/guides/edge.md tells a user's server to look for it. */
+/** Reads the current version where docs/kinds/edgemodel.md tells a user's server to look for it. */
 export async function readVersionOnNode(cluster: Cluster, node: string, ref: Ref): Promise<Buffer> {
   const file = `/var/lib/tributary/weights/${ref.namespace}/${ref.name}/current/model.safetensors`
   return Buffer.from(await cluster.execOnNode(node, ['base64', file]), 'base64')

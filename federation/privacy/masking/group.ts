@@ -23,7 +23,7 @@ export interface Expectations extends Scope {
  * The number of shares that reconstruct a secret, and the fewest updates in a sum. Each member reveals a share of
  * another's seed or of its key, never both, so with more than two thirds the hub gets both only if at least a third of
  * the group helps it. That does not stop a hub that lies about dropouts from getting the keys of a member's peers;
- * see docs/guides/secure-aggregation.md.
+ * see docs/concepts/threat-model.md#limits-of-secure-aggregation.
  */
 export function getThreshold(members: number): number {
   return Math.floor((2 * members) / 3) + 1

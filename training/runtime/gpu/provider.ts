@@ -1,4 +1,5 @@
-/* Configures ONNX Runtime's WebGPU provider and checks its availability. Any GPU with a Vulkan driver works. */
+// Configures ONNX Runtime's WebGPU provider and checks its availability. Any GPU with a Vulkan driver works, but not
+// Debian 12's llvmpipe. On SwiftShader, operators such as Sin and Cos differ from the CPU by up to 2e-4.
 import { InferenceSession, listSupportedBackends } from '../../onnx/onnx-runtime.ts'
 
 import { COMPILED_OPSET, writeModel } from '../../onnx/write.ts'

@@ -430,7 +430,7 @@ spec:
                       additionalProperties:
                         type: number
                       maxProperties: 64
-                      description: Its metrics on the same samples.
+                      description: Its metrics on the same samples. A baseline has no loss, and Mean has no meanAbsoluteError.
                   required:
                     - type
                     - metrics

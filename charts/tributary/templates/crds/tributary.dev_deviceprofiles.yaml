@@ -174,7 +174,7 @@ spec:
                             maximum: 86400
                         required:
                           - model
-                        description: Sends each device's name, latest prediction and actuator state to the hub, which serves them as twins. Readings stay on the node. Requires sensor.
+                        description: Sends each device's name, latest prediction and actuator state to the hub, which serves them as twins. Readings stay on the node. Requires sensor. Scores that do not sum to 1 pass through a softmax. Payloads are cut to 256 characters.
                       hostPath:
                         description: "Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the format is auto-detected."
                         type: string
@@ -215,7 +215,7 @@ spec:
                                 message: must be a path below hostPath, such as labels.csv, using letters, digits, spaces, -, _ and ., without hidden or parent directories
                                 messageExpression: "'\"' + self + '\": must be a path below hostPath, such as labels.csv, using letters, digits, spaces, -, _ and ., without hidden or parent directories'"
                           fileColumn:
-                            description: "Table only: the column of file names. Default: a column with a name such as file, filename, path, image or id."
+                            description: "Table only: the column of file names. Default: a column with a name such as file, filename, path, image or id. If no listed path exists, the file name alone decides. A name that fits several files labels none."
                             type: string
                             minLength: 1
                             maxLength: 256
@@ -425,7 +425,7 @@ spec:
                           minLength: 1
                           maxLength: 256
                         x-kubernetes-list-type: set
-                        description: Columns that identify the source of a row, such as a sensor or a road. Rows with equal values form a group. Not features unless the EdgeModel lists them.
+                        description: Columns that identify the source of a row, such as a sensor or a road. Rows with equal values form a group. Case, Unicode form and a trailing .0 make no difference. Not features unless the EdgeModel lists them.
                       longForm:
                         type: object
                         properties:
@@ -719,7 +719,7 @@ spec:
                           - rule: has(self.secretRef) || !(self.address.contains('{username}') || self.address.contains('{password}'))
                             message: "{username} and {password} require secretRef"
                             fieldPath: .address
-                        description: Reads JPEG frames from a camera over HTTP, with Basic or Digest authentication if it asks.
+                        description: Reads JPEG frames from a camera over HTTP, with Basic or Digest authentication if it asks. Follows up to three redirects on the same origin.
                       frames:
                         type: object
                         properties:
@@ -768,7 +768,7 @@ spec:
                           - SparkplugB
                           - JPEG
                       batch:
-                        description: Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting.
+                        description: Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting. The paths of device and timestamp fall back to the enclosing message.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -1174,7 +1174,7 @@ spec:
                         minimum: 0
                         maximum: 86400
                       repeatSeconds:
-                        description: "Interval for resending the current state, set point or failSafe. 0: never. Default: 30."
+                        description: "Interval for resending the current state, set point or failSafe. 0: never. With MQTT 5, queued states expire after this time, or after 1 s with holdSeconds. Default: 30."
                         type: integer
                         minimum: 0
                         maximum: 86400
@@ -1285,7 +1285,7 @@ spec:
                             required:
                               - address
                               - topic
-                            description: Where the version, size and digest are announced.
+                            description: Where the version, size and digest are announced. The broker must allow retained messages.
                         required:
                           - name
                           - mqtt
@@ -1632,6 +1632,17 @@ spec:
                         type: string
                         maxLength: 32768
                         description: Human-readable details.
+                      details:
+                        description: Facts of the message, for programs.
+                        type: object
+                        properties:
+                          datasets:
+                            description: Data sets that have the problem.
+                            maxItems: 3
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 253
                     required:
                       - type
                       - status

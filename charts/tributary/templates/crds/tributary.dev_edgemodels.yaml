@@ -88,7 +88,7 @@ spec:
                         - rule: self.matches(r'^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*|oci:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)+(:[a-zA-Z0-9_][-._a-zA-Z0-9]*|(:[a-zA-Z0-9_][-._a-zA-Z0-9]*)?@sha256:[0-9a-f]{64})|s3:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/.*[^/]|hf:\/\/[a-zA-Z0-9_][-._a-zA-Z0-9]*\/[a-zA-Z0-9_][-._a-zA-Z0-9]*(:[^\s/:]+)?\/.*[^/]|edgemodel:\/\/([-a-z0-9]+\/)?[-a-z0-9.]+:[1-9][0-9]{0,8})$')
                           message: must be configmap://NAME/KEY or https://HOST/PATH or oci://HOST/REPOSITORY:TAG (or @DIGEST) or s3://BUCKET/KEY or hf://OWNER/REPO[:REVISION]/PATH or edgemodel://[NAMESPACE/]NAME:VERSION
                           messageExpression: "'\"' + self + '\": must be configmap://NAME/KEY or https://HOST/PATH or oci://HOST/REPOSITORY:TAG (or @DIGEST) or s3://BUCKET/KEY or hf://OWNER/REPO[:REVISION]/PATH or edgemodel://[NAMESPACE/]NAME:VERSION'"
-                      description: "Location of the file: configmap://NAME/KEY (same namespace, below 1 MiB), https://HOST/PATH, oci://HOST/REPOSITORY:TAG or @DIGEST, s3://BUCKET/KEY, hf://OWNER/REPO[:REVISION]/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version of another EdgeModel. docs/guides/sources.md describes credentials."
+                      description: "Location of the file: configmap://NAME/KEY (same namespace, below 1 MiB), https://HOST/PATH, oci://HOST/REPOSITORY:TAG or @DIGEST, s3://BUCKET/KEY, hf://OWNER/REPO[:REVISION]/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version of another EdgeModel. In a Hugging Face revision, write a slash as %2F. Do not URL-encode an S3 key. docs/guides/sources.md describes credentials."
                     digest:
                       description: Expected digest of the file, sha256:HEX. Required for https.
                       type: string
@@ -509,7 +509,7 @@ spec:
                             messageExpression: "'\"' + self.type + '\": type Fixed requires fixed'"
                             fieldPath: .type
                       ignore:
-                        description: Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels.
+                        description: Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels. Applies before below. A sample whose labels are all ignored is skipped.
                         minItems: 1
                         maxItems: 64
                         type: array
@@ -1456,6 +1456,24 @@ spec:
                       description: Reason for the last rejection or abort. Kept while later versions roll out.
                       type: string
                       maxLength: 1024
+                    rejection:
+                      description: The rejection that RolledOut reports, or else the last one.
+                      type: object
+                      properties:
+                        version:
+                          type: integer
+                          description: The rejected version.
+                        reason:
+                          type: string
+                          maxLength: 63
+                          description: GateFailed, NodesFailed, Aborted, Rejected or Restored.
+                        gate:
+                          description: Metric of the failed gate.
+                          type: string
+                          maxLength: 63
+                      required:
+                        - version
+                        - reason
                     gates:
                       description: Gate results for the candidate.
                       maxItems: 4

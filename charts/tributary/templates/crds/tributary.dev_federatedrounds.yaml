@@ -364,7 +364,7 @@ spec:
                           message: must be a percentage from 1% to 100%
                           messageExpression: "'\"' + self + '\": must be a percentage from 1% to 100%'"
                     maxRefusals:
-                      description: A node is no longer drawn once this many of its updates were rejected. Unlimited if unset.
+                      description: A node is no longer drawn once this many of its updates were rejected. A round counts at most ten per node. Unlimited if unset.
                       type: integer
                       minimum: 1
                       maximum: 100
@@ -397,7 +397,7 @@ spec:
                       description: Nodes that are drawn again after they reached maxRefusals.
                     windows:
                       x-kubernetes-list-type: atomic
-                      description: When rounds may run. A round starts only if its deadlines end within the window or, if the window is too short for that, in its first half. If unset, at any time.
+                      description: When rounds may run. A round starts only if its deadlines end within the window or, if the window is too short for that, in its first half. Windows that touch or overlap count as one. If unset, at any time.
                       minItems: 1
                       maxItems: 8
                       type: array
@@ -539,7 +539,7 @@ spec:
                                 maxLength: 128
                                 description: Name that the trainer reports, such as eval_acc. One with spaces or brackets needs reportAs.
                               reportAs:
-                                description: "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. Default: name."
+                                description: "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. If a result has several, the first declared one counts. Default: name."
                                 type: string
                                 maxLength: 63
                                 x-kubernetes-validations:
@@ -1084,7 +1084,7 @@ spec:
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 40
-                      description: Random changes to training samples, drawn from the seed. Evaluation uses none. All but horizontalFlip prevent caching the features of a frozen backbone during training.
+                      description: Random changes to training samples, drawn from the seed. They apply in the order of these fields, before normalization. Evaluation uses none. All but horizontalFlip prevent caching the features of a frozen backbone during training.
                     gradientClipping:
                       type: object
                       properties:
@@ -1657,7 +1657,7 @@ spec:
                               maximum: 1000000000
                             quantile:
                               default: 0.5
-                              description: "Share of the updates that should stay unclipped. Default: 0.5."
+                              description: "Share of the updates that should stay unclipped. After each round, the norm is multiplied by exp(-0.5 * (unclipped share - quantile)). Default: 0.5."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
@@ -1690,7 +1690,7 @@ spec:
                           message: type Fixed requires fixed
                           messageExpression: "'\"' + self.type + '\": type Fixed requires fixed'"
                           fieldPath: .type
-                      description: Scales each update down to a norm, which limits the influence of one node. If unset, none is.
+                      description: "Scales each update down to a norm, which limits the influence of one node. The norm covers running statistics too. A late update is clipped with the norm of its own round. Default: no clipping."
                     maxSamples:
                       description: An update weighs at most as much as this many samples, whatever its node claims. Unlimited if unset.
                       type: integer
@@ -3074,7 +3074,7 @@ spec:
                       minimum: 0
                       description: Evaluated samples of the nodes that sent statistics.
                     withheld:
-                      description: Number of nodes that sent no statistics, by reason.
+                      description: "Number of nodes that sent no statistics, by reason: TooFewSamples, NotFinite, Inconsistent, NotSent, Invalid, NotSupported, NoPredictions or Other."
                       type: object
                       additionalProperties:
                         type: integer
@@ -3093,7 +3093,7 @@ spec:
                           additionalProperties:
                             type: number
                           maxProperties: 64
-                          description: Its metrics on the same samples.
+                          description: Its metrics on the same samples. A baseline has no loss, and Mean has no meanAbsoluteError.
                       required:
                         - type
                         - metrics
@@ -3201,7 +3201,7 @@ spec:
                           - median
                           - best
                     anomalyThreshold:
-                      description: Anomaly scores above this value are anomalies.
+                      description: Anomaly scores above this value are anomalies. It is at most 0.6 % above the exact quantile.
                       type: number
                     notes:
                       description: Metrics that are undefined or omitted, and why.
@@ -3710,6 +3710,16 @@ spec:
                         type: string
                         maxLength: 512
                         description: Human-readable details.
+                      details:
+                        description: Facts of the message, for programs.
+                        type: object
+                        properties:
+                          isOffline:
+                            description: Whether the node is not Ready, rather than unschedulable.
+                            type: boolean
+                          hasTrainerLog:
+                            description: Whether the message points to a container trainer's pod.
+                            type: boolean
                     required:
                       - node
                       - reason
@@ -4069,6 +4079,19 @@ spec:
                         type: string
                         maxLength: 32768
                         description: Human-readable details.
+                      details:
+                        description: Facts of the message, for programs.
+                        type: object
+                        properties:
+                          matchingNodes:
+                            description: Nodes that the selectors match.
+                            type: integer
+                          receivedUpdates:
+                            description: Updates that the failed attempt received.
+                            type: integer
+                          requiredUpdates:
+                            description: Updates that a round needs.
+                            type: integer
                     required:
                       - type
                       - status

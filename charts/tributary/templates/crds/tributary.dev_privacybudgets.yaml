@@ -268,7 +268,7 @@ spec:
                     - rounds
                     - createdUntil
                     - curve
-                  description: Old closed entries, combined without loss of precision.
+                  description: Old closed entries, combined without loss of precision. The last 64 closed entries stay apart.
               required:
                 - formatVersion
                 - revision
