@@ -1,7 +1,6 @@
 // `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { pointToTrainer } from '#crds/problems/nodes/describe.ts'
 import type { Dashboard } from '#dashboard/server/http/server.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
@@ -14,7 +13,6 @@ import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { readPrograms, type Program } from '#local/folder/programs.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
-import { getPodName } from '#operator/federated-round/participants/participants.ts'
 import { events } from '#operator/kube/resources.ts'
 import { validateCandidates } from '#simulation/candidates.ts'
 import { keepOpen, openDashboard } from '../dashboard/open.ts'
@@ -39,6 +37,7 @@ import {
   createCrashLoopReporter,
   formatCannotStart,
   formatTrainerFailures,
+  omitLogPointers,
 } from './trainer-failures.ts'
 import { TrainerIncidents } from './trainer-incidents.ts'
 import { formatLocalResults } from './trainer-results.ts'
@@ -183,13 +182,7 @@ async function explainFailure(
     round && cannotStart(round, campaign.listTrainers())
       ? formatCannotStart(round)
       : formatFailure(failed, await campaign.client.listAll(events), now)
-  // The operator points to a pod's log. A local trainer's log follows instead.
-  const { namespace = '', name, uid = '' } = failed.metadata
-  return campaign
-    .listTrainers()
-    .map(({ node }) => ({ namespace, name: getPodName({ name, uid }, node) }))
-    .flatMap((pod) => [pointToTrainer(pod, { isPrevious: true }), pointToTrainer(pod, {})])
-    .reduce((rest, pointer) => rest.replaceAll(`; ${pointer}`, ''), text)
+  return omitLogPointers(text, failed, campaign.listTrainers())
 }
 
 function printTrainerFailures(campaign: LocalCampaign, { incidents, print }: RunContext): void {

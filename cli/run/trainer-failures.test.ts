@@ -2,8 +2,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
+import { toStatusCause } from '#crds/problems/nodes/describe.ts'
+import * as operator from '#operator/testing/builders.ts'
 import type { TrainerRecord } from '#local/pods/trainers.ts'
-import { cannotStart, createCrashLoopReporter, formatTrainerFailures } from './trainer-failures.ts'
+import {
+  cannotStart,
+  createCrashLoopReporter,
+  formatTrainerFailures,
+  omitLogPointers,
+} from './trainer-failures.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'tributary-logs-'))
 afterAll(() => rmSync(dir, { recursive: true }))
@@ -69,4 +76,15 @@ it('tells a deleted log from an empty one', () => {
   expect(formatTrainerFailures(campaign(), [gone])).toEqual([
     `\nThe trainer on a exited with code 1. Its log ${gone.log} was deleted.`,
   ])
+})
+
+it.each([false, true])("omits the operator's pointer to a pod's log, previous: %s", (isPrevious) => {
+  const metadata = operator.aCampaign()
+  const trainerPod = { namespace: metadata.namespace, name: operator.aPod('a').name }
+  const { message } = toStatusCause({ reason: 'TrainerExited', code: 'Error', isPrevious, trainerPod })
+  const { namespace, name, uid } = metadata
+  expect(message).toContain('kubectl logs')
+  expect(omitLogPointers(message, { metadata: { namespace, name, uid } }, [{ node: 'a' }])).toBe(
+    'the trainer exited (Error)',
+  )
 })

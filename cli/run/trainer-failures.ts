@@ -2,8 +2,10 @@
 // trainer's text never reaches the user this way; here the data is the user's own.
 import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
+import { pointToTrainer } from '#crds/problems/nodes/describe.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import type { TrainerRecord } from '#local/pods/trainers.ts'
+import { getPodName } from '#operator/federated-round/participants/participants.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 
 type Campaign = Pick<FederatedRoundResource, 'metadata' | 'spec' | 'status'>
@@ -54,6 +56,18 @@ export function formatCannotStart({ metadata, spec, status }: Campaign): string 
     `\nFederatedRound ${metadata.name} cannot finish its first round: fewer trainers work than completion.minUpdates, which is ${spec.completion.minUpdates}.`,
     ...(status?.participants ?? []).map(({ node, reason, message }) => `${node}: ${reason}: ${message}`),
   ].join('\n')
+}
+
+/** The operator points to a pod's log. A local trainer's log follows instead. */
+export function omitLogPointers(
+  text: string,
+  { metadata: { namespace = '', name, uid = '' } }: Pick<Campaign, 'metadata'>,
+  records: readonly Pick<TrainerRecord, 'node'>[],
+): string {
+  return records
+    .map(({ node }) => ({ namespace, name: getPodName({ name, uid }, node) }))
+    .flatMap((pod) => [pointToTrainer(pod, { isPrevious: true }), pointToTrainer(pod, {})])
+    .reduce((rest, pointer) => rest.replaceAll(`; ${pointer}`, ''), text)
 }
 
 /** Describes the trainers that have exited or that the status blames. Equal logs are shown once. */
