@@ -7,6 +7,7 @@ export type Severity = (typeof SEVERITIES)[number]
 export interface Advice {
   readonly severity: Severity
   readonly cause: string
+  /** `tributary status` adds the problem's message if this has the words "message names". */
   readonly next: string
   readonly command?: string | undefined
   /** The cause is in the hub, not in the object that reports it. */

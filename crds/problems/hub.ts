@@ -6,12 +6,15 @@ const SHOW_VOLUME = 'kubectl get persistentvolumeclaim -n {system} data-tributar
 const MAKE_ROOM =
   "Enlarge the hub's volume (chart README, Upgrade), or free space: set spec.revisionHistoryLimit on EdgeModels and delete old FederatedRounds."
 
+export const describeOutage = (state: 'unreachable' | 'down'): string =>
+  `The hub is ${state}. Campaigns and rollouts wait and their statuses are stale.`
+
 const ofHub = (advice: Advice): Advice => ({ ...advice, isOfHub: true })
 
 export const HUB_ADVICE = {
   HubUnreachable: ofHub(
     critical(
-      'The hub is unreachable. Campaigns and rollouts wait and their statuses are stale.',
+      describeOutage('unreachable'),
       "Check the hub's pod and its node. Everything resumes when the hub is back.",
       'kubectl describe pod -n {system} tributary-hub-0',
     ),

@@ -1,7 +1,7 @@
 // Diagnoses the hub and the operator. Their pods and the lease sharpen the result, but are not required.
 import { type Advice, critical } from '#crds/problems/advice.ts'
 import { DESCRIBE_NODE, HUB_LOG, OPERATOR_LOG } from '#crds/problems/commands.ts'
-import { HUB_ADVICE } from '#crds/problems/hub.ts'
+import { describeOutage, HUB_ADVICE } from '#crds/problems/hub.ts'
 import type { Finding } from '../finding.ts'
 import {
   DEFAULT_SYSTEM_NAMESPACE,
@@ -128,7 +128,7 @@ function chooseOperatorStep({ pods }: SystemState, states: (PodState | undefined
 function checkHub(system: SystemState, isOperatorDown: boolean): Problem | undefined {
   const [pod] = listPods(system, 'hub')
   const base = HUB_ADVICE.HubUnreachable
-  const cause = base.cause.replace('unreachable', 'down')
+  const cause = describeOutage('down')
   if (pod) {
     const state = checkPod(pod, system)
     return (
