@@ -9,6 +9,7 @@ import { type Protection, readProtection } from '#federation/privacy/settings.ts
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
+import { tryCall } from '#lib/attempt.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { SettingsError } from './settings-error.ts'
 
@@ -203,17 +204,9 @@ export function readPublicKeys(
 }
 
 function readKey(pem: string): KeyObject | undefined {
-  try {
-    return createPublicKey(pem)
-  } catch {
-    return undefined
-  }
+  return tryCall(() => createPublicKey(pem))
 }
 
 function isCertificate(pem: string): boolean {
-  try {
-    return new X509Certificate(pem).raw.length > 0
-  } catch {
-    return false
-  }
+  return tryCall(() => new X509Certificate(pem)) !== undefined
 }

@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
+import { tryParseJson } from '#lib/attempt.ts'
 import {
   type CompiledModel,
   type CompileReport,
@@ -105,14 +106,6 @@ async function readConfigurationFile(file: string): Promise<object> {
   const value = tryParseJson(text)
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
   throw new ModelError(`${file} is not a training configuration: expected a JSON object`)
-}
-
-function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 function formatJson(value: unknown): string {

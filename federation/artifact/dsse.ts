@@ -3,6 +3,7 @@
 // library that cosign and in-toto use.
 import { createHash, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
 import * as z from 'zod'
+import { tryParseJson } from '#lib/attempt.ts'
 
 /** A typical manifest is a few hundred bytes, and its metrics are bounded. */
 export const MAX_ENVELOPE_BYTES = 256 * 1024
@@ -119,4 +120,14 @@ function requireEd25519(key: KeyObject): void {
   throw new TypeError(
     `the key is ${key.asymmetricKeyType ?? key.type}; model versions are signed with ed25519`,
   )
+}
+
+/** Validates a verified JSON payload. Throws EnvelopeError on failure. */
+export function parsePayload<Value>(payload: Buffer, schema: z.ZodType<Value>, what: string): Value {
+  const json = tryParseJson(payload)
+  if (json === undefined) throw new EnvelopeError(`the signed ${what} is not JSON`)
+  const result = schema.safeParse(json)
+  if (!result.success)
+    throw new EnvelopeError(`the signed ${what} is malformed: ${formatFirstIssue(result.error)}`)
+  return result.data
 }

@@ -1,7 +1,7 @@
 // The signed version manifest binds a model version's identity to its file digest, provenance and metrics.
 import type { KeyObject } from 'node:crypto'
 import * as z from 'zod'
-import { EnvelopeError, formatFirstIssue, signEnvelope, verifyEnvelope } from './dsse.ts'
+import { parsePayload, signEnvelope, verifyEnvelope } from './dsse.ts'
 import { ModelFormat } from './model-format.ts'
 import { ImportEntry, VersionOrigin } from './origin.ts'
 import { VersionPrivacy } from './privacy.ts'
@@ -52,15 +52,9 @@ export function signManifest(manifest: ModelVersionManifest, privateKey: KeyObje
 
 /** Verifies the signature and validates the manifest. Throws EnvelopeError on failure. */
 export function verifyManifest(envelope: Uint8Array, trusted: readonly KeyObject[]): ModelVersionManifest {
-  const payload = verifyEnvelope(envelope, MANIFEST_PAYLOAD_TYPE, trusted)
-  let json: unknown
-  try {
-    json = JSON.parse(payload.toString('utf8'))
-  } catch {
-    throw new EnvelopeError('the signed manifest is not JSON')
-  }
-  const result = ModelVersionManifest.safeParse(json)
-  if (!result.success)
-    throw new EnvelopeError(`the signed manifest is malformed: ${formatFirstIssue(result.error)}`)
-  return result.data
+  return parsePayload(
+    verifyEnvelope(envelope, MANIFEST_PAYLOAD_TYPE, trusted),
+    ModelVersionManifest,
+    'manifest',
+  )
 }

@@ -2,7 +2,7 @@
 // pointers, because a rollback lowers them, so each pointer has a sequence number that only grows.
 import type { KeyObject } from 'node:crypto'
 import * as z from 'zod'
-import { EnvelopeError, formatFirstIssue, signEnvelope, verifyEnvelope } from './dsse.ts'
+import { parsePayload, signEnvelope, verifyEnvelope } from './dsse.ts'
 
 export const POINTER_PAYLOAD_TYPE = 'application/vnd.tributary.model-pointer+json'
 
@@ -38,15 +38,5 @@ export function signPointer(pointer: Omit<ModelPointer, 'formatVersion'>, privat
  * caller must also check the namespace and the name.
  */
 export function verifyPointer(envelope: Uint8Array, trusted: readonly KeyObject[]): ModelPointer {
-  const payload = verifyEnvelope(envelope, POINTER_PAYLOAD_TYPE, trusted)
-  let json: unknown
-  try {
-    json = JSON.parse(payload.toString('utf8'))
-  } catch {
-    throw new EnvelopeError('the signed pointer is not JSON')
-  }
-  const result = ModelPointer.safeParse(json)
-  if (!result.success)
-    throw new EnvelopeError(`the signed pointer is malformed: ${formatFirstIssue(result.error)}`)
-  return result.data
+  return parsePayload(verifyEnvelope(envelope, POINTER_PAYLOAD_TYPE, trusted), ModelPointer, 'pointer')
 }

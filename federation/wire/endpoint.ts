@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import { type PeerCertificate, checkServerIdentity } from 'node:tls'
 
+import { tryCall } from '#lib/attempt.ts'
 import type { Parent } from './generated/tributary.ts'
 import { CONTROLLER_SERVER_NAME, HUB_SERVER_NAME } from './protocol.ts'
 
@@ -60,11 +61,7 @@ export function serverIdentity({ authority, serverName, pinned }: HubEndpoint): 
 }
 
 function isCertificate(pem: string): boolean {
-  try {
-    return new X509Certificate(pem).raw.length > 0
-  } catch {
-    return false
-  }
+  return tryCall(() => new X509Certificate(pem)) !== undefined
 }
 
 /** Parses `host:port`. IPv6 addresses must be in brackets. */

@@ -5,6 +5,7 @@ import { open } from 'node:fs/promises'
 import { decodeJwt } from 'jose'
 import * as z from 'zod'
 
+import { tryCall } from '#lib/attempt.ts'
 import { TOKEN_AUDIENCE } from './protocol.ts'
 
 const MAX_TOKEN_BYTES = 64 * 1024
@@ -115,11 +116,7 @@ export function tokenFromFile(path: string): () => Promise<string> {
 
 /** Decodes the claims without verifying them. The hub verifies the token. */
 function decodeClaims(token: string): Token['claims'] {
-  try {
-    return Claims.parse(decodeJwt(token))
-  } catch {
-    return undefined
-  }
+  return tryCall(() => Claims.parse(decodeJwt(token)))
 }
 
 async function readStart(path: string, maximum: number): Promise<Buffer> {

@@ -1,6 +1,7 @@
 // Authenticates by TokenReview and authorizes by SubjectAccessReview.
 import { decodeJwt, type JWTPayload } from 'jose'
 import { TWINS_AUDIENCE, TWINS_PERMISSION } from '#federation/wire/twins-api.ts'
+import { tryCall } from '#lib/attempt.ts'
 import type { TwinsAccess, TwinsUser } from './access.ts'
 
 interface TokenReview {
@@ -38,9 +39,5 @@ export function createClusterAccess(reviews: Reviews): TwinsAccess {
 }
 
 function readClaims(token: string): JWTPayload {
-  try {
-    return decodeJwt(token)
-  } catch {
-    return {}
-  }
+  return tryCall(() => decodeJwt(token)) ?? {}
 }

@@ -8,6 +8,7 @@ import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
 
+import { tryCall } from '../attempt.ts'
 import { isDiskFull } from '../files/disk-errors.ts'
 
 export interface CacheLimits {
@@ -151,11 +152,11 @@ function roundToBlocks(bytes: number): number {
 }
 
 function listDirectory(dir: string): string[] {
-  return attempt(() => fs.readdirSync(dir)) ?? []
+  return tryCall(() => fs.readdirSync(dir)) ?? []
 }
 
 function measureFile(path: string): number {
-  return roundToBlocks(attempt(() => fs.statSync(path, { throwIfNoEntry: false })?.size) ?? 0)
+  return roundToBlocks(tryCall(() => fs.statSync(path, { throwIfNoEntry: false })?.size) ?? 0)
 }
 
 function removeFile(path: string): boolean {
@@ -164,13 +165,5 @@ function removeFile(path: string): boolean {
     return true
   } catch {
     return false
-  }
-}
-
-function attempt<T>(call: () => T): T | undefined {
-  try {
-    return call()
-  } catch {
-    return undefined
   }
 }

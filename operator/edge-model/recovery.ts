@@ -3,6 +3,7 @@
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
+import { tryParseJson } from '#lib/attempt.ts'
 import { computeDigest } from '#lib/digest.ts'
 import {
   type HistoryState,
@@ -76,9 +77,5 @@ export function buildHistoryStatus(history: HistoryState | undefined): Pick<Edge
 }
 
 function parseImports(text = 'null'): ModelHistory['imports'] {
-  try {
-    return ModelHistory.shape.imports.safeParse(JSON.parse(text)).data
-  } catch {
-    return undefined
-  }
+  return ModelHistory.shape.imports.safeParse(tryParseJson(text)).data
 }

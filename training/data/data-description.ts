@@ -1,6 +1,7 @@
 /* Stores an EdgeModel's inputs and classes in an ONNX metadata entry. Runtimes ignore this entry. */
 import * as z from 'zod'
 
+import { tryParseJson } from '#lib/attempt.ts'
 import { ModelError } from '../errors.ts'
 import { DATA_KEY, readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
 import { AudioDescription, ImageDescription } from './media.ts'
@@ -60,7 +61,7 @@ export function descriptionIn(model: Uint8Array): DataDescription | undefined {
 
 /** Like `descriptionIn`, for the value of the metadata entry. */
 export function parseDescription(value: string | undefined): DataDescription | undefined {
-  const stored = value === undefined ? undefined : parseJson(value)
+  const stored = value === undefined ? undefined : tryParseJson(value)
   const version = Versioned.safeParse(stored).data?.formatVersion ?? FORMAT_VERSION
   if (version > FORMAT_VERSION) {
     throw new ModelError(
@@ -69,12 +70,4 @@ export function parseDescription(value: string | undefined): DataDescription | u
     )
   }
   return DataDescription.safeParse(stored).data
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }

@@ -1,4 +1,5 @@
 /* Reads the scales that a file already has, so that a published version can be the source of an EdgeModel. */
+import { tryCall } from '#lib/attempt.ts'
 import { CENTERS, LABEL_CENTERS, LABEL_WIDTHS, SUBSTITUTES, WIDTHS } from '../onnx/proto/scale-names.ts'
 import { type Model, readModel } from '../onnx/read.ts'
 import { type DataDescription, descriptionIn } from './data-description.ts'
@@ -68,11 +69,7 @@ export function hasSameLayout(model: Uint8Array, planned: Layout, wantsScore = f
 
 /** Later steps explain why a file cannot be read. */
 function findDescription(model: Uint8Array): DataDescription | undefined {
-  try {
-    return descriptionIn(model)
-  } catch {
-    return undefined
-  }
+  return tryCall(() => descriptionIn(model))
 }
 
 function describeLayout({ columns = [], window }: Layout): string {

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod'
 
+import { tryParseJson } from '#lib/attempt.ts'
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
 import { readMetadata } from '../onnx/proto/metadata.ts'
@@ -76,7 +77,7 @@ export function applyRecipe(onnx: Uint8Array, key: string): Uint8Array | undefin
 function readEntry(onnx: Uint8Array, key: string): z.infer<typeof Entry> | undefined {
   const text = readMetadata(onnx, key)
   if (text === undefined) return undefined
-  const stored = parseJson(text)
+  const stored = tryParseJson(text)
   const version = Versioned.safeParse(stored).data?.formatVersion
   if (version !== undefined && version > FORMAT_VERSION)
     throw entryError(key, `format version ${version} was written by a newer release of Tributary. Upgrade it`)
@@ -84,14 +85,6 @@ function readEntry(onnx: Uint8Array, key: string): z.infer<typeof Entry> | undef
   const isTooLong = entry && 'weights' in entry && entry.weights.length > DEFAULT_LIMITS.initializers
   if (version === undefined || !entry || isTooLong) throw entryError(key, 'it is malformed')
   return entry
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 function entryError(key: string, problem: string): ModelError {

@@ -2,7 +2,7 @@
 // server that the user named. It retries nothing: only the caller knows whether a repetition is safe.
 import * as z from 'zod'
 import type { HttpRequest, HttpResponse, Send } from '#federation/storage/http/client.ts'
-import { tryParseJson } from '#federation/storage/oci/responses.ts'
+import { tryParseJson } from '#lib/attempt.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { truncate } from '#lib/text/shorten.ts'
 import type { Connection } from './connection.ts'

@@ -1,4 +1,5 @@
 import { TOKEN_PARAMETER } from '#dashboard/api.ts'
+import { tryCall } from '#lib/attempt.ts'
 
 const KEY = 'tributary-token'
 
@@ -9,24 +10,15 @@ export function createTokenStore(): () => string {
     const token = new URLSearchParams(location.hash.slice(1)).get(TOKEN_PARAMETER)
     if (token === null) return
     fromAddress = token
-    tryStorage(() => localStorage.setItem(KEY, token))
+    tryCall(() => localStorage.setItem(KEY, token))
     history.replaceState(history.state, '', location.pathname + location.search)
   }
   take()
   // Pasting a new address into an open tab changes only the fragment, which does not reload the page.
   addEventListener('hashchange', take)
   return () => {
-    const token = tryStorage(() => localStorage.getItem(KEY)) ?? fromAddress
+    const token = tryCall(() => localStorage.getItem(KEY)) ?? fromAddress
     // fetch() throws for other characters in a header, which would look like a lost connection.
     return /^[\x21-\x7e]+$/.test(token) ? token : 'none'
-  }
-}
-
-/** Storage throws if the user has blocked it. The token then lasts until the page is reloaded. */
-function tryStorage<T>(access: () => T): T | undefined {
-  try {
-    return access()
-  } catch {
-    return undefined
   }
 }

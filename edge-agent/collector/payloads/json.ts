@@ -1,4 +1,5 @@
 // Decodes JSON payloads: one reading, a list of readings, or a single value.
+import { tryParseJson } from '#lib/attempt.ts'
 import type { Sensor } from '../configuration.ts'
 import { PayloadError, getField, findFields, hasFields, hasPath } from './fields.ts'
 import type { Entry } from './decoder.ts'
@@ -10,18 +11,10 @@ const DEFAULT_BATCH = 'metrics'
 
 /** Returns undefined for invalid JSON. Accepts the unquoted nan and inf that printf and Python write. */
 export function parseJson(text: string): unknown {
-  const content = parseStrictly(text)
+  const content = tryParseJson(text)
   if (content !== undefined || !/^\s*[[{]/.test(text)) return content
   const quoted = text.replace(STRING_OR_NON_FINITE, (token) => (token.startsWith('"') ? token : '"nan"'))
-  return quoted === text ? undefined : parseStrictly(quoted)
-}
-
-function parseStrictly(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown
-  } catch {
-    return undefined
-  }
+  return quoted === text ? undefined : tryParseJson(quoted)
 }
 
 /** Whether the configured fields address the whole message as one reading, for example with a list index. */

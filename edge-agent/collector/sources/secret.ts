@@ -29,9 +29,5 @@ export async function readSecret(dir: string): Promise<Secret | undefined> {
 }
 
 export async function readOptional(file: string): Promise<string | undefined> {
-  try {
-    return await readFile(file, 'utf8')
-  } catch {
-    return undefined
-  }
+  return await readFile(file, 'utf8').catch(() => undefined)
 }

@@ -4,6 +4,7 @@ import * as z from 'zod'
 import { MetricsReport } from '#federation/trainer/metrics.ts'
 import { TRAINER_WARNINGS } from '#federation/trainer/report.ts'
 
+import { tryParseJson } from '#lib/attempt.ts'
 import { InvalidResultError, toReportedFailure } from './failures.ts'
 import { listNames } from './match-tensors.ts'
 
@@ -52,11 +53,7 @@ export function parseResult(body: string): Result {
 
 /** Progress is only a hint, so a malformed report gives undefined. */
 export function parseProgress(body: string): z.infer<typeof Progress> | undefined {
-  try {
-    return Progress.parse(JSON.parse(body))
-  } catch {
-    return undefined
-  }
+  return Progress.safeParse(tryParseJson(body)).data
 }
 
 function parseObject(body: string): Record<string, unknown> {

@@ -2,6 +2,7 @@
 import type { ResourceLimits } from 'node:worker_threads'
 
 import * as z from 'zod'
+import { tryParseJson } from '#lib/attempt.ts'
 
 const TakesFiles = z.union([z.object({ image: z.object({}) }), z.object({ audio: z.object({}) })])
 
@@ -11,9 +12,5 @@ const TakesFiles = z.union([z.object({ image: z.object({}) }), z.object({ audio:
  * @param dataset the value of TRIBUTARY_DATASET; the thread reports it if it is invalid
  */
 export function chooseHeapLimits(dataset: string): ResourceLimits | undefined {
-  try {
-    return TakesFiles.safeParse(JSON.parse(dataset)).success ? { maxYoungGenerationSizeMb: 24 } : undefined
-  } catch {
-    return undefined
-  }
+  return TakesFiles.safeParse(tryParseJson(dataset)).success ? { maxYoungGenerationSizeMb: 24 } : undefined
 }

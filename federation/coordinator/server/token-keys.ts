@@ -4,6 +4,7 @@ import { createLocalJWKSet, errors, jwtVerify, type JSONWebKeySet, type JWTPaylo
 import * as z from 'zod'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
+import { tryParseJson } from '#lib/attempt.ts'
 import type { WallClock } from '#lib/clock.ts'
 import type { ReviewedIdentity, TokenReviewer } from './identity.ts'
 
@@ -37,17 +38,9 @@ export function parseTokenKeys({ issuer, keySet }: TokenKeys): JSONWebKeySet {
       `token keys: key_set has ${keySet.length} characters; the maximum is ${MAX_KEY_SET_LENGTH}`,
     )
   }
-  const parsed = KeySet.safeParse(parseJson(keySet))
+  const parsed = KeySet.safeParse(tryParseJson(keySet))
   if (parsed.success) return parsed.data
   throw new Error('token keys: key_set is not a JSON Web Key Set with 1 to 100 keys (RFC 7517)')
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 /** @param keys returns the latest keys, or undefined if none have arrived yet */

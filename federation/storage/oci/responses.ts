@@ -1,5 +1,6 @@
 // Interprets a registry's responses. Errors never quote a whole body.
 import * as z from 'zod'
+import { tryParseJson } from '#lib/attempt.ts'
 import type { HttpResponse } from '../http/client.ts'
 import { StorageError, type StorageErrorKind } from '../storage-error.ts'
 
@@ -42,12 +43,4 @@ export function parseResponse<Shape extends z.ZodType>(shape: Shape, body: Buffe
   const result = shape.safeParse(tryParseJson(body))
   if (result.success) return result.data
   throw new StorageError('Failed', 'the registry returned an unexpected response body')
-}
-
-export function tryParseJson(body: Buffer): unknown {
-  try {
-    return JSON.parse(body.toString())
-  } catch {
-    return undefined
-  }
 }

@@ -7,6 +7,7 @@ import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import * as z from 'zod'
 import { LoggedRound } from '#crds/round-summary/stored.ts'
+import { tryParseJson } from '#lib/attempt.ts'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
 import { fsyncPath } from '#lib/files/durable.ts'
 import { describeNewerFormat } from '#lib/files/format-version.ts'
@@ -77,12 +78,12 @@ export class RoundLogFile {
     await using file = await open(this.#path, 'r')
     const { buffer } = await file.read(Buffer.alloc(length), 0, length, offset)
     return lines.flatMap(({ start, end }) => {
-      return LoggedRound.safeParse(parseJson(buffer.subarray(start - offset, end - offset))).data ?? []
+      return LoggedRound.safeParse(tryParseJson(buffer.subarray(start - offset, end - offset))).data ?? []
     })
   }
 
   #scan(line: Buffer): void {
-    const value = parseJson(line)
+    const value = tryParseJson(line)
     const version = this.#size === 0 ? Header.safeParse(value).data?.formatVersion : undefined
     if (version !== undefined && version > FORMAT_VERSION)
       throw new Error(`${this.#path}: ${describeNewerFormat(version, FORMAT_VERSION)}`)
@@ -113,11 +114,3 @@ export class RoundLogFile {
 }
 
 const toLine = (value: object): Buffer => Buffer.from(`${JSON.stringify(value)}\n`)
-
-function parseJson(bytes: Buffer): unknown {
-  try {
-    return JSON.parse(bytes.toString())
-  } catch {
-    return undefined
-  }
-}

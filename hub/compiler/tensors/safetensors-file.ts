@@ -1,5 +1,6 @@
 // Reads the tensors of a safetensors model, with their order and ties if the metadata has them in any known form.
 import * as z from 'zod'
+import { tryParseJson } from '#lib/attempt.ts'
 import { decodeSafetensors, listPieces } from '#lib/safetensors/file.ts'
 import { SafetensorsError } from '#lib/safetensors/header.ts'
 import { ModelError } from '#training/errors.ts'
@@ -102,9 +103,5 @@ function readNameList(json: string | undefined, all: ReadonlySet<string>): strin
 }
 
 function parseJson(json = ''): unknown {
-  try {
-    return JSON.parse(json)
-  } catch {
-    return undefined
-  }
+  return tryParseJson(json)
 }

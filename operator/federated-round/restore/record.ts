@@ -2,6 +2,7 @@
 // completion, its result. It derives from the status alone, so the operator can rewrite a lost record.
 import * as z from 'zod'
 import { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { tryParseJson } from '#lib/attempt.ts'
 import { computeDigest } from '#lib/digest.ts'
 import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
@@ -44,9 +45,5 @@ export function identifyCampaign({ namespace, name, spec }: FederatedRound): Cam
 
 /** Returns undefined if the text is empty or invalid. */
 export function parseRecord(text: string): CompletionRecord | undefined {
-  try {
-    return CompletionRecord.parse(JSON.parse(text))
-  } catch {
-    return undefined
-  }
+  return CompletionRecord.safeParse(tryParseJson(text)).data
 }
