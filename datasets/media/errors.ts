@@ -1,3 +1,5 @@
+import { ReasonedError } from '#lib/errors.ts'
+
 export type MediaRejection =
   | 'NotMedia'
   | 'UnsupportedFormat'
@@ -11,12 +13,6 @@ export type MediaRejection =
  * The file is at fault. The message comes from a small fixed set, with nothing of the file but the name of its format,
  * so it may be counted, logged and sent.
  */
-export class MediaError extends Error {
+export class MediaError extends ReasonedError<MediaRejection> {
   override readonly name = 'MediaError'
-  readonly reason: MediaRejection
-
-  constructor(reason: MediaRejection, message: string) {
-    super(message)
-    this.reason = reason
-  }
 }

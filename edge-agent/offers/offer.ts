@@ -5,6 +5,7 @@ import * as z from 'zod'
 import { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { computeDigest, digestHex } from '#lib/digest.ts'
 
+import { ReasonedError } from '#lib/errors.ts'
 import type { ModelName } from '../server/store/verify.ts'
 
 export const OFFER_PROBLEMS = [
@@ -18,14 +19,8 @@ export const OFFER_PROBLEMS = [
 ] as const
 type OfferReason = (typeof OFFER_PROBLEMS)[number]
 
-export class OfferError extends Error {
+export class OfferError extends ReasonedError<OfferReason> {
   override readonly name = 'OfferError'
-  readonly reason: OfferReason
-
-  constructor(reason: OfferReason, message: string) {
-    super(message)
-    this.reason = reason
-  }
 }
 
 /** The node's agent. Only AgentUnreachable leaves an existing offer in place. */

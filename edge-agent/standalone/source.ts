@@ -1,5 +1,6 @@
 // What `tributary serve` needs from the place that its model comes from.
 import type { BlobReference } from '#federation/wire/blob-files.ts'
+import { ReasonedError } from '#lib/errors.ts'
 
 /** The version that a source wants served. */
 export interface Offer {
@@ -31,12 +32,6 @@ type SourceReason =
   | 'FileRejected'
 
 /** The source was reached, but offers nothing acceptable. */
-export class OfferRejectedError extends Error {
+export class OfferRejectedError extends ReasonedError<SourceReason> {
   override readonly name = 'OfferRejectedError'
-  readonly reason: SourceReason
-
-  constructor(reason: SourceReason, message: string) {
-    super(message)
-    this.reason = reason
-  }
 }

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { computeFileDigest, digestHex } from '#lib/digest.ts'
+import { ReasonedError } from '#lib/errors.ts'
 import { MAX_BLOB_BYTES } from './protocol.ts'
 import type { VerifiedFiles } from './verified-files.ts'
 
@@ -12,14 +13,8 @@ export interface BlobReference {
 }
 
 /** A non-retryable download failure. `reason` is a CamelCase code. */
-export class DownloadError extends Error {
+export class DownloadError extends ReasonedError {
   override readonly name = 'DownloadError'
-  readonly reason: string
-
-  constructor(reason: string, message: string, options?: ErrorOptions) {
-    super(message, options)
-    this.reason = reason
-  }
 }
 
 /** Returns a blob's local path. Throws if its declared size is out of range. */

@@ -1,4 +1,5 @@
 // All failure reasons that a training pod reports. docs/reference/api.md shows the same list.
+import { ReasonedError } from '#lib/errors.ts'
 import { isDiskUnusable } from '#lib/files/disk-errors.ts'
 
 export const FAILURE_REASONS = {
@@ -40,14 +41,8 @@ export const FAILURE_REASONS = {
 export type FailureReason = keyof typeof FAILURE_REASONS
 
 /** A failure that is reported to the parent. Its message leaves the node, so it must never quote the data set. */
-export class TrainingFailure extends Error {
+export class TrainingFailure extends ReasonedError<FailureReason> {
   override readonly name = 'TrainingFailure'
-  readonly reason: FailureReason
-
-  constructor(reason: FailureReason, message: string) {
-    super(message)
-    this.reason = reason
-  }
 }
 
 /** @param describe a function from redact-errors.ts, which determines how much of the error is revealed */

@@ -5,7 +5,7 @@ import type { HasFormat } from '#federation/artifact/model-format.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { type Content, fileContent } from '#federation/storage/content.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage, ReasonedError } from '#lib/errors.ts'
 
 export interface ExportedVersion extends HasFormat {
   /** Namespace and name of the EdgeModel. */
@@ -71,14 +71,8 @@ export interface StoredPointer {
 }
 
 /** An export failure, with the reason to show in the `Published` condition. */
-export class ExportError extends Error {
+export class ExportError extends ReasonedError<Reason> {
   override name = 'ExportError'
-  readonly reason: Reason
-
-  constructor(reason: Reason, message: string, options?: ErrorOptions) {
-    super(message, options)
-    this.reason = reason
-  }
 }
 
 export function toExportError(error: unknown): ExportError {

@@ -1,5 +1,6 @@
 // Reads a model's source file from a ConfigMap, or leaves it to the source for all other schemes.
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
+import { ReasonedError } from '#lib/errors.ts'
 
 export interface SourceRequest {
   readonly storageUri: string
@@ -17,14 +18,8 @@ export interface ModelSource {
   load(request: SourceRequest): AsyncIterable<Uint8Array>
 }
 
-export class SourceUnreachableError extends Error {
+export class SourceUnreachableError extends ReasonedError {
   override name = 'SourceUnreachableError'
-  readonly reason: string
-
-  constructor(reason: string, message: string) {
-    super(message)
-    this.reason = reason
-  }
 }
 
 export interface ModelSourceOptions {

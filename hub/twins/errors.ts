@@ -1,4 +1,5 @@
 // The errors of the twins API. The OpenAPI description is generated from this table.
+import { ReasonedError } from '#lib/errors.ts'
 
 export const ERRORS = {
   BadRequest: { status: 400, when: 'A parameter is unknown, repeated or invalid.' },
@@ -17,14 +18,8 @@ export const ERRORS = {
 export type Reason = keyof typeof ERRORS
 
 /** Its message is sent to the caller. */
-export class TwinsError extends Error {
+export class TwinsError extends ReasonedError<Reason> {
   override name = 'TwinsError'
-  readonly reason: Reason
-
-  constructor(reason: Reason, message: string) {
-    super(message)
-    this.reason = reason
-  }
 
   toJSON(): { reason: Reason; message: string } {
     return { reason: this.reason, message: this.message }

@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 import * as z from 'zod'
 
+import { ReasonedError } from '#lib/errors.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
 import type { RequestTensor } from '../../server/http/inference-request.ts'
 import type { ProblemReason, Problem } from '../problems.ts'
@@ -26,14 +27,8 @@ export interface PredictionRequest {
   readonly wantsSummary?: boolean
 }
 
-class PredictionError extends Error {
+class PredictionError extends ReasonedError<ProblemReason> {
   override readonly name = 'PredictionError'
-  readonly reason: ProblemReason
-
-  constructor(reason: ProblemReason, message: string) {
-    super(message)
-    this.reason = reason
-  }
 }
 
 const ModelMetadata = z.object({

@@ -1,6 +1,6 @@
 // All reasons why the agent may not have loaded a desired version. docs/reference/api.md shows the same list.
 import { isDiskUnusable } from '#lib/files/disk-errors.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage, ReasonedError } from '#lib/errors.ts'
 
 export const REJECTION_REASONS = {
   DownloadFailed: 'The manifest or the model could not be downloaded from the hub. The agent retries.',
@@ -24,14 +24,8 @@ export const REJECTION_REASONS = {
 
 export type RejectionReason = keyof typeof REJECTION_REASONS
 
-export class ModelRejectedError extends Error {
+export class ModelRejectedError extends ReasonedError<RejectionReason> {
   override readonly name = 'ModelRefused'
-  readonly reason: RejectionReason
-
-  constructor(reason: RejectionReason, message: string) {
-    super(message)
-    this.reason = reason
-  }
 }
 
 export function toRejection(error: unknown): ModelRejectedError {
