@@ -8,3 +8,7 @@ export function sumBy<Item>(items: Iterable<Item>, toNumber: (item: Item) => num
   for (const item of items) total += toNumber(item) ?? 0
   return total
 }
+
+export function product(values: readonly number[]): number {
+  return values.reduce((total, value) => total * value, 1)
+}

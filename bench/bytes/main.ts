@@ -18,6 +18,7 @@ import { bytesSource } from '#federation/codecs/source.ts'
 
 import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
 import { formatRow, report, type Row, row } from '#build/report/rows.ts'
+import { toBytes } from '#lib/typed-arrays.ts'
 import { load, type TrainingSettings, train, type TrainingResult } from './federation.ts'
 
 const MODELS = [
@@ -251,8 +252,4 @@ function relativeError(got: Float32Array, want: Float32Array): number {
     norm += (want[i] as number) ** 2
   }
   return Math.sqrt(error / norm)
-}
-
-function toBytes(values: Float32Array): Uint8Array {
-  return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
 }

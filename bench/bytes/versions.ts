@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 import { applyModelDelta, encodeModelDelta } from '#federation/artifact/model-delta.ts'
+import { toBytes } from '#lib/typed-arrays.ts'
 import { publishModel } from '#training/index.ts'
 
 import { convolutionalNetwork, recurrentNetwork, twoLayerNetwork } from '../models.ts'
@@ -66,8 +67,4 @@ function print(line: string): void {
 
 function percent(share = NaN): string {
   return `${(100 * share).toFixed(1)} %`
-}
-
-function toBytes(values: Float32Array): Uint8Array {
-  return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
 }

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 
 import { checkoutFolder } from '#build/common/paths.ts'
-import { toBytes } from '#lib/safetensors/floats.ts'
 
+import { toBytes } from '#lib/typed-arrays.ts'
 import { floats, TrainerHarness } from '../trainers/harness.ts'
 import { ensureClientsPython, ensureOldestFlower } from './python.ts'
 

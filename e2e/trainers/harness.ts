@@ -26,7 +26,8 @@ import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { describeTensors } from '#hub/compiler/tensors/describe.ts'
 import { readTensorFile } from '#hub/compiler/tensors/read.ts'
 import { encodeSafetensors, type Tensor } from '#lib/safetensors/file.ts'
-import { type FloatDtype, toBytes, writeFloats } from '#lib/safetensors/floats.ts'
+import { type FloatDtype, writeFloats } from '#lib/safetensors/floats.ts'
+import { toBytes } from '#lib/typed-arrays.ts'
 
 export interface Trained extends TrainJobResult {
   /** The new global value of each parameter. */

@@ -1,6 +1,7 @@
 // Reads files of little-endian float32 values. A truncated file is an error, never padded with zeros.
 import { close, fstat, open, read } from 'node:fs'
 import { promisify } from 'node:util'
+import { toBytes } from '#lib/typed-arrays.ts'
 import type { OpenReader } from './reader.ts'
 
 const BYTES_PER_VALUE = Float32Array.BYTES_PER_ELEMENT
@@ -24,11 +25,6 @@ export function float32File(path: string): OpenReader {
       file: { descriptor, offset: 0 },
     }
   }
-}
-
-/** Uses native byte order. Every Node.js platform except s390x is little-endian. */
-function toBytes(values: Float32Array): Uint8Array {
-  return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
 }
 
 async function readFully(descriptor: number, into: Uint8Array, offset: number): Promise<void> {

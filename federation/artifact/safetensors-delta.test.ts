@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { encodeSafetensors } from '#lib/safetensors/file.ts'
-import { toBytes, writeFloats } from '#lib/safetensors/floats.ts'
+import { writeFloats } from '#lib/safetensors/floats.ts'
+import { toBytes } from '#lib/typed-arrays.ts'
 import { someNumbers } from '#training/testdata/models.ts'
 import { getQuantization } from '../codecs/codec.ts'
 import { encodeQuantizedDelta } from '../codecs/deltas/quantized-delta.ts'

@@ -1,4 +1,5 @@
 // Random-access update readers. Opening one checks the size; reading checks values. Both throw EncodingError.
+import { toBytes } from '#lib/typed-arrays.ts'
 import type { UpdateReader } from '../aggregation/reader.ts'
 import { EncodingError } from './errors.ts'
 import type { ByteSource } from './source.ts'
@@ -88,11 +89,6 @@ export function checkRange(start: number, count: number, length: number): void {
   throw new RangeError(
     `range ${start} to ${start + count} is out of bounds for an update of ${length} values`,
   )
-}
-
-/** Uses native byte order. Every Node.js platform except s390x is little-endian. */
-function toBytes(values: Float32Array): Uint8Array {
-  return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
 }
 
 /** Decodes the whole update into memory and closes the reader. */

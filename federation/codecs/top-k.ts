@@ -1,5 +1,6 @@
 // Selects each group's k largest magnitudes without sorting. Float magnitudes have the same order as their bit
 // patterns, so two histograms (of the upper and lower 16 bits) give the exact threshold.
+import { concat } from '#lib/typed-arrays.ts'
 import { sumBy } from '#lib/sum.ts'
 import type { Layout } from './layout.ts'
 
@@ -17,13 +18,7 @@ export function selectTopK(values: Float32Array, layout: Layout, fraction: numbe
     const length = sumBy(matrices, (matrix) => matrix.length)
     positions.push(selectInGroup(bits, matrices, Math.max(1, Math.ceil(length * fraction))))
   }
-  const all = new Uint32Array(sumBy(positions, ({ length }) => length))
-  let at = 0
-  for (const part of positions) {
-    all.set(part, at)
-    at += part.length
-  }
-  return all.sort()
+  return concat(positions, (length) => new Uint32Array(length)).sort()
 }
 
 function selectInGroup(bits: Int32Array, matrices: Layout['matrices'], count: number): Uint32Array {

@@ -8,7 +8,7 @@ import type { CompilerOutput, OutputFile } from '#federation/coordinator/compile
 import { TensorDescriptor } from '#federation/trainer/descriptor.ts'
 import { DEFAULT_RUNNING_STATE } from '#federation/trainer/settings.ts'
 import { decodeSafetensors, encodeSafetensors } from '#lib/safetensors/file.ts'
-import { toBytes } from '#lib/safetensors/floats.ts'
+import { toBytes } from '#lib/typed-arrays.ts'
 import { withAnomalyThreshold } from '#training/data/anomaly-score.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { applyDataSettings } from '#training/data/data.ts'

@@ -1,6 +1,7 @@
 // Converts between float32 and the other floating-point types. Narrowing rounds to nearest even, like PyTorch.
 import * as z from 'zod'
 
+import { toBytes } from '../typed-arrays.ts'
 import { type Dtype, DTYPE_BYTES } from './header.ts'
 
 export const FloatDtype = z.enum(['F64', 'F32', 'F16', 'BF16'])
@@ -8,11 +9,6 @@ export type FloatDtype = z.infer<typeof FloatDtype>
 
 export function isFloatDtype(dtype: Dtype): dtype is FloatDtype {
   return (FloatDtype.options as readonly Dtype[]).includes(dtype)
-}
-
-/** Returns a view of the same memory. */
-export function toBytes({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array {
-  return new Uint8Array(buffer, byteOffset, byteLength)
 }
 
 /** Fills `into`, which has one value for each element. A float64 outside the float32 range becomes infinite. */

@@ -1,8 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
+import { toBytes } from '../typed-arrays.ts'
 import { decodeSafetensors, encodeSafetensors, type Tensor } from './file.ts'
-import { type FloatDtype, readFloats, toBytes, writeFloats } from './floats.ts'
+import { type FloatDtype, readFloats, writeFloats } from './floats.ts'
 import { isSafetensors, SafetensorsError } from './header.ts'
 
 /** Written by safetensors.torch: `b` is [1.5, -2] in bfloat16, and `a` is the int64 scalar 7. */

@@ -10,6 +10,7 @@ import { prefixNote, toNotesField } from '#datasets/table/notes.ts'
 import type { KeyColumn } from '#datasets/table/key-column.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
+import { concat } from '#lib/typed-arrays.ts'
 import { sumBy } from '#lib/sum.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
@@ -149,14 +150,10 @@ export async function readDeviceData(folder: string, dataset: Candidate['dataset
 }
 
 function toSharedArray(...parts: readonly Float32Array[]): Float32Array {
-  const length = sumBy(parts, (part) => part.length)
-  const whole = new Float32Array(new SharedArrayBuffer(length * Float32Array.BYTES_PER_ELEMENT))
-  let filled = 0
-  for (const part of parts) {
-    whole.set(part, filled)
-    filled += part.length
-  }
-  return whole
+  return concat(
+    parts,
+    (length) => new Float32Array(new SharedArrayBuffer(length * Float32Array.BYTES_PER_ELEMENT)),
+  )
 }
 
 export function countRows(data: DeviceData): number {

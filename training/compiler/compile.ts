@@ -3,6 +3,7 @@
  * optimizer) and an evaluation graph. A frozen backbone becomes a third. The output is deterministic: the same model
  * and configuration give the same bytes.
  */
+import { concat } from '#lib/typed-arrays.ts'
 import { sum } from '#lib/sum.ts'
 import { computeBaseLayout, writeBase } from './frontend/base-weights.ts'
 import { insertAdapters } from './adapters/insert.ts'
@@ -265,11 +266,5 @@ function mixesRows({ parameters }: PreparedModel): boolean {
 
 function flattenParameters(parameters: readonly ModelParameter[]): Uint8Array {
   const values = parameters.flatMap(({ value }) => (value.data instanceof Float32Array ? [value.data] : []))
-  const flat = new Float32Array(sum(values.map(({ length }) => length)))
-  let offset = 0
-  for (const value of values) {
-    flat.set(value, offset)
-    offset += value.length
-  }
-  return new Uint8Array(flat.buffer)
+  return new Uint8Array(concat(values, (length) => new Float32Array(length)).buffer)
 }

@@ -14,7 +14,7 @@ import type { Protection } from '#federation/privacy/settings.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { writeDurably } from '#lib/files/durable.ts'
-import { toBytes } from '#lib/safetensors/floats.ts'
+import { toBytes } from '#lib/typed-arrays.ts'
 
 export interface SyntheticPod {
   readonly node: string

@@ -1,5 +1,5 @@
 // Works out how many values each column of a table request has per row. A column may be a whole array.
-import { sum } from '#lib/sum.ts'
+import { product, sum } from '#lib/sum.ts'
 import type { DescribedColumn } from '#training/data/data-description.ts'
 
 import type { TensorDescription } from '../runtime/messages.ts'
@@ -10,8 +10,6 @@ export interface TableInput extends TensorDescription {
   readonly columns: readonly DescribedColumn[]
 }
 
-const multiply = (sizes: readonly number[]): number => sizes.reduce((product, size) => product * size, 1)
-
 /** A size that the model does not state follows from the input, or else from the shape of the column's tensor. */
 export function resolveColumnSizes(
   input: TableInput,
@@ -19,12 +17,12 @@ export function resolveColumnSizes(
 ): number[] {
   const { name, columns, shape, window } = input
   const declared = columns.map(({ size }) => size ?? 1)
-  const width = multiply(shape.slice(1)) / (window?.rows ?? 1)
+  const width = product(shape.slice(1)) / (window?.rows ?? 1)
   const getShape = (column: DescribedColumn) => tensors.get(column.name)?.shape ?? []
   if (columns.length === 1 && !window) for (const only of columns) assertSameAxes(only, getShape(only), shape)
   if (sum(declared) === width || shape.slice(1).includes(-1)) return declared
   if (columns.length === 1) return [width]
-  const sizes = columns.map((column) => column.size ?? multiply(getShape(column).slice(1)))
+  const sizes = columns.map((column) => column.size ?? product(getShape(column).slice(1)))
   if (sum(sizes) === width && !sizes.includes(0)) return sizes
   throw new InvalidTensorError(
     `the columns have ${sum(sizes)} values per row, but input ${name} takes ${width}; send an array column with the shape [rows, elements]`,

@@ -5,9 +5,10 @@ import { type FileHandle, open, readFile } from 'node:fs/promises'
 import { TensorDescriptor } from '#federation/trainer/descriptor.ts'
 import { requireField, TrainingFailure } from '#federation/wire/training-failures.ts'
 import { readExactly, readHeader } from '#lib/safetensors/file.ts'
-import { isFloatDtype, readFloats, toBytes, writeFloats } from '#lib/safetensors/floats.ts'
+import { isFloatDtype, readFloats, writeFloats } from '#lib/safetensors/floats.ts'
 import { countBytes, DTYPE_BYTES, planFile, type StoredTensor } from '#lib/safetensors/header.ts'
 
+import { toBytes } from '#lib/typed-arrays.ts'
 import type { ModelFiles } from '../jobs.ts'
 
 /** A tensor in an open file. */

@@ -7,6 +7,7 @@ import { type Encoding, Quantizer, sumSquares } from '#federation/privacy/maskin
 import { RunningDigest } from '#lib/digest.ts'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
 
+import { toBytes } from '#lib/typed-arrays.ts'
 import type { FinishedUpdate } from '../outbox/outbox.ts'
 
 export interface MaskJob {
@@ -72,8 +73,4 @@ async function* readSlices(
     await file.read(toBytes(values), 0, values.byteLength, 4 * start)
     yield values
   }
-}
-
-function toBytes({ buffer, byteOffset, byteLength }: Float32Array | Int32Array): Uint8Array {
-  return new Uint8Array(buffer, byteOffset, byteLength)
 }

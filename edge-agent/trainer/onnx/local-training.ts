@@ -1,4 +1,5 @@
 // Runs one round of local training and derives the update and the next client state. Deterministic per processor.
+import { concat } from '#lib/typed-arrays.ts'
 import { nextClientControl, nextDynamicGradient } from '#training/runtime/client-state.ts'
 import type { Constants, LocalTrainer, TrainRequest, TrainResult, TrainingManifest } from '#training/index.ts'
 import { clearRanges, localRanges } from '#training/local-ranges.ts'
@@ -123,11 +124,5 @@ function subtractInPlace(after: Float32Array<ArrayBuffer>, before: Float32Array)
 function concatenate(parts: readonly Float32Array<ArrayBuffer>[]): Float32Array<ArrayBuffer> {
   const [first] = parts
   if (first && parts.length === 1) return first
-  const whole = new Float32Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let filled = 0
-  for (const part of parts) {
-    whole.set(part, filled)
-    filled += part.length
-  }
-  return whole
+  return concat(parts, (length) => new Float32Array(length))
 }

@@ -1,5 +1,6 @@
 // A node can keep some parameters to itself (LocalParameters) or train a whole personal model (Ditto). Both start from
 // the global model. Both are part of the client state, so they change only when an update is accepted.
+import { concat } from '#lib/typed-arrays.ts'
 import type { LocalTrainer, TrainRequest, TrainingManifest } from '#training/index.ts'
 import { localRanges } from '#training/local-ranges.ts'
 
@@ -31,13 +32,7 @@ export function withLocalParameters(
 export function extractLocalParameters(manifest: TrainingManifest, trained: Float32Array): ClientVectors {
   const parts = localRanges(manifest).map(({ start, end }) => trained.subarray(start, end))
   if (parts.length === 0) return {}
-  const local = new Float32Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let filled = 0
-  for (const part of parts) {
-    local.set(part, filled)
-    filled += part.length
-  }
-  return { [LOCAL_PARAMETERS]: local }
+  return { [LOCAL_PARAMETERS]: concat(parts, (length) => new Float32Array(length)) }
 }
 
 /** Returns the personal model's parameters, if any, or else the global parameters merged with the local ones. */

@@ -2,6 +2,7 @@
 // scales, expected magnitudes, frequency tables and block lengths. It is followed by one block of low-rank factors and
 // independently decodable blocks of 16,384 integers. Output is deterministic.
 import { constants, zstdCompressSync } from 'node:zlib'
+import { concat } from '#lib/typed-arrays.ts'
 import { ByteWriter } from '../bytes.ts'
 import { encodeBlock, type Tables, TokenCounter, UNIT_CLASS, writeTables } from './integers.ts'
 import type { Layout, Matrix } from '../layout.ts'
@@ -74,13 +75,7 @@ function encodeHeader(contents: Contents, tables: Tables, blocks: readonly Uint8
 
 function factorIntegers(lowRanks: Contents['lowRanks']): Int32Array {
   const factors = lowRanks.flatMap((lowRank) => lowRank?.factors.map(({ integers }) => integers) ?? [])
-  const all = new Int32Array(factors.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const factor of factors) {
-    all.set(factor, at)
-    at += factor.length
-  }
-  return all
+  return concat(factors, (length) => new Int32Array(length))
 }
 
 /** Upper bound on the container size in bytes. Receivers can reject larger input without reading it. */

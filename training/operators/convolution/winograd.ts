@@ -6,6 +6,7 @@
  * Values are laid out as [height, width, batch, channels]. The batch is split into chunks whose transformed tiles fit
  * in the CPU cache.
  */
+import { product } from '#lib/sum.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { floatTensor, int, ints } from '../../graph/graph.ts'
 import { concat, slice } from './spatial-first.ts'
@@ -218,8 +219,4 @@ function splitEvenly(total: number, limit: number): number[] {
   return Array.from({ length: count }, (_, index) => {
     return Math.floor(((index + 1) * total) / count) - Math.floor((index * total) / count)
   })
-}
-
-function product(values: Shape): number {
-  return values.reduce((total, value) => total * value, 1)
 }
