@@ -1,30 +1,7 @@
-// Lists the problem reasons of sensors and actuators. The Collecting condition shows them, and crds/ documents them. A
-// problem message leaves the node: it may name addresses, fields and manifest values, but never device data.
-export const PROBLEMS = [
-  // The broker, PLC or camera does not respond, or rejects the collector.
-  'SourceUnreachable',
-  // The Secret's directory has no files.
-  'SecretNotFound',
-  // Messages are invalid: they are too large, or lack a device name or a number.
-  'MessagesRefused',
-  // A high share of the readings is late or invalid.
-  'ReadingsDropped',
-  // A configured node is missing from the OPC UA server, or has only bad values.
-  'ValuesUnavailable',
-  // A camera keeps repeating one image.
-  'CameraFrozen',
-  // An actuator's payload does not fit the type of its OPC UA node.
-  'PayloadMismatch',
-  'DiskFull',
-  // Writes fail for another reason, such as a read-only directory.
-  'StoreFailed',
-  // The database was corrupt and has been quarantined.
-  'StoreReplaced',
-  // The node's agent does not respond, has not loaded the model, rejects the token, or has an untrusted certificate.
-  'AgentUnreachable',
-  // The agent rejects the inference request.
-  'ModelMismatch',
-] as const
+// The problems of sensors and actuators. A problem message leaves the node: it may name addresses, fields and
+// manifest values, but never device data.
+import type { PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
+
 export type ProblemReason = (typeof PROBLEMS)[number]
 
 export interface Problem {

@@ -2,21 +2,13 @@
 // digest in the manifest. The agent has verified the signature, and each device verifies it again.
 import * as z from 'zod'
 
+import type { OFFER_PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 import { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { computeDigest, digestHex } from '#lib/digest.ts'
 
 import { ReasonedError } from '#lib/errors.ts'
 import type { ModelName } from '../server/store/verify.ts'
 
-export const OFFER_PROBLEMS = [
-  'AgentUnreachable',
-  'DownloadsNotAllowed',
-  'ModelNotServed',
-  'NoTfliteForm',
-  'PortUnavailable',
-  'SecretNotFound',
-  'SourceUnreachable',
-] as const
 type OfferReason = (typeof OFFER_PROBLEMS)[number]
 
 export class OfferError extends ReasonedError<OfferReason> {

@@ -3,6 +3,7 @@ import type { Sensor } from '#crds/device-profile/sensors.ts'
 import { profileProblem, type Reason } from '#crds/problems/problems.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
+import { PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
 import type { ConditionState } from '../runtime/conditions.ts'
 import type { DeviceProfile, NodeView, PodView } from '../runtime/types.ts'
@@ -13,33 +14,14 @@ import type { Models, ModelUse } from './collector-config.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectionView } from './observe.ts'
 
-/** Reasons that collectors report; must match the collector's PROBLEMS list. */
-const REPORTED_REASONS = [
-  'SourceUnreachable',
-  'SecretNotFound',
-  'MessagesRefused',
-  'ReadingsDropped',
-  'ValuesUnavailable',
-  'CameraFrozen',
-  'PayloadMismatch',
-  'DiskFull',
-  'StoreFailed',
-  'StoreReplaced',
-  'AgentUnreachable',
-  'ModelMismatch',
-] as const satisfies readonly Reason[]
-
 /** @param nodes the nodes that the profile selects */
 export function evaluateCollecting(
   profile: DeviceProfile,
   nodes: readonly NodeView[],
   collection: CollectionView,
 ): ConditionState {
-  if (nodes.length === 0) return { status: 'False', ...profileProblem('NoNodesMatched') }
-  const text = buildCollectorConfig(profile, collection.models, collection.settings.agentProtection)
-  const configError = findConfigError(profile, text)
-  if (configError !== undefined) return falseVerdict('CollectorsFailing', configError)
   return (
+    checkConfig(profile, nodes, collection) ??
     checkActuators(profile, collection.models) ??
     checkPods(nodes, collection) ??
     evaluateReports(profile, nodes, collection)
@@ -147,7 +129,7 @@ function checkReportedProblems({
   const details = problems
     .filter(({ reason }) => reason === topReason)
     .map(({ node, source, message }) => `${node}: ${source}: ${message}`)
-  const known = REPORTED_REASONS.find((reason) => reason === topReason)
+  const known = PROBLEMS.find((reason) => reason === topReason)
   const rest = others.map(([reason, { length }]) => `${reason} ${length}`)
   const more = rest.length > 0 ? `; other problems: ${formatList(rest)}` : ''
   const text = `${troubled} of ${collectors} collectors: ${formatList(details, '; ')}${more}`
@@ -159,4 +141,15 @@ export const MAX_LISTED = 3
 export function formatList(all: readonly string[], separator = ', '): string {
   const more = all.length > MAX_LISTED ? `${separator}and ${all.length - MAX_LISTED} more` : ''
   return `${all.slice(0, MAX_LISTED).join(separator)}${more}`
+}
+
+/** Returns a false condition if no node is selected, or if the collectors would reject their configuration. */
+export function checkConfig(
+  profile: DeviceProfile,
+  nodes: readonly NodeView[],
+  { models, settings }: CollectionView,
+): ConditionState | undefined {
+  if (nodes.length === 0) return { status: 'False', ...profileProblem('NoNodesMatched') }
+  const error = findConfigError(profile, buildCollectorConfig(profile, models, settings.agentProtection))
+  return error === undefined ? undefined : falseVerdict('CollectorsFailing', error)
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { parseCollectorConfig } from '#edge-agent/collector/configuration.ts'
-import { PROBLEMS } from '#edge-agent/collector/problems.ts'
 import type { CollectorProblem } from '#federation/wire/generated/tributary.ts'
+import { PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 import type { DaemonSet } from '#operator/kube/resources.ts'
 import { aNode, aPod, aProfile, SECOND, T0 } from '#operator/testing/builders.ts'
 import type { AgentProtection } from './agent-access.ts'

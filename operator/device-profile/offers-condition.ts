@@ -1,25 +1,20 @@
 // Computes the ModelsOffered condition: whether the nodes announce their models to microcontrollers and, if not, why.
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
-import { profileProblem, type Reason } from '#crds/problems/problems.ts'
+import { profileProblem } from '#crds/problems/problems.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
+import { OFFER_PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
-import { checkPods, countExpectedCollectors, falseVerdict, formatList } from './collecting-condition.ts'
-import { buildCollectorConfig, findConfigError } from './collector-config.ts'
+import {
+  checkConfig,
+  checkPods,
+  countExpectedCollectors,
+  falseVerdict,
+  formatList,
+} from './collecting-condition.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectionView } from './observe.ts'
-
-/** Must match the collector's OFFER_PROBLEMS. */
-const REPORTED_REASONS = [
-  'AgentUnreachable',
-  'DownloadsNotAllowed',
-  'ModelNotServed',
-  'NoTfliteForm',
-  'PortUnavailable',
-  'SecretNotFound',
-  'SourceUnreachable',
-] as const satisfies readonly Reason[]
 
 /** @param nodes the nodes that the profile selects */
 export function evaluateOffers(
@@ -27,13 +22,9 @@ export function evaluateOffers(
   nodes: readonly NodeView[],
   collection: CollectionView,
 ): ConditionState {
-  const { hub, models, settings } = collection
-  if (nodes.length === 0) return { status: 'False', ...profileProblem('NoNodesMatched') }
-  const configError = findConfigError(
-    profile,
-    buildCollectorConfig(profile, models, settings.agentProtection),
-  )
-  if (configError !== undefined) return falseVerdict('CollectorsFailing', configError)
+  const { hub, models } = collection
+  const unusable = checkConfig(profile, nodes, collection)
+  if (unusable) return unusable
   const missing = profile.spec.microcontrollers?.models.find(({ name }) => !models.has(name))
   if (missing) return { status: 'False', ...profileProblem('ModelNotFound', missing.name, profile.namespace) }
   const failure = checkPods(nodes, collection)
@@ -53,7 +44,7 @@ function evaluateReports(
   const [first] = problems
   if (first) {
     const details = problems.map(({ node, source, message }) => `${node}: ${source}: ${message}`)
-    const reason = REPORTED_REASONS.find((each) => each === first.reason) ?? 'CollectorsFailing'
+    const reason = OFFER_PROBLEMS.find((each) => each === first.reason) ?? 'CollectorsFailing'
     return falseVerdict(reason, `${progress}; ${formatList(details, '; ')}`)
   }
   if (complete > 0 && complete >= expected)

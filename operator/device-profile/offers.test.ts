@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { parseCollectorConfig } from '#edge-agent/collector/configuration.ts'
-import { OFFER_PROBLEMS } from '#edge-agent/offers/offer.ts'
 import { CollectorReport, type OfferReport } from '#federation/wire/generated/tributary.ts'
+import { OFFER_PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 import { validateCollectorReport } from '#hub/fleet/collector-report.ts'
 import { Collectors } from '#hub/fleet/collectors.ts'
 import { aNode, T0 } from '#operator/testing/builders.ts'

@@ -8,8 +8,15 @@ import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
 import { matchesSelector } from '../runtime/selector.ts'
 import { isReady } from '../runtime/types.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
-import { checkModelUse, checkPods, falseVerdict, formatList, MAX_LISTED } from './collecting-condition.ts'
-import { buildCollectorConfig, findConfigError, type Models } from './collector-config.ts'
+import {
+  checkConfig,
+  checkModelUse,
+  checkPods,
+  falseVerdict,
+  formatList,
+  MAX_LISTED,
+} from './collecting-condition.ts'
+import type { Models } from './collector-config.ts'
 import { toleratesNode } from './collector-pods.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectionView } from './observe.ts'
@@ -29,12 +36,8 @@ export function evaluateReporting(
   collection: CollectionView,
 ): ConditionState {
   const { hub, models, settings } = collection
-  if (nodes.length === 0) return { status: 'False', ...profileProblem('NoNodesMatched') }
-  const configError = findConfigError(
-    profile,
-    buildCollectorConfig(profile, models, settings.agentProtection),
-  )
-  if (configError !== undefined) return falseVerdict('CollectorsFailing', configError)
+  const unusable = checkConfig(profile, nodes, collection)
+  if (unusable) return unusable
   const expected = nodes.filter((node) => !isReady(node) || toleratesNode(settings.collector, node))
   const failure = checkReports(profile, expected, models) ?? checkPods(nodes, collection)
   if (failure) return failure
