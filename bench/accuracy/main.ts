@@ -9,7 +9,8 @@ import { parseArgs } from 'node:util'
 
 import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
 import { type Plot, report, row, type Row } from '#build/report/rows.ts'
-import { sum, sumBy } from '#lib/sum.ts'
+import { sumBy } from '#lib/sum.ts'
+import { mean } from '../statistics.ts'
 import { type Job, createJob, runPeer, type Setting } from './job.ts'
 import { openModel, runOurs } from './ours.ts'
 
@@ -132,10 +133,6 @@ function confidenceMargin(samples: readonly number[]): number {
   const center = mean(samples)
   const variance = sumBy(samples, (value) => (value - center) ** 2) / (samples.length - 1)
   return (STUDENT[samples.length - 2] ?? 2) * Math.sqrt(variance / samples.length)
-}
-
-function mean(samples: readonly number[]): number {
-  return sum(samples) / samples.length
 }
 
 function percent(share: number): string {

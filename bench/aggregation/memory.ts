@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { STRATEGIES } from '#hub/testing/formulas.ts'
 import { row, type Row } from '#build/report/rows.ts'
+import { median } from '../statistics.ts'
 import { Driver } from './driver.ts'
 import { spoolUpdates } from './inputs.ts'
 import type { MergingOptions } from './merging.ts'
@@ -93,10 +94,6 @@ async function measureMedianPeaks(program: string, folder: string, job: string):
     }
   }
   return [median(peaks[FEW] ?? []), median(peaks[MANY] ?? [])]
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN
 }
 
 async function availableBytes(): Promise<number> {

@@ -9,6 +9,7 @@ import { compileTraining, LocalTrainer, readModel } from '#training/index.ts'
 import { readDigits } from '../digits.ts'
 import { twoLayerNetwork } from '../models.ts'
 import { report, row } from '#build/report/rows.ts'
+import { mean } from '../statistics.ts'
 import {
   type RunResult,
   type Fleet,
@@ -81,8 +82,4 @@ function timeToTarget({ reachedAt }: RunResult): number {
 
 function toPlotPoints(runs: readonly RunResult[]): [number, number][] {
   return runs[0]?.accuracies.map(({ time, accuracy }) => [time, accuracy]) ?? []
-}
-
-function mean(samples: readonly number[]): number {
-  return samples.reduce((sum, value) => sum + value, 0) / samples.length
 }

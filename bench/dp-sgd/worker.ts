@@ -1,13 +1,13 @@
 // Tributary's side of bench/dp-sgd. Like peer.py, it replies to each stdin line with one line of JSON. Step times
 // include sampling, noise and the optimizer, as in a training pod.
 import { readFile } from 'node:fs/promises'
-import { createInterface } from 'node:readline/promises'
 
 import { createSecretSteps } from '#edge-agent/trainer/privacy/secret-steps.ts'
 import { newNoiseKey } from '#federation/privacy/noise.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { BufferPool, compileTraining, LocalTrainer, readModel } from '#training/index.ts'
 import { elementCount } from '#training/manifest.ts'
+import { serveMeasurements } from '../training/measurements.ts'
 
 interface MeasureRequest {
   file: string
@@ -16,7 +16,6 @@ interface MeasureRequest {
 }
 
 const ROWS = 2000
-const prepared = new Map<string, () => Promise<unknown>>()
 
 async function prepare({ file, batch, steps }: MeasureRequest): Promise<() => Promise<unknown>> {
   const compiled = await compileTraining(readModel(await readFile(file)), {
@@ -35,25 +34,4 @@ async function prepare({ file, batch, steps }: MeasureRequest): Promise<() => Pr
     await trainer.trainEpochs({ ...request, privacy: createSecretSteps(newNoiseKey(), steps) })
 }
 
-async function measure(request: MeasureRequest): Promise<object> {
-  const key = JSON.stringify([request.file, request.batch, request.steps])
-  const run = prepared.get(key) ?? (await prepare(request))
-  if (!prepared.has(key)) await run()
-  prepared.set(key, run)
-  const [wall, cpu] = [performance.now(), process.cpuUsage()]
-  await run()
-  const { user, system } = process.cpuUsage(cpu)
-  return {
-    cpu: (user + system) / 1e6 / request.steps,
-    wall: (performance.now() - wall) / 1e3 / request.steps,
-    memory: process.resourceUsage().maxRSS * 1024,
-  }
-}
-
-process.stdout.write('{}\n')
-for await (const line of createInterface({ input: process.stdin })) {
-  const reply = await measure(JSON.parse(line) as MeasureRequest).catch((error: unknown) => ({
-    error: String(error),
-  }))
-  process.stdout.write(`${JSON.stringify(reply)}\n`)
-}
+await serveMeasurements(({ file, batch, steps }) => [file, batch, steps], prepare)

@@ -6,7 +6,8 @@ import { type Columns, FORMATS, npy } from '#datasets/formats/testing/files.ts'
 import { zip } from '#datasets/formats/testing/zip.ts'
 
 import { type Row, row } from '#build/report/rows.ts'
-import { type Reading, measureOurs, median } from './measure.ts'
+import { median } from '../statistics.ts'
+import { measureOurs, type Reading } from './measure.ts'
 
 const FACTOR = 10
 const GOAL = 12

@@ -3,7 +3,8 @@ import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 
 import { type Row, row } from '#build/report/rows.ts'
-import { measureOurs, measurePeer, median } from './measure.ts'
+import { median } from '../statistics.ts'
+import { measureOurs, measurePeer } from './measure.ts'
 
 const REPETITIONS = 5
 const WRITE = `

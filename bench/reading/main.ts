@@ -11,9 +11,10 @@ import { Random } from '#training/random.ts'
 
 import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
 import { type Row, report, row } from '#build/report/rows.ts'
+import { median } from '../statistics.ts'
 import { measureGrowth } from './growth.ts'
 import { measureImages } from './images.ts'
-import { measureOurs, measurePeer, median } from './measure.ts'
+import { measureOurs, measurePeer } from './measure.ts'
 
 const COLUMNS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'label']
 const FILE_BYTES = 150e6

@@ -28,10 +28,6 @@ export function measurePeer(python: string, library: string, file: string): Read
   return run(python, [join(import.meta.dirname, 'peer.py'), library, file])
 }
 
-export function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN
-}
-
 function run(program: string, args: readonly string[]): Reading {
   return JSON.parse(execFileSync(program, args, { encoding: 'utf8', timeout: TIMEOUT_MS })) as Reading
 }

@@ -10,6 +10,7 @@ import { parseArgs } from 'node:util'
 
 import { report, row, type Row } from '#build/report/rows.ts'
 import { ensureTrainerPython } from '#e2e/images/trainer/image.ts'
+import { median } from '../statistics.ts'
 import { Flower, type RoundTimes } from './flower.ts'
 import { Tributary } from './tributary.ts'
 import { BUILTIN, withPythonTrainer, type Workload } from './workloads.ts'
@@ -89,9 +90,4 @@ function createSubdir(name: string): string {
   const path = join(dir, name)
   mkdirSync(path)
   return path
-}
-
-function median(samples: readonly number[]): number {
-  const sorted = samples.toSorted((a, b) => a - b)
-  return sorted[Math.floor(sorted.length / 2)] ?? NaN
 }

@@ -16,7 +16,7 @@ import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'
 
 import { denseModel, residualNetwork } from '../models.ts'
 import { cpuSeconds } from '../processes.ts'
-import { median } from '../reading/measure.ts'
+import { median } from '../statistics.ts'
 import { binaryRequest, drawJpeg, fetchScores, type InferenceRequest, jsonRequest, send } from './requests.ts'
 import { type Server, startAgent, startKServe, waitForModels } from './servers.ts'
 

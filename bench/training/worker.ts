@@ -3,12 +3,12 @@
 // node bench/training/worker.ts THREADS [gpu]
 import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { createInterface } from 'node:readline/promises'
 
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { compileTraining, LocalTrainer, readModel, type Samples, BufferPool } from '#training/index.ts'
 
 import { LORA } from '../adapters/settings.ts'
+import { serveMeasurements } from './measurements.ts'
 
 interface MeasureRequest {
   model: string
@@ -23,7 +23,6 @@ type RunEpoch = () => Promise<void>
 const threads = Number(process.argv[2])
 const onGpu = process.argv[3] === 'gpu'
 const { kernels } = loadKernels()
-const prepared = new Map<string, RunEpoch>()
 
 async function prepare({ model, file, optimizer, batch, steps }: MeasureRequest): Promise<RunEpoch> {
   const compiled = await compileTraining(readModel(await readFile(file)), {
@@ -58,25 +57,4 @@ function generateSamples(count: number, shape: readonly number[], classes: numbe
   }
 }
 
-async function measure(request: MeasureRequest): Promise<object> {
-  const key = JSON.stringify([request.file, request.optimizer, request.batch, request.steps])
-  const epoch = prepared.get(key) ?? (await prepare(request))
-  if (!prepared.has(key)) await epoch()
-  prepared.set(key, epoch)
-  const [wall, cpu] = [performance.now(), process.cpuUsage()]
-  await epoch()
-  const { user, system } = process.cpuUsage(cpu)
-  return {
-    cpu: (user + system) / 1e6 / request.steps,
-    wall: (performance.now() - wall) / 1e3 / request.steps,
-    memory: process.resourceUsage().maxRSS * 1024,
-  }
-}
-
-process.stdout.write('{}\n')
-for await (const line of createInterface({ input: process.stdin })) {
-  const reply = await measure(JSON.parse(line) as MeasureRequest).catch((error: unknown) => ({
-    error: String(error),
-  }))
-  process.stdout.write(`${JSON.stringify(reply)}\n`)
-}
+await serveMeasurements(({ file, optimizer, batch, steps }) => [file, optimizer, batch, steps], prepare)

@@ -19,7 +19,13 @@ export interface ProgressTarget {
 
 const heartbeatMs = 10_000
 
-export function createProgress(target: ProgressTarget): Progress {
+const STDERR: ProgressTarget = {
+  isTTY: process.stderr.isTTY,
+  write: (text) => process.stderr.write(text),
+  now: () => performance.now(),
+}
+
+export function createProgress(target = STDERR): Progress {
   return {
     begin: (what) => beginStep(target, what),
     note: (text) => {

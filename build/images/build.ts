@@ -86,11 +86,7 @@ export function formatMegabytes(bytes: number): string {
 
 if (import.meta.main) {
   const architecture = parseArchitecture(process.argv[2])
-  const progress = createProgress({
-    isTTY: process.stderr.isTTY,
-    write: (text) => process.stderr.write(text),
-    now: () => performance.now(),
-  })
+  const progress = createProgress()
   await buildImages(architecture, progress)
   for (const image of images) {
     const archive = imageArchive(image, architecture)

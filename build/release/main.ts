@@ -6,11 +6,7 @@ import { buildNpmPackage } from './npm-package.ts'
 import { buildRelease } from './release.ts'
 
 const dist = path.join(checkoutFolder, 'dist')
-const progress = createProgress({
-  isTTY: process.stderr.isTTY,
-  write: (text) => process.stderr.write(text),
-  now: () => performance.now(),
-})
+const progress = createProgress()
 if (process.argv[2] === 'package') {
   process.stdout.write(`${await buildNpmPackage(dist, progress)}\n`)
 } else {

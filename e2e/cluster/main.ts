@@ -10,11 +10,7 @@ import { ensureTools } from '#build/tools/tools.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { defaultTopology } from './topology.ts'
 
-const progress = createProgress({
-  isTTY: process.stderr.isTTY,
-  write: (text) => process.stderr.write(text),
-  now: () => performance.now(),
-})
+const progress = createProgress()
 
 interface ClusterFlags {
   readonly name: string

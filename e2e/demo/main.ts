@@ -30,11 +30,7 @@ const program = new Command('demo')
   .option('--seed <number>', 'random seed for splitting the data', '1')
   .action(async (flags: { example: ExampleName; seed: string }) => {
     const started = performance.now()
-    const progress = createProgress({
-      isTTY: process.stderr.isTTY,
-      write: (text) => process.stderr.write(text),
-      now: () => performance.now(),
-    })
+    const progress = createProgress()
     const cluster = await clusterUp(progress)
     await productUp(cluster, progress)
     const test = await deployExample(cluster, flags.example, Number(flags.seed), progress)

@@ -20,11 +20,7 @@ export async function runOnCluster(
     .option('--keep', 'leave the cluster running')
     .option('--out <file>', 'write the result rows to this file')
     .action(async ({ keep }: { keep?: true }) => {
-      const progress = createProgress({
-        isTTY: process.stderr.isTTY,
-        write: (text) => process.stderr.write(text),
-        now: () => performance.now(),
-      })
+      const progress = createProgress()
       try {
         const cluster = await clusterUp(progress, choice)
         await install(cluster, progress)

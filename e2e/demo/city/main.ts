@@ -8,11 +8,7 @@ import { clusterUp, productUp } from '#e2e/product/up.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 
 const print = (text: string): boolean => process.stdout.write(`${text}\n`)
-const progress = createProgress({
-  isTTY: process.stderr.isTTY,
-  write: (text) => process.stderr.write(text),
-  now: () => performance.now(),
-})
+const progress = createProgress()
 
 try {
   const cluster = await clusterUp(progress)
