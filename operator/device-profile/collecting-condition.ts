@@ -4,6 +4,7 @@ import { profileProblem, type Reason } from '#crds/problems/problems.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
+import { formatClauses } from '#lib/text/shorten.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
 import type { ConditionState } from '../runtime/conditions.ts'
 import type { DeviceProfile, NodeView, PodView } from '../runtime/types.ts'
@@ -139,8 +140,7 @@ function checkReportedProblems({
 export const MAX_LISTED = 3
 
 export function formatList(all: readonly string[], separator = ', '): string {
-  const more = all.length > MAX_LISTED ? `${separator}and ${all.length - MAX_LISTED} more` : ''
-  return `${all.slice(0, MAX_LISTED).join(separator)}${more}`
+  return formatClauses(all, MAX_LISTED, separator)
 }
 
 /** Returns a false condition if no node is selected, or if the collectors would reject their configuration. */

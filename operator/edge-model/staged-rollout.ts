@@ -4,8 +4,9 @@ import { modelProblem, type Reason } from '#crds/problems/problems.ts'
 import { ModelVersion } from '#federation/wire/generated/tributary.ts'
 import type { GateState, ModelState, RolloutState } from '#federation/wire/generated/tributary.ts'
 import { hashRollout } from '#federation/rollout-digest.ts'
+import { truncate } from '#lib/text/shorten.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
-import { formatTimestamp, truncate } from '../runtime/conditions.ts'
+import { formatTimestamp } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
 
 /** Rollout reasons from the hub that make RolledOut True. PENDING_REASONS make it False. */

@@ -2,6 +2,7 @@
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { Reason } from '#crds/problems/problems.ts'
+import { sumBy } from '#lib/sum.ts'
 import type { EdgeModelResource } from '../runtime/custom-resources.ts'
 import type { ObjectSample } from './gauges.ts'
 import { findTopReasons, getReadyReason, type ReasonCount } from './labels.ts'
@@ -54,8 +55,8 @@ function listAgentSamples(status: EdgeModelStatus): ObjectSample[] {
   if (status.updated === undefined) return []
   const [updated = 0, serving = 0] = status.updated.split('/').map(Number)
   const failures = listFailures(status)
-  const failing = sum(failures)
-  const unreachable = sum(listIssues(status).filter(([reason]) => UNREACHABLE.includes(reason)))
+  const failing = countNodes(failures)
+  const unreachable = countNodes(listIssues(status).filter(([reason]) => UNREACHABLE.includes(reason)))
   const behind = Math.max(0, serving - updated - failing - unreachable)
   const states = Object.entries({ updated, behind, failing, unreachable })
   return [
@@ -76,9 +77,7 @@ function listFailures(status: EdgeModelStatus): ReasonCount[] {
   return listIssues(status).filter(([reason]) => !UNREACHABLE.includes(reason) && !BEHIND.includes(reason))
 }
 
-function sum(counts: readonly ReasonCount[]): number {
-  return counts.reduce((total, [, count]) => total + count, 0)
-}
+const countNodes = (counts: readonly ReasonCount[]): number => sumBy(counts, ([, count]) => count)
 
 function listRolloutSamples({ spec, status }: EdgeModelResource): ObjectSample[] {
   if (!spec.rollout) return []

@@ -2,6 +2,7 @@
 // observation produces an identical status and no write.
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Problem } from '#crds/problems/problems.ts'
+import { truncate } from '#lib/text/shorten.ts'
 
 export interface ConditionInput extends Problem {
   type: string
@@ -70,8 +71,4 @@ export function isConditionTrue(conditions: Condition[] | undefined, type: strin
 /** Formats as RFC 3339 without fractional seconds, as Kubernetes does. */
 export function formatTimestamp(unixMs: number): string {
   return new Date(unixMs).toISOString().replace(/\.\d{3}Z$/, 'Z')
-}
-
-export function truncate(text: string, maximum: number): string {
-  return text.length <= maximum ? text : `${text.slice(0, maximum - 1)}…`
 }
