@@ -1,5 +1,5 @@
 // Reads a command's settings from environment variables. Reports all invalid or missing variables at once.
-import { type KeyObject, X509Certificate, createPublicKey } from 'node:crypto'
+import { createPublicKey, type KeyObject } from 'node:crypto'
 import { isIP } from 'node:net'
 
 import * as z from 'zod'
@@ -7,7 +7,7 @@ import * as z from 'zod'
 import { Key } from '#federation/privacy/masking/messages.ts'
 import { type Protection, readProtection } from '#federation/privacy/settings.ts'
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
-import { parseHubAddress } from '#federation/wire/endpoint.ts'
+import { isCertificate, parseHubAddress } from '#federation/wire/endpoint.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
 import { tryCall } from '#lib/attempt.ts'
 import { getErrorMessage } from '#lib/errors.ts'
@@ -205,8 +205,4 @@ export function readPublicKeys(
 
 function readKey(pem: string): KeyObject | undefined {
   return tryCall(() => createPublicKey(pem))
-}
-
-function isCertificate(pem: string): boolean {
-  return tryCall(() => new X509Certificate(pem)) !== undefined
 }

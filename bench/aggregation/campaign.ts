@@ -1,5 +1,4 @@
 // Starts a hub in a separate process, opens the first round and uploads updates as training pods would.
-import { createHash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,6 +10,7 @@ import { call, createClients } from '#hub/testing/clients.ts'
 import { operatorToken, podToken } from '#hub/testing/fakes.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { modelPlan } from '#hub/testing/scenario.ts'
+import { computeDigest } from '#lib/digest.ts'
 import { Driver } from './driver.ts'
 import { updateValues } from './inputs.ts'
 
@@ -156,8 +156,4 @@ export class BenchHub {
       clients.close()
     }
   }
-}
-
-function computeDigest(bytes: Uint8Array): string {
-  return `sha256:${createHash('sha256').update(bytes).digest('hex')}`
 }

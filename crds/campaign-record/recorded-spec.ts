@@ -1,5 +1,6 @@
 // Removes from a campaign's spec whatever could name a node or hold a secret, and bounds its size. Pure.
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
+import { isFields } from '../validation/schema.ts'
 import { measureJson } from './limits.ts'
 
 type Fields = Record<string, unknown>
@@ -54,9 +55,6 @@ function listPrivateSettings({ trainer }: FederatedRoundSpec): Path[] {
     .map(([key]) => [...CONFIG, key])
   return measureJson(paths) > MAX_BYTES / 2 ? [CONFIG] : paths
 }
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Returns whether the field existed. */
 function remove(fields: Fields, [name = '', ...rest]: Path): boolean {

@@ -1,6 +1,6 @@
 // Describes how a flat vector splits into tensors. Both sides know the layout, so it is never sent. Rows and columns
 // differ greatly in magnitude. Codecs save more than one bit per value by modeling these differences.
-import { sumBy } from '#lib/sum.ts'
+import { product, sumBy } from '#lib/sum.ts'
 
 export interface Tensor {
   readonly shape: readonly number[]
@@ -45,7 +45,7 @@ export function updateLayout(
     group: trainable ? 0 : EXACT,
   }))
   const trained = tensors.filter((tensor) => tensor.group === 0)
-  const trainedLength = sumBy(trained, ({ shape }) => countElements(shape))
+  const trainedLength = sumBy(trained, ({ shape }) => product(shape))
   for (const [index, length] of sections.entries()) {
     const group = index + 1
     const shapes = length === trainedLength ? trained.map(({ shape }) => shape) : [[length]]
@@ -57,7 +57,7 @@ export function updateLayout(
 export function buildLayout(tensors: readonly Tensor[]): Layout {
   let offset = 0
   const matrices = tensors.map(({ shape, group }): Matrix => {
-    const length = countElements(shape)
+    const length = product(shape)
     const start = offset
     offset += length
     return { offset: start, length, group, ...matrixShape(shape, length) }
@@ -104,8 +104,4 @@ function matrixShape(shape: readonly number[], length: number): { rows: number; 
   const columns = rows === 0 ? 0 : length / rows
   const isWorthScaling = length >= MIN_VALUES_PER_SCALE * (rows + columns)
   return isWorthScaling ? { rows, columns } : { rows: 1, columns: length }
-}
-
-function countElements(shape: readonly number[]): number {
-  return shape.reduce((product, size) => product * size, 1)
 }

@@ -60,7 +60,7 @@ export function serverIdentity({ authority, serverName, pinned }: HubEndpoint): 
   }
 }
 
-function isCertificate(pem: string): boolean {
+export function isCertificate(pem: string): boolean {
   return tryCall(() => new X509Certificate(pem)) !== undefined
 }
 

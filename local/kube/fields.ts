@@ -1,5 +1,6 @@
 // Tracks field ownership for server-side apply. If an apply omits a field that an earlier apply set, the field is
 // removed, unless another kind of write also set it. Lists are atomic.
+import { isFields } from '#crds/validation/schema.ts'
 import { toSortedJson } from '#lib/sorted-json.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
@@ -27,7 +28,7 @@ export function merge(target: Fields, patch: Fields): Fields {
   for (const [name, value] of Object.entries(patch)) {
     const before = merged.get(name)
     if (value === null) merged.delete(name)
-    else merged.set(name, isRecord(value) ? merge(isRecord(before) ? before : {}, value) : value)
+    else merged.set(name, isFields(value) ? merge(isFields(before) ? before : {}, value) : value)
   }
   return Object.fromEntries(merged)
 }
@@ -87,15 +88,11 @@ function flattenFields(fields: Fields, parent: readonly string[] = []): Map<stri
 /** Removes the field at the path, along with any parent object that becomes empty. */
 function removePath(fields: Fields, [name = '', ...inner]: readonly string[]): Fields {
   const value = fields[name]
-  const left = inner.length > 0 && isRecord(value) ? removePath(value, inner) : value
+  const left = inner.length > 0 && isFields(value) ? removePath(value, inner) : value
   if (isNonEmptyRecord(left)) return { ...fields, [name]: left }
   return Object.fromEntries(Object.entries(fields).filter(([other]) => other !== name))
 }
 
 function isNonEmptyRecord(value: unknown): value is Fields {
-  return isRecord(value) && Object.keys(value).length > 0
-}
-
-function isRecord(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+  return isFields(value) && Object.keys(value).length > 0
 }

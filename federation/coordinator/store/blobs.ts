@@ -4,6 +4,7 @@ import { createHash, type Hash } from 'node:crypto'
 import { readdirSync, rmSync } from 'node:fs'
 import { open, readFile, rename, rm, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { BlobReference } from '#federation/wire/blob-files.ts'
 import { fsyncPath } from '#lib/files/durable.ts'
 import { writeFully } from '#federation/wire/transfer/receive-body.ts'
 import { computeFileDigest } from '#lib/digest.ts'
@@ -11,10 +12,7 @@ import type { CompilerOutput } from '../compiler.ts'
 import { makeDirectory, getFileSize, temporaryPath } from '#lib/files/records.ts'
 import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
 
-export interface BlobReference {
-  digest: string
-  size: number
-}
+export type { BlobReference }
 
 export class BlobStore {
   readonly #directory: string
