@@ -14,3 +14,7 @@ export class DatasetFailure extends TrainingFailure {
     this.places = places
   }
 }
+
+export function mismatchError({ path }: { readonly path: string }, problem: string): DatasetFailure {
+  return new DatasetFailure('DatasetMismatch', path, problem)
+}

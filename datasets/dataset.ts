@@ -2,10 +2,9 @@
 import type { Samples, TrainingManifest } from '#training/index.ts'
 import { copyRows, type Labels, toSource } from '#training/runtime/sample-source.ts'
 
-import { DatasetFailure } from './dataset-failure.ts'
+import { mismatchError } from './dataset-failure.ts'
 import { type Table, type TableOptions, readTable } from './read.ts'
 import { type DatasetConfiguration, NO_LABEL_COLUMN } from './configuration.ts'
-import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { noteLabelScale } from './label-notes.ts'
 import { mayShareRows } from './row-protection.ts'
 import { type LocalReport, toReportedNotes } from './table/notes.ts'
@@ -233,8 +232,4 @@ function createLabelReader({ labels, rows }: Table): (row: number) => Float32Arr
 /** Time-ordered samples are numbered differently from the file's rows. */
 function getRowNoun({ spans }: Table): string {
   return spans ? 'sample' : 'row'
-}
-
-function mismatchError(table: Table, message: string): TrainingFailure {
-  return new DatasetFailure('DatasetMismatch', table.path, message)
 }

@@ -5,7 +5,7 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { DatasetFailure } from './dataset-failure.ts'
+import { mismatchError } from './dataset-failure.ts'
 import { splitByGroup } from './groups.ts'
 import type { SplitIndices, SplitOptions } from './sample-set.ts'
 import { chooseStratified, isOneClassEach } from './stratified.ts'
@@ -42,7 +42,7 @@ export function splitIndices(samples: Labeled, split: Split, path: string): Spli
   if (fraction >= 1) return splitTail(count, count)
   const heldOut = countHeldOut(count, fraction)
   if (heldOut >= count)
-    throw mismatchError(path, `holding out ${heldOut} of its ${count} rows leaves none to train on`)
+    throw mismatchError({ path }, `holding out ${heldOut} of its ${count} rows leaves none to train on`)
   if (split.groups) return splitByGroup(split.groups, heldOut, seed, path)
   if (isShuffled(kind)) {
     if (spans && areWindows(spans)) throw sharedRowsError(path)
@@ -59,7 +59,10 @@ function splitTail(count: number, heldOut: number): SplitIndices {
 
 function sharedRowsError(path: string): TrainingFailure {
   const remedy = 'set evaluation.split of the FederatedRound to Tail'
-  return mismatchError(path, `randomly held-out windows would share rows with training windows; ${remedy}`)
+  return mismatchError(
+    { path },
+    `randomly held-out windows would share rows with training windows; ${remedy}`,
+  )
 }
 
 function splitInTime(
@@ -71,11 +74,7 @@ function splitInTime(
   const split = splitAtTime(spans, newest, earliest)
   if (split.training.length > 0) return split
   const problem = `the newest ${newest} of its ${count} samples are held out, and all others overlap them`
-  throw mismatchError(path, `${problem}; lower evaluation.holdoutFraction or add more rows`)
-}
-
-function mismatchError(path: string, message: string): TrainingFailure {
-  return new DatasetFailure('DatasetMismatch', path, message)
+  throw mismatchError({ path }, `${problem}; lower evaluation.holdoutFraction or add more rows`)
 }
 
 function shuffleSamples(count: number, seed: number): Uint32Array {
@@ -98,5 +97,5 @@ function splitByClass({ labels, count }: Labeled, heldOut: number, seed: number,
 
 export function notClassesError(path: string): TrainingFailure {
   const remedy = 'set evaluation.split of the FederatedRound to Random or Tail'
-  return mismatchError(path, `a Stratified split needs exactly one class label per sample; ${remedy}`)
+  return mismatchError({ path }, `a Stratified split needs exactly one class label per sample; ${remedy}`)
 }

@@ -1,5 +1,4 @@
 // Checks a data set's files against the compiled model. Errors quote no name and no label.
-import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { type MediaDescription, resolveMedia } from '#training/data/media.ts'
 import { ModelError } from '#training/errors.ts'
 import type { TrainingManifest } from '#training/index.ts'
@@ -7,16 +6,12 @@ import { BINARY_LABEL } from '#training/manifest.ts'
 import type { Labels } from '#training/runtime/sample-source.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
-import { DatasetFailure } from '../dataset-failure.ts'
+import { mismatchError } from '../dataset-failure.ts'
 import { describeValidLabel, isLabel, toClassIndices } from '../dataset.ts'
 import { formatShape } from '../shapes.ts'
 import type { EncodedFiles } from './encoded-files.ts'
 import type { MaskLabels } from './sample-codec.ts'
 import type { SkipLog } from './skip-log.ts'
-
-export function mismatchError({ path }: Pick<EncodedFiles, 'path'>, message: string): TrainingFailure {
-  return new DatasetFailure('DatasetMismatch', path, message)
-}
 
 export function describeInput(
   configuration: DatasetConfiguration,

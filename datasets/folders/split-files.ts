@@ -6,8 +6,8 @@ import type { Division, SplitIndices, SplitOptions } from '../sample-set.ts'
 import { countHeldOut, isShuffled, notClassesError, splitIndices } from '../split.ts'
 import { isOneClassEach } from '../stratified.ts'
 import { listIndices } from '../windows/select.ts'
-import { mismatchError } from './fit-model.ts'
 import { type HashedFiles, splitByName } from './name-split.ts'
+import { mismatchError } from '../dataset-failure.ts'
 
 export interface SplitFiles extends Omit<HashedFiles, 'classes'> {
   readonly path: string

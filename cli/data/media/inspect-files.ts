@@ -1,10 +1,10 @@
 // Reads one device's images or recordings as a training pod would. The result names files and must stay on this machine.
 import { getSeed } from '#crds/federated-round/spec-access.ts'
 import { DEFAULT_CACHE_BYTES, type DatasetConfiguration } from '#datasets/configuration.ts'
-import { DatasetFailure } from '#datasets/dataset-failure.ts'
+import { DatasetFailure, mismatchError } from '#datasets/dataset-failure.ts'
 import { type EncodedFiles, selectFiles } from '#datasets/folders/encoded-files.ts'
 import { FileSet } from '#datasets/folders/file-set.ts'
-import { describeInput, describeMasks, mismatchError } from '#datasets/folders/fit-model.ts'
+import { describeInput, describeMasks } from '#datasets/folders/fit-model.ts'
 import { listFiles } from '#datasets/folders/open.ts'
 import { SampleCodec } from '#datasets/folders/sample-codec.ts'
 import { toSentReport } from '#datasets/table/notes.ts'
