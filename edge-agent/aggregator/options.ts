@@ -1,12 +1,9 @@
-import type { Logger } from 'pino'
-
 import type { Kernels } from '#kernels/kernels.ts'
-import type { BackoffOptions } from '#lib/backoff.ts'
 import type { WallClock } from '#lib/clock.ts'
-import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
-export interface AggregateOptions {
-  readonly hub: HubEndpoint
+import type { HubClientOptions } from './hub-client.ts'
+
+export interface AggregateOptions extends HubClientOptions {
   /** UID of the FederatedRound. */
   readonly campaign: string
   /** UID of this pod. */
@@ -20,17 +17,8 @@ export interface AggregateOptions {
   readonly host?: string | undefined
   /** Port for health checks and metrics on 127.0.0.1. Disabled if undefined. */
   readonly healthPort?: number | undefined
-  /** Rate limit for hub traffic (default: none). All uploads share one limit, and each download has its own. */
-  readonly bytesPerSecond?: number | undefined
-  /** Replaces `bytesPerSecond` for downloads. */
-  readonly downloadBytesPerSecond?: number | undefined
   readonly stateFolder: string
   readonly softwareVersion: string
   readonly kernels: Kernels
-  readonly log: Logger
   readonly clock: WallClock
-  /** Uniform in [0, 1). */
-  readonly random: () => number
-  readonly backoff?: BackoffOptions | undefined
-  readonly signal: AbortSignal
 }

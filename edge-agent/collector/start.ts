@@ -2,8 +2,6 @@
 // and reports to the hub. It keeps running when sources or the hub are unreachable.
 import { join } from 'node:path'
 
-import type { Logger } from 'pino'
-
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
 import type { RunningOffers } from '../offers/offers.ts'
@@ -27,29 +25,21 @@ import { watchSensor } from './sources/opcua/sensor.ts'
 import { createOpcUaTarget } from './sources/opcua/target.ts'
 import type { SensorSink, Source } from './sources/source.ts'
 import { Reports } from './twins/reports.ts'
+import type { ConnectionsOptions } from './sources/options.ts'
 
-export interface CollectOptions {
+export interface CollectOptions extends ConnectionsOptions {
   readonly configuration: CollectionConfiguration
   /** UID of the DeviceProfile. */
   readonly profile: string
-  readonly node: string
   readonly readingsFolder: string
-  /** Contains one directory per mounted Secret. */
-  readonly secretsFolder: string
-  /** Directory for the OPC UA client key. It is created on demand. */
-  readonly certificatesFolder: string
   readonly hub: HubEndpoint
   /** Address of the node's agent, such as http://192.0.2.7:8000 */
   readonly agent: string
   /** Worker entry module that dispatches to EDGE_ROLES. */
   readonly threadEntry: URL
   readonly softwareVersion: string
-  readonly log: Logger
   /** Unix milliseconds. */
   readonly now: () => number
-  /** Uniform in [0, 1). */
-  readonly random: () => number
-  readonly signal: AbortSignal
 }
 
 /** Short enough that a fail-safe is sent within a second of its deadline. A twin waits at most this long for its batch. */
