@@ -21,7 +21,6 @@ export interface OffersOptions {
   readonly nodeAddress: string
   readonly log: Logger
   readonly signal: AbortSignal
-  readonly pollMs?: number
 }
 
 export interface RunningOffers {
@@ -33,7 +32,7 @@ export interface RunningOffers {
 const POLL_MS = 1_000
 
 export function startOffers(settings: OfferSettings, options: OffersOptions): RunningOffers {
-  const { source, brokers, node, nodeAddress, log, signal, pollMs = POLL_MS } = options
+  const { source, brokers, node, nodeAddress, log, signal } = options
   const find = (path: string) => offers.flatMap(({ files }) => files).find((file) => getPath(file) === path)
   const ports = new OfferPorts(settings, { nodeAddress, find, log })
   const offers: ModelOffer[] = settings.models.map(({ mqtt, ...model }) => {
@@ -44,7 +43,7 @@ export function startOffers(settings: OfferSettings, options: OffersOptions): Ru
   const repeat = async (task: () => Promise<void>) => {
     while (!signal.aborted) {
       await task()
-      await sleepUnlessAborted(pollMs, signal)
+      await sleepUnlessAborted(POLL_MS, signal)
     }
   }
   const run = async () => {
