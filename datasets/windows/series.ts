@@ -29,8 +29,9 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
   const raw = await readWithGuesses(source, settings, hasWindows)
   if (raw.settings.longForm && raw.table.arrays)
     throw new MismatchError('it is in long form, where the label cannot be an array; name its elements')
-  const { longForm } = raw.settings
-  const groupIds = listGroupIds(raw, settings.splitsGroups ?? !hasWindows)
+  const { longForm, groupBy, groupNumbers } = raw.settings
+  const needsIds = settings.splitsGroups ?? !hasWindows
+  const groupIds = groupBy && needsIds ? hashGroupIds(groupNumbers.listGroupCells(groupBy)) : undefined
   // In wide form, the keys only order the samples. In long form, they decide which lines form a sample.
   const timed = settings.independentRows && !longForm ? raw.table : reconcileKeys(raw, settings, hasWindows)
   if (!longForm) return { rows: hasWindows ? dropDuplicates(timed) : timed, isPivoted: false, groupIds }
@@ -40,13 +41,6 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
     isPivoted: true,
     groupIds,
   }
-}
-
-function listGroupIds(
-  { settings: { groupBy, groupNumbers } }: RawTable,
-  isNeeded: boolean,
-): Float64Array | undefined {
-  return groupBy && isNeeded ? hashGroupIds(groupNumbers.listGroupCells(groupBy)) : undefined
 }
 
 /** Corrects group ids and times by comparing rows with each other. */

@@ -1,6 +1,5 @@
 // The CSV fast path: parses rows of simple values directly from bytes. It stops at any other line, which row-reader.ts
 // parses as text (the slow path). Both paths yield identical values.
-import { QUOTE, SPACE, isTextEnd, isCellEnd, isShort, applySign } from './scanner-bytes.ts'
 import { classifyMarkUse } from '../../table/decimal-marks.ts'
 import type { MatrixBlock } from '../../table/matrix.ts'
 import { isMissing } from '../../table/missing.ts'
@@ -9,6 +8,7 @@ import type { ScannerConfig } from './scanner-config.ts'
 import { mayBeTotal } from './totals-prefix.ts'
 
 const [PLUS, MINUS, ZERO, LINE_FEED, CARRIAGE_RETURN] = [0x2b, 0x2d, 0x30, 0x0a, 0x0d]
+const [SPACE, QUOTE, TAB] = [0x20, 0x22, 0x09]
 const [SMALL_E, CAPITAL_E] = [0x65, 0x45]
 
 /** Placeholder for a missing value until scanned-rows.ts replaces it. Parsed numbers are never infinite. */
@@ -260,4 +260,21 @@ function consumeKey(text: string, consume: (text: string) => boolean): number {
 
 function toByteKey([text, number]: readonly [string, number]): [string, number] {
   return [Buffer.from(text).toString('latin1'), number]
+}
+
+function applySign(value: number, isNegative: boolean): number {
+  return isNegative ? -value : value
+}
+
+function isShort(digits: number, limit: number): boolean {
+  return digits > 0 && digits < limit
+}
+
+function isCellEnd(byte: number, delimiter: number): boolean {
+  return byte === delimiter || byte < SPACE
+}
+
+/** Whether this byte ends a text cell or requires the slow path. */
+function isTextEnd(byte: number, end: number): boolean {
+  return byte === end || byte === QUOTE || (byte < SPACE && byte !== TAB)
 }

@@ -1,5 +1,5 @@
 // Reads a sensor's readings from the collector's database. The file may not exist before the first reading.
-import { stat } from 'node:fs/promises'
+import { getFileSize } from '#lib/files/records.ts'
 
 import type { Rows } from '../../table/table.ts'
 import type { Limits, TableSettings } from '../../table/settings.ts'
@@ -13,17 +13,8 @@ export class NoReadingsError extends UnreadableError {
 }
 
 export async function readReadings(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
-  if ((await getFileSize(path)) === 0) throw new NoReadingsError()
+  if (!(await getFileSize(path))) throw new NoReadingsError()
   const rows = await readSqlite(path, settings, limits)
   if (rows.rows === 0) throw new NoReadingsError()
   return rows
-}
-
-async function getFileSize(path: string): Promise<number> {
-  try {
-    return (await stat(path)).size
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0
-    throw error
-  }
 }
