@@ -197,12 +197,8 @@ export function readPublicKeys(
   pem: string,
   origin = 'environment: TRIBUTARY_SIGNING_PUBLIC_KEY',
 ): KeyObject[] {
-  const keys = (pem.match(PUBLIC_KEY) ?? []).map(readKey)
+  const keys = (pem.match(PUBLIC_KEY) ?? []).map((block) => tryCall(() => createPublicKey(block)))
   const validKeys = keys.filter((key) => key?.asymmetricKeyType === 'ed25519') as KeyObject[]
   if (validKeys.length > 0 && validKeys.length === keys.length) return validKeys
   throw new SettingsError(`${origin}: expected Ed25519 public keys in PEM`)
-}
-
-function readKey(pem: string): KeyObject | undefined {
-  return tryCall(() => createPublicKey(pem))
 }

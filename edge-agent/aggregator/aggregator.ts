@@ -52,7 +52,10 @@ export async function runAggregation(options: AggregateOptions): Promise<string>
   let health: HealthServer | undefined
   try {
     server = await listen(controller, options)
-    health = await startHealth(options, registry, controller)
+    if (options.healthPort !== undefined) {
+      const ready = { plan: () => (controller.hasPlan ? undefined : 'the hub has not sent a plan yet') }
+      health = await startHealthServer({ port: options.healthPort, host: '127.0.0.1', registry, ready })
+    }
     const address = formatHubAddress({ host: options.nodeAddress, port: server.port })
     log.info({ address, tier: options.zone }, 'edge controller is serving')
     const { campaign, zone: tier, softwareVersion } = options
@@ -88,14 +91,4 @@ async function listen(
   })
   await saveLastPort(stateFolder, server.port)
   return server
-}
-
-async function startHealth(
-  { healthPort }: AggregateOptions,
-  registry: Registry,
-  controller: Controller,
-): Promise<HealthServer | undefined> {
-  if (healthPort === undefined) return undefined
-  const ready = { plan: () => (controller.hasPlan ? undefined : 'the hub has not sent a plan yet') }
-  return await startHealthServer({ port: healthPort, host: '127.0.0.1', registry, ready })
 }

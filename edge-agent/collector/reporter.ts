@@ -42,7 +42,7 @@ export async function runReporter(options: ReporterOptions): Promise<never> {
       failSafes,
       message.offers,
       message.reporting,
-      ...[...message.sensors, ...message.actuators].map(getProblemKey),
+      ...[...message.sensors, ...message.actuators].map((each) => each.problemReason + each.problemMessage),
     ])
     if (summary === lastSummary && performance.now() - sentMs < REPORT_MS) return
     lastSummary = summary
@@ -74,14 +74,4 @@ export async function runReporter(options: ReporterOptions): Promise<never> {
   } finally {
     clearInterval(timer)
   }
-}
-
-function getProblemKey({
-  problemReason,
-  problemMessage,
-}: {
-  problemReason: string
-  problemMessage: string
-}): string {
-  return problemReason + problemMessage
 }

@@ -82,7 +82,17 @@ export async function runCollector(options: CollectOptions): Promise<never> {
     const sink = { ...collector.createSink(index), confirm }
     return openSource(sensor, { ...options, ...connections, sink, persist, state: collector.getState(index) })
   })
-  const { actuators, reports } = createConsumers(options, predictors, connections)
+  const getPath = (sensor: Sensor) => getDatabasePath(sensor, dir)
+  const actuators = new Actuators({
+    ...options,
+    predictors,
+    createTarget: (actuator) => createTarget(actuator, options.node, connections),
+    getDatabasePath: getPath,
+  })
+  const findActuator = (name: string) => actuators.find(name)
+  const reports =
+    configuration.reporting && new Reports(configuration.reporting, { predictors, findActuator, clock })
+  predictors.restore(getPath)
   const ticker = setInterval(() => {
     actuators.tick()
     reports?.tick()
@@ -115,22 +125,6 @@ interface Connections {
 
 interface SensorContext extends Connections, CollectOptions, Pick<Subscriber, 'persist' | 'state'> {
   readonly sink: SensorSink
-}
-
-function createConsumers(options: CollectOptions, predictors: Predictors, connections: Connections) {
-  const { configuration, readingsFolder, node } = options
-  const getPath = (sensor: Sensor) => getDatabasePath(sensor, readingsFolder)
-  const actuators = new Actuators({
-    ...options,
-    predictors,
-    createTarget: (actuator) => createTarget(actuator, node, connections),
-    getDatabasePath: getPath,
-  })
-  const findActuator = (name: string) => actuators.find(name)
-  const reports =
-    configuration.reporting && new Reports(configuration.reporting, { predictors, findActuator, clock })
-  predictors.restore(getPath)
-  return { actuators, reports }
 }
 
 function getAgentProtection({ configuration, secretsFolder }: CollectOptions): AgentProtection | undefined {

@@ -4,7 +4,6 @@
 import { getErrorMessage } from '#lib/errors.ts'
 import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
 import '#training/onnx/no-telemetry.ts'
-import { toExclusiveBuffer } from './exclusive-buffer.ts'
 import { type ModelWorker, requestOnGpu, stopOnGpu } from './gpu-queue.ts'
 import { InlineModel } from './inline-model.ts'
 import { isOrdinarySize } from './input-checks.ts'
@@ -281,4 +280,11 @@ export class ModelThread {
     this.#closedError ??= new InferenceError('gone', message)
     for (const job of this.#waiting) this.#drop(job, this.#closedError)
   }
+}
+
+/** Copies the bytes if their buffer is shared, as it is for small files that Node.js reads into its pool. */
+function toExclusiveBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+  const { buffer } = bytes
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === bytes.byteLength) return new Uint8Array(buffer)
+  return Uint8Array.from(bytes)
 }

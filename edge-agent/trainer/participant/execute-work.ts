@@ -190,11 +190,11 @@ async function evaluate(
     digestsHeldOut: true,
   }
   const { warnings = [], heldOutDigest, ...evaluated } = await context.trainer.evaluate(job, signal)
-  const result = {
-    ...evaluated,
-    ...(await buildTrainerReport(context, warnings)),
-    ...(await compareHeldOut(context, heldOutDigest)),
-  }
+  const report = await buildTrainerReport(context, warnings)
+  const heldOutPath = join(dirname(context.blobFolder), 'held-out.json')
+  const heldOutChanged =
+    heldOutDigest !== undefined && (await hasHeldOutChanged(heldOutPath, context.campaign, heldOutDigest))
+  const result = { ...evaluated, ...report, ...(heldOutChanged && { heldOutChanged }) }
   const answer = result.data
     ? { ...result, data: await openStateLoss(context).annotate(result.data) }
     : result
@@ -218,15 +218,6 @@ async function buildTrainerReport(
   const metrics = update && (await readMetrics(getMetricsPath(context), update))
   if (metrics) return { trainer: { round: update.round, ...metrics, warnings } }
   return warnings.length === 0 ? {} : { trainer: keepWarnings({ warnings }) }
-}
-
-async function compareHeldOut(
-  { blobFolder, campaign }: WorkContext,
-  digest: string | undefined,
-): Promise<Pick<EvaluationResult, 'heldOutChanged'>> {
-  const path = join(dirname(blobFolder), 'held-out.json')
-  const hasChanged = digest !== undefined && (await hasHeldOutChanged(path, campaign, digest))
-  return hasChanged ? { heldOutChanged: true } : {}
 }
 
 async function computeStatistics(
