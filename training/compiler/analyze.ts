@@ -39,21 +39,15 @@ export async function analyzeModel(
   const whole = { ...given, flattensInput: onlyFlattensInput(given, discovered) }
   if (batchSize === 1) assertNoSingleValueStatistics(whole, discovered)
   const analyzed = { whole, discovered, settings, mixesRows }
-  if (settings.loss.type === 'Model') return { ...analyzed, ...(await analyzeOwnLoss(analyzed)) }
+  if (settings.loss.type === 'Model') {
+    const stable = { ...whole, nodes: stabilizeLoss(whole.nodes, discovered) }
+    const maskedAxes = mixesRows ? await findMaskedAxes(whole, stable) : undefined
+    return { ...analyzed, ...(await measurePrediction({ ...stable, maskedAxes }, discovered, mixesRows)) }
+  }
   const head = exposeLogits(whole, settings.loss, discovered)
   const { prepared, warning } = await checkProbabilities(head, whole, settings.loss, discovered)
   const warnings = [...(mixesRows ? [mixedRowsWarning(whole)] : []), ...(warning ? [warning] : [])]
   return { ...analyzed, prepared, warnings }
-}
-
-async function analyzeOwnLoss({
-  whole,
-  discovered,
-  mixesRows,
-}: Omit<AnalyzedModel, 'prepared'>): Promise<{ prepared: PreparedModel; warnings: string[] }> {
-  const stable = { ...whole, nodes: stabilizeLoss(whole.nodes, discovered) }
-  const maskedAxes = mixesRows ? await findMaskedAxes(whole, stable) : undefined
-  return await measurePrediction({ ...stable, maskedAxes }, discovered, mixesRows)
 }
 
 /**

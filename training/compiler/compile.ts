@@ -24,7 +24,7 @@ import { checkClassCount } from './labels/class-count.ts'
 import { warnAboutLossWeights, warnAboutUnusedLoss } from './labels/own-loss.ts'
 import { prepareSupervised } from './labels/resolve.ts'
 import { compileLockstep } from './lockstep/compile.ts'
-import { appendLockstep, type Lockstep } from './lockstep/format.ts'
+import { appendLockstep } from './lockstep/format.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { countHeldElements, estimateTrainingBytes } from './memory/estimate.ts'
 import { memoryLimitError, type MemoryPlan, listMemoryPlans, UNLIMITED } from './memory/plan.ts'
@@ -87,8 +87,15 @@ export async function compileTraining(
     backbone,
   )
   warnings.unshift(...checkClassCount(given, manifest), ...warnAboutBatchLoss(analyzed, training.plan))
+  const note = describeBuffers(model, whole.parameters)
+  const isLarge = usesLargeImageForms(prepared, discovered)
+  const mark = (file: Uint8Array): Uint8Array => (isLarge ? markLargeImages(file) : file)
   return {
-    ...writeFiles(analyzed, graphs, lockstep, describeBuffers(model, whole.parameters)),
+    trainingStep: appendLockstep(
+      withDivergenceNote(mark(training.bytes), note),
+      lockstep && { plan: lockstep.plan, graph: mark(lockstep.graph) },
+    ),
+    evaluation: mark(evaluation.bytes),
     ...(manifest.base && { base: writeBase(prepared.base) }),
     ...(backbone && { backbone: backbone.file }),
     ...(gpu && { gpuStep: gpu.bytes }),
@@ -112,23 +119,6 @@ export async function compileTraining(
       memory: lockstep?.memory ?? memory,
       memoryLimit: settings.memoryLimitBytes,
     }),
-  }
-}
-
-function writeFiles(
-  { prepared, discovered }: AnalyzedModel,
-  { training, evaluation }: Graphs,
-  lockstep: Lockstep | undefined,
-  note: string | undefined,
-): Pick<CompiledModel, 'trainingStep' | 'evaluation'> {
-  const isLarge = usesLargeImageForms(prepared, discovered)
-  const mark = (file: Uint8Array): Uint8Array => (isLarge ? markLargeImages(file) : file)
-  return {
-    trainingStep: appendLockstep(
-      withDivergenceNote(mark(training.bytes), note),
-      lockstep && { plan: lockstep.plan, graph: mark(lockstep.graph) },
-    ),
-    evaluation: mark(evaluation.bytes),
   }
 }
 

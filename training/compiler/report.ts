@@ -118,6 +118,8 @@ export interface Compilation {
   memoryLimit: number | undefined
 }
 
+const FLOAT_BYTES = 4
+
 export function buildReport(compilation: Compilation): CompileReport {
   const { model, plain, prepared, manifest, trainingStep, evaluation } = compilation
   const parameters = reportedParameters(compilation)
@@ -146,7 +148,12 @@ export function buildReport(compilation: Compilation): CompileReport {
     frozen: summarizeFrozen(compilation.frozen, prepared.frozen),
     hints: [...new Set([...compilation.warnings, ...collectHints(model, plain)])],
     elements,
-    memory: reportMemory(compilation, elements),
+    memory: {
+      parameters: 2 * FLOAT_BYTES * manifest.parameterCount,
+      optimizerState: (manifest.update === 'Host' ? 1 : 2) * FLOAT_BYTES * elements.optimizerState,
+      values: FLOAT_BYTES * sum(prepared.nodes.map((node) => countElements(compilation, node.outputs[0]))),
+      peak: compilation.memory,
+    },
     plan: {
       ...(compilation.memoryLimit !== undefined && { memoryLimitBytes: compilation.memoryLimit }),
       microBatches: trainingStep.plan.microBatches,
@@ -165,21 +172,6 @@ function reportBackbone({ backbone, manifest }: Compilation): Pick<CompileReport
   const { nodes, file, multiplyAddsPerSample } = backbone
   const featuresPerSample = elementCount(manifest.backbone.features.shape.slice(1))
   return { backbone: { nodes, fileBytes: file.length, featuresPerSample, multiplyAddsPerSample } }
-}
-
-const FLOAT_BYTES = 4
-
-function reportMemory(
-  compilation: Compilation,
-  elements: CompileReport['elements'],
-): CompileReport['memory'] {
-  const { manifest, prepared, memory } = compilation
-  return {
-    parameters: 2 * FLOAT_BYTES * manifest.parameterCount,
-    optimizerState: (manifest.update === 'Host' ? 1 : 2) * FLOAT_BYTES * elements.optimizerState,
-    values: FLOAT_BYTES * sum(prepared.nodes.map((node) => countElements(compilation, node.outputs[0]))),
-    peak: memory,
-  }
 }
 
 function reportedParameters({ model, whole, prepared }: Compilation): ReportedParameter[] {

@@ -12,13 +12,13 @@ import {
 
 import { ANOMALY_SCORE, descriptionIn, withDescription } from './data-description.ts'
 import { ModelError } from '../errors.ts'
-import { int, int64Tensor, ints, type Node, quote, type ValueInfo } from '../graph/graph.ts'
+import { int, int64Tensor, ints, type Node, quote, type ValueInfo, operator } from '../graph/graph.ts'
 import { findBatchAxes } from '../onnx/batch-axis.ts'
 import { writeNode } from '../onnx/proto/graph-proto.ts'
 import { listDefinedValues } from '../onnx/proto/graph-values.ts'
 import { tensorType } from '../onnx/proto/initializer-inputs.ts'
 import { decodeModel, type Model, readModel } from '../onnx/read.ts'
-import { constant, listPredictions, operator } from './preprocessing.ts'
+import { constant, listPredictions } from './preprocessing.ts'
 
 const TARGET = 'tributary.target'
 const RECONSTRUCTION = 'tributary.reconstruction'

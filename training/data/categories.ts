@@ -4,8 +4,8 @@ import { ModelProtoSchema, TensorProto_DataType as DataType } from 'onnx-buf'
 
 import type { DescribedColumn } from './data-description.ts'
 import { ModelError } from '../errors.ts'
-import { int, int64Tensor, type Node, quote, type ValueInfo } from '../graph/graph.ts'
-import { constant, findInput, operator, insertPreprocessing } from './preprocessing.ts'
+import { int, int64Tensor, type Node, quote, type ValueInfo, operator } from '../graph/graph.ts'
+import { constant, findInput, insertPreprocessing } from './preprocessing.ts'
 import { decodeModel, readModel } from '../onnx/read.ts'
 
 /** Returns the bytes unchanged if the model already takes an index, for example for an embedding. */

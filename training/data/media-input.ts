@@ -6,7 +6,7 @@ import { toBinary } from '@bufbuild/protobuf'
 import { type ModelProto, ModelProtoSchema } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
-import { floatTensor, quote, type ValueInfo } from '../graph/graph.ts'
+import { floatTensor, quote, type ValueInfo, operator } from '../graph/graph.ts'
 import { findBatchAxes } from '../onnx/batch-axis.ts'
 import { PIXEL_DIVISOR, PIXEL_MEANS, PIXEL_STDS } from '../onnx/proto/scale-names.ts'
 import { decodeModel, type Model, readModel } from '../onnx/read.ts'
@@ -18,7 +18,7 @@ import {
   type MediaSettings,
   resolveMedia,
 } from './media.ts'
-import { constant, findInput, insertPreprocessing, operator } from './preprocessing.ts'
+import { constant, findInput, insertPreprocessing } from './preprocessing.ts'
 import { readConstant } from './stored-scales.ts'
 
 const FIELD = 'spec.inputs[0].image'

@@ -9,7 +9,7 @@ import {
 } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
-import type { Node, TensorValue } from '../graph/graph.ts'
+import { type Node, type TensorValue, operator } from '../graph/graph.ts'
 import { findLossGraph } from '../onnx/loss-graph.ts'
 import { writeNode } from '../onnx/proto/graph-proto.ts'
 import { listNodeReads } from '../onnx/proto/graph-values.ts'
@@ -62,13 +62,6 @@ export function replaceConstants(bytes: Uint8Array, nodes: readonly Node[]): Uin
   }
   return toBinary(ModelProtoSchema, model)
 }
-
-export const operator = (
-  op: string,
-  inputs: readonly string[],
-  output: string,
-  attributes: Node['attributes'] = {},
-): Node => ({ op, name: output, inputs, outputs: [output], attributes })
 
 export const constant = (name: string, value: TensorValue): Node =>
   operator('Constant', [], name, { value: { kind: 'tensor', value } })

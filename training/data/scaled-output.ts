@@ -6,12 +6,12 @@ import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
-import { floatTensor, type Node, quote } from '../graph/graph.ts'
+import { floatTensor, type Node, quote, operator } from '../graph/graph.ts'
 import { writeNode } from '../onnx/proto/graph-proto.ts'
 import { listDefinedValues } from '../onnx/proto/graph-values.ts'
 import { LABEL_CENTERS, LABEL_WIDTHS } from '../onnx/proto/scale-names.ts'
 import { decodeModel, type Model } from '../onnx/read.ts'
-import { constant, listPredictions, operator, redirectReads, replaceConstants } from './preprocessing.ts'
+import { constant, listPredictions, redirectReads, replaceConstants } from './preprocessing.ts'
 
 /** The model is trained on (label − center) / width. */
 export interface LabelScale {

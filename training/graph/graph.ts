@@ -119,6 +119,20 @@ export function getInts(node: Node, attribute: string): readonly number[] | unde
   return found?.kind === 'ints' ? found.value : undefined
 }
 
+/** Creates a node that is named after its only output. */
+export function operator(
+  op: string,
+  inputs: readonly string[],
+  output: string,
+  attributes: Attributes = {},
+): Node {
+  return { op, name: output, inputs, outputs: [output], attributes }
+}
+
+export function floatValue(name: string, shape: readonly number[]): ValueInfo & { shape: number[] } {
+  return { name, type: 'float32', shape: [...shape] }
+}
+
 export function int64Tensor(
   values: readonly number[],
   shape: readonly number[] = [values.length],

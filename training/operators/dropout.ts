@@ -11,12 +11,12 @@ const dropoutOperator: Operator = {
     const x = input(node, 0)
     const ratio = getRatio(node, emitter)
     if (emitter.mode === 'evaluation' || ratio === 0) {
-      emitReplacement(node, emitter, { op: 'Identity', inputs: [x], attributes: {} })
+      emitReplacement(node, emitter, { op: 'Identity', inputs: [x] })
       return (dy) => [() => dy]
     }
     const keepMask = builder.add('GreaterOrEqual', [emitter.uniform(emitter.shape(x)), builder.scalar(ratio)])
     const factor = builder.add('Mul', [builder.cast(keepMask, 'float32'), builder.scalar(1 / (1 - ratio))])
-    emitReplacement(node, emitter, { op: 'Mul', inputs: [x, factor], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Mul', inputs: [x, factor] })
     return (dy) => [() => builder.add('Mul', [dy, factor])]
   },
 }

@@ -43,7 +43,7 @@ function likelihood(takesLogits: boolean): Operator {
       const picked = builder.add('GatherElements', [logarithms, classes], axis)
       const losses = builder.add('Mul', [builder.add('Neg', [picked]), weights])
       const inputs = [losses, builder.int64(scores.toSpliced(1, 1))]
-      emitReplacement(node, emitter, { op: 'Reshape', inputs, attributes: {} })
+      emitReplacement(node, emitter, { op: 'Reshape', inputs })
       return (dy) => [
         () => {
           const indices = Array.from({ length: scores[1] ?? 0 }, (_, index) => index)

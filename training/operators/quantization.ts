@@ -48,7 +48,7 @@ const dequantize: Operator = {
     const { builder } = emitter
     const [scale, zero] = emitScaleAndZero(node, emitter)
     const steps = builder.add('Sub', [builder.cast(input(node, 0), 'float32'), zero])
-    emitReplacement(node, emitter, { op: 'Mul', inputs: [steps, scale], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Mul', inputs: [steps, scale] })
     return () => []
   },
 }

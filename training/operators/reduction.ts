@@ -65,7 +65,7 @@ function emitNoop(node: Node, emitter: Emitter): (dy: string) => (() => string)[
   if (!NOOP_IS_IDENTITY.has(node.op)) {
     throw new ModelError(`${describeNode(node)}: it reduces no axis, by noop_with_empty_axes; leave it out`)
   }
-  emitReplacement(node, emitter, { op: 'Identity', inputs: [input(node, 0)], attributes: {} })
+  emitReplacement(node, emitter, { op: 'Identity', inputs: [input(node, 0)] })
   return (dy) => [() => dy]
 }
 

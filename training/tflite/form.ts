@@ -110,7 +110,10 @@ function locateSource(source: TfliteModel, weights: ReadonlySet<Tensor>, graph: 
 /** Surrounds the source's operators with those of the ONNX nodes outside `block`. */
 function extend(source: TfliteModel, graph: GraphProto, block: Block): TfliteModel {
   const [ownInputs, ownOutputs] = [listPorts(source, 'inputs'), listPorts(source, 'outputs')]
-  assertSamePorts(ownInputs, graph.input, graph.output.slice(0, ownOutputs.length), ownOutputs)
+  const list = (ports: readonly { name: string }[]): string => JSON.stringify(ports.map(({ name }) => name))
+  const firstOutputs = graph.output.slice(0, ownOutputs.length)
+  if (list(ownInputs) !== list(graph.input) || list(ownOutputs) !== list(firstOutputs))
+    fail('it has other inputs or outputs')
   const added = new AddedOperators()
   const valueOf = (name = ''): Tensor => added.values.get(name) ?? fail(`value ${quote(name)} is undefined`)
   const inputs = ownInputs.map(({ name, tensor }, index) => ({
@@ -149,17 +152,6 @@ function extend(source: TfliteModel, graph: GraphProto, block: Block): TfliteMod
 
 function fail(evidence: string): never {
   throw editedError(evidence)
-}
-
-function assertSamePorts(
-  ownInputs: readonly Port[],
-  inputs: readonly ValueInfoProto[],
-  outputs: readonly ValueInfoProto[],
-  ownOutputs: readonly Port[],
-): void {
-  const list = (ports: readonly { name: string }[]): string => JSON.stringify(ports.map(({ name }) => name))
-  if (list(ownInputs) !== list(inputs) || list(ownOutputs) !== list(outputs))
-    fail('it has other inputs or outputs')
 }
 
 /** One-hot encoding narrows an input. A size that the source leaves open stays open. */

@@ -49,9 +49,9 @@ export function importTflite(bytes: Uint8Array, data = ''): ImportedModel {
   const source = readTflite(bytes, isSupported)
   if (data !== '') assertUnprepared(source)
   const metadata = source.metadata.filter(({ name }) => !OUTDATED_METADATA.has(name))
-  const { model, weights, addedBiases, copies, renamed, rescaled } = unfoldRescaling(
-    withinLimit(separateWeights({ ...source, metadata }), bytes.length),
-  )
+  const separated = separateWeights({ ...source, metadata })
+  assertDataWithinLimit(listTensors(separated.model), bytes.length)
+  const { model, weights, addedBiases, copies, renamed, rescaled } = unfoldRescaling(separated)
   // Without an initializer, the compiler would train the Constant nodes.
   if (weights.size === 0)
     throw new ModelError('the .tflite file has no float32 weights; expected a model with layers')
@@ -85,14 +85,6 @@ function noteRenamed(renamed: readonly string[]): string[] {
     `weights that release 0.3.0 named after another layer: ${renamed.length}, such as ${quote(first)}; recheck ` +
       'frozenParameters and other settings that were written for those names',
   ]
-}
-
-function withinLimit<Separated extends { model: TfliteModel }>(
-  separated: Separated,
-  fileBytes: number,
-): Separated {
-  assertDataWithinLimit(listTensors(separated.model), fileBytes)
-  return separated
 }
 
 function assertUnprepared(model: TfliteModel): void {

@@ -7,7 +7,8 @@ import { countMultiplyAdds } from '../../graph/multiply-adds.ts'
 import { elementCount } from '../../manifest.ts'
 import type { Discovered } from '../frontend/discover.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
-import { listResults, listSampleInputs } from './prefix.ts'
+import { listResults } from './prefix.ts'
+import { listSampleInputs } from '../frontend/flattened-input.ts'
 
 /** Two batch sizes reveal which axes depend on the batch. A batch of 1 would not: Squeeze may remove its axis. */
 export const PROBED_ROWS = [2, 3] as const

@@ -13,7 +13,8 @@ import type { PreparedModel } from '../frontend/prepare.ts'
 import { estimateArenaBytes } from '../memory/estimate.ts'
 import { emitForward } from '../step/forward.ts'
 import type { Cut } from './cut-point.ts'
-import { listSampleInputs, selectNodes } from './prefix.ts'
+import { selectNodes } from './prefix.ts'
+import { listSampleInputs } from '../frontend/flattened-input.ts'
 
 export interface CompiledBackbone {
   readonly file: Uint8Array

@@ -1,12 +1,9 @@
 /* Finds the nodes whose results depend on the sample alone: not on parameters, labels or random numbers. */
-import type { Node, ValueInfo } from '../../graph/graph.ts'
+import type { Node } from '../../graph/graph.ts'
 import { isRandom } from '../../operators/random.ts'
 import type { Discovered } from '../frontend/discover.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
-
-export function listSampleInputs({ inputs, supervision }: PreparedModel): ValueInfo[] {
-  return inputs.filter(({ name }) => !supervision?.ownLoss?.labels.includes(name))
-}
+import { listSampleInputs } from '../frontend/flattened-input.ts'
 
 /**
  * Returns the nodes in execution order. Omits those that read only frozen weights, which any graph can repeat.

@@ -9,7 +9,7 @@ import type { Model } from '../../onnx/read.ts'
 import { discover, type Discovered } from '../frontend/discover.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
 import { probeRows } from '../row-probe.ts'
-import { chooseCut, type Cut, PROBED_ROWS, type Probes } from './cut-point.ts'
+import { chooseCut, PROBED_ROWS, type Probes } from './cut-point.ts'
 import { compileBackbone, type CompiledBackbone, isolateBackbone } from './graph.ts'
 import { buildHead } from './head.ts'
 import { createWeightTest, describeObstacle, NOT_CACHED } from './obstacles.ts'
@@ -57,8 +57,9 @@ async function cutModel(whole: PreparedModel, settings: TrainingConfiguration): 
       ? leaveWhole(whole, 'reading them would take longer than computing them; freeze more layers')
       : leaveWhole(whole, 'a layer before them is trained; freeze all layers from the input on')
   }
-  const problem = await findRowProblem(whole, cut, probes[0])
-  if (problem !== undefined) return leaveWhole(whole, problem)
+  const { mixesRows, failure } = await probeRows(...isolateBackbone(whole, cut, probes[0]))
+  if (failure !== undefined) throw new ModelError(failure)
+  if (mixesRows) return leaveWhole(whole, "a sample's features depend on the other samples of its batch")
   const rows = (settings.device ?? 'CPU') === 'CPU' ? 1 : Math.min(GPU_BATCH_SIZE, settings.batchSize)
   const backbone = await compileBackbone(whole, cut, await discoverOrKeep(whole, rows, probes[0]))
   return { head: buildHead(whole, cut, probes), backbone, warnings }
@@ -68,16 +69,6 @@ async function cutModel(whole: PreparedModel, settings: TrainingConfiguration): 
 function leaveWhole(whole: PreparedModel, reason: string): SplitModel {
   const isExpected = whole.frozen.some(({ trainable }) => trainable)
   return { head: whole, warnings: isExpected ? [`${NOT_CACHED}, because ${reason}`] : [] }
-}
-
-async function findRowProblem(
-  whole: PreparedModel,
-  cut: Cut,
-  probe: Discovered,
-): Promise<string | undefined> {
-  const { mixesRows, failure } = await probeRows(...isolateBackbone(whole, cut, probe))
-  if (failure !== undefined) throw new ModelError(failure)
-  return mixesRows ? "a sample's features depend on the other samples of its batch" : undefined
 }
 
 /** Falls back to the probed batch size if the model does not run with `rows`, or loses an axis. */

@@ -20,6 +20,7 @@ import { checkClassCount } from '../labels/class-count.ts'
 import { prepareSupervised, readDataSettings } from '../labels/resolve.ts'
 import type { EvaluationGraph } from './graph.ts'
 import { buildEvaluation, shrinkEvaluation } from './sizing.ts'
+import { hasOwnLoss } from '../trainability.ts'
 
 /** The settings of a training configuration that affect evaluation. `readConfiguration` validates their values. */
 const Settings = z
@@ -71,10 +72,6 @@ export async function compileEvaluation(
       ...warnings,
     ],
   }
-}
-
-function hasOwnLoss({ storedLoss, outputs }: Model): boolean {
-  return storedLoss !== undefined || outputs.some(({ name }) => name === 'loss')
 }
 
 /** The batch size does not affect the results, so a model that runs with only one size gets that size. */

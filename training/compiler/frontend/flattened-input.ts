@@ -65,6 +65,6 @@ export function markFlattenedInput(
   }
 }
 
-function listSampleInputs({ inputs, supervision }: PreparedModel): ValueInfo[] {
+export function listSampleInputs({ inputs, supervision }: PreparedModel): ValueInfo[] {
   return inputs.filter(({ name }) => !supervision?.ownLoss?.labels.includes(name))
 }

@@ -76,7 +76,11 @@ export function emitForward(given: PreparedModel, found: Discovered, mode: Emitt
     newState: new Map(),
     uniforms: [],
     gather: createGather(builder, discovered),
-    ...(ownLoss && emitOwnLabels(builder, prepared, discovered, batchSize)),
+  }
+  if (ownLoss) {
+    forward.scored = findScoredPrediction(prepared, discovered)
+    const classes = forward.scored?.scoring.label.classes
+    forward.labelInputs = emitLabelInputs(builder, prepared, { batchSize, classes })
   }
   const emitter = createEmitter(prepared, discovered, forward)
   // Sampling is part of a model's own loss, so evaluation also takes seeded numbers from the host.
@@ -93,17 +97,6 @@ export function emitForward(given: PreparedModel, found: Discovered, mode: Emitt
     forward.steps.push({ node, backward })
   }
   return forward
-}
-
-function emitOwnLabels(
-  builder: GraphBuilder,
-  prepared: PreparedModel,
-  discovered: Discovered,
-  batchSize: number,
-): Pick<Forward, 'labelInputs' | 'scored'> {
-  const scored = findScoredPrediction(prepared, discovered)
-  const classes = scored?.scoring.label.classes
-  return { scored, labelInputs: emitLabelInputs(builder, prepared, { batchSize, classes }) }
 }
 
 function createGather(builder: GraphBuilder, { shards }: Discovered): Emitter['gather'] {

@@ -2,12 +2,12 @@
  * Gradient accumulation: a Loop sums the gradients of micro-batches, so only one micro-batch's activations are in
  * memory. The sums equal the full-batch gradients up to float32 rounding.
  */
-import { addToSums, type Accumulated, type NamedShape } from './accumulation.ts'
+import { addToSums, type NamedShape } from './accumulation.ts'
 import { GraphBuilder } from '../../graph/builder.ts'
 import type { Forward } from './forward.ts'
 import { emitBackward } from './backward.ts'
 import { requireGradient } from '../optimizers/gradient.ts'
-import { type Graph, int, type Node, renameValues, listAllValueNames } from '../../graph/graph.ts'
+import { type Graph, int, renameValues, listAllValueNames, operator } from '../../graph/graph.ts'
 import type { LossGraph } from './losses.ts'
 import { optimizeGraph } from '../passes/index.ts'
 import { prune } from '../../graph/prune.ts'
@@ -20,7 +20,7 @@ export interface MicroBatch {
   trainable: readonly NamedShape[]
 }
 
-interface BatchGradients {
+export interface BatchGradients {
   builder: GraphBuilder
   /** Mean loss of the batch. */
   loss: string
@@ -33,29 +33,37 @@ interface BatchGradients {
 export type Refine = (graph: Graph, batch: readonly string[], loss: string) => Promise<Graph>
 
 export async function emitMicroBatches(
-  part: MicroBatch,
+  { forward, loss, output, trainable }: MicroBatch,
   count: number,
   refine: Refine,
 ): Promise<BatchGradients> {
-  const { trainable, forward } = part
   const { builder: inner } = forward
-  const parameters = new Set(inner.inputs.map(({ name }) => name))
-  const batch = batchInputs(part)
-  for (const name of batch) parameters.delete(name)
+  const inputs = inner.inputs.map(({ name }) => name)
+  const parameters = new Set(inputs.filter((name) => forward.weights.has(name)))
+  const batch = inputs.filter((name) => !forward.weights.has(name))
   const scale = inner.input('weights_reciprocal', [])
-  const { sums, outputs, loss } = addSums(part, scale)
-  const graph = await refine(optimizeGraph(prune(inner, outputs)), batch, loss)
+  const coefficient = inner.add('Mul', [forward.sampleWeight, scale])
+  const weighted = inner.add('Mul', [loss.perSample, coefficient])
+  const total = inner.add('ReduceSum', [weighted], { keepdims: int(0) })
+  const trained = trainable.map(({ name }) => name)
+  const found = emitBackward(forward, new Map([[output, loss.gradient(coefficient)]]), trained)
+  const summands = [...trained.map((name) => requireGradient(found, name)), total]
+  const { sums, outputs } = addToSums(inner, trainable, summands)
+  const graph = await refine(optimizeGraph(prune(inner, outputs)), batch, total)
 
   const builder = new GraphBuilder(listAllValueNames(graph), inner.fusions)
   const names = new Map(batch.map((name) => [name, builder.fresh(`${name}.part`)]))
   for (const { name, type, shape } of graph.inputs) {
     const sizes = shape.map(Number)
     if (parameters.has(name)) builder.declareInput({ name, type, shape: sizes })
-    if (batch.includes(name))
-      builder.declareInput({ name, type, shape: fullBatchShape(part, name, { sizes, count }) })
+    if (!batch.includes(name)) continue
+    // Random inputs get a leading micro-batch axis. All other inputs are concatenated along their rows.
+    const isRandom = forward.uniforms.some((uniform) => uniform.name === name)
+    const whole = isRandom ? [count, ...sizes] : [(sizes[0] ?? 1) * count, ...sizes.slice(1)]
+    builder.declareInput({ name, type, shape: whole })
   }
   const weights = builder.sumAll(forward.sampleWeight)
-  builder.append(node('Reciprocal', [weights], scale))
+  builder.append(operator('Reciprocal', [weights], scale))
   const parts = batch.map((name) => {
     const sizes = inner.shape(name)
     return [names.get(name) ?? '', builder.reshape(name, [count, ...sizes])] as const
@@ -67,36 +75,6 @@ export async function emitMicroBatches(
     gradients: new Map(trainable.map(({ name }, index) => [name, totals[index] ?? ''])),
     uniforms: forward.uniforms.map(({ name, shape }) => ({ name, shape: [count, ...shape] })),
   }
-}
-
-/** Random inputs get a leading micro-batch axis. All other inputs are concatenated along their rows. */
-function fullBatchShape(
-  { forward }: MicroBatch,
-  name: string,
-  { sizes, count }: { sizes: readonly number[]; count: number },
-): number[] {
-  const isRandom = forward.uniforms.some((uniform) => uniform.name === name)
-  return isRandom ? [count, ...sizes] : [(sizes[0] ?? 1) * count, ...sizes.slice(1)]
-}
-
-function batchInputs({ forward }: MicroBatch): string[] {
-  return forward.builder.inputs.map(({ name }) => name).filter((name) => !forward.weights.has(name))
-}
-
-function addSums(
-  { forward, loss, output, trainable }: MicroBatch,
-  scale: string,
-): Accumulated & { loss: string } {
-  const { builder, sampleWeight } = forward
-  const coefficient = builder.add('Mul', [sampleWeight, scale])
-  const total = builder.add('ReduceSum', [builder.add('Mul', [loss.perSample, coefficient])], {
-    keepdims: int(0),
-  })
-  const names = trainable.map(({ name }) => name)
-  const found = emitBackward(forward, new Map([[output, loss.gradient(coefficient)]]), names)
-  const summands = [...names.map((name) => requireGradient(found, name)), total]
-  const { sums, outputs } = addToSums(builder, trainable, summands)
-  return { sums, outputs, loss: total }
 }
 
 interface Body {
@@ -123,8 +101,8 @@ function addLoop(builder: GraphBuilder, { graph, sums, parts }: Body, count: num
     outputs: [{ name: nextCondition, type: 'bool', shape: [] }, ...graph.outputs],
     initializers: graph.initializers,
     nodes: [
-      node('Identity', [condition], nextCondition),
-      ...parts.map(([part, whole]) => node('Gather', [whole, iteration], part)),
+      operator('Identity', [condition], nextCondition),
+      ...parts.map(([part, whole]) => operator('Gather', [whole, iteration], part)),
       ...graph.nodes,
     ],
     ...(graph.values && { values: graph.values }),
@@ -137,8 +115,4 @@ function addLoop(builder: GraphBuilder, { graph, sums, parts }: Body, count: num
     attributes: { body: { kind: 'graph', value: body } },
   })
   return outputs
-}
-
-function node(op: string, inputs: readonly string[], output: string): Node {
-  return { op, name: output, inputs, outputs: [output], attributes: {} }
 }

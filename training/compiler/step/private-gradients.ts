@@ -2,49 +2,33 @@
  * The graph's part of DP-SGD: the sum of the clipped per-example gradients. A Loop differentiates one example at a time,
  * so norms are exact for every operator and no example can affect another. The host adds the noise (runtime/privacy/).
  */
-import type { NamedShape } from './accumulation.ts'
 import { emitBackward } from './backward.ts'
-import { GraphBuilder, type Shape } from '../../graph/builder.ts'
+import { GraphBuilder } from '../../graph/builder.ts'
 import { emitClippedSums, factorGradient, type Factors, type Vector } from './clipped-sums.ts'
-import type { Forward } from './forward.ts'
 import { requireGradient } from '../optimizers/gradient.ts'
 import {
   type Graph,
   int,
   int64Tensor,
-  type Node,
   renameValues,
   listAllValueNames,
-  type ValueInfo,
+  operator,
+  floatValue,
 } from '../../graph/graph.ts'
-import type { LossGraph } from './losses.ts'
 import { prune } from '../../graph/prune.ts'
 import { inferShapes } from '../../onnx/shape-inference.ts'
 import { MAX_STACKED_VALUES } from '../privacy.ts'
+import type { MicroBatch, BatchGradients } from './micro-batches.ts'
 
-/** The forward pass and loss for a batch of size 1. */
-export interface Example {
-  forward: Forward
-  loss: LossGraph
-  output: string
-  trainable: readonly NamedShape[]
-}
-
-export interface PrivateGradients {
-  builder: GraphBuilder
+/** `gradients` are the sums of the clipped gradients. `loss` is always 0, because the true loss has no noise. */
+export interface PrivateGradients extends BatchGradients {
   /** The most examples that one call takes. */
   rows: number
-  /** Always 0, because the true loss has no noise. */
-  loss: string
-  /** The sums of the clipped gradients. */
-  gradients: Map<string, string>
-  /** Graph inputs to fill with uniform random numbers in [0, 1). */
-  uniforms: NamedShape[]
 }
 
-/** The examples with a weight above 0 must come first. The Loop skips the others. */
+/** `example` is a batch of size 1. Examples with a weight above 0 must come first, and the Loop skips the others. */
 export async function emitPrivateGradients(
-  example: Example,
+  example: MicroBatch,
   clippingNorm: number,
   maxRows: number,
 ): Promise<PrivateGradients> {
@@ -81,7 +65,7 @@ interface Body {
   perExample: string[]
 }
 
-async function exampleBody({ forward, loss, output, trainable }: Example): Promise<Body> {
+async function exampleBody({ forward, loss, output, trainable }: MicroBatch): Promise<Body> {
   const { builder, sampleWeight } = forward
   const perExample = builder.inputs.map(({ name }) => name).filter((name) => !forward.weights.has(name))
   // The weight comes before the clipping, or a class weight above 1 would exceed the norm.
@@ -91,7 +75,7 @@ async function exampleBody({ forward, loss, output, trainable }: Example): Promi
     seeds,
     trainable.map(({ name }) => name),
   )
-  const whole = trainable.map(({ name, shape }) => toOutput(requireGradient(found, name), shape))
+  const whole = trainable.map(({ name, shape }) => floatValue(requireGradient(found, name), shape))
   const shapes = await inferShapes(prune(builder, whole))
   const gradients = whole.map(({ name, shape }) => factorGradient(builder, name, shape, shapes))
   const size = gradients.flat().reduce((sum, vector) => sum + vector.size, 0)
@@ -100,11 +84,7 @@ async function exampleBody({ forward, loss, output, trainable }: Example): Promi
     gradients.flat().map(({ name }) => name),
     { axis: int(1) },
   )
-  return { graph: prune(builder, [toOutput(row, [1, size])]), size, gradients, perExample }
-}
-
-function toOutput(name: string, shape: Shape): ValueInfo & { shape: number[] } {
-  return { name, type: 'float32', shape: [...shape] }
+  return { graph: prune(builder, [floatValue(row, [1, size])]), size, gradients, perExample }
 }
 
 /** Undoes the body's Concat, for all examples. */
@@ -159,14 +139,10 @@ function loopBody(builder: GraphBuilder, { graph, perExample }: Body): Graph {
     outputs: [{ name: nextCondition, type: 'bool', shape: [] }, ...inner.outputs],
     initializers: new Map([...inner.initializers, [one, int64Tensor([1])]]),
     nodes: [
-      node('Identity', [condition], nextCondition),
-      node('Reshape', [iteration, one], index),
-      ...[...names].map(([name, example]) => node('Gather', [name, index], example)),
+      operator('Identity', [condition], nextCondition),
+      operator('Reshape', [iteration, one], index),
+      ...[...names].map(([name, example]) => operator('Gather', [name, index], example)),
       ...inner.nodes,
     ],
   }
-}
-
-function node(op: string, inputs: readonly string[], output: string): Node {
-  return { op, name: output, inputs, outputs: [output], attributes: {} }
 }

@@ -8,7 +8,7 @@ import { isFasterOnHost, stepMicroseconds, stepsPerCall } from './cost.ts'
 import type { Discovered } from '../frontend/discover.ts'
 import { lowerForGpu } from '../passes/gpu-lowering.ts'
 import { requireGradient } from '../optimizers/gradient.ts'
-import type { Graph, ValueInfo } from '../../graph/graph.ts'
+import { type Graph, floatValue } from '../../graph/graph.ts'
 import { buildHostStep } from '../optimizers/host-step.ts'
 import { listFeatureMaps, inferShapes } from '../../onnx/shape-inference.ts'
 import {
@@ -207,7 +207,7 @@ async function optimizeStep(
   { segments, microBatches }: MemoryPlan,
 ): Promise<OptimizedStep | undefined> {
   const { builder, input, label, sampleWeight, uniforms, loss, newState } = step
-  const outputs = [floatOutput(loss, []), ...carried.map(({ output, shape }) => floatOutput(output, shape))]
+  const outputs = [floatValue(loss, []), ...carried.map(({ output, shape }) => floatValue(output, shape))]
   const whole = prune(builder, outputs)
   const emitted = optimizeGraph(whole)
   const graph = await foldConstants(emitted)
@@ -278,8 +278,4 @@ function describeParameters(
       ...(uses && { uses }),
     }
   })
-}
-
-function floatOutput(name: string, shape: readonly number[]): ValueInfo {
-  return { name, type: 'float32', shape: [...shape] }
 }

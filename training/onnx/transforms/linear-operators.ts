@@ -20,7 +20,6 @@ import {
 } from 'onnx-buf'
 
 import {
-  type Attributes,
   floatTensor,
   int,
   int64Tensor,
@@ -28,6 +27,7 @@ import {
   getInts,
   type Node,
   getString,
+  operator,
 } from '../../graph/graph.ts'
 import { FreshNames } from '../../graph/fresh-names.ts'
 import { listDefinedValues } from '../proto/graph-values.ts'
@@ -189,10 +189,6 @@ class LinearRewriter {
     }
     return [operator('Identity', [from], to)]
   }
-}
-
-function operator(op: string, inputs: readonly string[], output: string, attributes: Attributes = {}): Node {
-  return { op, name: output, inputs, outputs: [output], attributes }
 }
 
 /** Whether `lowerLinearOperators` rewrites this node (a linear model or a Scaler). */

@@ -54,9 +54,9 @@ export function emitAsIs(node: Node, { builder }: Emitter): string {
 export function emitReplacement(
   node: Node,
   { builder }: Emitter,
-  other: Pick<Node, 'op' | 'inputs' | 'attributes'>,
+  other: Pick<Node, 'op' | 'inputs'> & Partial<Pick<Node, 'attributes'>>,
 ): void {
-  builder.append({ ...other, name: node.name, outputs: [output(node)] })
+  builder.append({ attributes: {}, ...other, name: node.name, outputs: [output(node)] })
 }
 
 export function input(node: Node, index: number): string {

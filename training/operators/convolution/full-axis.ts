@@ -28,7 +28,7 @@ export function emitFullAxis(node: Node, convolution: Convolution): Backward | u
   }
   const values = { x: joined.merge(input(node, 0), x), w: joined.merge(input(node, 1), w) }
   const result = left.length === 0 ? emitGemm(node, emitter, values) : emitConv(node, narrow, values)
-  emitReplacement(node, emitter, { op: 'Reshape', inputs: [result, builder.int64(y)], attributes: {} })
+  emitReplacement(node, emitter, { op: 'Reshape', inputs: [result, builder.int64(y)] })
   return (dy) => {
     const gradient = builder.reshape(dy, narrow.y)
     const isProduct = left.length === 0

@@ -14,9 +14,8 @@ import { int, ints } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import { emitShiftedGradient, shouldUseShifts } from './shifts.ts'
 import { swapForMatMul } from '../common/fused-transpose.ts'
-import type { Emitter } from '../common/operator.ts'
 import { at, type Convolution, listPositions, getExtent, readsLargeImage } from '../common/window.ts'
-import { slice } from './spatial-first.ts'
+import { slice, concat } from './spatial-first.ts'
 
 interface Values {
   x: string
@@ -94,7 +93,7 @@ function batchFirst(convolution: Convolution, { x, dy }: Values): string {
   const data = readsLargeImage(convolution)
     ? sliceByPhase(convolution, padded)
     : sliceTaps(convolution, padded, spatial)
-  const patches = builder.reshape(concat(emitter, data, 1), [batch, taps * inputs, windows])
+  const patches = builder.reshape(concat(builder, data, 1), [batch, taps * inputs, windows])
   const multiplyBy = (turned: string): string =>
     builder.add('MatMul', [builder.reshape(dy, [batch, outputs, windows]), turned])
   const products = readsLargeImage(convolution)
@@ -131,7 +130,7 @@ function batchLast(convolution: Convolution, { x, dy }: Values): string {
     const product = multiplyTransposed(convolution, gradient, toMatrices(convolution, tap, columns))
     return builder.reshape(product, [outputs, inputs, 1])
   })
-  return builder.reshape(concat(emitter, products, 2), w)
+  return builder.reshape(concat(builder, products, 2), w)
 }
 
 /** Reshapes to a matrix with one row per channel, or to one such matrix per group. */
@@ -204,9 +203,4 @@ function sliceByPhase({ emitter: { builder }, window, y }: Convolution, data: st
       steps: [down, 1],
     })
   })
-}
-
-function concat({ builder }: Emitter, values: readonly string[], axis: number): string {
-  const [only] = values
-  return values.length === 1 && only !== undefined ? only : builder.add('Concat', values, { axis: int(axis) })
 }

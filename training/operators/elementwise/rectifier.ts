@@ -56,7 +56,7 @@ const hardSwish: Operator = {
     const { builder } = emitter
     const x = input(node, 0)
     const h = builder.add('HardSigmoid', [x], { alpha: float(1 / 6), beta: float(0.5) })
-    emitReplacement(node, emitter, { op: 'Mul', inputs: [x, h], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Mul', inputs: [x, h] })
     return (dy) => [
       () => {
         const within = builder.add('Less', [builder.add('Abs', [x]), builder.scalar(3)])

@@ -78,14 +78,13 @@ function pairwise(
 ): Pair[] {
   const { builder } = emitter
   if (!first) return []
-  if (rest.length === 0)
-    emitReplacement(node, emitter, { op: 'Identity', inputs: [first.name], attributes: {} })
+  if (rest.length === 0) emitReplacement(node, emitter, { op: 'Identity', inputs: [first.name] })
   let before = first
   return rest.map((value, index) => {
     const pair = { before, value }
     const inputs = [before.name, value.name]
     const isLast = index === rest.length - 1
-    if (isLast) emitReplacement(node, emitter, { op, inputs, attributes: {} })
+    if (isLast) emitReplacement(node, emitter, { op, inputs })
     before = {
       name: isLast ? output(node) : builder.add(op, inputs),
       shape: broadcastShape(before.shape, value.shape),

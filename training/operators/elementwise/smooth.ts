@@ -68,7 +68,7 @@ const swish: Operator = {
     const x = input(node, 0)
     const alpha = getFloat(node, 'alpha', 1)
     const s = builder.add('Sigmoid', [alpha === 1 ? x : multiply(x, alpha)])
-    emitReplacement(node, emitter, { op: 'Mul', inputs: [x, s], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Mul', inputs: [x, s] })
     return (dy) => [
       () => {
         // s + α·y·(1 - s)

@@ -11,11 +11,7 @@ const logSigmoid: Operator = {
     const { builder } = emitter
     const sign = getInt(node, 'sign', 1)
     const negated = builder.add('Mul', [input(node, 0), builder.scalar(-sign)])
-    emitReplacement(node, emitter, {
-      op: 'Neg',
-      inputs: [builder.add('Softplus', [negated])],
-      attributes: {},
-    })
+    emitReplacement(node, emitter, { op: 'Neg', inputs: [builder.add('Softplus', [negated])] })
     return (dy) => [
       () => {
         const slope = builder.add('Mul', [builder.add('Sigmoid', [negated]), builder.scalar(sign)])
@@ -29,7 +25,7 @@ const logSigmoid: Operator = {
 const safeRoot: Operator = {
   emit: (node, emitter) => {
     const { builder } = emitter
-    emitReplacement(node, emitter, { op: 'Sqrt', inputs: [input(node, 0)], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Sqrt', inputs: [input(node, 0)] })
     return (dy) => [
       () => {
         const slope = builder.add('Div', [builder.add('Mul', [dy, builder.scalar(0.5)]), output(node)])

@@ -42,7 +42,7 @@ function emitNormalized(node: Node, emitter: Emitter, [x = '', ...others]: reado
   }
   // Add a spatial axis. Without it, the WebGPU provider applies a channel's statistics to neighboring channels.
   const y = builder.add('BatchNormalization', [builder.reshape(x, [...shape(x), 1]), ...others], attributes)
-  emitReplacement(node, emitter, { op: 'Reshape', inputs: [y, builder.int64(shape(x))], attributes: {} })
+  emitReplacement(node, emitter, { op: 'Reshape', inputs: [y, builder.int64(shape(x))] })
 }
 
 /** y = scale · (x - mean) / √(variance + ε) + bias with given statistics. */
@@ -118,7 +118,7 @@ function emitWithPlanes(node: Node, inputs: Inputs, emitter: Emitter): Backward 
   const inverse = inverseDeviation(builder, planes.variance, node)
   const factor = builder.add('Mul', [perChannel(scale), inverse])
   const y = planes.normalize(factor, perChannel(bias))
-  emitReplacement(node, emitter, { op: 'Reshape', inputs: [y, builder.int64(shape)], attributes: {} })
+  emitReplacement(node, emitter, { op: 'Reshape', inputs: [y, builder.int64(shape)] })
   const flat = [planes.mean, planes.variance].map((value) => builder.reshape(value, [shape[1] ?? 1]))
   updateRunningStatistics(node, emitter, flat)
   return (dy) => {

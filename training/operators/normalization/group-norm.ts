@@ -30,7 +30,7 @@ function emitGroups(node: Node, emitter: Emitter, groups: number): Backward {
   const inverse = inverseDeviation(builder, variance, node)
   const normalized = builder.reshape(builder.add('Mul', [centered, inverse]), shape(x))
   const scaled = builder.add('Mul', [normalized, affine.spread(scale)])
-  emitReplacement(node, emitter, { op: 'Add', inputs: [scaled, affine.spread(bias)], attributes: {} })
+  emitReplacement(node, emitter, { op: 'Add', inputs: [scaled, affine.spread(bias)] })
   return (dy) => [
     () => {
       // (d - mean(d) - x̂ · mean(d · x̂)) / σ, where d is the gradient of x̂

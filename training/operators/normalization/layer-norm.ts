@@ -122,7 +122,7 @@ const rmsNormalization: Operator = {
     const epsilon = builder.scalar(getFloat(node, 'epsilon', EPSILON))
     const inverse = builder.add('Reciprocal', [builder.add('Sqrt', [builder.add('Add', [squares, epsilon])])])
     const value = builder.add('Mul', [x, inverse])
-    emitReplacement(node, emitter, { op: 'Mul', inputs: [value, scale], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Mul', inputs: [value, scale] })
     const normalized = { builder, axes, value, inverse }
     return (dy) => [
       () => {

@@ -32,7 +32,9 @@ const attentionOperator: Operator = {
   },
   emit: (node, emitter) => {
     const { builder, shape } = emitter
-    const { multiply, matMul, transposed } = matrixOps(builder)
+    const multiply = (a: string, b: string) => builder.add('Mul', [a, b])
+    const matMul = (a: string, b: string) => builder.add('MatMul', [a, b])
+    const transposed = (value: string) => builder.add('Transpose', [value], { perm: ints([0, 1, 3, 2]) })
     const { queries, keys, values, result, scores, grouped } = describeHeads(node, emitter)
     const scale = builder.scalar(getFloat(node, 'scale', 1 / Math.sqrt(queries.shape.at(-1) ?? 1)))
     const q = grouped(multiply(queries.split(input(node, 0)), scale))
@@ -46,7 +48,6 @@ const attentionOperator: Operator = {
     emitReplacement(node, emitter, {
       op: 'Reshape',
       inputs: [result.transpose(made), builder.int64(shape(output(node)))],
-      attributes: {},
     })
     return (dy) => {
       const d = grouped(attended(result.split(dy)))
@@ -62,18 +63,6 @@ const attentionOperator: Operator = {
       ]
     }
   },
-}
-
-function matrixOps(builder: GraphBuilder): {
-  multiply: (a: string, b: string) => string
-  matMul: (a: string, b: string) => string
-  transposed: (value: string) => string
-} {
-  return {
-    multiply: (a, b) => builder.add('Mul', [a, b]),
-    matMul: (a, b) => builder.add('MatMul', [a, b]),
-    transposed: (value) => builder.add('Transpose', [value], { perm: ints([0, 1, 3, 2]) }),
-  }
 }
 
 /** Layout conversions for an input or output whose heads may be packed as [batch, rows, heads · size]. */

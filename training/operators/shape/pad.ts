@@ -50,8 +50,13 @@ function sumCopies(builder: GraphBuilder, dy: string, { mode, x, y, before }: Pa
   for (const [axis, size] of x.entries()) {
     if (before[axis] === 0 && y[axis] === size) continue
     const sources = sourcePositions(mode, { size, count: y[axis] ?? 0, before: before[axis] ?? 0 })
-    value = sumAlongAxis(builder, value, { shape, axis, size, sources })
+    const [outer, inner] = [elementCount(shape.slice(0, axis)), elementCount(shape.slice(axis + 1))]
+    const flat = [outer, sources.length, inner] as const
+    const rows = builder.reshape(value, flat)
+    const indices = builder.constant(int64Tensor(sources))
+    const sums = scatterRows(builder, { name: rows, shape: flat }, { name: indices, perBatch: false }, size)
     shape = shape.with(axis, size)
+    value = builder.reshape(sums, shape)
   }
   return value
 }
@@ -72,23 +77,6 @@ function sourcePositions(mode: string, { size, count, before }: Line): number[] 
     const wrapped = ((at % period) + period) % period
     return wrapped < size ? wrapped : period - wrapped
   })
-}
-
-function sumAlongAxis(
-  builder: GraphBuilder,
-  dy: string,
-  { shape, axis, size, sources }: { shape: Shape; axis: number; size: number; sources: number[] },
-): string {
-  const [before, after] = [elementCount(shape.slice(0, axis)), elementCount(shape.slice(axis + 1))]
-  const rows = builder.reshape(dy, [before, sources.length, after])
-  const indices = builder.constant(int64Tensor(sources))
-  const sums = scatterRows(
-    builder,
-    { name: rows, shape: [before, sources.length, after] },
-    { name: indices, perBatch: false },
-    size,
-  )
-  return builder.reshape(sums, shape.with(axis, size))
 }
 
 export const pads: Record<string, Operator> = { Pad: pad }

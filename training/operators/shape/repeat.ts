@@ -8,7 +8,7 @@ const expand: Operator = {
     const { builder, shape } = emitter
     const x = input(node, 0)
     const target = shape(output(node))
-    emitReplacement(node, emitter, { op: 'Expand', inputs: [x, builder.int64(target)], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Expand', inputs: [x, builder.int64(target)] })
     return (dy) => [() => unbroadcast(builder, dy, target, shape(x))]
   },
 }

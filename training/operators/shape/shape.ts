@@ -7,7 +7,7 @@ const reshape: Operator = {
     const { builder, shape } = emitter
     const x = input(node, 0)
     const target = shape(output(node))
-    emitReplacement(node, emitter, { op: 'Reshape', inputs: [x, builder.int64(target)], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Reshape', inputs: [x, builder.int64(target)] })
     return (dy) => [() => builder.reshape(dy, shape(x))]
   },
 }
