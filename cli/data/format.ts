@@ -2,6 +2,7 @@
 import type { DetectedFormat } from '#datasets/table/detected-format.ts'
 import { describeLoss } from '#federation/wire/reports/data-report.ts'
 import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
+import { padColumns } from '#lib/text/columns.ts'
 import { andMore } from '#lib/text/shorten.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import type { Inspection } from './inspect-device.ts'
@@ -94,13 +95,7 @@ function formatColumns(columns: readonly Column[]): string[] {
       formatShare(missingShare),
     ]),
   ]
-  const getWidth = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0))
-  const lines = rows.map((row) =>
-    row
-      .map((cell, column) => cell.padEnd(getWidth(column)))
-      .join('  ')
-      .trimEnd(),
-  )
+  const lines = padColumns(rows, 2)
   return shown.length < columns.length ? [...lines, `… ${columns.length - shown.length} more`] : lines
 }
 

@@ -1,5 +1,6 @@
 import { getStoredBytes } from '#lib/cache/record-cache.ts'
 import { formatBinaryBytes } from '#lib/text/bytes.ts'
+import { padColumns } from '#lib/text/columns.ts'
 import type { Fusion } from '#training/graph/builder.ts'
 import { quote, type ValueInfo } from '#training/graph/graph.ts'
 import type { FrozenSummary } from '#training/compiler/hints.ts'
@@ -105,7 +106,7 @@ function formatBackbone(title: string, backbone: BackboneReport | undefined): st
   ]
 }
 
-function formatHints(hints: readonly string[]): string[] {
+export function formatHints(hints: readonly string[]): string[] {
   return hints.length === 0 ? [] : ['hints:', ...hints.map((text) => `  - ${text}`)]
 }
 
@@ -163,14 +164,6 @@ export function escapeName(text: string): string {
 
 /** Pads each column to its widest cell and right-aligns numbers. */
 export function formatTable(rows: readonly (readonly string[])[]): string[] {
-  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))
-  return rows.map((row, index) =>
-    row
-      .map((cell, column) => {
-        const isNumber = /^\d+$/.test((index === 0 ? rows[1] : row)?.[column] ?? '')
-        return isNumber ? cell.padStart(widths[column] ?? 0) : cell.padEnd(widths[column] ?? 0)
-      })
-      .join('  ')
-      .trimEnd(),
-  )
+  // A heading follows the cell below it.
+  return padColumns(rows, 2, (column, row) => /^\d+$/.test(rows[Math.max(row, 1)]?.[column] ?? ''))
 }

@@ -1,5 +1,6 @@
 // Formats objects as `kubectl get` prints them.
 import { sanitize } from '#insights/sanitize.ts'
+import { padColumns } from '#lib/text/columns.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { getCells } from './columns.ts'
 
@@ -14,15 +15,5 @@ export function formatTable(objects: readonly KubeObject[], now: number): string
 /** Cells may hold any text from the cluster. */
 export function alignColumns(rows: readonly (readonly string[])[]): string {
   const lines = rows.map((cells) => cells.map(sanitize))
-  const widths = (lines[0] ?? []).map((_, column) =>
-    Math.max(...lines.map((cells) => cells[column]?.length ?? 0)),
-  )
-  return lines
-    .map((cells) =>
-      cells
-        .map((cell, column) => cell.padEnd((widths[column] ?? 0) + GAP))
-        .join('')
-        .trimEnd(),
-    )
-    .join('\n')
+  return padColumns(lines, GAP).join('\n')
 }

@@ -1,11 +1,12 @@
 import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
+import { padColumns } from '#lib/text/columns.ts'
 import type { FinishedRound } from '../engine/simulation-run.ts'
 import type { RunResult } from '../engine/engine.ts'
 import { chooseCurves, hasPersonalModels } from './curves.ts'
 import { getNotice } from './notice.ts'
 import { chooseSizeUnit, chooseTimeUnit, formatNumber, type Unit } from './units.ts'
 
-const GAP = '  '
+const GAP = 2
 
 /** One column per campaign: its metric after each round, followed by total time and traffic. */
 export function formatResultsTable(runs: readonly RunResult[]): string {
@@ -121,17 +122,5 @@ export function formatResultsCsv(runs: readonly RunResult[]): string {
 
 /** Left-aligns the first column and right-aligns the others. */
 function alignColumns(lines: readonly (readonly string[])[]): string {
-  const widths = (lines[0] ?? []).map((_, column) =>
-    Math.max(...lines.map((line) => line[column]?.length ?? 0)),
-  )
-  return lines
-    .map((line) =>
-      line
-        .map((cell, column) =>
-          column === 0 ? cell.padEnd(widths[column] ?? 0) : cell.padStart(widths[column] ?? 0),
-        )
-        .join(GAP)
-        .trimEnd(),
-    )
-    .join('\n')
+  return padColumns(lines, GAP, (column) => column > 0).join('\n')
 }
