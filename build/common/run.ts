@@ -1,5 +1,6 @@
 // Runs a command without a shell, with a timeout and bounded output. Errors include the tail of stderr.
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 
 export interface RunOptions {
   readonly input?: string
@@ -32,12 +33,11 @@ export async function run(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<string> {
-  const { program, allArguments: argv } = withEnvironment(command, args, options.environment)
-  const timeoutMs = options.timeoutMs ?? defaultTimeoutMs
-  const child = spawn(program, argv, {
-    stdio: ['pipe', 'pipe', 'pipe'],
-    ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
-  })
+  const { environment, cwd, timeoutMs = defaultTimeoutMs } = options
+  const settings = Object.entries(environment ?? {}).map(([name, value]) => `${name}=${value}`)
+  const child = environment
+    ? spawn('env', [...settings, command, ...args], { cwd })
+    : spawn(command, args, { cwd })
   // The timer of spawn's own `timeout` would keep this process alive after a command that cannot start.
   const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs)
   child.on('close', () => clearTimeout(timer))
@@ -47,20 +47,10 @@ export async function run(
   child.stdin.on('error', () => undefined)
   child.stdin.end(options.input ?? '')
   const commandLine = [command, ...args].join(' ').slice(0, 400)
-  const [exitCode, signal] = await new Promise<[number | null, NodeJS.Signals | null]>((resolve, reject) => {
-    child.on('error', (cause) => {
-      reject(
-        new CommandError(commandLine, {
-          exitCode: null,
-          reason: `cannot start: ${cause.message}`,
-          stderr: '',
-        }),
-      )
-    })
-    child.on('close', (code, by) => {
-      resolve([code, by])
-    })
-  })
+  const [exitCode, signal] = (await once(child, 'close').catch((cause: unknown) => {
+    const reason = `cannot start: ${(cause as Error).message}`
+    throw new CommandError(commandLine, { exitCode: null, reason, stderr: '' })
+  })) as [number | null, NodeJS.Signals | null]
   if (exitCode !== 0) {
     const reason =
       signal === null
@@ -83,16 +73,6 @@ export async function tryRun(
     if (error instanceof CommandError) return undefined
     throw error
   }
-}
-
-function withEnvironment(
-  command: string,
-  args: readonly string[],
-  environment: Readonly<Record<string, string>> | undefined,
-): { program: string; allArguments: string[] } {
-  if (environment === undefined) return { program: command, allArguments: [...args] }
-  const settings = Object.entries(environment).map(([name, value]) => `${name}=${value}`)
-  return { program: 'env', allArguments: [...settings, command, ...args] }
 }
 
 function collect(

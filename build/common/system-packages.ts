@@ -3,7 +3,7 @@ import { access } from 'node:fs/promises'
 import path from 'node:path'
 import { withLockWaiting } from './lock.ts'
 import { stateFolder } from './paths.ts'
-import type { Progress } from './progress.ts'
+import { type Progress, step } from './progress.ts'
 import { run, tryRun } from './run.ts'
 
 const INSTALL_TIMEOUT_MS = 15 * 60_000
@@ -46,18 +46,10 @@ export async function ensurePackages(
   if (process.getuid?.() !== 0)
     throw new Error(`missing packages: ${list}; run \`apt-get install ${list}\` as root`)
   const what = `installing ${list}`
-  const step = progress.begin(what)
+
   // Parallel suites may install packages at the same time, and apt fails instead of waiting for its lock.
   const lock = { file: path.join(stateFolder, 'packages.lock'), what, limitMs: INSTALL_TIMEOUT_MS }
-  try {
-    await withLockWaiting(lock, async () => {
-      await install(missing)
-    })
-    step.end()
-  } catch (error) {
-    step.fail()
-    throw error
-  }
+  await step(progress, what, () => withLockWaiting(lock, () => install(missing)))
 }
 
 async function install(packages: readonly string[]): Promise<void> {

@@ -4,7 +4,7 @@ import { cp, mkdir, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { ensurePackages, imagePackages } from '../common/system-packages.ts'
 import { checkoutFolder, imagesFolder } from '../common/paths.ts'
-import { createProgress, type Progress } from '../common/progress.ts'
+import { createProgress, type Progress, step, type Step } from '../common/progress.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 import { addKernels } from './native-kernels.ts'
 import { copyOnnxRuntime, makeBase } from './base-layer.ts'
@@ -27,30 +27,27 @@ export function imageArchive(image: ImageName, architecture: Architecture): stri
 
 export async function buildImages(architecture: Architecture, progress: Progress): Promise<void> {
   await ensurePackages(imagePackages, progress)
-  await withImageStore(() => buildAll(architecture, progress))
+  await withImageStore(() =>
+    step(progress, `images for linux/${architecture}`, (line) => buildAll(architecture, progress, line)),
+  )
 }
 
-async function buildAll(architecture: Architecture, progress: Progress): Promise<void> {
-  const step = progress.begin(`images for linux/${architecture}`)
+async function buildAll(architecture: Architecture, progress: Progress, line: Step): Promise<void> {
   const contexts = path.join(imagesFolder, `context-${architecture}`)
   try {
     await rm(contexts, { recursive: true, force: true })
-    step.update('bundles')
+    line.update('bundles')
     await bundleImages()
-    step.update('base')
+    line.update('base')
     const base = path.join(contexts, 'base')
     const root = path.join(base, `rootfs-${architecture}`)
     await makeBase(root, architecture)
     await copyOnnxRuntime(path.join(root, 'app', 'node_modules'), architecture)
     await addKernels(path.join(root, 'app'), architecture, progress)
     for (const image of images) {
-      step.update(image)
+      line.update(image)
       await buildOne(image, architecture, { base, context: path.join(contexts, image) })
     }
-    step.end()
-  } catch (error) {
-    step.fail()
-    throw error
   } finally {
     await rm(contexts, { recursive: true, force: true })
   }

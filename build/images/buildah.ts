@@ -1,18 +1,7 @@
 // Builds a Containerfile into a reproducible OCI archive, without a registry or daemon.
 import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
-import {
-  lstat,
-  lutimes,
-  mkdir,
-  readFile,
-  readdir,
-  readlink,
-  rename,
-  rm,
-  stat,
-  writeFile,
-} from 'node:fs/promises'
+import { createReadStream, existsSync } from 'node:fs'
+import { lstat, lutimes, mkdir, readFile, readdir, readlink, rename, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { withLockWaiting } from '../common/lock.ts'
 import { stateFolder } from '../common/paths.ts'
@@ -45,8 +34,7 @@ export const REPRODUCIBLE_TAR_FLAGS = [
 export async function buildImage(build: ImageBuild): Promise<boolean> {
   const digest = await inputsDigest(build)
   const stamp = `${build.archive}.inputs`
-  if ((await isFile(build.archive)) && (await readFile(stamp, 'utf8').catch(() => '')) === digest)
-    return false
+  if (existsSync(build.archive) && (await readFile(stamp, 'utf8').catch(() => '')) === digest) return false
   await mkdir(path.dirname(build.archive), { recursive: true })
   const temporary = `${build.archive}.new`
   const layout = `${build.archive}.layout`
@@ -119,11 +107,4 @@ async function inputsDigest(build: ImageBuild): Promise<string> {
     else if (status.isFile()) for await (const chunk of createReadStream(full)) hash.update(chunk as Buffer)
   }
   return hash.digest('hex')
-}
-
-async function isFile(file: string): Promise<boolean> {
-  return stat(file).then(
-    (status) => status.isFile(),
-    () => false,
-  )
 }

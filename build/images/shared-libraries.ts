@@ -1,7 +1,8 @@
 // Finds the shared libraries that binaries need. Reads ELF headers, which works for any architecture.
-import { cp, mkdir, readdir, realpath } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { run } from '../common/run.ts'
+import { copyInto } from './npm-modules.ts'
 
 export interface LibrarySearch {
   readonly programs: readonly string[]
@@ -27,7 +28,7 @@ export async function copyLibraries(search: LibrarySearch, root: string): Promis
         throw new Error(`${path.basename(file)} needs ${name}, which is in none of the packages`)
       for (const source of paths) {
         pending.push(source)
-        await copyAs(source, path.join(root, path.relative(search.packages, source)))
+        await copyInto(source, path.join(root, path.relative(search.packages, source)))
       }
     }
   }
@@ -40,17 +41,9 @@ async function readNeededLibraries(file: string): Promise<string[]> {
 
 /** Maps each shared object's file name to a list of paths, because the dynamic loader can have two paths. */
 async function indexSharedObjects(root: string): Promise<Map<string, string[]>> {
-  const found = new Map<string, string[]>()
-  for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
-    if (entry.isDirectory() || !/\.so(\.|$)/.test(entry.name)) continue
-    const paths = found.get(entry.name) ?? []
-    found.set(entry.name, [...paths, path.join(entry.parentPath, entry.name)])
-  }
-  return found
-}
-
-/** Copies the file under the requested name, resolving symlinks. */
-async function copyAs(from: string, to: string): Promise<void> {
-  await mkdir(path.dirname(to), { recursive: true })
-  await cp(await realpath(from), to)
+  const entries = await readdir(root, { recursive: true, withFileTypes: true })
+  const files = entries
+    .filter((entry) => !entry.isDirectory() && /\.so(\.|$)/.test(entry.name))
+    .map((entry) => path.join(entry.parentPath, entry.name))
+  return Map.groupBy(files, (file) => path.basename(file))
 }

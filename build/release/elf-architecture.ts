@@ -1,5 +1,5 @@
 // Reads the CPU architecture of each ELF binary in a directory or image archive, without running it.
-import { mkdir, mkdtemp, open, readdir, rm } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, open, readdir } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { run } from '../common/run.ts'
@@ -15,21 +15,18 @@ export type BinaryArchitectures = ReadonlyMap<string, Architecture | undefined>
 
 /** Scans all layers of an OCI archive. */
 export async function scanImageBinaries(archive: string): Promise<BinaryArchitectures> {
-  const dir = await mkdtemp(path.join(tmpdir(), 'tributary-image-'))
-  try {
-    await run('tar', ['--extract', `--file=${archive}`, `--directory=${dir}`])
-    const root = path.join(dir, 'root')
-    await mkdir(root)
-    const blobs = path.join(dir, 'blobs', 'sha256')
-    for (const name of await readdir(blobs)) {
-      const blob = path.join(blobs, name)
-      if ((await readHeader(blob)).readUInt16BE(0) === GZIP)
-        await run('tar', ['--extract', '--gzip', `--file=${blob}`, `--directory=${root}`])
-    }
-    return await scanBinaries(root)
-  } finally {
-    await rm(dir, { recursive: true, force: true })
+  await using scratch = await mkdtempDisposable(path.join(tmpdir(), 'tributary-image-'))
+  const dir = scratch.path
+  await run('tar', ['--extract', `--file=${archive}`, `--directory=${dir}`])
+  const root = path.join(dir, 'root')
+  await mkdir(root)
+  const blobs = path.join(dir, 'blobs', 'sha256')
+  for (const name of await readdir(blobs)) {
+    const blob = path.join(blobs, name)
+    if ((await readHeader(blob)).readUInt16BE(0) === GZIP)
+      await run('tar', ['--extract', '--gzip', `--file=${blob}`, `--directory=${root}`])
   }
+  return await scanBinaries(root)
 }
 
 export async function scanBinaries(dir: string): Promise<BinaryArchitectures> {
@@ -45,12 +42,8 @@ export async function scanBinaries(dir: string): Promise<BinaryArchitectures> {
 
 /** Reads the first 20 bytes, zero-padded if the file is shorter. */
 async function readHeader(file: string): Promise<Buffer> {
-  const handle = await open(file)
-  try {
-    const bytes = Buffer.alloc(20)
-    await handle.read(bytes, 0, bytes.length, 0)
-    return bytes
-  } finally {
-    await handle.close()
-  }
+  await using handle = await open(file)
+  const bytes = Buffer.alloc(20)
+  await handle.read(bytes, 0, bytes.length, 0)
+  return bytes
 }

@@ -1,10 +1,8 @@
 // Writes the krew manifest of a release. It installs the archives for devices, which bring their own Node.js.
-import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { pipeline } from 'node:stream/promises'
 import { stringify } from 'yaml'
+import { computeFileDigest, digestHex } from '#lib/digest.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 import { run } from '../common/run.ts'
 import type { Architecture } from '../images/platform.ts'
@@ -45,12 +43,10 @@ export async function writeKrewManifest(
   const platforms: object[] = []
   for (const [arch, archive] of archives) {
     await assertInstallable(archive)
-    const hash = createHash('sha256')
-    await pipeline(createReadStream(archive), hash)
     platforms.push({
       selector: { matchLabels: { os: 'linux', arch } },
       uri: url.replace(/([^/])$/, '$1/') + path.basename(archive),
-      sha256: hash.digest('hex'),
+      sha256: digestHex(await computeFileDigest(archive)),
       // Krew's index requires a file named LICENSE.
       files: [
         { from: LICENSE, to: 'LICENSE' },

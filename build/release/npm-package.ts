@@ -2,7 +2,7 @@
 import { cp, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { checkoutFolder } from '../common/paths.ts'
-import type { Progress } from '../common/progress.ts'
+import { type Progress, step } from '../common/progress.ts'
 import { run } from '../common/run.ts'
 import { addKernels } from '../images/native-kernels.ts'
 import { copyOnnxRuntime } from '../images/base-layer.ts'
@@ -15,7 +15,10 @@ const MAX_PACKAGE_BYTES = 42_000_000
 
 /** Builds the tarball in `folder` and returns its path. */
 export async function buildNpmPackage(folder: string, progress: Progress): Promise<string> {
-  const step = progress.begin('npm package')
+  return await step(progress, 'npm package', () => pack(folder, progress))
+}
+
+async function pack(folder: string, progress: Progress): Promise<string> {
   const staged = path.join(folder, 'package')
   try {
     await rm(staged, { recursive: true, force: true })
@@ -28,11 +31,7 @@ export async function buildNpmPackage(folder: string, progress: Progress): Promi
         `${tarball} is ${formatMegabytes(size)}; the limit is ${formatMegabytes(MAX_PACKAGE_BYTES)}`,
       )
     }
-    step.end()
     return tarball
-  } catch (error) {
-    step.fail()
-    throw error
   } finally {
     await rm(staged, { recursive: true, force: true })
   }

@@ -1,9 +1,7 @@
 // Builds all release artifacts. The same commit, compiler and Debian packages give byte-identical output.
-import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
 import { copyFile, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { pipeline } from 'node:stream/promises'
+import { computeFileDigest, digestHex } from '#lib/digest.ts'
 import { checkoutFolder } from '../common/paths.ts'
 import type { Progress } from '../common/progress.ts'
 import { run } from '../common/run.ts'
@@ -82,9 +80,7 @@ async function concatenateCrds(): Promise<string> {
 async function computeChecksums(folder: string): Promise<string> {
   const lines: string[] = []
   for (const name of (await readdir(folder)).sort()) {
-    const hash = createHash('sha256')
-    await pipeline(createReadStream(path.join(folder, name)), hash)
-    lines.push(`${hash.digest('hex')}  ${name}\n`)
+    lines.push(`${digestHex(await computeFileDigest(path.join(folder, name)))}  ${name}\n`)
   }
   return lines.join('')
 }

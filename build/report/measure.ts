@@ -5,7 +5,14 @@
  * `main.ts --page` runs nothing and regenerates the page from its JSON.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -62,22 +69,18 @@ function selectParts({ folder, parts }: Page, paths: readonly string[]): string[
 }
 
 function runAll({ folder }: Page, names: readonly string[]): PartResult[] {
-  const results = mkdtempSync(join(tmpdir(), 'tributary-figures-'))
-  try {
-    for (const name of names) {
-      process.stdout.write(`\n=== ${folder}/${name}\n`)
-      const args = [
-        '--expose-gc',
-        join(ROOT, folder, name, 'main.ts'),
-        '--out',
-        join(results, `${name}.json`),
-      ]
-      spawnSync(process.execPath, args, { stdio: 'inherit' })
-    }
-    return readAll(names, results)
-  } finally {
-    rmSync(results, { recursive: true, force: true })
+  using results = mkdtempDisposableSync(join(tmpdir(), 'tributary-figures-'))
+  for (const name of names) {
+    process.stdout.write(`\n=== ${folder}/${name}\n`)
+    const args = [
+      '--expose-gc',
+      join(ROOT, folder, name, 'main.ts'),
+      '--out',
+      join(results.path, `${name}.json`),
+    ]
+    spawnSync(process.execPath, args, { stdio: 'inherit' })
   }
+  return readAll(names, results.path)
 }
 
 function readAll(names: readonly string[], folder: string): PartResult[] {

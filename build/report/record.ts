@@ -56,10 +56,7 @@ export function mergeResults(
     ...elsewhere,
   }))
   const parts = [...others, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1))
-  const peerVersions = Object.assign({}, ...measured.map(({ result }) => result.versions)) as Record<
-    string,
-    string
-  >
+  const peerVersions = Object.fromEntries(measured.flatMap(({ result }) => Object.entries(result.versions)))
   return {
     machine: mainMachine,
     versions: { ...known?.versions, ...versions, ...peerVersions },

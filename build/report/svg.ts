@@ -15,6 +15,7 @@ const COLORS = [
 ] as const
 
 const WIDTH = 860
+const HEIGHT = 350
 const LINE_HEIGHT = 22
 
 export function renderLineChart({ title, x, y, lines: series }: Plot): string {
@@ -33,18 +34,20 @@ export function renderLineChart({ title, x, y, lines: series }: Plot): string {
     }),
   )
   const ticks = [Math.min(...ys), Math.max(...ys)].map((value) =>
-    text(8, scaleY(value) + 4, String(Number(value.toPrecision(4))), {}),
+    text(8, scaleY(value) + 4, String(Number(value.toPrecision(4)))),
   )
   const ends = [Math.min(...xs), Math.max(...xs)].map((value) =>
-    text(scaleX(value) - 6, area.bottom + 18, String(Number(value.toPrecision(4))), {}),
+    text(scaleX(value) - 6, area.bottom + 18, String(Number(value.toPrecision(4)))),
   )
   const axes = [
-    line([area.left, area.top], [area.left, area.bottom], INK),
-    line([area.left, area.bottom], [area.right, area.bottom], INK),
-    text((area.left + area.right) / 2, area.bottom + 34, x, {}),
-    text(8, area.top - 8, y, {}),
+    line([area.left, area.top], [area.left, area.bottom]),
+    line([area.left, area.bottom], [area.right, area.bottom]),
+    text((area.left + area.right) / 2, area.bottom + 34, x),
+    text(8, area.top - 8, y),
   ]
-  return document(350, [text(10, 20, title, { size: 15 }), ...axes, ...ticks, ...ends, ...drawn, ...legend])
+  const open = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" width="${WIDTH}" height="${HEIGHT}" font-family="system-ui, sans-serif" font-size="12">`
+  const heading = text(10, 20, title, { size: 15 })
+  return [open, heading, ...axes, ...ticks, ...ends, ...drawn, ...legend, '</svg>\n'].join('\n')
 }
 
 function scale([from, to]: readonly [number, number], [start, end]: readonly [number, number]) {
@@ -52,22 +55,17 @@ function scale([from, to]: readonly [number, number], [start, end]: readonly [nu
   return (value: number): number => start + ((value - from) / span) * (end - start)
 }
 
-function document(height: number, parts: readonly string[]): string {
-  const open = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" width="${WIDTH}" height="${height}" font-family="system-ui, sans-serif" font-size="12">`
-  return `${[open, ...parts, '</svg>'].join('\n')}\n`
-}
-
-function line(from: readonly [number, number], to: readonly [number, number], color: string): string {
+function line(from: readonly [number, number], to: readonly [number, number]): string {
   const [x1, y1, x2, y2] = [...from, ...to].map(round)
-  return `<line x1="${x1}" y1="${y1}" x2="${x2}" y2="${y2}" stroke="${color}"/>`
+  return `<line x1="${x1}" y1="${y1}" x2="${x2}" y2="${y2}" stroke="${INK}"/>`
 }
 
-interface TextStyle {
-  size?: number
-  color?: string
-}
-
-function text(x: number, y: number, content: string, { size, color = INK }: TextStyle): string {
+function text(
+  x: number,
+  y: number,
+  content: string,
+  { size, color = INK }: { size?: number; color?: string } = {},
+): string {
   const fontSize = size === undefined ? '' : ` font-size="${size}"`
   return `<text x="${round(x)}" y="${round(y)}" fill="${color}"${fontSize}>${escapeXml(content)}</text>`
 }

@@ -1,5 +1,6 @@
 // Runs test files in one vitest process, and collects the result and the processor time of each.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tryCall } from '#lib/attempt.ts'
 import { runCommand } from './command.ts'
 import { formatExpectedTimes } from './expected-times.ts'
 import type { Failure } from './failures.ts'
@@ -60,10 +61,5 @@ function describeMissing(files: readonly string[]): Failure[] {
   return [{ test: `${files.length} test files did not finish`, reason: files.slice(0, 10).join('\n') }]
 }
 
-function readJson(file: string): unknown {
-  try {
-    return JSON.parse(readFileSync(file, 'utf8'))
-  } catch {
-    return undefined // vitest exited before writing a report
-  }
-}
+/** Returns undefined if vitest exited before it wrote the file. */
+const readJson = (file: string): unknown => tryCall<unknown>(() => JSON.parse(readFileSync(file, 'utf8')))

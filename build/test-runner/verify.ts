@@ -1,29 +1,26 @@
 // `verify.ts <name>` runs `make generate-<name>` in a copy of the checkout and fails if any generated file changes.
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempDisposableSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 
 const TIMEOUT_MS = 5 * 60_000
 
 export function diffGeneratedFiles(name: string, checkout: string): string {
-  const copy = mkdtempSync(join(tmpdir(), 'tributary-verify-'))
-  try {
-    copyCheckout(checkout, copy)
-    git(copy, 'init', '--quiet')
-    // With the checkout's objects, git compresses and stores only the files that are not committed.
-    const objects = git(checkout, 'rev-parse', '--path-format=absolute', '--git-path', 'objects')
-    writeFileSync(join(copy, '.git/objects/info/alternates'), objects)
-    git(copy, 'add', '--all')
-    execFileSync('make', ['-C', copy, '--assume-old=deps', `generate-${name}`], {
-      stdio: ['ignore', 2, 2],
-      timeout: TIMEOUT_MS,
-    })
-    git(copy, 'add', '--all', '--intent-to-add')
-    return git(copy, 'diff', '--no-color', '--stat', '--patch')
-  } finally {
-    rmSync(copy, { recursive: true, force: true })
-  }
+  using scratch = mkdtempDisposableSync(join(tmpdir(), 'tributary-verify-'))
+  const copy = scratch.path
+  copyCheckout(checkout, copy)
+  git(copy, 'init', '--quiet')
+  // With the checkout's objects, git compresses and stores only the files that are not committed.
+  const objects = git(checkout, 'rev-parse', '--path-format=absolute', '--git-path', 'objects')
+  writeFileSync(join(copy, '.git/objects/info/alternates'), objects)
+  git(copy, 'add', '--all')
+  execFileSync('make', ['-C', copy, '--assume-old=deps', `generate-${name}`], {
+    stdio: ['ignore', 2, 2],
+    timeout: TIMEOUT_MS,
+  })
+  git(copy, 'add', '--all', '--intent-to-add')
+  return git(copy, 'diff', '--no-color', '--stat', '--patch')
 }
 
 function copyCheckout(checkout: string, copy: string): void {

@@ -1,6 +1,7 @@
 // Installs or builds missing and outdated cluster tools. All checkouts share one cache of binaries.
 import { createHash } from 'node:crypto'
-import { copyFile, link, mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { copyFile, link, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { buildTool, goEnvironment } from './go-build.ts'
 import { ensureCondaPackages } from '../common/conda.ts'
@@ -26,17 +27,13 @@ export function toolPath(name: ToolName): string {
 /** Installs the named tools into the checkout's bin directory, in order. */
 export async function ensureTools(names: readonly ToolName[], settings: ToolSettings): Promise<void> {
   const packaged = await installPackages(settings.progress)
-  if (
-    packaged === undefined &&
-    names.includes('kube-apiserver') &&
-    !(await exists(toolPath('kube-apiserver')))
-  )
+  if (packaged === undefined && names.includes('kube-apiserver') && !existsSync(toolPath('kube-apiserver')))
     settings.progress.note(
       'The first build of Kubernetes takes 12 to 20 minutes. A conda client such as micromamba avoids it.',
     )
   for (const [index, name] of names.entries()) {
     const position = `[${String(index + 1)}/${String(names.length)}]`
-    const isPackaged = packaged !== undefined && (await exists(path.join(packaged, name)))
+    const isPackaged = packaged !== undefined && existsSync(path.join(packaged, name))
     const source = isPackaged ? path.join(packaged, name) : await ensureBuilt(tools[name], settings, position)
     await addToCheckout(name, source)
   }
@@ -54,11 +51,11 @@ async function installPackages(progress: Progress): Promise<string | undefined> 
 
 async function ensureBuilt(tool: Tool, settings: ToolSettings, position: string): Promise<string> {
   const cached = path.join(settings.cacheFolder, (await toolDigest(tool)).slice(0, 16), tool.name)
-  if (await exists(cached)) return cached
+  if (existsSync(cached)) return cached
   const lock = { file: `${cached}.lock`, what: `building ${tool.name}`, limitMs: BUILD_LOCK_TIMEOUT_MS }
   await withLockWaiting(lock, async () => {
     // The previous lock holder may have built the tool.
-    if (await exists(cached)) return
+    if (existsSync(cached)) return
     await step(settings.progress, `${position} building ${tool.name}`, (line) =>
       buildTool(tool, cached, line),
     )
@@ -69,7 +66,7 @@ async function ensureBuilt(tool: Tool, settings: ToolSettings, position: string)
 /** The path of `source` contains its version, so the stamp only has to record that path. */
 async function addToCheckout(name: ToolName, source: string): Promise<void> {
   const stamp = path.join(binFolder, `.${name}.source`)
-  if ((await exists(toolPath(name))) && (await readFile(stamp, 'utf8').catch(() => '')) === source) return
+  if (existsSync(toolPath(name)) && (await readFile(stamp, 'utf8').catch(() => '')) === source) return
   await mkdir(binFolder, { recursive: true })
   await linkOrCopy(source, toolPath(name))
   await writeFile(stamp, source)
@@ -94,11 +91,4 @@ async function linkOrCopy(from: string, to: string): Promise<void> {
   await rename(temporary, to)
   // rename() does nothing if both names are links to one file.
   await rm(temporary, { force: true })
-}
-
-async function exists(file: string): Promise<boolean> {
-  return stat(file).then(
-    () => true,
-    () => false,
-  )
 }

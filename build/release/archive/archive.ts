@@ -1,9 +1,9 @@
 // Builds the archive for devices without Kubernetes. It runs from any directory and needs only glibc and a shell.
 import { globSync } from 'node:fs'
-import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { chmod, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import packageDescription from '../../../package.json' with { type: 'json' }
-import type { Progress } from '../../common/progress.ts'
+import { type Progress, step } from '../../common/progress.ts'
 import { run } from '../../common/run.ts'
 import { ensurePackages } from '../../common/system-packages.ts'
 import { copyOnnxRuntime, ensureNodeBinary, unpackBasePackages } from '../../images/base-layer.ts'
@@ -32,23 +32,16 @@ export async function buildArchive(
   progress: Progress,
 ): Promise<string> {
   const archive = path.join(folder, getArchiveName(architecture))
-  const step = progress.begin(path.basename(archive))
-  const staged = await mkdtemp(path.join(folder, 'archive-'))
-  try {
-    await stageArchive(path.join(staged, 'tributary'), architecture, progress)
+  await using staged = await mkdtempDisposable(path.join(folder, 'archive-'))
+  await step(progress, path.basename(archive), async () => {
+    await stageArchive(path.join(staged.path, 'tributary'), architecture, progress)
     const compressed = ['--use-compress-program=gzip --no-name', `--file=${archive}`]
-    const source = [`--directory=${staged}`, 'tributary']
+    const source = [`--directory=${staged.path}`, 'tributary']
     await run('tar', ['--create', ...compressed, ...REPRODUCIBLE_TAR_FLAGS, ...source], {
       timeoutMs: TAR_TIMEOUT_MS,
     })
-    step.end()
-    return archive
-  } catch (error) {
-    step.fail()
-    throw error
-  } finally {
-    await rm(staged, { recursive: true, force: true })
-  }
+  })
+  return archive
 }
 
 /** Writes the archive's contents to `root`. */

@@ -13,11 +13,7 @@ import { parseRegistry, publishRelease } from './publish.ts'
 const text = { type: 'string', default: '' } as const
 const { values } = parseArgs({ options: { registry: text, 'plain-http': text, 'ca-file': text, from: text } })
 const { registry, 'plain-http': plain, 'ca-file': caFile, from } = values
-const progress = createProgress({
-  isTTY: process.stderr.isTTY,
-  write: (line) => process.stderr.write(line),
-  now: () => performance.now(),
-})
+const progress = createProgress()
 
 try {
   // Check the arguments before a build that takes minutes.

@@ -1,7 +1,7 @@
 // Pushes a release's images and chart to a registry. Nothing is pushed if a tag already names other content. The chart
 // goes last, so it never names a missing image, and an interrupted run can be repeated.
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createFetch } from '#federation/storage/http/client.ts'
@@ -12,7 +12,7 @@ import { StorageError, type StorageErrorKind } from '#federation/storage/storage
 import { computeDigest } from '#lib/digest.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import packageDescription from '../../../package.json' with { type: 'json' }
-import type { Progress } from '../../common/progress.ts'
+import { type Progress, step } from '../../common/progress.ts'
 import { images } from '../../images/bundle.ts'
 import { architectures, releaseFiles } from '../release.ts'
 import { type Artifact, readChart, readImage } from './artifacts.ts'
@@ -65,11 +65,11 @@ export async function publishRelease(options: PublishOptions): Promise<Published
   const { host, prefix } = parseRegistry(options.registry)
   const registry = [host, ...prefix].join('/')
   assertComplete(release)
-  const scratch = await mkdtemp(path.join(tmpdir(), 'tributary-publish-'))
+  await using scratch = await mkdtempDisposable(path.join(tmpdir(), 'tributary-publish-'))
   try {
     const artifacts: Artifact[] = []
-    for (const image of images) artifacts.push(await readImage(release, image, scratch))
-    artifacts.push(await readChart(release, registry, scratch))
+    for (const image of images) artifacts.push(await readImage(release, image, scratch.path))
+    artifacts.push(await readChart(release, registry, scratch.path))
     const config = await readDockerConfig(options.environment)
     const client = {
       host,
@@ -87,8 +87,6 @@ export async function publishRelease(options: PublishOptions): Promise<Published
     const remedy = cause instanceof StorageError ? REMEDIES[cause.kind] : undefined
     const message = `cannot publish to ${registry}: ${getErrorMessage(cause)}`
     throw new Error(remedy === undefined ? message : `${message}; ${remedy}`, { cause })
-  } finally {
-    await rm(scratch, { recursive: true, force: true })
   }
 }
 
@@ -108,16 +106,7 @@ async function pushAll(uploads: readonly Upload[], progress: Progress): Promise<
   const signal = AbortSignal.timeout(TIMEOUT_MS)
   const missing: Upload[] = []
   for (const upload of uploads) if (!(await isPublished(upload, signal))) missing.push(upload)
-  for (const upload of missing) {
-    const step = progress.begin(`push ${upload.tagged}`)
-    try {
-      await push(upload, signal)
-      step.end()
-    } catch (error) {
-      step.fail()
-      throw error
-    }
-  }
+  for (const upload of missing) await step(progress, `push ${upload.tagged}`, () => push(upload, signal))
   return uploads.map((upload) => ({
     reference: `${upload.tagged}@${upload.artifact.root.digest}`,
     isNew: missing.includes(upload),
