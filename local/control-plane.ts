@@ -129,17 +129,11 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   }
 }
 
-interface StartedHub {
-  hub: RunningHub
-  authority: string
-  signingPublicKey: string
-}
-
 async function startHub(
   { directory, compilerEntry, downloads, twinsApi, clock, log, registry }: ControlPlaneOptions,
   client: KubeClient,
   { keys }: TokenIssuer,
-): Promise<StartedHub> {
+): Promise<{ hub: RunningHub; authority: string; signingPublicKey: string }> {
   const { authority, key, certificate } = await createHubCertificates(clock.now())
   const signing = generateKeyPairSync('ed25519')
   const account = (name: string): string => `system:serviceaccount:${NAMESPACE}:${name}`

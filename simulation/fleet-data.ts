@@ -4,6 +4,7 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { Random } from '#training/random.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
 import { readCampaignFolder, readFolderManifests } from '#local/folder/campaign-folder.ts'
+import { listSelectors } from '#local/folder/nodes.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { getCandidates } from './candidates.ts'
 import { readByDevice } from './fleet/split-by-column.ts'
@@ -72,14 +73,8 @@ async function readDeviceNames(
 
 /** If a selector lists devices by hostname, the placeholder must use one of those names. */
 async function choosePlaceholderName(folder: string): Promise<string> {
-  const { profiles, models, rounds } = (await readFolderManifests(folder)).found
-  const selectors = [
-    ...profiles.map(({ spec }) => spec.nodeSelector),
-    ...models.map(({ spec }) => spec.serving?.nodeSelector),
-    ...rounds.map(({ spec }) => spec.participants.nodeSelector),
-  ]
-  const byName = selectors
-    .flatMap((selector) => selector?.matchExpressions ?? [])
+  const byName = listSelectors((await readFolderManifests(folder)).found)
+    .flatMap((selector) => selector.matchExpressions ?? [])
     .find(({ key, operator }) => key === 'kubernetes.io/hostname' && operator === 'In')
   return byName?.values?.[0] ?? 'stand-in'
 }

@@ -58,9 +58,7 @@ export async function readAndValidate(file: string): Promise<ValidatedFile> {
       errors.map((error) => escapeControlChars(`${file}: ${formatKindAndName(object)}: ${error}`)),
     ),
     warnings: valid.flatMap((object) =>
-      getWarnings(object).map((warning) =>
-        escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${warning}`),
-      ),
+      getWarnings(object).map((text) => formatWarning({ file, object }, text)),
     ),
     valid,
     others: objects.filter((object) => !isTributaryManifest(object)),
@@ -85,4 +83,8 @@ function getWarnings({ kind, spec }: Fields): string[] {
 export function formatKindAndName({ kind, metadata }: Fields): string {
   const { name } = (metadata ?? {}) as Fields
   return `${String(kind)}${typeof name === 'string' ? ` ${JSON.stringify(name)}` : ''}`
+}
+
+export function formatWarning({ file, object }: { file: string; object: Fields }, message: string): string {
+  return escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`)
 }

@@ -14,17 +14,21 @@ export function isServedBy({ spec }: SelectorSources['models'][number], { metada
   return spec.serving !== undefined && matchesSelector(spec.serving.nodeSelector, metadata.labels ?? {})
 }
 
-/** Returns undefined if the selectors conflict, in which case the user must write Node manifests. */
-export function buildNodes(
-  manifests: readonly Node[],
-  devices: readonly string[],
-  { profiles, models, rounds }: SelectorSources,
-): Node[] | undefined {
-  const selectors = [
+export function listSelectors({ profiles, models, rounds }: SelectorSources): LabelSelector[] {
+  return [
     ...profiles.map(({ spec }) => spec.nodeSelector),
     ...models.map(({ spec }) => spec.serving?.nodeSelector),
     ...rounds.map(({ spec }) => spec.participants.nodeSelector),
   ].filter((selector) => selector !== undefined)
+}
+
+/** Returns undefined if the selectors conflict, in which case the user must write Node manifests. */
+export function buildNodes(
+  manifests: readonly Node[],
+  devices: readonly string[],
+  sources: SelectorSources,
+): Node[] | undefined {
+  const selectors = listSelectors(sources)
   const named = new Set(manifests.map(({ metadata }) => metadata.name))
   const generated = devices
     .filter((device) => !named.has(device))

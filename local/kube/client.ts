@@ -23,21 +23,13 @@ type Type = ResourceType<KubeObject>
 const PAGE_SIZE = 500
 
 export function createLocalKubeClient(store: ObjectStore, guard?: WriteGuard): KubeClient {
+  const write = <T>(run: () => unknown): Promise<T> =>
+    toPromise(() => {
+      guard?.assertHeld()
+      guard?.signal.throwIfAborted()
+      return run() as T
+    })
   const client: KubeClient = {
-    ...createReadMethods(store),
-    ...createWriteMethods(store, guard),
-    guardedBy: (held) => createLocalKubeClient(store, held),
-    // Calls complete immediately, so timeouts do not apply.
-    withTimeout: () => client,
-    close: () => undefined,
-  }
-  return client
-}
-
-function createReadMethods(
-  store: ObjectStore,
-): Pick<KubeClient, 'get' | 'list' | 'listAll' | 'watch' | 'getTokenIssuer' | 'reviewToken'> {
-  return {
     get: <T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef) =>
       toPromise(() => store.get(type, ref) as T | undefined),
     list: <T extends KubeObject>(type: ResourceType<T>, options: ListOptions = {}) =>
@@ -46,22 +38,8 @@ function createReadMethods(
       toPromise(() => listPage(store, type, { ...options, limit: Infinity }).items as T[]),
     watch: <T extends KubeObject>(type: ResourceType<T>, options: WatchOptions) =>
       toPromise(() => openWatch(store.history, type, options, store.clock) as WatchStream<T>),
-    getTokenIssuer: () => toPromise(() => throwUnsupported('token issuer discovery')),
-    reviewToken: () => toPromise(() => throwUnsupported('token review')),
-  }
-}
-
-function createWriteMethods(
-  store: ObjectStore,
-  guard: WriteGuard | undefined,
-): Pick<KubeClient, 'create' | 'replace' | 'apply' | 'applyStatus' | 'mergePatch' | 'delete'> {
-  const write = <T>(run: () => unknown): Promise<T> =>
-    toPromise(() => {
-      guard?.assertHeld()
-      guard?.signal.throwIfAborted()
-      return run() as T
-    })
-  return {
+    getTokenIssuer: () => Promise.reject(unsupported('token issuer discovery')),
+    reviewToken: () => Promise.reject(unsupported('token review')),
     create: (type, object) =>
       write(() => store.create(type, object.metadata, recordWrite(getInitialFields(type, object)))),
     replace: (type, object) => write(() => replace(store, type, object)),
@@ -69,7 +47,12 @@ function createWriteMethods(
     applyStatus: (type, object, options) => write(() => applyStatus(store, type, object, options)),
     mergePatch: (type, ref, patch) => write(() => mergePatch(store, type, ref, patch)),
     delete: (type, ref, options = {}) => write(() => store.delete(type, ref, options)),
+    guardedBy: (held) => createLocalKubeClient(store, held),
+    // Calls complete immediately, so timeouts do not apply.
+    withTimeout: () => client,
+    close: () => undefined,
   }
+  return client
 }
 
 /** Runs a synchronous function and turns an exception into a rejected promise, like a remote call. */
@@ -77,10 +60,6 @@ function toPromise<T>(run: () => T): Promise<T> {
   return new Promise((resolve) => {
     resolve(run())
   })
-}
-
-function throwUnsupported(what: string): never {
-  throw unsupported(what)
 }
 
 /** Each page starts after the previous one. All report page 1's resourceVersion, so a watch misses nothing. */
