@@ -13,11 +13,12 @@ import {
   DATA_DIR,
   findManifests,
   formatKindAndName,
+  formatWarning,
   MANIFESTS_DIR,
   readAndValidate,
 } from '#local/folder/manifests.ts'
 import { checkAgentMemory } from '#operator/runtime/agent-memory.ts'
-import { toManifest, type Checked } from './checked.ts'
+import { type Checked, listOfKind } from './checked.ts'
 import { checkPrivacy } from './privacy.ts'
 import { checkRanking } from './ranking.ts'
 import { checkTrainers } from './trainers.ts'
@@ -85,26 +86,22 @@ function listModelDirs(file: string): string[] {
 /** Warns about the model and memory of each campaign whose EdgeModel is among the objects. Prefers one in the same directory. */
 async function checkCampaigns(valid: readonly Checked[], others: readonly Fields[]): Promise<string[]> {
   const models = Map.groupBy(
-    valid.filter(({ object }) => object['kind'] === 'EdgeModel'),
-    ({ object }) => {
-      const { namespace, name } = toManifest(object).metadata
-      return `${namespace}/${name}`
-    },
+    listOfKind<EdgeModelSpec>(valid, 'EdgeModel'),
+    ({ metadata }) => `${metadata.namespace}/${metadata.name}`,
   )
   const warnings: string[] = []
-  for (const { file, object } of valid.filter((each) => each.object['kind'] === 'FederatedRound')) {
-    const spec = object['spec'] as FederatedRoundSpec
-    const named = models.get(`${toManifest(object).metadata.namespace}/${spec.modelRef?.name}`) ?? []
+  for (const round of listOfKind<FederatedRoundSpec>(valid, 'FederatedRound')) {
+    const { file, metadata, spec } = round
+    const named = models.get(`${metadata.namespace}/${spec.modelRef?.name}`) ?? []
     const model = named.find((each) => dirname(each.file) === dirname(file)) ?? named[0]
     if (!model) continue
     const { findLocalModel } = await import('./local-model.ts')
-    const local = await findLocalModel(toManifest(model.object), others, listModelDirs(model.file))
+    const local = await findLocalModel(model, others, listModelDirs(model.file))
     if (!local) continue
     const { listModelWarnings } = await (getContainerTrainer(spec)
       ? import('./tensors.ts')
       : import('./memory.ts'))
-    for (const message of await listModelWarnings(spec, local))
-      warnings.push(escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`))
+    for (const message of await listModelWarnings(spec, local)) warnings.push(formatWarning(round, message))
   }
   return warnings
 }
@@ -127,5 +124,5 @@ async function checkModelSize(file: string, object: Fields): Promise<string[]> {
     isLoaded ? checkAgentMemory(statSync(model).size) : undefined,
   ]
     .filter((warning) => warning !== undefined)
-    .map((warning) => escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${warning}`))
+    .map((warning) => formatWarning({ file, object }, warning))
 }

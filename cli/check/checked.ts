@@ -7,10 +7,13 @@ export interface Checked {
   readonly object: Fields
 }
 
-export function toManifest<Spec>(object: Fields): Manifest<Spec> {
-  const manifest = object as unknown as Manifest<Spec>
-  return {
-    ...manifest,
-    metadata: { ...manifest.metadata, namespace: manifest.metadata.namespace ?? 'default' },
-  }
+/** Returns the objects of one kind as manifests that have a namespace and know their file. */
+export function listOfKind<Spec>(valid: readonly Checked[], kind: string): (Checked & Manifest<Spec>)[] {
+  return valid
+    .filter(({ object }) => object['kind'] === kind)
+    .map((checked) => {
+      const manifest = checked.object as unknown as Manifest<Spec>
+      const { namespace = 'default' } = manifest.metadata
+      return { ...manifest, ...checked, metadata: { ...manifest.metadata, namespace } }
+    })
 }

@@ -6,8 +6,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import type { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import { findUnreachableEpsilon } from '#federation/privacy/settings-from-spec.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
-import { escapeControlChars } from '#local/folder/escape.ts'
-import { formatKindAndName } from '#local/folder/manifests.ts'
+import { formatWarning } from '#local/folder/manifests.ts'
 import { findDatasetConflict, findModelConflict } from '#operator/federated-round/privacy-conflicts.ts'
 import {
   checkChangingGroups,
@@ -16,7 +15,7 @@ import {
 } from '#operator/federated-round/privacy-warnings.ts'
 import { getModelDataConfig, getSurveyShape } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { listBudgetConflicts } from './budgets.ts'
-import { toManifest, type Checked } from './checked.ts'
+import { type Checked, listOfKind } from './checked.ts'
 
 interface Neighbors {
   readonly models: readonly Manifest<EdgeModelSpec>[]
@@ -24,14 +23,12 @@ interface Neighbors {
 }
 
 export function checkPrivacy(valid: readonly Checked[]): string[] {
-  const ofKind = (kind: string) => valid.filter(({ object }) => object['kind'] === kind)
   const neighbors = {
-    models: ofKind('EdgeModel').map(({ object }) => toManifest<EdgeModelSpec>(object)),
-    profiles: ofKind('DeviceProfile').map(({ object }) => toManifest<DeviceProfileSpec>(object)),
+    models: listOfKind<EdgeModelSpec>(valid, 'EdgeModel'),
+    profiles: listOfKind<DeviceProfileSpec>(valid, 'DeviceProfile'),
   }
-  const budgets = ofKind('PrivacyBudget').map(({ object }) => toManifest<PrivacyBudgetSpec>(object))
-  return ofKind('FederatedRound').flatMap(({ file, object }) => {
-    const campaign = toManifest<FederatedRoundSpec>(object)
+  const budgets = listOfKind<PrivacyBudgetSpec>(valid, 'PrivacyBudget')
+  return listOfKind<FederatedRoundSpec>(valid, 'FederatedRound').flatMap((campaign) => {
     const { model, datasets } = findInputs(campaign, neighbors)
     return [
       ...[...listPrivacyConflicts(campaign, neighbors), ...listBudgetConflicts(campaign, budgets)].map(
@@ -42,7 +39,7 @@ export function checkPrivacy(valid: readonly Checked[]): string[] {
       checkRowsCovered(campaign.spec, model?.data, datasets) ?? [],
     ]
       .flat()
-      .map((message) => escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`))
+      .map((message) => formatWarning(campaign, message))
   })
 }
 

@@ -3,31 +3,28 @@ import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { listUnrankedEffects } from '#crds/federated-round/spec-access.ts'
-import { escapeControlChars } from '#local/folder/escape.ts'
-import { formatKindAndName } from '#local/folder/manifests.ts'
-import { toManifest, type Checked } from './checked.ts'
+import { formatWarning } from '#local/folder/manifests.ts'
+import { type Checked, listOfKind } from './checked.ts'
 
 export function checkRanking(valid: readonly Checked[]): string[] {
-  const ofKind = (kind: string) => valid.filter(({ object }) => object['kind'] === kind)
-  const reread = ofKind('DeviceProfile').flatMap(({ object }) => {
-    const { metadata, spec } = toManifest<DeviceProfileSpec>(object)
+  const reread = listOfKind<DeviceProfileSpec>(valid, 'DeviceProfile').flatMap(({ metadata, spec }) => {
     const { namespace = 'default', name } = metadata
     const { datasets } = withFiles({ namespace, name, spec })
     return datasets
       .filter((dataset) => dataset.reread === 'EachRound')
       .map((dataset) => ({ namespace, profile: name, dataset: dataset.name }))
   })
-  return ofKind('FederatedRound').flatMap(({ file, object }) => {
-    const { metadata, spec } = toManifest<FederatedRoundSpec>(object)
+  return listOfKind<FederatedRoundSpec>(valid, 'FederatedRound').flatMap((round) => {
+    const { metadata, spec } = round
     if (listUnrankedEffects(spec).length === 0) return []
     const found = reread.find(
       ({ namespace, profile, dataset }) =>
-        namespace === (metadata.namespace ?? 'default') &&
+        namespace === metadata.namespace &&
         dataset === spec.dataset &&
         spec.participants.profiles.includes(profile),
     )
     return [...(found ? [describeReread(spec, found)] : []), ...describeSampling(spec)].map((message) =>
-      escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`),
+      formatWarning(round, message),
     )
   })
 }
