@@ -45,17 +45,10 @@ export async function countInputs(agent: string, model: string): Promise<number>
   return (await fetchModelMetadata(agent, model)).inputs.length
 }
 
-/** `agent` is a base URL. Each sample is a flat row of features and is reshaped to match the model's input. */
-export async function predict(
-  agent: string,
-  model: string,
-  samples: readonly (readonly number[])[],
-): Promise<Prediction> {
-  const { modelVersion, rows } = await predictOutput(agent, model, samples)
-  return { modelVersion, rows }
-}
-
-/** Like `predict`, for the named output or else the first. Sends several requests if the batch size is fixed. */
+/**
+ * Returns the named output or else the first. `agent` is a base URL. Each sample is a flat row of features and is
+ * reshaped to match the model's input. Sends several requests if the batch size is fixed.
+ */
 export async function predictOutput(
   agent: string,
   model: string,
@@ -124,10 +117,6 @@ export async function createFilePredictor(
   const query = new URLSearchParams({ outputs: [...wanted].join() }).toString()
   return async (file) =>
     toPrediction(url, await requestJson(`${url}/infer?${query}`, file), { size: 1, used: 1 }, output)
-}
-
-export function argmax(values: readonly number[]): number {
-  return values.reduce((best, value, index) => (value > (values[best] ?? -Infinity) ? index : best), 0)
 }
 
 /** Avoids the global fetch, which takes longer to load and compile than a small test set takes to score. */

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { int } from '#training/graph/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
-import { predict } from './inference.ts'
 import { writeCampaign } from '../testing/campaign-folder.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
+import { predict } from '../testing/predict.ts'
 
 /** 127.0.0.1 in the notation of /proc/net/tcp. */
 const LOOPBACK = '0100007F'

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { predict } from '#cli/run/inference.ts'
 import { type LocalCampaign, startLocalCampaign } from '#cli/run/local-campaign.ts'
 import { writeCampaign } from '#cli/testing/campaign-folder.ts'
 import { EdgeModelSpec, type EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
@@ -19,6 +18,7 @@ import { readModel } from '#training/index.ts'
 import { writeModel } from '#training/onnx/write.ts'
 import { node, weight } from '#training/testdata/models.ts'
 import { CLI_ENTRY } from '#cli/testing/entry.ts'
+import { predict } from '#cli/testing/predict.ts'
 
 const STAGING = { namespace: 'default', name: 'forecast' }
 const PRODUCTION = { namespace: 'production', name: 'live' }

@@ -1,5 +1,5 @@
 // Sends an inference request to the agent on a node.
-import { argmax, predict } from '#cli/run/inference.ts'
+import { argmax, predict } from '#cli/testing/predict.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 
 export interface Prediction {

@@ -1,5 +1,5 @@
 // Personalization scenario: training pods hand their local parameters over to the agents through the node's disk.
-import { predict } from '#cli/run/inference.ts'
+import { predict } from '#cli/testing/predict.ts'
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'

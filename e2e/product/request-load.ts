@@ -1,6 +1,7 @@
 // Sends the same inference request for the digits model to every agent, once or continuously.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { predict, type Prediction } from '#cli/run/inference.ts'
+import type { Prediction } from '#cli/run/inference.ts'
+import { predict } from '#cli/testing/predict.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { qualifiedName } from '#federation/model-name.ts'

@@ -1,5 +1,5 @@
 // Sends continuous inference requests to agents while their served version changes.
-import { predict } from '#cli/run/inference.ts'
+import { predict } from '#cli/testing/predict.ts'
 
 export interface LoadResult {
   readonly requests: number
