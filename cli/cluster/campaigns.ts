@@ -29,8 +29,9 @@ interface Candidates {
 async function listCandidates(
   reader: ClusterReader,
   namespace: string,
-  names: readonly string[],
+  wanted: readonly Reference[],
 ): Promise<Candidates> {
+  const names = wanted.map(({ name }) => name)
   const [campaigns, { records, campaignNames, problem }] = await Promise.all([
     reader.list(federatedRounds, { namespace }),
     readRecords(reader, namespace, names),
@@ -50,14 +51,7 @@ export async function findCampaigns(
   const references = texts.map((text) => parseReference(text, reader.namespace))
   const byNamespace = new Map<string, Candidates>()
   for (const [namespace, wanted] of Map.groupBy(references, (each) => each.namespace))
-    byNamespace.set(
-      namespace,
-      await listCandidates(
-        reader,
-        namespace,
-        wanted.map(({ name }) => name),
-      ),
-    )
+    byNamespace.set(namespace, await listCandidates(reader, namespace, wanted))
   const found = references.map((each) =>
     selectCampaign(byNamespace.get(each.namespace) ?? { sources: [], names: [] }, each),
   )

@@ -1,8 +1,10 @@
 // Selects the cluster, user and namespace as kubectl does.
 import { getNamespace, loadUserKubeConfig } from '#operator/kube/kube-config.ts'
-import type { WatchFlags } from '../watch/watch.ts'
 
-export interface ConnectionFlags extends WatchFlags {
+export interface ConnectionFlags {
+  namespace?: string
+  context?: string
+  kubeconfig?: string
   as?: string
   asGroup?: string[]
 }

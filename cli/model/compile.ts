@@ -11,6 +11,7 @@ import {
   type TrainingConfigurationInput,
 } from '#training/index.ts'
 import { withFileErrors, readBounded } from '#lib/files/bounded.ts'
+import { toJson } from '../output/files.ts'
 
 export interface CompileFlags {
   readonly out: string
@@ -47,9 +48,9 @@ function getOutputFiles(compiled: CompiledModel): Record<string, Uint8Array | st
     ...(compiled.base && { 'base.bin': compiled.base }),
     ...(compiled.backbone && { 'backbone.onnx': compiled.backbone }),
     ...(compiled.gpuStep && { 'gpu-step.onnx': compiled.gpuStep }),
-    'manifest.json': formatJson(compiled.manifest),
+    'manifest.json': toJson(compiled.manifest),
     'parameters.bin': compiled.initialParameters,
-    'report.json': formatJson(compiled.report),
+    'report.json': toJson(compiled.report),
   }
 }
 
@@ -106,8 +107,4 @@ async function readConfigurationFile(file: string): Promise<object> {
   const value = tryParseJson(text)
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
   throw new ModelError(`${file} is not a training configuration: expected a JSON object`)
-}
-
-function formatJson(value: unknown): string {
-  return `${JSON.stringify(value, undefined, 2)}\n`
 }

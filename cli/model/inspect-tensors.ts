@@ -6,7 +6,7 @@ import { assignRoles, isInVector, listWarnings, type Role } from '#hub/compiler/
 import type { TensorFile } from '#hub/compiler/tensors/tensor-file.ts'
 import type { TensorInfo } from '#lib/safetensors/header.ts'
 import { ModelError } from '#training/errors.ts'
-import { escapeName, formatTable, joinLines } from './format.ts'
+import { escapeName, formatHints, formatTable, joinLines } from './format.ts'
 import type { InspectOptions, ParameterRole } from './inspect.ts'
 
 export interface TensorInspection {
@@ -87,7 +87,7 @@ export function formatTensors({
     ]),
     '',
     `elements: ${elements.learns} trainable, ${elements.state} running state, ${elements.constant} constant`,
-    ...(hints.length === 0 ? [] : ['hints:', ...hints.map((text) => `  - ${text}`)]),
+    ...formatHints(hints),
     ...(problems.length === 0
       ? ['can be trained with trainer.type: Container']
       : ['cannot be trained:', ...problems.map((text) => `  - ${text}`)]),

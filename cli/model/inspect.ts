@@ -1,4 +1,5 @@
 /* Lists a model's inputs, outputs, operators, parameters and training problems. Needs no training configuration. */
+import { sumBy } from '#lib/sum.ts'
 import type { ValueInfo } from '#training/graph/graph.ts'
 import {
   checkOwnLoss,
@@ -119,9 +120,7 @@ export async function inspectModel(given: Model, options: InspectOptions): Promi
   const parameters = describeParameters(trained, found)
   const { image, audio } = parseDescription(given.dataDescription) ?? {}
   const total = (part: ParameterRole): number =>
-    parameters
-      .filter((parameter) => parameter.part === part)
-      .reduce((sum, { shape }) => sum + elementCount(shape), 0)
+    sumBy(parameters, (parameter) => (parameter.part === part ? elementCount(parameter.shape) : 0))
   return {
     trainable: problems.length === 0,
     problems,

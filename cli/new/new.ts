@@ -11,18 +11,18 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { stringify } from 'yaml'
+import { sumBy } from '#lib/sum.ts'
+import { formatCommand } from '#local/folder/trainers.ts'
 import { buildNodes, NODES } from '../../examples/city/nodes.ts'
 import { prepare as prepareDetection } from '../../examples/detection/scenes.ts'
 import { prepare as prepareDigits } from '../../examples/digits/samples.ts'
 import { prepare as prepareLights } from '../../examples/lights/frames.ts'
 import { prepare as prepareMachines } from '../../examples/machines/logs.ts'
-import { getExampleDir, type Prepare, type PreparedData } from '../../examples/prepared.ts'
+import { getExampleDir, getUnit, type Prepare, type PreparedData } from '../../examples/prepared.ts'
 import { CITY_FILES, PYTHON_PACKAGE_FILES, TRAINER_FILES } from '../../examples/shipped-files.ts'
 import { prepare as prepareSirens } from '../../examples/sirens/clips.ts'
 import { prepare as prepareTraffic } from '../../examples/traffic/samples.ts'
-import { CITY, TRAINER_EXAMPLES, type Example } from './examples.ts'
-
-export { getUnit } from '../../examples/prepared.ts'
+import { CITY, DEVICES, type Example, TRAINER_EXAMPLES } from './examples.ts'
 
 const PREPARE: Readonly<Record<Example, Prepare>> = {
   detection: prepareDetection,
@@ -40,6 +40,36 @@ export interface NewRequest {
   readonly folder: string
   readonly devices: readonly string[]
   readonly seed: number
+}
+
+export async function createFolder(
+  example: Example | typeof CITY,
+  folder: string,
+  devices: string[],
+): Promise<void> {
+  let contents: string
+  if (example === CITY) {
+    // The city has its own default names.
+    const nodes = writeCity(folder, devices === DEVICES ? undefined : devices)
+    contents = `manifests for ${nodes} nodes, two models and an application`
+  } else {
+    const { nodes, test } = await writeExample({ example, folder, devices, seed: 1 })
+    const rows = sumBy(nodes.values(), (file) => file.rows)
+    contents = `manifests, a model, and ${rows} ${getUnit(test)} on ${nodes.size} devices`
+  }
+  process.stdout.write(`${folder}: ${contents}. ${formatNextSteps(example, folder)}\n`)
+}
+
+function formatNextSteps(example: Example | typeof CITY, folder: string): string {
+  if (example === CITY) return `Next: tributary run ${formatCommand([folder])} --allow-programs`
+  if (!TRAINER_EXAMPLES.includes(example)) return `Next: tributary run ${formatCommand([folder])}`
+  const commands = [
+    formatCommand(['cd', folder]),
+    'python3 -m venv .venv && . .venv/bin/activate',
+    'pip install -r requirements.txt',
+    'tributary run . --allow-trainer --out out',
+  ]
+  return ['Next:', ...commands].join('\n  ')
 }
 
 /** Rejects before writing anything if the directory is not empty. */

@@ -11,6 +11,7 @@ import {
   readFolderManifests,
   readModelSources,
 } from '#local/folder/campaign-folder.ts'
+import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
 import { checkNoise, estimateNoise, type NoiseEstimate } from '#operator/federated-round/privacy-warnings.ts'
@@ -105,15 +106,13 @@ function getNodeDeadline({ hierarchy, completion }: FederatedRoundSpec): number 
 
 async function findModelSize(
   { found, others, place, path }: Folder,
-  { metadata, spec }: Manifest<FederatedRoundSpec>,
+  campaign: Manifest<FederatedRoundSpec>,
 ): Promise<{ model: ModelSize; warnings: readonly string[] } | undefined> {
-  const model = found.models.find(
-    (each) => each.metadata.namespace === metadata.namespace && each.metadata.name === spec.modelRef?.name,
-  )
+  const model = findCampaignModel(found, campaign)
   if (!model) return undefined
   const sources = await readModelSources([model], others, [place, path])
   // The source of a model with a local stand-in is replaced.
   const [local = model] = sources.models
   const bytes = await loadSourceBytes(sources, local)
-  return { model: await measureModel(bytes, model.spec, spec), warnings: sources.warnings }
+  return { model: await measureModel(bytes, model.spec, campaign.spec), warnings: sources.warnings }
 }

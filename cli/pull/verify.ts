@@ -3,6 +3,7 @@ import { createPublicKey, type KeyObject } from 'node:crypto'
 import { EnvelopeError, keyId } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
 import type { SignedVersion } from '#federation/wire/subresources.ts'
+import { tryCall } from '#lib/attempt.ts'
 import { type Format, FORMATS } from './formats.ts'
 
 export interface Download {
@@ -16,12 +17,9 @@ export interface Download {
 
 /** @param source names the key in the error */
 export function parsePublicKey(pem: string, source: string): KeyObject {
-  try {
-    const key = createPublicKey(pem)
-    if (key.asymmetricKeyType === 'ed25519') return key
-  } catch {
-    // OpenSSL's message does not help.
-  }
+  // OpenSSL's message does not help.
+  const key = tryCall(() => createPublicKey(pem))
+  if (key?.asymmetricKeyType === 'ed25519') return key
   throw new Error(`${source} is not an Ed25519 public key in PEM format`)
 }
 

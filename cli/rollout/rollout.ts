@@ -31,43 +31,36 @@ function connect(name: string, flags: ConnectionFlags) {
     if (!model) throw new Error(`EdgeModel ${name} not found in namespace ${ref.namespace}`)
     return model
   }
-  return { client, ref, read }
+  return { client, ref, read, [Symbol.dispose]: () => client.close() }
 }
 
 export async function changeRollout(action: Action, name: string, flags: ChangeFlags): Promise<void> {
-  const { client, ref, read } = connect(name, flags)
-  try {
-    let intended: string | undefined
-    await retryIf(isConflict, MAX_ATTEMPTS, async () => {
-      const model = await read()
-      const { patch, summary } = planChange(action, model, flags)
-      // When retrying after a conflict, do not act on a version or rollout step that the user has not seen.
-      if ((intended ??= summary) !== summary)
-        throw new Error('the rollout changed while the command was running; check its status')
-      const body = { metadata: { resourceVersion: model.metadata.resourceVersion }, spec: { rollout: patch } }
-      await client.mergePatch(edgeModels, ref, body)
-      process.stdout.write(`EdgeModel ${name}: ${summary}\n`)
-    })
-  } finally {
-    client.close()
-  }
+  using connection = connect(name, flags)
+  const { client, ref, read } = connection
+  let intended: string | undefined
+  await retryIf(isConflict, MAX_ATTEMPTS, async () => {
+    const model = await read()
+    const { patch, summary } = planChange(action, model, flags)
+    // When retrying after a conflict, do not act on a version or rollout step that the user has not seen.
+    if ((intended ??= summary) !== summary)
+      throw new Error('the rollout changed while the command was running; check its status')
+    const body = { metadata: { resourceVersion: model.metadata.resourceVersion }, spec: { rollout: patch } }
+    await client.mergePatch(edgeModels, ref, body)
+    process.stdout.write(`EdgeModel ${name}: ${summary}\n`)
+  })
 }
 
 export async function showStatus(name: string, flags: StatusFlags): Promise<void> {
-  const { client, read } = connect(name, flags)
+  using connection = connect(name, flags)
   const deadlineMs = flags.timeout > 0 ? performance.now() + flags.timeout * 1000 : Infinity
-  try {
-    for (let printed = ''; ;) {
-      const { text, outcome } = describeRollout(await read())
-      if (text !== printed) process.stdout.write(`${text}\n`)
-      printed = text
-      if (outcome === 'failed') throw new Error(`the rollout of ${name} did not succeed`)
-      if (outcome === 'succeeded' || !flags.watch) return
-      if (performance.now() >= deadlineMs)
-        throw new Error(`timed out after ${flags.timeout} s waiting for the rollout of ${name}`)
-      await sleep(POLL_MS)
-    }
-  } finally {
-    client.close()
+  for (let printed = ''; ;) {
+    const { text, outcome } = describeRollout(await connection.read())
+    if (text !== printed) process.stdout.write(`${text}\n`)
+    printed = text
+    if (outcome === 'failed') throw new Error(`the rollout of ${name} did not succeed`)
+    if (outcome === 'succeeded' || !flags.watch) return
+    if (performance.now() >= deadlineMs)
+      throw new Error(`timed out after ${flags.timeout} s waiting for the rollout of ${name}`)
+    await sleep(POLL_MS)
   }
 }

@@ -9,18 +9,9 @@ import { InvalidFolderError } from '#local/folder/errors.ts'
 import { createFetch } from '#federation/storage/http/client.ts'
 import { withRetries } from '#federation/storage/http/retry.ts'
 import { createClock } from '#lib/clock.ts'
-import type { DashboardFlags } from '../dashboard/options.ts'
 import type { Dependencies } from '../dependencies.ts'
-import type { LiveFlags } from './live/options.ts'
 import type { LocalRuntime } from './local-campaign.ts'
-import { runFolder } from './run.ts'
-
-export interface RunFlags extends DashboardFlags, LiveFlags {
-  serve?: true
-  allowTrainer?: true
-  out?: string
-  plot?: string
-}
+import { type RunFlags, runFolder } from './run.ts'
 
 const EXIT = { completed: 0, failed: 1, refused: 2, interrupted: 130 }
 const STANDARD_ERROR = 2

@@ -1,4 +1,5 @@
 // `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
+import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Dashboard } from '#dashboard/server/http/server.ts'
@@ -44,16 +45,19 @@ import { formatLocalResults } from './trainer-results.ts'
 import { findMissingTrainers, prepareTrainers, validateTrainers } from './trainers.ts'
 import { createWaitReporter } from './waits.ts'
 
-export interface RunOptions extends DashboardFlags, LiveFlags {
-  readonly folder: string
-  /** Empty directory for the campaign's state. */
-  readonly root: string
+export interface RunFlags extends DashboardFlags, LiveFlags {
   readonly out?: string | undefined
   /** Path of the SVG file to write. */
   readonly plot?: string | undefined
   /** Keep the agents serving until the signal aborts. */
   readonly serve?: boolean | undefined
   readonly allowTrainer?: boolean | undefined
+}
+
+export interface RunOptions extends RunFlags {
+  readonly folder: string
+  /** Empty directory for the campaign's state. */
+  readonly root: string
   readonly runtime: LocalRuntime
   readonly signal: AbortSignal
   readonly print: (text: string) => void
@@ -273,10 +277,5 @@ async function serveUntilStopped(
       print(`  ${device}: ${address}/v2/models/${qualifiedName(model.metadata)}`)
   }
   for (const [program, line] of addresses ?? []) print(`  ${program}: ${line}`)
-  await new Promise<void>((resolve) => {
-    signal.addEventListener('abort', () => {
-      resolve()
-    })
-    if (signal.aborted) resolve()
-  })
+  if (!signal.aborted) await once(signal, 'abort')
 }

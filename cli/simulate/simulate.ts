@@ -151,7 +151,7 @@ async function simulateWithProgress(
       log,
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
       onObservation,
-      onWarning: warn,
+      onWarning: (warning) => print(`warning: ${warning}`),
       buildsModel: out !== undefined,
       signal,
     })
@@ -179,8 +179,4 @@ function formatIntro({ campaign: { nodes, rounds, budgets, ignored, warnings } }
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`)
-}
-
-function warn(warning: string): void {
-  print(`warning: ${warning}`)
 }

@@ -1,7 +1,7 @@
 // Defines the arguments of `tributary watch`, which also runs as the plugin `kubectl tributary watch`.
 import { Command } from 'commander'
+import type { ConnectionFlags } from '../cluster/connection.ts'
 import type { Dependencies } from '../dependencies.ts'
-import type { WatchFlags } from './watch.ts'
 
 export function createWatchCommand(dependencies: Dependencies): Command {
   return new Command('watch')
@@ -12,7 +12,7 @@ export function createWatchCommand(dependencies: Dependencies): Command {
     .option('-n, --namespace <name>', "namespace (default: the context's namespace)")
     .option('--context <name>', 'kubeconfig context to use')
     .option('--kubeconfig <file>', 'kubeconfig file to use instead of KUBECONFIG or ~/.kube/config')
-    .action(async (name: string, flags: WatchFlags) => {
+    .action(async (name: string, flags: ConnectionFlags) => {
       const { watchAndExit } = await import('./watch.ts')
       await watchAndExit(name, flags, dependencies)
     })

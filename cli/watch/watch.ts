@@ -6,37 +6,30 @@ import { createKubeClient } from '#operator/kube/client.ts'
 import { createClock } from '#lib/clock.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { startInformer } from '#operator/kube/informer.ts'
-import { loadUserKubeConfig, getNamespace } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { events } from '#operator/kube/resources.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
 import { federatedRounds, type FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { type ConnectionFlags, loadConnection, USER_AGENT } from '../cluster/connection.ts'
 import { formatDataStatus } from '../output/data-status.ts'
 import { formatFailure } from '../output/failure.ts'
 import { ProgressPrinter } from '../output/progress.ts'
 import { formatResults } from '../output/results.ts'
 import type { Dependencies } from '../dependencies.ts'
 
-export interface WatchFlags {
-  namespace?: string
-  context?: string
-  kubeconfig?: string
-}
-
 const EXIT = { completed: 0, failed: 1, interrupted: 130 }
 
 export async function watchAndExit(
   name: string,
-  flags: WatchFlags,
+  flags: ConnectionFlags,
   dependencies: Dependencies,
 ): Promise<never> {
   process.once('SIGINT', () => process.exit(EXIT.interrupted))
   try {
-    const { context, kubeconfig: file } = flags
-    const config = loadUserKubeConfig({ ...(file && { file }), ...(context && { context }) })
+    const { config, namespace } = loadConnection(flags)
     const metrics = createKubeMetrics(new Registry())
-    const client = createKubeClient(config, { metrics, userAgent: 'kubectl-tributary' })
-    const ref = { namespace: flags.namespace ?? getNamespace(config), name }
+    const client = createKubeClient(config, { metrics, userAgent: USER_AGENT })
+    const ref = { namespace, name }
     const print = (line: string): void => void process.stdout.write(`${line}\n`)
     const round = await watchUntilFinished(client, ref, { print, dependencies })
     for (const line of [...formatDataStatus(round.status?.data), ...formatResults(round)]) print(line)

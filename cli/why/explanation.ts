@@ -45,25 +45,15 @@ export function listObjects({ campaigns, models, profiles }: Fleet): ExplainedOb
   const describePhase = (object: Fleet['campaigns' | 'models'][number]): string => {
     const ready = findCondition(object, 'Ready')
     // The findings quote every other message.
-    return [
-      object.status?.phase ?? 'Pending',
-      ready?.status === 'True' && ready.reason !== 'RolledBack' ? ready.message : [],
-    ]
-      .flat()
-      .join('; ')
+    const isShown = ready?.status === 'True' && ready.reason !== 'RolledBack'
+    return `${object.status?.phase ?? 'Pending'}${isShown ? `; ${ready.message}` : ''}`
   }
   return [
-    ...campaigns.map((campaign) =>
-      describe(
-        'FederatedRound',
-        campaign,
-        [
-          describePhase(campaign),
-          ...describeParticipation(campaign.status ?? {}),
-          ...describeProtection(campaign.status ?? {}),
-        ].join('; '),
-      ),
-    ),
+    ...campaigns.map((campaign) => {
+      const { status = {} } = campaign
+      const parts = [describePhase(campaign), ...describeParticipation(status), ...describeProtection(status)]
+      return describe('FederatedRound', campaign, parts.join('; '))
+    }),
     ...models.map((model) => describe('EdgeModel', model, describePhase(model))),
     ...profiles.map((profile) => {
       const { matchedNodes, readyNodes = 0 } = profile.status ?? {}

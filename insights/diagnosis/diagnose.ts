@@ -1,7 +1,7 @@
 // Turns a snapshot of the fleet into findings. Pure, and linear in the number of objects. Each root cause is reported
 // once, with the objects that it affects. Models are diagnosed first, because profiles and campaigns depend on them.
 import { type Finding, type ObjectKind, type Subject, toSubjectKey } from '../finding.ts'
-import type { Campaign, FleetSnapshot, Metadata } from '../snapshot.ts'
+import type { Campaign, FleetSnapshot, Metadata, Model, Profile } from '../snapshot.ts'
 import { diagnoseBudget } from './budget.ts'
 import { diagnoseCampaign, findOutcome } from './campaign.ts'
 import type { Context } from './context.ts'
@@ -20,10 +20,7 @@ export function diagnose(snapshot: FleetSnapshot): Finding[] {
   const byKey = new Map(profiles.map((profile) => [toKey('DeviceProfile', profile.metadata), profile]))
   const context: Context = { now, system, symptoms, profiles: byKey }
   const add = (
-    {
-      metadata,
-      status,
-    }: { metadata: Metadata; status?: Pick<Partial<Watched>, 'observedGeneration'> | undefined },
+    { metadata, status }: Campaign | Model | Profile,
     watched: Pick<Watched, 'kind' | 'isLive' | 'needsHub'>,
     own: Symptom[],
   ): void => {

@@ -5,6 +5,7 @@ import { formatMediaInput } from '../../output/media.ts'
 import { formatSections, formatSkipped, truncateList } from '../format.ts'
 import type { CacheNeed, FilesInspection } from './inspect-files.ts'
 import type { FileClass, FileExample } from './labels.ts'
+import type { Range } from './tally.ts'
 
 const MAX_VALUES = 24
 const MEBIBYTE = 2 ** 20
@@ -36,22 +37,14 @@ function formatFormats({ formats, bytes }: FilesInspection): string[] {
 }
 
 function formatSizes({ sizes, seconds }: FilesInspection): string[] {
-  const describe = (texts: readonly string[], unit: string): string[] => {
-    const [smallest, median, largest] = texts
-    return [
-      new Set(texts).size === 1 ? `${median} ${unit}` : `${smallest} to ${largest} ${unit}, median ${median}`,
-    ]
+  const describe = <Value>(range: Range<Value>, format: (value: Value) => string, unit: string): string => {
+    const [smallest, median, largest] = [range.smallest, range.median, range.largest].map(format)
+    return smallest === median && median === largest
+      ? `${median} ${unit}`
+      : `${smallest} to ${largest} ${unit}, median ${median}`
   }
-  if (sizes)
-    return describe(
-      [sizes.smallest, sizes.median, sizes.largest].map((size) => size.join(' × ')),
-      'pixels',
-    )
-  if (!seconds) return []
-  return describe(
-    [seconds.smallest, seconds.median, seconds.largest].map((value) => value.toFixed(2)),
-    'seconds',
-  )
+  if (sizes) return [describe(sizes, (size) => size.join(' × '), 'pixels')]
+  return seconds ? [describe(seconds, (value) => value.toFixed(2), 'seconds')] : []
 }
 
 function formatSamples({ samples, heldOut, classes, hasMasks, error }: FilesInspection): string[] {

@@ -3,7 +3,7 @@ import type { OnSkip } from '#datasets/folders/encoded-files.ts'
 import type { Decoded } from '#datasets/media/preprocessor.ts'
 import { sniffFormat } from '#datasets/media/sniff.ts'
 
-interface Range<Value> {
+export interface Range<Value> {
   readonly smallest: Value
   readonly median: Value
   readonly largest: Value

@@ -118,13 +118,10 @@ function formatLacking(lacking: readonly (readonly [string, Readings])[]): strin
   const byState = Map.groupBy(lacking, ([, { state }]) => state)
   return [...byState]
     .slice(0, MAX_LISTED)
-    .map(
-      ([state, nodes]) =>
-        `${formatList(
-          nodes.map(([node]) => node),
-          MAX_LISTED,
-        )}: ${state}`,
-    )
+    .map(([state, entries]) => {
+      const nodes = entries.map(([node]) => node)
+      return `${formatList(nodes, MAX_LISTED)}: ${state}`
+    })
     .concat(byState.size > MAX_LISTED ? ['…'] : [])
     .join('; ')
 }
