@@ -22,10 +22,6 @@ export class DeviceReports {
     if (!this.#failures.has(key)) this.#failures.set(key, { device, message: `${reason}: ${message}` })
   }
 
-  addGradientNorms(norms: readonly number[] = []): void {
-    this.gradientNorms.push(...norms)
-  }
-
   /** Lists the devices that failed in any round. */
   listFailures(): DeviceWarning[] {
     return sortByDevice([...this.#failures.values()])

@@ -160,7 +160,8 @@ export class Device {
       return
     }
     if (work.kind === 'train') this.#battery?.drainRound(this.#context.eventQueue.now())
-    const prepare = memoize(() => this.#runWork(running))
+    let answer: Promise<WorkAnswer> | undefined
+    const prepare = () => (answer ??= this.#runWork(running))
     this.#schedule(running, {
       atMs: ready + this.#countSteps(work) * this.#parts.secondsPerStep * 1000,
       prepare: () => void prepare().catch(() => undefined),
@@ -199,8 +200,8 @@ export class Device {
     if ('digest' in outcome.answer) {
       const path = join(this.#context.updateFolder, getUpdateFileName(this.name, round))
       if (this.#unsent && this.#unsent.path !== path) await rm(this.#unsent.path, { force: true })
-      const { gradientNorms, ...trained } = outcome.answer
-      this.#context.reports.addGradientNorms(gradientNorms)
+      const { gradientNorms = [], ...trained } = outcome.answer
+      this.#context.reports.gradientNorms.push(...gradientNorms)
       const update = { ...trained, node: this.name, round, parameters: parameters?.digest ?? '', path }
       this.#unsent = { ...update, key: running.key }
       this.#trainedRound = round
@@ -277,9 +278,4 @@ async function catchTrainingFailure<Result>(work: Promise<Result>): Promise<Outc
 
 function toFailureMessage(round: number, { reason, message }: TrainingFailure): ParticipantMessage {
   return { kind: { $case: 'failure', value: { round, reason, message: message.slice(0, 1024) } } }
-}
-
-function memoize<Result>(work: () => Result): () => Result {
-  let result: { readonly value: Result } | undefined
-  return () => (result ??= { value: work() }).value
 }

@@ -3,6 +3,7 @@
 import type { Work } from '#edge-agent/trainer/participant/assignments.ts'
 import type { Blob, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
+import { sumBy } from '#lib/sum.ts'
 
 export interface Download {
   readonly bytes: number
@@ -17,7 +18,8 @@ export function planDownload({ kind, value: assignment }: Work, cached: Readonly
   const whole = [...Object.values(listGraphBlobs(graphs)), ...(control ? [control] : [])]
   const missing = whole.filter(({ digest }) => !cached.has(digest))
   return {
-    bytes: sumSizes(missing) + (parameters ? countParameterBytes(parameters, deltas, cached) : 0),
+    bytes:
+      sumBy(missing, ({ size }) => size) + (parameters ? countParameterBytes(parameters, deltas, cached) : 0),
     cached: new Set([
       ...[...whole, ...(parameters ? [parameters] : [])].map(({ digest }) => digest),
       ...(cached.has(keptParameters) ? [keptParameters] : []),
@@ -34,9 +36,5 @@ function countParameterBytes(
   if (cached.has(digest)) return 0
   const start = deltas.findIndex(({ baseDigest }) => cached.has(baseDigest))
   if (start < 0) return size
-  return sumSizes(deltas.slice(0, start + 1).flatMap(({ blob }) => (blob ? [blob] : [])))
-}
-
-function sumSizes(blobs: readonly Blob[]): number {
-  return blobs.reduce((sum, { size }) => sum + size, 0)
+  return sumBy(deltas.slice(0, start + 1), ({ blob }) => blob?.size)
 }

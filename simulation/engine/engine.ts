@@ -154,6 +154,11 @@ async function runToCompletion(
   })
   const traffic = { sentBytes: 0, fetchedBytes: 0, dropped: 0 }
   const reports = new DeviceReports()
+  const folders = {
+    stateFolder: join(plan.directory, 'devices'),
+    updateFolder: join(plan.directory, 'updates'),
+  }
+  for (const folder of Object.values(folders)) await mkdir(folder, { recursive: true })
   const deviceContext: DeviceContext = {
     eventQueue,
     pool,
@@ -164,7 +169,7 @@ async function runToCompletion(
     protection: findPrivacy(round.spec),
     blobs: hub.blobs,
     ledger: hub.ledger,
-    ...(await createDeviceDirs(plan.directory)),
+    ...folders,
     batchSize: round.spec.training?.batchSize ?? DEFAULT_BATCH_SIZE,
     destination: () => ({ campaign: hub.campaign(), kernels: plan.kernels, clock: eventQueue }),
     onChange: (device) => run.settle(device),
@@ -192,10 +197,15 @@ async function runToCompletion(
     signal,
   })
   const ended = await run.run()
-  const results = { name, round: ended, endedMs: eventQueue.now(), rounds, events: events.all() }
   return {
-    ...results,
-    ...listWarnings(reports),
+    name,
+    round: ended,
+    endedMs: eventQueue.now(),
+    rounds,
+    events: events.all(),
+    failures: reports.listFailures(),
+    notes: reports.listNotes(),
+    skipped: reports.sumSkipped(),
     gradientNorms: reports.gradientNorms,
     planning: log.summarize(),
   }
@@ -204,10 +214,6 @@ async function runToCompletion(
 /** The operator fails a campaign whose epsilon is unreachable before any device works. */
 function findPrivacy(spec: FederatedRoundSpec): Protection | undefined {
   return spec.privacy && findUnreachableEpsilon(spec) === undefined ? resolveProtection(spec) : undefined
-}
-
-function listWarnings(reports: DeviceReports): Pick<RunResult, 'failures' | 'notes' | 'skipped'> {
-  return { failures: reports.listFailures(), notes: reports.listNotes(), skipped: reports.sumSkipped() }
 }
 
 async function buildFinalResult(
@@ -240,14 +246,6 @@ async function buildProducts(
   if (!buildsModel && !rated) return {}
   const bytes = await buildModel(hub, round, compiler, signal)
   return { model: bytes, anomalies: rated && (await rateModel(hub, bytes, rated, test?.anomalies)) }
-}
-
-async function createDeviceDirs(
-  directory: string,
-): Promise<Pick<DeviceContext, 'stateFolder' | 'updateFolder'>> {
-  const folders = { stateFolder: join(directory, 'devices'), updateFolder: join(directory, 'updates') }
-  for (const folder of Object.values(folders)) await mkdir(folder, { recursive: true })
-  return folders
 }
 
 async function createObjects(store: ObjectStore, { campaign, model, round }: RunPlan): Promise<void> {

@@ -14,12 +14,13 @@ export function getNodesAt(
   return nodes.map((node) => {
     const { from } = absences.get(node.metadata.name)?.(nowMs) ?? NO_OUTAGE
     const isUnreachable = from + NODE_GRACE_PERIOD_MS <= nowMs
-    const since = isUnreachable ? { lastTransitionTime: formatTimestamp(from + NODE_GRACE_PERIOD_MS) } : {}
-    const ready = {
-      type: 'Ready',
-      status: isUnreachable ? ('Unknown' as const) : ('True' as const),
-      ...since,
-    }
+    const ready = isUnreachable
+      ? {
+          type: 'Ready',
+          status: 'Unknown' as const,
+          lastTransitionTime: formatTimestamp(from + NODE_GRACE_PERIOD_MS),
+        }
+      : { type: 'Ready', status: 'True' as const }
     return { ...node, status: { conditions: [ready] } }
   })
 }

@@ -46,7 +46,8 @@ export class SimulatedOperator {
   readonly #parts: OperatorParts
   readonly #client: KubeClient
   readonly #caches: Parameters<typeof buildCampaignRoster>[0]['caches']
-  readonly #reconcile: () => Promise<number | undefined>
+  /** Returns the requeue delay in milliseconds, if any. */
+  readonly reconcileOnce: () => Promise<number | undefined>
 
   constructor(parts: OperatorParts) {
     const { store, hub, clock, nodes, round, onEvent } = parts
@@ -78,13 +79,8 @@ export class SimulatedOperator {
       record: (_regarding: object, event: EventDraft) => onEvent(event),
       flush: () => Promise.resolve(),
     }
-    this.#reconcile = async () =>
+    this.reconcileOnce = async () =>
       (await reconcile(reconciler, { client, events }, toKey(round))).requeueAfterMs
-  }
-
-  /** Reconciles once. Returns the requeue delay in milliseconds, if any. */
-  async reconcileOnce(): Promise<number | undefined> {
-    return this.#reconcile()
   }
 
   async round(): Promise<FederatedRoundResource> {

@@ -1,6 +1,6 @@
 // Stands in for the secrets of a private campaign. They follow from the fleet's seed, so that a simulation is
 // repeatable. Anyone can therefore remove the noise: a simulated result has no guarantee.
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { formatKeyReport } from '#federation/privacy/masking/certificate.ts'
 import { getPublicKey } from '#federation/privacy/masking/keys.ts'
 import { Certifier } from '#operator/federated-round/certificates/certifier.ts'
@@ -18,9 +18,7 @@ export class SimulatedSecrets {
   }
 
   derive(...purpose: readonly (string | number)[]): Buffer {
-    return createHash('sha256')
-      .update(JSON.stringify([this.#uid, ...purpose]))
-      .digest()
+    return hash('sha256', JSON.stringify([this.#uid, ...purpose]), 'buffer')
   }
 
   /** The hub draws its keys in the order of its rounds. */

@@ -1,5 +1,5 @@
 // Derives UIDs from the seed and name. UIDs must be reproducible because participant sampling uses them.
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { KubeObject, ObjectRef, ResourceType } from '#operator/kube/types.ts'
 
 export function deriveUid(
@@ -7,10 +7,6 @@ export function deriveUid(
   { plural }: ResourceType<KubeObject>,
   { namespace, name }: ObjectRef,
 ): string {
-  const hex = createHash('sha256')
-    .update(JSON.stringify([seed, plural, namespace, name]))
-    .digest('hex')
-  return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20, 32)].join(
-    '-',
-  )
+  const hex = hash('sha256', JSON.stringify([seed, plural, namespace, name]))
+  return hex.slice(0, 32).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }

@@ -14,6 +14,13 @@ const integerInRange = (minimum: number, maximum: number): z.ZodInt => {
   return z.int({ error }).min(minimum, { error }).max(maximum, { error })
 }
 
+const numberInRange = (minimum: number, maximum: number, hint = ''): z.ZodNumber => {
+  const error = `expected a number from ${minimum} to ${maximum}`
+  return z
+    .number({ error })
+    .min(minimum, { error: error + hint })
+    .max(maximum, { error })
+}
 const numberAbove = (limit: number, maximum: number): z.ZodNumber => {
   const error = `expected a number above ${limit} and at most ${maximum}`
   return z.number({ error }).gt(limit, { error }).max(maximum, { error })
@@ -48,11 +55,7 @@ const speed = (minimum: number, maximum: number) =>
       {
         median: quantity(minimum, maximum).optional(),
         /** For 90% of the devices, the value is within this factor of the median. */
-        spread: z
-          .number({ error: 'expected a number from 1 to 1000' })
-          .min(1, { error: 'expected a number from 1 to 1000; 1 makes all devices identical' })
-          .max(1000, { error: 'expected a number from 1 to 1000' })
-          .optional(),
+        spread: numberInRange(1, 1000, '; 1 makes all devices identical').optional(),
         min: quantity(minimum, maximum).optional(),
         max: quantity(minimum, maximum).optional(),
       },
@@ -120,15 +123,7 @@ const Fleet = z
     startTime: z.iso
       .datetime({ offset: true, error: 'expected a time such as 2026-03-01T09:00:00+09:00' })
       .optional(),
-    offline: z
-      .strictObject({
-        share: z
-          .number({ error: 'expected a number from 0 to 0.9' })
-          .min(0, { error: 'expected a number from 0 to 0.9' })
-          .max(0.9, { error: 'expected a number from 0 to 0.9' }),
-        seconds: numberAbove(0, 1e7),
-      })
-      .optional(),
+    offline: z.strictObject({ share: numberInRange(0, 0.9), seconds: numberAbove(0, 1e7) }).optional(),
     seed: integerInRange(0, 2 ** 32 - 1).default(1),
   })
   .transform(({ devices, data, ...fleet }) => {

@@ -27,73 +27,60 @@ export function partitionRows(
     const need = `each device needs at least ${MIN_ROWS}: one for training and one for the holdout`
     throw FleetError.of('devices', devices, `the data has ${rows.count} rows, but ${need}`)
   }
-  const parts = partitioners[split.type](split as never, rows, devices, random)
-  return parts.map((part) => Uint32Array.from(part).sort())
+  return splitRows(split, rows, devices, random).map((part) => Uint32Array.from(part).sort())
 }
 
-type Partitioner<Type> = (
-  split: Extract<Split, { type: Type }>,
-  rows: Rows,
-  devices: number,
-  random: Random,
-) => number[][]
+function splitRows(split: RandomSplit, rows: Rows, devices: number, random: Random): number[][] {
+  if (split.type === 'Dirichlet') return splitByDirichlet(split.alpha, rows, devices, random)
+  if (split.type === 'Classes') return splitByClasses(split.classes, rows, devices, random)
+  const parts = emptyParts(devices)
+  const all = Array.from({ length: rows.count }, (_, row) => row)
+  dealRoundRobin(toShuffled(all, random), [...parts.keys()], parts)
+  return parts
+}
 
-const partitioners: { [Type in RandomSplit['type']]: Partitioner<Type> } = {
-  Even: (_split, { count }, devices, random) => {
-    const allDevices = Array.from({ length: devices }, (_, device) => device)
-    const parts = emptyParts(devices)
-    dealRoundRobin(
-      toShuffled(
-        Array.from({ length: count }, (_, row) => row),
-        random,
-      ),
-      allDevices,
-      parts,
-    )
-    return parts
-  },
-  /** Splits each class among the devices in proportions drawn from a Dirichlet distribution. */
-  Dirichlet: ({ alpha }, rows, devices, random) => {
-    const parts = emptyParts(devices)
-    for (const classRows of groupRowsByClass(rows, 'Dirichlet').values()) {
-      const order = toShuffled(classRows, random)
-      let [end, share] = [0, 0]
-      for (const [device, weight] of sampleDirichlet(alpha, devices, random).entries()) {
-        share += weight
-        const start = end
-        end =
-          device === devices - 1
-            ? classRows.length
-            : Math.min(classRows.length, Math.round(share * classRows.length))
-        parts[device]?.push(...order.slice(start, end))
-      }
+/** Splits each class among the devices in proportions drawn from a Dirichlet distribution. */
+function splitByDirichlet(alpha: number, rows: Rows, devices: number, random: Random): number[][] {
+  const parts = emptyParts(devices)
+  for (const classRows of groupRowsByClass(rows, 'Dirichlet').values()) {
+    const order = toShuffled(classRows, random)
+    let [end, share] = [0, 0]
+    for (const [device, weight] of sampleDirichlet(alpha, devices, random).entries()) {
+      share += weight
+      const start = end
+      end =
+        device === devices - 1
+          ? classRows.length
+          : Math.min(classRows.length, Math.round(share * classRows.length))
+      parts[device]?.push(...order.slice(start, end))
     }
-    topUp(parts)
-    return parts
-  },
-  /** Gives each device a fixed number of classes. Each class goes to roughly the same number of devices. */
-  Classes: ({ classes: classesPerDevice }, rows, devices, random) => {
-    const byClass = [...groupRowsByClass(rows, 'Classes').values()]
-    const { length } = byClass
-    if (classesPerDevice > length)
-      throw FleetError.of('data.split.classes', classesPerDevice, `the data has only ${length} classes`)
-    if (classesPerDevice * devices < length) {
-      const all = `${devices} devices with ${classesPerDevice} each cannot cover all ${length} classes in the data`
-      throw FleetError.of('data.split.classes', classesPerDevice, all)
-    }
-    const parts = emptyParts(devices)
-    for (const [position, classRows] of toShuffled(byClass, random).entries()) {
-      const isHolder = (device: number): boolean =>
-        (position - ((device * classesPerDevice) % length) + length) % length < classesPerDevice
-      const holders = [...parts.keys()].filter(isHolder)
-      dealRoundRobin(toShuffled(classRows, random), holders, parts)
-    }
-    if (parts.some((part) => part.length < MIN_ROWS)) {
-      const few = `some of the ${devices} devices would have fewer than ${MIN_ROWS} samples`
-      throw FleetError.of('data.split.classes', classesPerDevice, `${few}; use fewer devices or more classes`)
-    }
-    return parts
-  },
+  }
+  topUp(parts)
+  return parts
+}
+
+/** Gives each device a fixed number of classes. Each class goes to roughly the same number of devices. */
+function splitByClasses(classesPerDevice: number, rows: Rows, devices: number, random: Random): number[][] {
+  const byClass = [...groupRowsByClass(rows, 'Classes').values()]
+  const { length } = byClass
+  if (classesPerDevice > length)
+    throw FleetError.of('data.split.classes', classesPerDevice, `the data has only ${length} classes`)
+  if (classesPerDevice * devices < length) {
+    const all = `${devices} devices with ${classesPerDevice} each cannot cover all ${length} classes in the data`
+    throw FleetError.of('data.split.classes', classesPerDevice, all)
+  }
+  const parts = emptyParts(devices)
+  for (const [position, classRows] of toShuffled(byClass, random).entries()) {
+    const isHolder = (device: number): boolean =>
+      (position - ((device * classesPerDevice) % length) + length) % length < classesPerDevice
+    const holders = [...parts.keys()].filter(isHolder)
+    dealRoundRobin(toShuffled(classRows, random), holders, parts)
+  }
+  if (parts.some((part) => part.length < MIN_ROWS)) {
+    const few = `some of the ${devices} devices would have fewer than ${MIN_ROWS} samples`
+    throw FleetError.of('data.split.classes', classesPerDevice, `${few}; use fewer devices or more classes`)
+  }
+  return parts
 }
 
 const emptyParts = (devices: number): number[][] => Array.from({ length: devices }, () => [])
