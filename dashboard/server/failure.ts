@@ -1,3 +1,4 @@
+import { ReasonedError } from '#lib/errors.ts'
 import type { Failure } from '../api.ts'
 
 const STATUS = {
@@ -11,14 +12,10 @@ const STATUS = {
 } as const satisfies Record<Failure['reason'], number>
 
 /** Ends a request. Its message is shown to the user. */
-export class RequestError extends Error {
+export class RequestError extends ReasonedError<Failure['reason']> {
   override readonly name = 'RequestError'
-  readonly reason: Failure['reason']
-  readonly status: (typeof STATUS)[Failure['reason']]
 
-  constructor(reason: Failure['reason'], message: string) {
-    super(message)
-    this.reason = reason
-    this.status = STATUS[reason]
+  get status(): (typeof STATUS)[Failure['reason']] {
+    return STATUS[this.reason]
   }
 }

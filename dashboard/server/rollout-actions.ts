@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { type Change, planChange } from '#crds/edge-model/rollout-change.ts'
 import type { Model } from '#insights/snapshot.ts'
+import { tryCall } from '#lib/attempt.ts'
 import { retryIf } from '#lib/retry.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { isConflict } from '#operator/kube/errors.ts'
@@ -57,12 +58,8 @@ function planIfPossible(action: ActionName, model: Model): Change | undefined {
     abort: () => planChange('abort', model, {}),
     rollback: () => (isIdle ? planChange('undo', model, {}) : undefined),
   }
-  try {
-    return plans[action]()
-  } catch {
-    // planChange throws if the state forbids the action.
-    return undefined
-  }
+  // planChange throws if the state forbids the action.
+  return tryCall(plans[action])
 }
 
 function describeEffect(action: ActionName, { status }: Model): string {

@@ -11,6 +11,10 @@ const MAX_BARS = 60
 
 const withPoints = (series: Series[]): Series[] => series.filter(({ points }) => points.length > 0)
 
+function createLineChart(y: ChartSpec['y'], series: Series[]): ChartSpec {
+  return { type: 'line', x: X_AXES.round, y, series }
+}
+
 export function createLearningCurve(page: CampaignPage, metric: string): ChartSpec {
   const model: Series = { label: 'Model', style: 0, points: listMetricPoints(page.curve, metric) }
   const nodes = (side: 'worst' | 'best'): Series['points'] =>
@@ -20,29 +24,25 @@ export function createLearningCurve(page: CampaignPage, metric: string): ChartSp
     })
   const baseline = findEvaluation(page)?.baseline
   const label = `Baseline (${toWords(baseline?.type ?? '').toLowerCase()})`
-  return {
-    type: 'line',
-    x: X_AXES.round,
-    y: { title: metric, unit: 'number' },
-    series: withPoints([
+  return createLineChart(
+    { title: metric, unit: 'number' },
+    withPoints([
       model,
       { label: 'Best node', style: 7, points: nodes('best') },
       { label: 'Worst node', style: 6, points: nodes('worst') },
       ...createReference(label, readMetric(baseline?.metrics, metric), [model]),
     ]),
-  }
+  )
 }
 
 export function createLossCurve(curve: Curve): ChartSpec {
-  return {
-    type: 'line',
-    x: X_AXES.round,
-    y: { title: 'Loss', unit: 'number' },
-    series: withPoints([
+  return createLineChart(
+    { title: 'Loss', unit: 'number' },
+    withPoints([
       { label: 'Held-out loss', style: 0, points: listMetricPoints(curve, 'loss') },
       { label: 'Training loss', style: 1, points: listPoints(curve, (point) => point.trainingLoss) },
     ]),
-  }
+  )
 }
 
 /** Bars stand side by side, so they are used only if no round is left out between them. */
@@ -50,7 +50,7 @@ function createRoundChart(y: ChartSpec['y'], series: Series[]): ChartSpec {
   const rounds = series[0]?.points.map(({ x }) => x) ?? []
   const first = rounds[0] ?? 0
   if (rounds.length > MAX_BARS || rounds.some((round, index) => round !== first + index))
-    return { type: 'line', x: X_AXES.round, y, series }
+    return createLineChart(y, series)
   return {
     type: 'bar',
     x: X_AXES.round,
@@ -75,27 +75,20 @@ export function createUpdatesChart(curve: Curve): ChartSpec {
 }
 
 export function createNormChart(curve: Curve): ChartSpec {
-  return {
-    type: 'line',
-    x: X_AXES.round,
-    y: { title: 'Norm', unit: 'number' },
-    series: [
-      { label: 'Clipping norm', style: 0, points: listPoints(curve, ({ clipping }) => clipping?.norm) },
-    ],
-  }
+  return createLineChart({ title: 'Norm', unit: 'number' }, [
+    { label: 'Clipping norm', style: 0, points: listPoints(curve, ({ clipping }) => clipping?.norm) },
+  ])
 }
 
 /** An update can be both clipped and capped, so the counts are not stacked. */
 export function createLimitedChart(curve: Curve): ChartSpec {
-  return {
-    type: 'line',
-    x: X_AXES.round,
-    y: { title: 'Updates', unit: 'count' },
-    series: withPoints([
+  return createLineChart(
+    { title: 'Updates', unit: 'count' },
+    withPoints([
       { label: 'Clipped', style: 0, points: listPoints(curve, ({ clipping }) => clipping?.clipped) },
       { label: 'Weight capped', style: 1, points: listPoints(curve, ({ clipping }) => clipping?.capped) },
     ]),
-  }
+  )
 }
 
 export function createBytesChart({ record }: CampaignPage): ChartSpec {

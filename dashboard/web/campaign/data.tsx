@@ -3,17 +3,11 @@ import type { ReactNode } from 'react'
 import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
 import { pluralize } from '#dashboard/display/format.ts'
 import { DataTable } from '../components/data-table.tsx'
-import { Card, Empty, Lines, Message, Notes } from '../components/layout.tsx'
+import { Card, EmptyCard, Lines, Message, Notes } from '../components/layout.tsx'
 import { Reasons } from '../components/reasons.tsx'
 
 export function Data({ data }: { data: FederatedRoundStatus['data'] }): ReactNode {
-  if (!data) {
-    return (
-      <Card title="Skipped rows">
-        <Empty>No node has reported on its data.</Empty>
-      </Card>
-    )
-  }
+  if (!data) return <EmptyCard title="Skipped rows">No node has reported on its data.</EmptyCard>
   const { nodes, rows, samples, skipped, notes = [], droppingNodes } = data
   return (
     <Card

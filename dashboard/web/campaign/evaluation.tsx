@@ -12,7 +12,7 @@ import {
 } from '#dashboard/display/format.ts'
 import { sum } from '#lib/sum.ts'
 import { type Column, DataTable, Scroller } from '../components/data-table.tsx'
-import { Card, Columns, Disclosure, Empty, Lines, Notes } from '../components/layout.tsx'
+import { Card, Columns, Disclosure, EmptyCard, Lines, Notes } from '../components/layout.tsx'
 import { describeCounts } from '../components/reasons.tsx'
 import { type Evaluation, findEvaluation } from './results.ts'
 
@@ -20,13 +20,7 @@ export function EvaluationCards({ page }: { page: CampaignPage }): ReactNode {
   const evaluation = findEvaluation(page)
   const isTraining = page.row.task === 'Training'
   if (!evaluation) {
-    return (
-      !isTraining && (
-        <Card title="Metrics">
-          <Empty>No node has sent its evaluation.</Empty>
-        </Card>
-      )
-    )
+    return !isTraining && <EmptyCard title="Metrics">No node has sent its evaluation.</EmptyCard>
   }
   const point = page.curve.points.find((each) => each.round === evaluation.round)
   const nodes = point

@@ -5,7 +5,7 @@ import type { CampaignPage } from '#dashboard/api.ts'
 import { formatCount, formatNumber, pluralize } from '#dashboard/display/format.ts'
 import { Chart } from '../charts/chart.tsx'
 import { Budgets } from '../components/budgets.tsx'
-import { Card, Columns, Meter, Notes, Stat, Stats } from '../components/layout.tsx'
+import { Card, Columns, Meter, Notes, OutOf, Stat, Stats } from '../components/layout.tsx'
 import { describeCounts } from '../components/reasons.tsx'
 import { createLimitedChart, createNormChart } from './charts.ts'
 
@@ -47,11 +47,7 @@ function Spending({
   delta,
   noiseMultiplier,
 }: GuaranteeStatus): ReactNode {
-  const value = (
-    <>
-      {spentEpsilon} <small>of {epsilon}</small>
-    </>
-  )
+  const value = <OutOf value={spentEpsilon} total={epsilon} />
   const note = (
     <>
       <Meter value={spentEpsilon} total={epsilon} />

@@ -6,7 +6,7 @@ import { formatCount, formatNumber, formatShare, pluralize } from '#dashboard/di
 import { Chart } from '../charts/chart.tsx'
 import { Paged } from '../components/data-table.tsx'
 import { Filter } from '../components/filters.tsx'
-import { Card, Empty, Notes } from '../components/layout.tsx'
+import { Card, Empty, EmptyCard, Notes } from '../components/layout.tsx'
 import { useQuery } from '../data/use-query.ts'
 import { describeZone, NO_ZONE } from '../nodes/use-nodes.ts'
 import { createHistogram, type StatisticsColumn } from './histogram.ts'
@@ -16,11 +16,7 @@ type Result = StatisticsStatus & { omittedGroups?: number | undefined; omittedCo
 export function Statistics({ page: { campaign, record } }: { page: CampaignPage }): ReactNode {
   const result: Result | undefined = campaign?.status?.statistics ?? record?.spec.statistics
   if (result) return <Histograms result={result} />
-  return (
-    <Card title="Histograms">
-      <Empty>There is no result yet.</Empty>
-    </Card>
-  )
+  return <EmptyCard title="Histograms">There is no result yet.</EmptyCard>
 }
 
 function Histograms({ result }: { result: Result }): ReactNode {

@@ -13,7 +13,7 @@ import { Chart, Marker } from '../charts/chart.tsx'
 import { CampaignTable, useSelection } from '../components/campaign-table.tsx'
 import { Scroller } from '../components/data-table.tsx'
 import { Choice } from '../components/filters.tsx'
-import { Card, Empty, Lines, Notes } from '../components/layout.tsx'
+import { Card, Empty, EmptyCard, Lines, Notes } from '../components/layout.tsx'
 import { State } from '../components/state.tsx'
 import { parseCampaignKey, toCampaignKey } from '../data/paths.ts'
 import { useDocument } from '../data/use-document.ts'
@@ -158,13 +158,7 @@ function Matrix({
   table: ComparisonTable
   comparison: Comparison
 }): ReactNode {
-  if (rows.length === 0) {
-    return (
-      <Card title={title}>
-        <Empty>{empty}</Empty>
-      </Card>
-    )
-  }
+  if (rows.length === 0) return <EmptyCard title={title}>{empty}</EmptyCard>
   return (
     <Card title={title} description={description}>
       <Scroller label={title}>

@@ -1,5 +1,6 @@
 // The cards that every object has: its events, conditions and spec.
 import type { ReactNode } from 'react'
+import type { Condition } from '#crds/common/kubernetes.ts'
 import type { EventRow } from '#dashboard/api.ts'
 import { formatCount, pluralize } from '#dashboard/display/format.ts'
 import { DataTable, PlainTable, Scroller } from './data-table.tsx'
@@ -33,14 +34,6 @@ export function Events({ events, omittedEvents }: { events: EventRow[]; omittedE
       <Notes notes={[omittedEvents > 0 && `Not shown: ${pluralize(omittedEvents, 'older event')}.`]} />
     </Card>
   )
-}
-
-interface Condition {
-  type: string
-  status: string
-  reason: string
-  message: string
-  lastTransitionTime: string
 }
 
 export function Details({

@@ -81,6 +81,14 @@ export function Empty({ children }: { children: ReactNode }): ReactNode {
   return <p className="empty">{children}</p>
 }
 
+export function EmptyCard({ title, children }: { title: string; children: ReactNode }): ReactNode {
+  return (
+    <Card title={title}>
+      <Empty>{children}</Empty>
+    </Card>
+  )
+}
+
 /** Says what is left out or uncertain. */
 export function Notes({ notes }: { notes: readonly (string | undefined | false)[] | undefined }): ReactNode {
   return [...new Set(notes)].filter(Boolean).map((note) => (
@@ -115,6 +123,14 @@ export function Message({ children }: { children: ReactNode }): ReactNode {
   return <div className="message">{children}</div>
 }
 
+export function OutOf({ value, total }: { value: ReactNode; total: ReactNode }): ReactNode {
+  return (
+    <>
+      {value} <small>of {total}</small>
+    </>
+  )
+}
+
 interface FractionProps {
   label: string
   value: number | undefined
@@ -125,15 +141,11 @@ interface FractionProps {
 
 export function Fraction({ label, value = 0, total, tone }: FractionProps): ReactNode {
   if (!total) return <Stat label={label} value={NONE} />
-  const text = (
-    <>
-      {formatCount(value)} <small>of {formatCount(total)}</small>
-    </>
-  )
+
   return (
     <Stat
       label={label}
-      value={text}
+      value={<OutOf value={formatCount(value)} total={formatCount(total)} />}
       note={<Meter value={value} total={total} tone={tone ?? (value < total ? 'warn' : 'good')} />}
     />
   )

@@ -4,7 +4,7 @@ import type { Gate, Rollout as RolloutSpec } from '#crds/edge-model/rollout.ts'
 import { formatCount, formatDuration, formatShare, NONE, pluralize } from '#dashboard/display/format.ts'
 import type { Model } from '#insights/snapshot.ts'
 import { PlainTable } from '../components/data-table.tsx'
-import { Card, Empty, Notes } from '../components/layout.tsx'
+import { Card, EmptyCard, Notes } from '../components/layout.tsx'
 import { getTone, State } from '../components/state.tsx'
 import { Age } from '../components/time.tsx'
 
@@ -12,13 +12,12 @@ type Status = Partial<NonNullable<NonNullable<Model['status']>['rollout']>>
 
 export function Rollout({ model: { spec, status } }: { model: Model }): ReactNode {
   const { rollout } = spec
-  if (!rollout) {
+  if (!rollout)
     return (
-      <Card title="Rollout">
-        <Empty>All serving nodes update at once. Set spec.rollout to use steps and gates.</Empty>
-      </Card>
+      <EmptyCard title="Rollout">
+        All serving nodes update at once. Set spec.rollout to use steps and gates.
+      </EmptyCard>
     )
-  }
   const progress: Status = status?.rollout ?? {}
   const ready = status?.conditions?.find(({ type }) => type === 'Ready')
   return (

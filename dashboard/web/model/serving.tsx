@@ -6,7 +6,7 @@ import type { Model } from '#insights/snapshot.ts'
 import { sum } from '#lib/sum.ts'
 import type { Column } from '../components/data-table.tsx'
 import { Filter } from '../components/filters.tsx'
-import { Card, Columns, Empty, Lines, Notes } from '../components/layout.tsx'
+import { Columns, EmptyCard, Lines, Notes } from '../components/layout.tsx'
 import { type Share, ShareBar, State, toShares } from '../components/state.tsx'
 import { NodeTable } from '../nodes/node-table.tsx'
 import type { MaybeDetail } from '../nodes/use-nodes.ts'
@@ -27,13 +27,10 @@ function toVersionShares({ versions }: ModelNodePage, { status }: Model): Share[
 export function Serving({ model, nodes }: { model: Model; nodes: MaybeDetail<ModelNodePage> }): ReactNode {
   const { agents, unlistedAgents = {}, personalization } = model.status ?? {}
   const { data } = nodes
-  if (!model.spec.serving && !data?.nodes) {
+  if (!model.spec.serving && !data?.nodes)
     return (
-      <Card title="Serving nodes">
-        <Empty>This model is not served. Set spec.serving to serve it.</Empty>
-      </Card>
+      <EmptyCard title="Serving nodes">This model is not served. Set spec.serving to serve it.</EmptyCard>
     )
-  }
   const versions = data?.versions.map(({ version }) => String(version)) ?? []
   return (
     <NodeTable

@@ -11,7 +11,7 @@ import { CompareButton } from '../components/compare-button.tsx'
 import { type Column, DataTable } from '../components/data-table.tsx'
 import { Filter, matchesSearch, Search } from '../components/filters.tsx'
 import { Findings } from '../components/findings.tsx'
-import { Card, Columns, Lines, Stat, Stats } from '../components/layout.tsx'
+import { Card, Columns, Lines, OutOf, Stat, Stats } from '../components/layout.tsx'
 import { Alarm, getTone, State } from '../components/state.tsx'
 import { toPath } from '../data/paths.ts'
 import { useDocument } from '../data/use-document.ts'
@@ -124,15 +124,7 @@ function Totals({ page: { findings, campaigns, models, profiles } }: { page: Ove
       />
       <Stat
         label="Ready nodes"
-        value={
-          matched === 0 ? (
-            NONE
-          ) : (
-            <>
-              {formatCount(ready)} <small>of {formatCount(matched)}</small>
-            </>
-          )
-        }
+        value={matched === 0 ? NONE : <OutOf value={formatCount(ready)} total={formatCount(matched)} />}
         note={profiles.length > 1 && 'Counted once per profile'}
       />
     </Stats>
