@@ -23,6 +23,7 @@ import {
   explainUnreported,
   listFromStatistics,
 } from './trainer.ts'
+import { sortKeys } from '#lib/sorted-json.ts'
 
 type Values = Record<string, number>
 
@@ -262,8 +263,4 @@ function computeBaseline(
     found.pooled,
   )
   return Object.keys(values).length === 0 ? {} : { baseline: { type: found.type, metrics: sortKeys(values) } }
-}
-
-function sortKeys(values: Readonly<Values>): Values {
-  return Object.fromEntries(Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1)))
 }

@@ -16,6 +16,7 @@ import {
   getIssueTime,
   type ServerCertificates,
 } from './certificates.ts'
+import { toSortedJson } from '#lib/sorted-json.ts'
 
 export const HUB_TLS_SECRET = 'tributary-hub-tls'
 export const SIGNING_SECRET = 'tributary-signing-key'
@@ -131,18 +132,13 @@ async function ensureConfigMap(
   data: Record<string, string>,
 ): Promise<void> {
   const existing = await client.get(configMaps, { namespace, name })
-  if (existing && JSON.stringify(sortEntries(existing.data ?? {})) === JSON.stringify(sortEntries(data)))
-    return
+  if (existing && toSortedJson(existing.data ?? {}) === toSortedJson(data)) return
   await client.apply(configMaps, {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name, namespace, ownerReferences },
     data,
   })
-}
-
-function sortEntries(data: Record<string, string>): [string, string][] {
-  return Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
 function readSecretEntry(secret: Secret, key: string): string {

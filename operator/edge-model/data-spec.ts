@@ -7,6 +7,7 @@ import type { PlannedData } from '#training/data/data.ts'
 import { listNewerSettings } from '#training/data/newer-settings.ts'
 import { listUnsupportedSourceFields } from './source.ts'
 import type { Observation } from './types.ts'
+import { sortKeys } from '#lib/sorted-json.ts'
 
 type Input = NonNullable<EdgeModelSpec['inputs']>[number]
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
@@ -44,6 +45,7 @@ function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct }: Out
 }
 
 function toPlannedInput({ columns = [], window, image, audio }: Input): PlannedData {
+  // The API server and a manifest file order keys differently.
   if (image) return { image: sortKeys(image) }
   if (audio) return { audio: sortKeys(audio) }
   return {
@@ -59,11 +61,6 @@ function toPlannedInput({ columns = [], window, image, audio }: Input): PlannedD
     })),
     ...(window && { window: { rows: window.rows, order: window.order } }),
   }
-}
-
-/** The API server and a manifest file order keys differently. */
-function sortKeys<Settings extends object>(settings: Settings): Settings {
-  return Object.fromEntries(Object.entries(settings).sort(([a], [b]) => (a < b ? -1 : 1))) as Settings
 }
 
 function toSubstitute({ type, fixed }: NonNullable<NonNullable<Input['columns']>[number]['missing']>) {

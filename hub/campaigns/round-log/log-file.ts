@@ -11,6 +11,7 @@ import { tryParseJson } from '#lib/attempt.ts'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
 import { fsyncPath } from '#lib/files/durable.ts'
 import { describeNewerFormat } from '#lib/files/format-version.ts'
+import { findFirst } from '#lib/binary-search.ts'
 
 const FORMAT_VERSION = 1
 const Header = z.object({ formatVersion: z.int() })
@@ -71,7 +72,7 @@ export class RoundLogFile {
 
   /** Returns up to `limit` rounds with a number above `afterRound`, oldest first. */
   async read(afterRound: number, limit: number): Promise<LoggedRound[]> {
-    const first = this.#findFirstAfter(afterRound)
+    const first = findFirst(this.#lines, ({ round }) => round > afterRound)
     const lines = this.#lines.slice(first, first + limit)
     const [offset, length] = [lines[0]?.start ?? 0, (lines.at(-1)?.end ?? 0) - (lines[0]?.start ?? 0)]
     if (length === 0) return []
@@ -100,16 +101,6 @@ export class RoundLogFile {
     this.#lines.push({ round: round.round, start: this.#size, end: this.#size + bytes })
     this.#size += bytes
     this.#last = round
-  }
-
-  #findFirstAfter(round: number): number {
-    let [low, high] = [0, this.#lines.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((this.#lines[middle]?.round ?? 0) > round) high = middle
-      else low = middle + 1
-    }
-    return low
   }
 }
 

@@ -1,6 +1,7 @@
 // The twins of one namespace, readable in the order of their IDs and in the order of their changes. Writes take
 // amortized constant time, and memory is linear in the number of twins, however often they change.
 import { type Twin, type TwinChange, type TwinChanges, type TwinKey, toTwinId } from './twin.ts'
+import { findFirst } from '#lib/binary-search.ts'
 
 /** A reader that misses more removals than this starts over. */
 export const MAX_REMOVALS = 10_000
@@ -103,15 +104,4 @@ export class TwinFeed {
     for (const entry of this.#byId) entry.isListed = 'twin' in entry.change
     this.#byId = this.#byId.filter(({ isListed }) => isListed)
   }
-}
-
-/** Binary search. Returns the length if no item matches. */
-function findFirst<Item>(items: readonly Item[], matches: (item: Item) => boolean): number {
-  let [low, high] = [0, items.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (matches(items[middle] as Item)) high = middle
-    else low = middle + 1
-  }
-  return low
 }

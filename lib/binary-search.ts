@@ -1,0 +1,10 @@
+/** Returns the index of the first match, or the length if there is none. All items after a match must match too. */
+export function findFirst<Item>(items: readonly Item[], matches: (item: Item) => boolean): number {
+  let [low, high] = [0, items.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (matches(items[middle] as Item)) high = middle
+    else low = middle + 1
+  }
+  return low
+}
