@@ -2,7 +2,6 @@
 import type { Registry } from 'prom-client'
 import type { Clock } from '#lib/clock.ts'
 import { DEFAULT_RECORD_LIMIT, startRecordKeeper } from './campaign-record/controller.ts'
-import type { Recorder } from './campaign-record/recorder.ts'
 import { listCaches } from './runtime/caches.ts'
 import type { Caches } from './runtime/caches.ts'
 import type { CollectorPodSettings } from './device-profile/daemon-set.ts'
@@ -20,11 +19,9 @@ import type { KubeClient } from './kube/api.ts'
 import { runController } from './kube/controller.ts'
 import type { Controller, ReconcileResult } from './kube/controller.ts'
 import { createEventRecorder } from './kube/events.ts'
-import type { EventRecorder } from './kube/events.ts'
 import type { Leadership } from './kube/lease.ts'
 import type { KubeMetrics } from './kube/metrics.ts'
-import { createWorkQueue } from './kube/queue.ts'
-import type { WorkQueue } from './kube/queue.ts'
+import { WorkQueue } from './kube/queue.ts'
 import { pods } from './kube/resources.ts'
 import { privacyBudgetReconciler } from './privacy-budget/reconciler.ts'
 import { wakeOnBudgets } from './privacy-budget/wake.ts'
@@ -75,24 +72,8 @@ function startController(
   name: string,
   reconcile: (key: Key) => Promise<ReconcileResult>,
 ): RunningController {
-  const queue = createWorkQueue({ backOffMaxMs: MAX_BACKOFF_MS, ...options, maxCooldownMs: MAX_COOLDOWN_MS })
+  const queue = new WorkQueue({ backOffMaxMs: MAX_BACKOFF_MS, ...options, maxCooldownMs: MAX_COOLDOWN_MS })
   return { queue, controller: runController({ ...options, name, queue, reconcile, concurrency: 4 }) }
-}
-
-function startRecording(
-  options: OperatorOptions & { events: EventRecorder },
-  { campaigns, models }: Caches,
-): { recorder: Recorder; stop: () => Promise<void> } {
-  const limit = options.recordLimit ?? DEFAULT_RECORD_LIMIT
-  const keeper = startRecordKeeper({ ...options, campaigns, models, limit })
-  const { queue, controller } = startController(options, 'campaignrecord', keeper.reconcile)
-  keeper.feed(queue)
-  return {
-    recorder: keeper.recorder,
-    stop: async () => {
-      await Promise.all([controller.stop(), keeper.stop()])
-    },
-  }
 }
 
 function buildSources(options: OperatorOptions, caches: Caches, deleted: DeletedCampaigns): Caches & Sources {
@@ -123,7 +104,12 @@ export async function startControllers(
   const events = createEventRecorder({ ...options, client, controller: 'tributary.dev/operator' })
   const deleted = new DeletedCampaigns(client, options.installation)
   const sources = buildSources({ ...options, client }, caches, deleted)
-  const { recorder, ...recording } = startRecording({ ...options, client, events }, caches)
+  const limit = options.recordLimit ?? DEFAULT_RECORD_LIMIT
+  const recorded = { campaigns: caches.campaigns, models: caches.models }
+  const keeper = startRecordKeeper({ ...options, ...recorded, client, events, limit })
+  const records = startController(options, 'campaignrecord', keeper.reconcile)
+  keeper.feed(records.queue)
+  const { recorder } = keeper
   const beforeDeletion = recorder.beforeDeletion.bind(recorder)
   const beforeDrop = recorder.beforeOrphanDeletion.bind(recorder)
   const context = { client, hub: options.hub, pods: options.podSettings, deleted, beforeDeletion }
@@ -161,8 +147,8 @@ export async function startControllers(
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe()
       stopping.abort()
-      const controllers = [campaigns, models, profiles, budgets, orphans].map(({ controller }) => controller)
-      await Promise.all([...controllers, recording].map((each) => each.stop()))
+      const running = [campaigns, models, profiles, budgets, orphans, records]
+      await Promise.all([...running.map(({ controller }) => controller.stop()), keeper.stop()])
       await events.flush()
       await watching
     },

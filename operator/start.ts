@@ -1,6 +1,5 @@
 // Starts the operator. Keys and certificates come first, because the hub's pod waits for them.
 import { hostname } from 'node:os'
-import type { Registry } from 'prom-client'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { tokenFromFile } from '#federation/wire/token.ts'
 import { type RunningApi, startApi } from './api/start.ts'
@@ -20,25 +19,16 @@ import { diagnoseHub } from './runtime/system-pods.ts'
 import { createKubeClient } from './kube/client.ts'
 import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import { getErrorMessage } from '#lib/errors.ts'
-import type { Clock } from '#lib/clock.ts'
 import { loadKubeConfig } from './kube/kube-config.ts'
-import { startLeaderElection } from './kube/lease.ts'
+import { LeaderElection } from './kube/lease.ts'
 import { createKubeMetrics } from './kube/metrics.ts'
 import { deployments } from './kube/resources.ts'
-import type { Logger, OwnerReference, Random } from './kube/types.ts'
 import { registerObjectMetrics } from './metrics/object-metrics.ts'
 import { listCaches, startCaches } from './runtime/caches.ts'
 import type { Caches, OperatorCaches } from './runtime/caches.ts'
 import { startControllers } from './controllers.ts'
 import type { OperatorOptions } from './controllers.ts'
 import type { OperatorEnvironment } from './settings.ts'
-
-interface ProcessDependencies {
-  clock: Clock
-  random: Random
-  log: Logger
-  registry: Registry
-}
 
 export interface RunningOperator {
   /** Resolves with the reason when leadership is lost. Writes have stopped by then, and the process should exit. */
@@ -48,7 +38,7 @@ export interface RunningOperator {
 
 export async function startOperator(
   environment: OperatorEnvironment,
-  process: ProcessDependencies,
+  process: Pick<OperatorOptions, 'clock' | 'random' | 'log' | 'registry'>,
 ): Promise<RunningOperator> {
   const { clock, log, random, registry } = process
   const metrics = createKubeMetrics(registry)
@@ -81,13 +71,10 @@ export async function startOperator(
   }
   const hub = createControlClient({ ...connection, random, onStreamError }, () => clock.now())
   const options: OperatorOptions = {
+    ...process,
     client,
     hub,
-    clock,
-    random,
-    log,
     metrics,
-    registry,
     instance: environment.POD_NAME,
     installation: { namespace, ownerReferences },
     podSettings: podSettings(environment, trust.hubAuthority),
@@ -103,7 +90,7 @@ export async function startOperator(
     createdAt: trust.hubAuthorityCreatedAt,
   })
   known.caches = watches.caches
-  return runElection(options, watches, { environment, ownerReferences, api })
+  return runElection(environment, options, watches, api)
 }
 
 async function startApiIfEnabled(
@@ -120,18 +107,13 @@ async function startApiIfEnabled(
   return startApi({ client, clock, log, namespace, pod, port, certificates, hub, getCaches, collector })
 }
 
-interface ElectionContext {
-  environment: OperatorEnvironment
-  ownerReferences: OwnerReference[]
-  api: RunningApi | undefined
-}
-
 async function runElection(
+  environment: OperatorEnvironment,
   options: OperatorOptions,
   watches: OperatorCaches,
-  { environment, ownerReferences, api }: ElectionContext,
+  api: RunningApi | undefined,
 ): Promise<RunningOperator> {
-  const { client, clock, random, log, metrics, registry } = options
+  const { client, clock, registry } = options
   const synced = () =>
     listCaches(watches.caches).every((cache) => cache.synced) ? undefined : 'caches have not synced'
   const health = await startHealthServer({
@@ -141,19 +123,15 @@ async function runElection(
   })
   const lost = Promise.withResolvers<string>()
   let leading: Promise<{ stop: () => Promise<void> }> | undefined
-  const election = startLeaderElection({
-    client,
-    clock,
-    random,
-    log,
-    metrics,
+  const election = new LeaderElection({
+    ...options,
     lease: { namespace: environment.POD_NAMESPACE, name: 'tributary-operator' },
     timing: {
       leaseDurationMs: environment.TRIBUTARY_LEASE_DURATION_SECONDS * 1000,
       renewDeadlineMs: environment.TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS * 1000,
       retryPeriodMs: environment.TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS * 1000,
     },
-    ownerReferences,
+    ownerReferences: options.installation.ownerReferences,
     identity: `${environment.POD_NAME}_${hostname()}_${clock.now()}`,
     onStarted: (leadership) => {
       leading = startControllers(options, watches.caches, leadership)

@@ -33,10 +33,6 @@ describe('unsupported features of the in-memory API server', () => {
     },
     { name: 'apply without force', attempt: () => client.apply(configMaps, map, { force: false }) },
     { name: 'replace without', attempt: () => client.replace(configMaps, map) },
-    {
-      name: 'propagationPolicy Orphan',
-      attempt: () => client.delete(configMaps, map.metadata, { propagationPolicy: 'Orphan' }),
-    },
     { name: 'token review', attempt: () => client.reviewToken('token', []) },
     { name: 'token issuer discovery', attempt: () => client.getTokenIssuer() },
   ])('throws an error that names the feature: $name', async ({ name, attempt }) => {

@@ -11,7 +11,7 @@ import type { Clock } from '#lib/clock.ts'
 import { hasSameOwners } from './fields.ts'
 import type { Fields, Owned } from './fields.ts'
 import { History } from './history.ts'
-import { alreadyExists, conflict, invalid, notFound, unsupported } from './errors.ts'
+import { alreadyExists, conflict, invalid, notFound } from './errors.ts'
 
 type Type = ResourceType<KubeObject>
 
@@ -90,8 +90,7 @@ export class ObjectStore {
 
   /** Returns false if the object does not exist or has a different UID. */
   delete(type: Type, ref: ObjectRef, options: DeleteOptions): boolean {
-    const { uid, resourceVersion, propagationPolicy = 'Background' } = options
-    if (propagationPolicy !== 'Background') throw unsupported(`propagationPolicy ${propagationPolicy}`)
+    const { uid, resourceVersion } = options
     const entry = this.#entries.get(objectPath(type, ref))
     if (!entry || (uid !== undefined && uid !== entry.object.metadata.uid)) return false
     this.#find(type, { ...ref, resourceVersion })

@@ -5,11 +5,10 @@ import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubResult } from '../hub-client/hub-result.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
-import type { ReadonlyCache } from '#operator/kube/cache.ts'
-import type { DaemonSet, Node, Pod } from '#operator/kube/resources.ts'
+import type { DaemonSet } from '#operator/kube/resources.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
 import type { DeviceProfile, NodeView, PodView } from '../runtime/types.ts'
-import type { DeviceProfileResource } from '../runtime/custom-resources.ts'
+import type { Caches } from '../runtime/caches.ts'
 import { toNodeViews, toObserved, toPodView } from '../runtime/views.ts'
 import { type Models, needsCollectors } from './collector-config.ts'
 import { isCollectorOf } from './collector-pods.ts'
@@ -17,12 +16,7 @@ import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectorPodSettings } from './daemon-set.ts'
 import { listProtectedDatasets, type PrivacySources } from './privacy.ts'
 
-export interface Sources extends PrivacySources {
-  profiles: ReadonlyCache<DeviceProfileResource>
-  nodes: ReadonlyCache<Node>
-  /** Includes collector pods that are not running. */
-  pods: ReadonlyCache<Pod>
-  daemonSets: ReadonlyCache<DaemonSet>
+export interface Sources extends PrivacySources, Pick<Caches, 'profiles' | 'nodes' | 'pods' | 'daemonSets'> {
   hub: Pick<HubClient, 'readCollection' | 'applyTwinPlan'>
   now: () => number
 }

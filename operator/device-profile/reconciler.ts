@@ -45,7 +45,7 @@ export function deviceProfileReconciler(
         return
       }
       const { name, uid } = action
-      await client.delete(daemonSets, { namespace, name }, { uid, propagationPolicy: 'Background' })
+      await client.delete(daemonSets, { namespace, name }, { uid })
     },
   }
 }

@@ -3,21 +3,15 @@ import { REASON_ANNOTATION } from '#crds/common/names.ts'
 import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
-import type { ReadonlyCache } from '#operator/kube/cache.ts'
-import type { Node, Pod } from '#operator/kube/resources.ts'
+import type { Caches } from '../runtime/caches.ts'
 import { indexAgentPods } from '../runtime/system-pods.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
-import type { EdgeModelResource, FederatedRoundResource } from '../runtime/custom-resources.ts'
 import { hasEnded, toNodeViews, toObserved } from '../runtime/views.ts'
 import type { EdgeModel } from '../runtime/types.ts'
 import type { CampaignView, Observation } from './types.ts'
 import { hasNameConflict } from './name-conflict.ts'
 
-export interface Sources {
-  models: ReadonlyCache<EdgeModelResource>
-  campaigns: ReadonlyCache<FederatedRoundResource>
-  nodes: ReadonlyCache<Node>
-  ownPods: ReadonlyCache<Pod>
+export interface Sources extends Pick<Caches, 'models' | 'campaigns' | 'nodes' | 'ownPods'> {
   hub: HubClient
   /** The agents' memory limit. Default: that of the chart. */
   agentLimitBytes?: number | undefined

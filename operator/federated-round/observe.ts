@@ -5,18 +5,14 @@ import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { DEFAULT_ANOMALY_QUANTILE } from '#federation/metrics/settings.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
-import type { ReadonlyCache } from '#operator/kube/cache.ts'
+import type { Caches } from '../runtime/caches.ts'
 import type { Selection } from '#operator/kube/api.ts'
-import type { Node, Pod } from '#operator/kube/resources.ts'
+import type { Pod } from '#operator/kube/resources.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
-import type {
-  DeviceProfileResource,
-  EdgeModelResource,
-  FederatedRoundResource,
-} from '../runtime/custom-resources.ts'
+import type { EdgeModelResource } from '../runtime/custom-resources.ts'
 import {
   toDataProfile,
   toEdgeControllerView,
@@ -34,12 +30,8 @@ import type { ModelView, Observation } from './types.ts'
 import { getModelDataConfig, getSurveyShape } from './training-pod/dataset-config.ts'
 import { identifyCampaign, parseRecord } from './restore/record.ts'
 
-export interface Sources extends BudgetSources {
-  campaigns: ReadonlyCache<FederatedRoundResource>
-  models: ReadonlyCache<EdgeModelResource>
-  profiles: ReadonlyCache<DeviceProfileResource>
-  nodes: ReadonlyCache<Node>
-  pods: ReadonlyCache<Pod>
+export interface Sources
+  extends BudgetSources, Pick<Caches, 'campaigns' | 'models' | 'profiles' | 'nodes' | 'pods'> {
   /** Lists pods directly from the API server, bypassing the cache. */
   listPods: (selection: Selection) => Promise<Pod[]>
   hub: HubClient

@@ -169,11 +169,24 @@ function buildTrainingPlan(observed: Observation): TrainingPlan {
 
 /** Converts the spec to the compiler's training configuration, which has the same defaults. */
 export function buildTrainingConfig(spec: FederatedRoundSpec, revision?: number): object {
-  const { training, aggregation } = spec
-  const loss = training?.loss && flattenUnion(training.loss)
+  const training = spec.training ?? DEFAULT_TRAINING
+  const { optimizer, batchSize, threads, gradientClipping, output, frozenParameters } = training
+  const { classWeights = 'Equal' } = training
+  const memoryLimit = parseQuantity(training.memoryLimit)
   return {
-    loss,
-    ...buildStepConfig(training ?? DEFAULT_TRAINING, aggregation),
+    loss: spec.training?.loss && flattenUnion(spec.training.loss),
+    optimizer: flattenUnion(optimizer),
+    batchSize,
+    // Omitted for one thread, so that the plan stays identical to that of older releases.
+    ...(threads > 1 && { threads }),
+    objective: getLocalObjective(readStrategyConfiguration(flattenUnion(spec.aggregation.strategy))),
+    ...(classWeights !== 'Equal' && { classWeights }),
+    ...(gradientClipping && { gradientClipping }),
+    ...(output !== undefined && { output }),
+    ...(frozenParameters && { frozen: frozenParameters }),
+    ...(training.adapters && { adapters: { ...training.adapters, seed: training.seed } }),
+    ...(training.device && { device: training.device }),
+    ...(memoryLimit !== undefined && { memoryLimitBytes: Math.max(1, Math.floor(memoryLimit)) }),
     ...buildDpSgdConfig(spec, revision),
   }
 }
@@ -182,27 +195,4 @@ function buildDpSgdConfig(spec: FederatedRoundSpec, revision: number | undefined
   const guarantee = resolveProtection(spec, revision)?.guarantee
   if (guarantee?.type !== 'Rows') return {}
   return { privacy: { clippingNorm: guarantee.maximumNorm, noiseMultiplier: guarantee.noiseMultiplier } }
-}
-
-function buildStepConfig(
-  training: typeof DEFAULT_TRAINING,
-  aggregation: FederatedRoundSpec['aggregation'],
-): object {
-  const { optimizer, batchSize, threads, gradientClipping, output, frozenParameters } = training
-  const { classWeights = 'Equal' } = training
-  const memoryLimit = parseQuantity(training.memoryLimit)
-  return {
-    optimizer: flattenUnion(optimizer),
-    batchSize,
-    // Omitted for one thread, so that the plan stays identical to that of older releases.
-    ...(threads > 1 && { threads }),
-    objective: getLocalObjective(readStrategyConfiguration(flattenUnion(aggregation.strategy))),
-    ...(classWeights !== 'Equal' && { classWeights }),
-    ...(gradientClipping && { gradientClipping }),
-    ...(output !== undefined && { output }),
-    ...(frozenParameters && { frozen: frozenParameters }),
-    ...(training.adapters && { adapters: { ...training.adapters, seed: training.seed } }),
-    ...(training.device && { device: training.device }),
-    ...(memoryLimit !== undefined && { memoryLimitBytes: Math.max(1, Math.floor(memoryLimit)) }),
-  }
 }

@@ -17,6 +17,7 @@ import type {
   ModelVersion,
   PlanningState,
   PublishRequest,
+  RoundsPage,
   TwinPlan,
 } from '#federation/wire/generated/tributary.ts'
 import { HubRpc, type CallOptions } from './rpc.ts'
@@ -33,7 +34,7 @@ export interface HubClient {
   applyModel(plan: ModelPlan): Promise<void>
   getModel(uid: string): Promise<ModelState>
   deleteModel(uid: string): Promise<void>
-  /** Reports that the model's EdgeModel no longer exists. */
+  /** Reports that the model's EdgeModel no longer exists. An older hub ignores this, and the model stays on the nodes. */
   orphanModel(uid: string): Promise<void>
   /** No-op if the hub already has this plan. */
   applyCampaign(plan: CampaignPlan): Promise<void>
@@ -89,7 +90,7 @@ export function createControlClient(options: HubClientOptions, now: () => number
       states.forget(uid)
     },
     orphanModel: async (uid) => {
-      await rpc.orphanModel(uid)
+      await rpc.callIfSupported((hub, ...rest) => hub.orphanModel({ uid }, ...rest))
       states.forget(uid)
     },
     applyCampaign: (plan) => apply(plan.uid, { $case: 'campaign', value: plan }),
@@ -105,32 +106,32 @@ export function createControlClient(options: HubClientOptions, now: () => number
       return campaign?.completion
     },
     readRounds: async (uid, afterRound) => {
-      const { rounds } = await rpc.readRounds({ uid, afterRound })
-      return rounds.map((json) => LoggedRound.parse(JSON.parse(json)))
+      const page = await rpc.callIfSupported<RoundsPage>((hub, ...rest) =>
+        hub.readRounds({ uid, afterRound }, ...rest),
+      )
+      return (page?.rounds ?? []).map((json) => LoggedRound.parse(JSON.parse(json)))
     },
     deleteCampaign: async (uid, deletion) => {
       await rpc.call((hub, ...rest) => hub.deleteCampaign({ uid, ...deletion }, ...rest))
       states.forget(uid)
     },
     publishVersion: (request) => rpc.call((hub, ...rest) => hub.publishVersion(request, ...rest)),
-    readCollection: (request) => rpc.readCollection(request),
-    applyTwinPlan: (plan) => rpc.applyTwinPlan(plan),
-    watch: (listener, signal) => watchWithRetry(reconnect, { listener, signal, options }),
+    readCollection: (request) => rpc.callIfSupported((hub, ...rest) => hub.readCollection(request, ...rest)),
+    applyTwinPlan: async (plan) => {
+      await rpc.callIfSupported((hub, ...rest) => hub.applyTwinPlan(plan, ...rest))
+    },
+    watch: (listener, signal) => watchWithRetry(reconnect, listener, signal, options),
     close: () => {
       client.close()
     },
   }
 }
 
-interface WatchContext {
-  listener: HubListener
-  signal: AbortSignal
-  options: HubClientOptions
-}
-
 async function watchWithRetry(
   reconnect: () => ControlClient,
-  { listener, signal, options }: WatchContext,
+  listener: HubListener,
+  signal: AbortSignal,
+  options: HubClientOptions,
 ): Promise<void> {
   const backoff = new Backoff(options.random)
   let wasDisconnected = false

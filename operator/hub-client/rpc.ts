@@ -4,15 +4,10 @@ import { type ClientUnaryCall, Metadata, type ServiceError, status as Code } fro
 import {
   Change_Kind as Kind,
   StateChanges,
-  type CollectionRequest,
-  type CollectionState,
   type ControlClient,
   type Plan,
   type PlanTaken,
-  type RoundsPage,
-  type RoundsRequest,
   type StateRequest,
-  type TwinPlan,
 } from '#federation/wire/generated/tributary.ts'
 import { joinPieces, splitIntoPieces } from '#federation/wire/pieces.ts'
 import { isCertificateError } from '#federation/wire/tls-hint.ts'
@@ -73,33 +68,11 @@ export class HubRpc {
     )
   }
 
-  readCollection(request: CollectionRequest): Promise<CollectionState | undefined> {
-    return withFallback<CollectionState | undefined>(
-      () => this.call((client, ...rest) => client.readCollection(request, ...rest)),
+  /** Like `call`, but returns undefined if the hub's release lacks the RPC. */
+  callIfSupported<Response>(send: Send<Response>): Promise<Response | undefined> {
+    return withFallback<Response | undefined>(
+      () => this.call(send),
       () => Promise.resolve(undefined),
-    )
-  }
-
-  async applyTwinPlan(plan: TwinPlan): Promise<void> {
-    await withFallback<unknown>(
-      () => this.call((client, ...rest) => client.applyTwinPlan(plan, ...rest)),
-      () => Promise.resolve(),
-    )
-  }
-
-  /** An older hub lacks this RPC, and has no round log. */
-  readRounds(request: RoundsRequest): Promise<RoundsPage> {
-    return withFallback(
-      () => this.call<RoundsPage>((client, ...rest) => client.readRounds(request, ...rest)),
-      () => Promise.resolve({ rounds: [] }),
-    )
-  }
-
-  /** An older hub lacks this RPC. The call then does nothing, and the model stays on the nodes. */
-  async orphanModel(uid: string): Promise<void> {
-    await withFallback<unknown>(
-      () => this.call((client, ...rest) => client.orphanModel({ uid }, ...rest)),
-      () => Promise.resolve(),
     )
   }
 

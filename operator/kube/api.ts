@@ -41,7 +41,6 @@ export interface ApplyOptions {
 export interface DeleteOptions {
   uid?: string | undefined
   resourceVersion?: string | undefined
-  propagationPolicy?: 'Background' | 'Foreground' | 'Orphan' | undefined
   gracePeriodSeconds?: number | undefined
 }
 

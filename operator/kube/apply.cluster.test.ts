@@ -131,15 +131,6 @@ describe('idempotent writes', () => {
     expect(await ensure(aDeployment('web:1', { a: '1' }))).toBe('unchanged')
   })
 
-  it('compares only digests if the observed object was trimmed', async () => {
-    await ensureObject(cluster.client, things, { desired: aThing(1), observed: undefined })
-    const full = await thing()
-    const observed: Thing = { apiVersion: 'test.dev/v1', kind: 'Thing', metadata: full!.metadata }
-    const same = { desired: aThing(1), observed, compare: 'digest' } as const
-    expect(await ensureObject(cluster.client, things, same)).toBe('unchanged')
-    expect(await ensureObject(cluster.client, things, { ...same, desired: aThing(2) })).toBe('updated')
-  })
-
   it('does not rewrite an unchanged Secret', async () => {
     const metadata = { name: 'key', namespace }
     const desired = { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data: { k: 'c2VjcmV0' } }

@@ -16,26 +16,24 @@ export type Outcome = 'created' | 'updated' | 'unchanged'
 export interface EnsureOptions<T extends KubeObject> {
   desired: Applied<T>
   observed: T | undefined
-  /** Use `digest` if a cache trimmed `observed`. That mode detects changes to `desired`, but not drift. */
-  compare?: 'fields' | 'digest' | undefined
 }
 
 /** Writes `desired` with server-side apply, unless `observed` already matches. */
 export async function ensureObject<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
-  { desired, observed, compare = 'fields' }: EnsureOptions<T>,
+  { desired, observed }: EnsureOptions<T>,
 ): Promise<Outcome> {
   const annotated = withDigest(desired)
-  if (observed && isUpToDate(annotated, observed, compare)) return 'unchanged'
+  if (observed && isUpToDate(annotated, observed)) return 'unchanged'
   await client.apply(type, annotated)
   return observed ? 'updated' : 'created'
 }
 
-function isUpToDate(annotated: KubeObject, observed: KubeObject, compare: 'fields' | 'digest'): boolean {
+function isUpToDate(annotated: KubeObject, observed: KubeObject): boolean {
   const expected = annotated.metadata.annotations?.[APPLIED_ANNOTATION]
   if (observed.metadata.annotations?.[APPLIED_ANNOTATION] !== expected) return false
-  return compare === 'digest' || findDifference(annotated, observed) === undefined
+  return findDifference(annotated, observed) === undefined
 }
 
 function withDigest<T extends KubeObject>(desired: Applied<T>): Applied<T> {

@@ -61,22 +61,7 @@ type Request = Omit<TransportRequest, 'timeoutMs'>
 
 function buildClient(context: Context): KubeClient {
   return {
-    ...createReadMethods(context),
-    ...createWriteMethods(context),
-    guardedBy: (guard) => buildClient({ ...context, guard }),
-    withTimeout: (timeoutMs) => buildClient({ ...context, timeoutMs }),
-    close: () => {
-      context.transport.close()
-    },
-  }
-}
-
-function createReadMethods(
-  context: Context,
-): Pick<KubeClient, 'get' | 'list' | 'listAll' | 'watch' | 'getTokenIssuer' | 'reviewToken'> {
-  return {
-    get: (type, ref) =>
-      absentAsUndefined(read(context, type, { method: 'GET', path: objectPath(type, ref) })),
+    get: (type, ref) => getObject(context, type, ref),
     list: (type, options) => listPage(context, type, options ?? {}),
     listAll: (type, options) => listAll(context, type, options ?? {}),
     watch: (type, options) =>
@@ -95,13 +80,6 @@ function createReadMethods(
       }),
     getTokenIssuer: () => getTokenIssuer(context),
     reviewToken: (token, audiences) => reviewToken(context, token, audiences),
-  }
-}
-
-function createWriteMethods(
-  context: Context,
-): Pick<KubeClient, 'create' | 'replace' | 'apply' | 'applyStatus' | 'mergePatch' | 'delete'> {
-  return {
     create: (type, object) => {
       const path = withQuery(collectionPath(type, object.metadata.namespace), { fieldManager: FIELD_MANAGER })
       return write(context, 'create', type, { method: 'POST', path, body: json(object) })
@@ -119,6 +97,11 @@ function createWriteMethods(
       return write(context, 'patch', type, { method: 'PATCH', path, body })
     },
     delete: (type, ref, options) => deleteObject(context, type, ref, options ?? {}),
+    guardedBy: (guard) => buildClient({ ...context, guard }),
+    withTimeout: (timeoutMs) => buildClient({ ...context, timeoutMs }),
+    close: () => {
+      context.transport.close()
+    },
   }
 }
 
@@ -153,6 +136,20 @@ function isApplyUidMismatch({ status, message }: ApiError): boolean {
 
 function asConflict({ message, cause }: ApiError): ApiError {
   return new ApiError({ status: 409, reason: 'Conflict', message, cause })
+}
+
+async function getObject<T extends KubeObject>(
+  context: Context,
+  type: ResourceType<T>,
+  ref: ObjectRef,
+): Promise<T | undefined> {
+  const request = { method: 'GET', path: objectPath(type, ref) }
+  try {
+    return (await withMetrics(context, 'get', type.plural, () => requestJson(context, request))) as T
+  } catch (error) {
+    if (error instanceof ApiError && error.isNotFound) return undefined
+    throw error
+  }
 }
 
 async function listPage<T extends KubeObject>(
@@ -201,13 +198,13 @@ async function deleteObject(
   ref: ObjectRef,
   options: DeleteOptions,
 ): Promise<boolean> {
-  const { uid, resourceVersion, propagationPolicy, gracePeriodSeconds } = options
+  const { uid, resourceVersion, gracePeriodSeconds } = options
   const preconditions = (uid ?? resourceVersion) ? { uid, resourceVersion } : undefined
   const value = {
     apiVersion: 'v1',
     kind: 'DeleteOptions',
     preconditions,
-    propagationPolicy: propagationPolicy ?? 'Background',
+    propagationPolicy: 'Background',
     gracePeriodSeconds,
   }
   try {
@@ -243,10 +240,6 @@ async function getTokenIssuer(context: Context): Promise<TokenIssuer> {
   return { issuer, keySet: { keys } }
 }
 
-function read<T extends KubeObject>(context: Context, type: ResourceType<T>, request: Request): Promise<T> {
-  return withMetrics(context, 'get', type.plural, () => requestJson(context, request)) as Promise<T>
-}
-
 async function write<T extends KubeObject>(
   context: Context,
   verb: string,
@@ -275,15 +268,6 @@ async function withMetrics<T>(
   } catch (error) {
     const code = error instanceof ApiError ? String(error.status) : '0'
     context.metrics.requests.inc({ verb, resource, code })
-    throw error
-  }
-}
-
-async function absentAsUndefined<T>(reading: Promise<T>): Promise<T | undefined> {
-  try {
-    return await reading
-  } catch (error) {
-    if (error instanceof ApiError && error.isNotFound) return undefined
     throw error
   }
 }

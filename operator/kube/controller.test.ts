@@ -2,8 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { runController } from './controller.ts'
 import type { Controller, ControllerOptions } from './controller.ts'
 import { ApiError } from './errors.ts'
-import { createWorkQueue } from './queue.ts'
-import type { WorkQueue } from './queue.ts'
+import { WorkQueue } from './queue.ts'
 import { createHarness } from './testing/harness.ts'
 import type { Harness } from './testing/harness.ts'
 import { ManualClock, settle } from './testing/manual-clock.ts'
@@ -17,7 +16,7 @@ interface Running extends Harness {
 function run(reconcile: ControllerOptions['reconcile'], more: Partial<ControllerOptions> = {}): Running {
   const clock = new ManualClock()
   const harness = createHarness(clock)
-  const queue = createWorkQueue({ clock, random: () => 1, backOffMinMs: 100, backOffMaxMs: 1000 })
+  const queue = new WorkQueue({ clock, random: () => 1, backOffMinMs: 100, backOffMaxMs: 1000 })
   const { log, metrics } = harness
   const controller = runController({ name: 'rounds', queue, reconcile, clock, log, metrics, ...more })
   return { ...harness, clock, queue, controller }

@@ -1,14 +1,5 @@
 // The error type for all API server failures: conflicts (409), transient (429, 5xx, no response) or permanent.
 
-/** Reasons for client-side failures, which have `status` 0. */
-export type LocalReason =
-  | 'ConnectionFailed'
-  | 'Timeout'
-  | 'ResponseTooLarge'
-  | 'MalformedResponse'
-  | 'NotLeader'
-  | 'Aborted'
-
 export interface ApiErrorInit {
   status: number
   reason: string
@@ -23,7 +14,10 @@ export class ApiError extends Error {
   override readonly name = 'ApiError'
   /** The HTTP status, or 0 if there was no usable response. */
   readonly status: number
-  /** `reason` of the API server's Status object, or a LocalReason. */
+  /**
+   * `reason` of the API server's Status object. With `status` 0, it is ConnectionFailed, Timeout, ResponseTooLarge,
+   * MalformedResponse, NotLeader or Aborted.
+   */
   readonly reason: string
   /** The message without the request and the status. */
   readonly detail: string

@@ -9,7 +9,7 @@ import type { KubeMetrics } from './metrics.ts'
 import { toKey } from './types.ts'
 import type { KubeObject, Logger, Random, ResourceType } from './types.ts'
 import { runWatch, WATCH_TIMING } from './watch.ts'
-import type { WatchSource, WatchTiming } from './watch.ts'
+import type { WatchTiming } from './watch.ts'
 
 export interface InformerOptions<T extends KubeObject> extends Selection {
   client: KubeClient
@@ -30,16 +30,22 @@ export interface Informer<T extends KubeObject> {
 }
 
 export function startInformer<T extends KubeObject>(options: InformerOptions<T>): Informer<T> {
-  const { type, log, metrics, clock, random } = options
+  const { client, type, namespace, labelSelector, fieldSelector, log, metrics, clock, random } = options
   const resource = type.plural
   const stopping = new AbortController()
   const timing = { ...WATCH_TIMING, ...options.timing }
+  const { serverTimeoutSeconds, idleTimeoutMs } = timing
+  const selection = { namespace, labelSelector, fieldSelector, signal: stopping.signal }
   const transform = guardTransform(options)
   const cache = new Cache<T>((error) => {
     log.error({ err: error, resource }, 'cache subscriber failed')
   })
   const done = runWatch({
-    source: createWatchSource(options, timing, stopping.signal),
+    source: {
+      list: (limit, continueToken) => client.list(type, { ...selection, limit, continueToken }),
+      watch: (resourceVersion) =>
+        client.watch(type, { ...selection, resourceVersion, serverTimeoutSeconds, idleTimeoutMs }),
+    },
     sink: (output) => {
       const before = cache.size
       cache.receive(output, transform)
@@ -61,19 +67,6 @@ export function startInformer<T extends KubeObject>(options: InformerOptions<T>)
       stopping.abort(new Error('informer stopped'))
       return done
     },
-  }
-}
-
-function createWatchSource<T extends KubeObject>(
-  { client, type, namespace, labelSelector, fieldSelector }: InformerOptions<T>,
-  { serverTimeoutSeconds, idleTimeoutMs }: WatchTiming,
-  signal: AbortSignal,
-): WatchSource<T> {
-  const selection = { namespace, labelSelector, fieldSelector, signal }
-  return {
-    list: (limit, continueToken) => client.list(type, { ...selection, limit, continueToken }),
-    watch: (resourceVersion) =>
-      client.watch(type, { ...selection, resourceVersion, serverTimeoutSeconds, idleTimeoutMs }),
   }
 }
 

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import type { KubeClient } from './client.ts'
-import { startLeaderElection } from './lease.ts'
-import type { LeaderElection, Leadership } from './lease.ts'
+import { LeaderElection } from './lease.ts'
+import type { Leadership } from './lease.ts'
 import { configMaps, leases } from './resources.ts'
 import { startFaultyCluster } from './testing/cluster.ts'
 import type { FaultyCluster } from './testing/cluster.ts'
@@ -40,7 +40,7 @@ describe('leader election on a real API server', () => {
     const { clock, random, log: logger, metrics } = createHarness()
     const log: string[] = []
     let held: Leadership | undefined
-    const election = startLeaderElection({
+    const election = new LeaderElection({
       client,
       lease: { namespace, name: 'operator' },
       identity,

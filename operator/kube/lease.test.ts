@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { KubeClient } from './api.ts'
 import { ApiError } from './errors.ts'
-import { startLeaderElection } from './lease.ts'
-import type { LeaderElection, Leadership } from './lease.ts'
+import { LeaderElection } from './lease.ts'
+import type { Leadership } from './lease.ts'
 import type { Lease } from './resources.ts'
 import { createHarness } from './testing/harness.ts'
 import { ManualClock, settle } from './testing/manual-clock.ts'
@@ -54,7 +54,7 @@ function aProcess(server: LeaseServer, clock: ManualClock, identity: string): Pr
   const line = server.line()
   const log: string[] = []
   let held: Leadership | undefined
-  const election = startLeaderElection({
+  const election = new LeaderElection({
     client: line.client,
     lease: REF,
     timing: TIMING,
@@ -155,7 +155,7 @@ describe('leader election', () => {
       lostAt.push(clock.monotonic())
     }
     const options = { client: late, lease: REF, timing: TIMING, identity: 'a', clock, random, log, metrics }
-    startLeaderElection({ ...options, onStarted: () => undefined, onLost })
+    new LeaderElection({ ...options, onStarted: () => undefined, onLost })
     await clock.advance(3_000)
     slow.state = 'down'
     await clock.advance(20_000)
@@ -277,8 +277,8 @@ describe('leader election', () => {
       metrics,
     }
     const handlers = { onStarted: () => undefined, onLost: () => undefined }
-    expect(() =>
-      startLeaderElection({ ...common, ...handlers, timing: { ...TIMING, renewDeadlineMs: 15_000 } }),
+    expect(
+      () => new LeaderElection({ ...common, ...handlers, timing: { ...TIMING, renewDeadlineMs: 15_000 } }),
     ).toThrow(/expected/)
   })
 })

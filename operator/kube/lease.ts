@@ -45,28 +45,13 @@ export interface LeaderElectionOptions {
   timing: LeaseTiming
 }
 
-export interface LeaderElection {
-  readonly isLeader: boolean
-  /** Ends leadership, then releases the lease. Stop the controllers first. */
-  stop(): Promise<void>
-}
-
-export function startLeaderElection(options: LeaderElectionOptions): LeaderElection {
-  const election = new Election(options)
-  return {
-    get isLeader() {
-      return election.isLeader
-    },
-    stop: () => election.stop(),
-  }
-}
-
 interface Instant {
   wall: number
   monotonic: number
 }
 
-class Election {
+/** Starts to compete for the lease when it is constructed. */
+export class LeaderElection {
   readonly #options: LeaderElectionOptions
   readonly #client: KubeClient
   readonly #timing: LeaseTiming
@@ -96,6 +81,7 @@ class Election {
     return this.#role === 'leader' && !this.#isOverdue()
   }
 
+  /** Ends leadership, then releases the lease. Stop the controllers first. */
   async stop(): Promise<void> {
     this.#end('election stopped')
     this.#stopping.abort()

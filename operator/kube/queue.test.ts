@@ -1,12 +1,11 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { createWorkQueue } from './queue.ts'
-import type { WorkQueue } from './queue.ts'
+import { WorkQueue } from './queue.ts'
 import { ManualClock, settle } from './testing/manual-clock.ts'
 
 function aQueue(random = 1, maxCooldownMs = 0): { queue: WorkQueue; clock: ManualClock } {
   const clock = new ManualClock()
-  const queue = createWorkQueue({
+  const queue = new WorkQueue({
     clock,
     random: () => random,
     maxCooldownMs,

@@ -18,24 +18,6 @@ export interface QueueOptions {
 
 const COOLDOWN_FACTOR = 4
 
-export interface WorkQueue {
-  /** Number of keys that are ready for a worker. */
-  readonly depth: number
-  /** Number of tracked keys: waiting, ready, in flight or cooling down. */
-  readonly size: number
-  /** Enqueues the key as soon as possible. Repeated requests coalesce into one run, at the earliest requested time. */
-  add(key: Key): void
-  addAfter(key: Key, delayMs: number): void
-  /** Waits for the next key, which stays in flight until `done` or `fail`. Returns undefined once stopped. */
-  take(): Promise<Key | undefined>
-  /** Completes a successful run and resets the key's backoff. */
-  done(key: Key): void
-  /** Completes a failed run and requeues the key with backoff. Returns the delay. */
-  fail(key: Key, atLeastMs?: number): number
-  /** Stops handing out keys. Keys in flight may still complete. */
-  stop(): void
-}
-
 type Entry = { failures: number } & (
   | { phase: 'waiting'; dueAt: number; cancel: () => void }
   | { phase: 'ready' }
@@ -43,11 +25,7 @@ type Entry = { failures: number } & (
   | { phase: 'cooldown'; untilMs: number; cancel: () => void }
 )
 
-export function createWorkQueue(options: QueueOptions): WorkQueue {
-  return new KeyQueue(options)
-}
-
-class KeyQueue implements WorkQueue {
+export class WorkQueue {
   readonly #clock: Clock
   readonly #random: Random
   readonly #backoff: { readonly initialMs: number; readonly maximumMs: number }
@@ -71,14 +49,17 @@ class KeyQueue implements WorkQueue {
     this.#backoff = { initialMs: backOffMinMs, maximumMs: backOffMaxMs }
   }
 
+  /** Number of keys that are ready for a worker. */
   get depth(): number {
     return this.#ready.size
   }
 
+  /** Number of tracked keys: waiting, ready, in flight or cooling down. */
   get size(): number {
     return this.#entries.size
   }
 
+  /** Enqueues the key as soon as possible. Repeated requests coalesce into one run, at the earliest requested time. */
   add(key: Key): void {
     this.addAfter(key, 0)
   }
@@ -98,6 +79,7 @@ class KeyQueue implements WorkQueue {
     }
   }
 
+  /** Waits for the next key, which stays in flight until `done` or `fail`. Returns undefined once stopped. */
   take(): Promise<Key | undefined> {
     if (this.#stopped) return Promise.resolve(undefined)
     return new Promise((resolve) => {
@@ -106,6 +88,7 @@ class KeyQueue implements WorkQueue {
     })
   }
 
+  /** Completes a successful run and resets the key's backoff. */
   done(key: Key): void {
     const { sinceMs, againAt } = this.#finishRun(key)
     const now = this.#clock.monotonic()
@@ -114,6 +97,7 @@ class KeyQueue implements WorkQueue {
     else if (cooldownMs > 0) this.#startCooldown(key, cooldownMs)
   }
 
+  /** Completes a failed run and requeues the key with backoff. Returns the delay. */
   fail(key: Key, atLeastMs = 0): number {
     const { failures, againAt } = this.#finishRun(key)
     const now = this.#clock.monotonic()
@@ -125,6 +109,7 @@ class KeyQueue implements WorkQueue {
     return dueAt - now
   }
 
+  /** Stops handing out keys. Keys in flight may still complete. */
   stop(): void {
     this.#stopped = true
     for (const [key, entry] of this.#entries) {

@@ -44,12 +44,7 @@ export interface Node extends KubeObject {
 export interface EnvironmentVariable {
   name: string
   value?: string | undefined
-  valueFrom?:
-    | {
-        fieldRef?: { fieldPath: string } | undefined
-        secretKeyRef?: { name: string; key: string; optional?: boolean | undefined } | undefined
-      }
-    | undefined
+  valueFrom?: { fieldRef?: { fieldPath: string } | undefined } | undefined
 }
 
 export interface SecurityContext {
@@ -150,7 +145,6 @@ export interface Pod extends KubeObject {
         phase?: 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown' | undefined
         reason?: string | undefined
         message?: string | undefined
-        podIP?: string | undefined
         /** When the kubelet accepted the pod, by the node's clock. */
         startTime?: string | undefined
         conditions?: NodeCondition[] | undefined

@@ -6,6 +6,7 @@ import * as https from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
 import { getErrorMessage } from '#lib/errors.ts'
 import { ApiError } from './errors.ts'
+import { tryParseJson } from '#lib/attempt.ts'
 
 export interface TransportRequest {
   method: string
@@ -204,7 +205,8 @@ interface StatusBody {
 
 function statusError(response: http.IncomingMessage, body: Buffer, request: TransportRequest): ApiError {
   const status = response.statusCode ?? 0
-  const parsed = parseStatus(body)
+  const value = tryParseJson(body.toString('utf8'))
+  const parsed: StatusBody = typeof value === 'object' && value !== null ? value : {}
   const detail = typeof parsed.message === 'string' ? parsed.message : body.toString('utf8').slice(0, 200)
   return new ApiError({
     status,
@@ -214,15 +216,6 @@ function statusError(response: http.IncomingMessage, body: Buffer, request: Tran
     message: detail,
     retryAfterMs: parseRetryAfter(response.headers['retry-after'], parsed.details?.retryAfterSeconds),
   })
-}
-
-function parseStatus(body: Buffer): StatusBody {
-  try {
-    const value: unknown = JSON.parse(body.toString('utf8'))
-    return typeof value === 'object' && value !== null ? value : {}
-  } catch {
-    return {}
-  }
 }
 
 function parseRetryAfter(header: string | undefined, fromBody: unknown): number | undefined {

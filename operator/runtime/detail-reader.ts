@@ -3,10 +3,15 @@
 import type { z } from 'zod'
 import { NODE_PAGES, type NodePages, type NodeQuery } from '#federation/wire/node-pages.ts'
 import { VersionPage } from '#federation/wire/subresources.ts'
+import { ReasonedError } from '#lib/errors.ts'
 import { ApiError } from '../kube/errors.ts'
-import type { Query } from '../kube/paths.ts'
 import type { Transport } from '../kube/transport.ts'
-import { explainApiError, getSubresourcePath, isApiMissing } from './subresource-requests.ts'
+import {
+  explainApiError,
+  getSubresourcePath,
+  isApiMissing,
+  type SubresourceAddress,
+} from './subresource-requests.ts'
 
 /** Longer than the operator waits for the hub, so that the operator's explanation arrives. */
 const TIMEOUT_MS = 25_000
@@ -49,22 +54,13 @@ export type DetailFailure =
   | 'CampaignEnded'
 
 /** The message is written for the user. */
-export class DetailError extends Error {
+export class DetailError extends ReasonedError<DetailFailure> {
   override readonly name = 'DetailError'
-  readonly reason: DetailFailure
-
-  constructor(reason: DetailFailure, message: string, cause?: unknown) {
-    super(message, { cause })
-    this.reason = reason
-  }
 }
 
-export interface DetailRequest {
+export interface DetailRequest extends SubresourceAddress {
   readonly resource: keyof NodePages
   readonly subresource: 'nodes' | 'versions'
-  readonly namespace: string
-  readonly name: string
-  readonly query: Query
 }
 
 /** Asks the API server with the transport's credentials. */
@@ -84,7 +80,7 @@ export function toDetailReader(send: (request: DetailRequest) => Promise<unknown
     if (result.success) return result.data
     const field = result.error.issues[0]?.path.join('.') ?? ''
     const message = `the hub's answer has an invalid field "${field}": use the CLI of the cluster's release`
-    throw new DetailError('Outdated', message, result.error)
+    throw new DetailError('Outdated', message, { cause: result.error })
   }
   return {
     nodes: async (resource, { namespace, name, uid }, query) =>
@@ -123,9 +119,11 @@ const FAILURE_BY_STATUS: Partial<Record<number, DetailFailure>> = {
 function throwDetailError(error: unknown): never {
   if (!(error instanceof ApiError)) throw error
   if (error.reason === 'PathUnknown')
-    throw new DetailError('Outdated', 'the operator is too old to list nodes: upgrade the chart', error)
+    throw new DetailError('Outdated', 'the operator is too old to list nodes: upgrade the chart', {
+      cause: error,
+    })
   const failure = isApiMissing(error)
     ? undefined
     : (FAILURE_BY_REASON[error.reason] ?? FAILURE_BY_STATUS[error.status])
-  throw new DetailError(failure ?? 'ApiUnavailable', explainApiError(error), error)
+  throw new DetailError(failure ?? 'ApiUnavailable', explainApiError(error), { cause: error })
 }

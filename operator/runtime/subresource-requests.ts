@@ -9,7 +9,7 @@ const API_MISSING =
   'the chart has api.enabled=false, or the installed release is too old'
 const API_UNAVAILABLE = `the API server cannot reach the operator; see kubectl describe apiservice ${API_SERVICE_NAME}`
 
-interface SubresourceAddress {
+export interface SubresourceAddress {
   /** The kind's plural. */
   readonly resource: string
   readonly subresource: string

@@ -1,5 +1,6 @@
 // Decides which of the usable nodes are not asked in the next round, and why. Pure.
 import type { Cause } from '#crds/problems/nodes/observed.ts'
+import { describeRejections } from '#federation/wire/reports/rejections.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import { memoize } from '#lib/memoize.ts'
 import type { Candidate } from '../participants/participants.ts'
@@ -9,7 +10,6 @@ import type { Observation } from '../types.ts'
 import { checkAllowance } from './allowance.ts'
 import { findFacts, listPlannedFields } from './facts.ts'
 import { checkSpeed, type Slowness } from './node-time.ts'
-import { checkRefusals } from './refusals.ts'
 import { lacksSizes } from './round-cost.ts'
 import { findNextOpening } from './windows.ts'
 
@@ -118,4 +118,19 @@ function isBetweenRounds(observed: Observation): boolean {
   return (
     !observed.campaign.spec.suspend && !findOpenRound(observed) && !(done && findCompletion(observed, done))
   )
+}
+
+/** The hub only counts, so a changed participants.maxRefusals also applies to earlier rejections. */
+function checkRefusals(observed: Observation, { node }: Candidate): Exclusion | undefined {
+  const { maxRefusals, readmit } = observed.campaign.spec.participants
+  const rejections = findFacts(observed, node.name)?.rejections
+  if (maxRefusals === undefined || !rejections) return undefined
+  const forgiven = readmit?.find((entry) => entry.node === node.name)?.refusals ?? 0
+  if (rejections.count - forgiven < maxRefusals) return undefined
+  const limit = `maxRefusals is ${maxRefusals}${forgiven > 0 ? `, beyond the ${forgiven} in readmit` : ''}`
+  return {
+    reason: 'TooManyRefusals',
+    message: `${limit}; ${describeRejections(rejections)}`,
+    untilMs: Infinity,
+  }
 }

@@ -5,9 +5,10 @@ import type { StatusRound } from '#crds/round-summary/stored.ts'
 import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { StatusEvent } from '#operator/runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '#operator/runtime/status-events.ts'
-import { rejectionEvents } from './rejections.ts'
+import { describeRejections } from '#federation/wire/reports/rejections.ts'
 
 const QUIET_REASONS = listNodeReasons('Quiet')
+const MAX_REJECTION_EVENTS = 10
 
 export function deriveEvents(
   before: FederatedRoundStatus | undefined,
@@ -149,5 +150,21 @@ function conflictEvents(
       type: 'Warning',
       reason: 'OtherBytesRefused',
       note: `${node}: update for round ${round} was already accepted with ${acceptedDigest}; rejected ${refusedDigest}`,
+    }))
+}
+
+/** A second, different update has an event of its own, with both digests. */
+function rejectionEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
+  const counts = new Map(before?.rejections?.map(({ node, count }) => [node, count]))
+  return (after.rejections ?? [])
+    .filter(({ node, count, reason }) => count > (counts.get(node) ?? 0) && reason !== 'OtherBytesAccepted')
+    .slice(0, MAX_REJECTION_EVENTS)
+    .map((entry) => ({
+      type: 'Warning',
+      reason: 'UpdateRejected',
+      note: `${entry.node}: ${describeRejections(entry)}`,
     }))
 }

@@ -154,7 +154,7 @@ function keepHubFields(status: FederatedRoundStatus | undefined): Partial<Federa
 
 function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
   if (observed.hub.kind !== 'known') return {}
-  const { current, history, baseVersion, conflicts } = observed.hub.state
+  const { current, history, baseVersion, conflicts, trainedOn } = observed.hub.state
   const done = findLastDoneRound(observed)
   const reported = current ?? done
   const rounds = getRounds(observed.campaign.spec)
@@ -169,7 +169,7 @@ function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
     ...buildPrivacyStatus(observed),
     ...buildSurveyStatus(observed.hub.state.survey, observed.model?.data),
     ...buildDataStatus(observed.hub.state),
-    ...buildTrainedOnStatus(observed.hub.state),
+    ...(trainedOn && { trainedOn: trainedOn.groups }),
     history: buildHistory(current, history, isTrainingSpec(observed.campaign.spec)),
     rejections: observed.hub.state.rejections?.nodes,
     ...(conflicts.length > 0 && { refusedUpdates: conflicts.slice(0, MAX_HISTORY) }),
@@ -199,10 +199,6 @@ function buildDataStatus({ data }: CampaignState): Partial<FederatedRoundStatus>
       ...(droppingNodes > 0 && { droppingNodes, dropping }),
     },
   }
-}
-
-function buildTrainedOnStatus({ trainedOn }: CampaignState): Partial<FederatedRoundStatus> {
-  return trainedOn ? { trainedOn: trainedOn.groups } : {}
 }
 
 function buildRoundStatus(round: RoundState): Partial<FederatedRoundStatus> {
