@@ -24,7 +24,8 @@ import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 import type { HubOptions, RunningHub } from './options.ts'
 import { registerTwinMetrics } from './twins/store/metrics.ts'
 import { Twins } from './twins/store/twins.ts'
-import { openPorts } from './ports.ts'
+import { startTwinsApi } from './twins/server.ts'
+import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import { startRetention } from './retention/retention.ts'
 import { createRecoveryService } from './recovery/upload-service.ts'
 import { participationService } from '#federation/coordinator/nodes/participation.ts'
@@ -52,8 +53,33 @@ import {
   SubresourcesService,
 } from '#federation/wire/generated/tributary.ts'
 
+/** The hub is ready only while all of its ports are open. */
 export async function runHub(options: HubOptions): Promise<RunningHub> {
-  return openPorts(await Hub.open(options), options)
+  const hub = await Hub.open(options)
+  let ready = false
+  const { host } = options
+  const health = await startHealthServer({
+    registry: options.registry,
+    host,
+    port: options.healthPort,
+    ready: { hub: () => (ready ? undefined : 'starting or stopping') },
+  })
+  const server = await hub.listen(host)
+  const twins = options.twinsApi && (await startTwinsApi(hub.twins.store, options.twinsApi, options))
+  ready = true
+  options.logger.info({ port: server.port, healthPort: health.port }, 'hub is serving')
+  return {
+    port: server.port,
+    healthPort: health.port,
+    twinsPort: twins?.port,
+    close: async () => {
+      ready = false
+      await twins?.close()
+      await hub.stop()
+      await server.close()
+      await health.close()
+    },
+  }
 }
 
 class Hub {

@@ -1,5 +1,6 @@
 // Errors that are safe to return to clients. Any other error is logged, and the client gets a generic message.
 import { status } from '@grpc/grpc-js'
+import type * as z from 'zod'
 import { isDiskFull } from '#lib/files/disk-errors.ts'
 import { ModelRejectedError } from './compiler.ts'
 
@@ -41,6 +42,15 @@ export class RequestError extends Error {
   get httpStatus(): number {
     return CODES[this.kind].http
   }
+}
+
+/** Rejects an invalid message with its first problem. `subject` names the message, such as "agent report". */
+export function parseRequest<T>(schema: z.ZodType<T>, value: unknown, reason: string, subject: string): T {
+  const result = schema.safeParse(value)
+  if (result.success) return result.data
+  const [issue] = result.error.issues
+  const text = `${subject}: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'is invalid'}`
+  throw new RequestError('invalid', reason, text)
 }
 
 export const HUB = 'the hub'

@@ -47,6 +47,7 @@ interface Published {
 
 export function buildCampaignState(campaign: Campaign, published: Published | undefined): CampaignState {
   const finished = [...campaign.rounds.values()].filter((round) => round.closed)
+  const { warnings: messages, podBytes, trainableCount } = campaign.start ?? {}
   return discloseCampaign(campaign.plan, {
     uid: campaign.uid,
     known: true,
@@ -76,22 +77,13 @@ export function buildCampaignState(campaign: Campaign, published: Published | un
     data: sumFleetData(campaign.rounds.values()),
     problem: (campaign.current ? undefined : campaign.blockers.current?.message) ?? '',
     ...buildCampaignResults(campaign),
-    ...describeCompilation(campaign),
+    ...(messages && { warnings: { messages } }),
+    ...(podBytes !== undefined && { podBytes }),
+    trainableCount,
     awaitedPermit: getAwaitedPermit(campaign),
     revision: campaign.plan.revision ?? 0,
     ...announce('CampaignState'),
   })
-}
-
-function describeCompilation({
-  start,
-}: Campaign): Pick<CampaignState, 'warnings' | 'podBytes' | 'trainableCount'> {
-  const { warnings: messages, podBytes, trainableCount } = start ?? {}
-  return {
-    ...(messages && { warnings: { messages } }),
-    ...(podBytes !== undefined && { podBytes }),
-    trainableCount,
-  }
 }
 
 /** Only the hub can count idle rounds, because an edge controller sees only its own part of each round. */

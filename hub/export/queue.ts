@@ -14,7 +14,7 @@ import { ExportError, type Exporter, toExportedVersion, toExportError } from './
 export interface ExportContext {
   readonly blobs: BlobStore
   /** Undefined if the hub has no export credentials. */
-  readonly exporter: Exporter | undefined
+  readonly exporter?: Exporter | undefined
   readonly signingKey: KeyObject
   readonly clock: WallClock
   readonly logger: Logger

@@ -2,7 +2,7 @@
 // its responses to the operator.
 import * as z from 'zod'
 import type { AgentReport } from '#federation/wire/generated/tributary.ts'
-import { RequestError } from '#federation/coordinator/errors.ts'
+import { parseRequest } from '#federation/coordinator/errors.ts'
 
 const MAX_MODELS = 256
 const MAX_NAME_LENGTH = 253
@@ -60,13 +60,5 @@ const Report = z.object({
 type ValidAgentReport = z.infer<typeof Report>
 
 export function validateAgentReport(report: AgentReport): ValidAgentReport {
-  const result = Report.safeParse(report)
-  if (result.success) return result.data
-  const issue = result.error.issues[0]
-  const field = issue?.path.join('.') ?? ''
-  throw new RequestError(
-    'invalid',
-    'ReportInvalid',
-    `agent report: ${field}: ${issue?.message ?? 'is invalid'}`,
-  )
+  return parseRequest(Report, report, 'ReportInvalid', 'agent report')
 }

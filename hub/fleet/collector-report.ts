@@ -1,7 +1,7 @@
 // Validates a collector's report on its sensors and actuators. Every field is bounded, so no collector can bloat the
 // hub's memory or its responses to the operator.
 import * as z from 'zod'
-import { RequestError } from '#federation/coordinator/errors.ts'
+import { parseRequest } from '#federation/coordinator/errors.ts'
 import { SkipCounts } from '#federation/wire/reports/data-report.ts'
 import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
 
@@ -64,9 +64,5 @@ const Report = z.object({
 export type ValidCollectorReport = z.infer<typeof Report>
 
 export function validateCollectorReport(report: CollectorReport): ValidCollectorReport {
-  const result = Report.safeParse(report)
-  if (result.success) return result.data
-  const [issue] = result.error.issues
-  const text = `collector report: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'is invalid'}`
-  throw new RequestError('invalid', 'ReportInvalid', text)
+  return parseRequest(Report, report, 'ReportInvalid', 'collector report')
 }

@@ -18,7 +18,7 @@ interface TasksContext extends ManifestsContext {
 }
 
 export async function startBackgroundTasks(model: Model, context: TasksContext): Promise<void> {
-  const { clock, logger, blobs, compiler, exporter, onChange } = context
+  const { clock, logger, onChange } = context
   const renew: RolloutContext['renew'] = async (record, floorMs) =>
     renewManifest(context, model, { record, floorMs })
   const onDecided: RolloutContext['onChange'] = (changed, nodes) => {
@@ -28,20 +28,8 @@ export async function startBackgroundTasks(model: Model, context: TasksContext):
   }
   model.rollout = await Rollout.load(model, { onChange: onDecided, clock, logger, renew })
   model.rejectedAtStart = model.rollout.outcome?.refused ?? []
-  model.deltas = new ModelDeltas(model, {
-    blobs,
-    compiler,
-    logger,
-    onChange: (nodes) => onChange(model, nodes),
-  })
-  model.exportQueue = await ExportQueue.load(model, {
-    blobs,
-    exporter,
-    signingKey: context.signingKey,
-    clock,
-    logger,
-    onChange: () => onChange(model, []),
-  })
+  model.deltas = new ModelDeltas(model, { ...context, onChange: (nodes) => onChange(model, nodes) })
+  model.exportQueue = await ExportQueue.load(model, { ...context, onChange: () => onChange(model, []) })
 }
 
 /** Does not wait for a running admission. The admission sees the aborted signal and stops writing. */

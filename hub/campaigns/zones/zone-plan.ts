@@ -1,6 +1,5 @@
 // Computes an edge controller's assignment, which contains everything needed to run the zone's rounds.
 import type {
-  CampaignPlan,
   CampaignStart,
   MergedRound,
   RoundBasis,
@@ -23,14 +22,17 @@ export function buildZonePlan(
   zone: PlannedZone,
   left: number,
 ): Omit<TierPlan, 'tokenKeys' | 'agentUsername'> {
-  const members = getZoneMap(campaign.plan).members(zone.name)
+  const { plan } = campaign
+  const members = getZoneMap(plan).members(zone.name)
   const round = findCollectingRound(campaign)
-  const plan = buildCampaignPlan(campaign, zone, round && buildZoneRound(campaign, zone, { round, left }))
+  const zoneRound = round && buildZoneRound(campaign, zone, { round, left })
+  const participants = plan.participants.filter(({ node }) => members.has(node))
+  const training = { ...plan.training, local: withReleasedSplit(plan.training.local) }
   return {
     epoch: zone.epoch,
-    plan,
+    plan: { ...plan, training, participants, round: zoneRound, tiers: [], permit: undefined },
     start: campaign.start && toCampaignStart(campaign.start),
-    basis: round && plan.round && buildRoundBasis(campaign, round, members),
+    basis: round && zoneRound && buildRoundBasis(campaign, round, members),
     merged: getMergedRound(campaign, members),
     settledRound: getSettledRound(campaign),
   }
@@ -62,17 +64,6 @@ function buildZoneRound(
     rounds: Math.max(attempt.round, attempt.limits?.rounds ?? plan.round?.rounds ?? 0),
     population: attempt.population,
   }
-}
-
-function buildCampaignPlan(
-  { plan }: Campaign,
-  { name }: PlannedZone,
-  round: RoundPlan | undefined,
-): CampaignPlan {
-  const members = getZoneMap(plan).members(name)
-  const participants = plan.participants.filter(({ node }) => members.has(node))
-  const training = { ...plan.training, local: withReleasedSplit(plan.training.local) }
-  return { ...plan, training, participants, round, tiers: [], permit: undefined }
 }
 
 function toCampaignStart({ tensors, localRanges, graphs, ...start }: StartRecord): CampaignStart {

@@ -86,7 +86,7 @@ function findAliases(metadata: Decoded['metadata'], stored: ReadonlySet<string>)
 
 /** Returns undefined if the entry names no tensor at all. Other tools keep class names under this key. */
 function readNameList(json: string | undefined, all: ReadonlySet<string>): string[] | undefined {
-  const names = z.array(z.string()).safeParse(parseJson(json)).data
+  const names = z.array(z.string()).safeParse(tryParseJson(json ?? '')).data
   if (!names?.some((name) => all.has(name))) return undefined
   const listed = new Set(names)
   const problems = [
@@ -100,8 +100,4 @@ function readNameList(json: string | undefined, all: ReadonlySet<string>): strin
     `the metadata "names" must list each tensor once, but ${problem[0]} ${listExamples(problem[1])}; ` +
       'write the file with tributary_fl.save or tributary_fl.torch.save',
   )
-}
-
-function parseJson(json = ''): unknown {
-  return tryParseJson(json)
 }

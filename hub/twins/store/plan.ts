@@ -1,6 +1,6 @@
 // Validates the operator's statement of which twins a DeviceProfile may have.
 import * as z from 'zod'
-import { RequestError } from '#federation/coordinator/errors.ts'
+import { parseRequest } from '#federation/coordinator/errors.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { DatasetReport, TwinPlan } from '#federation/wire/generated/tributary.ts'
 
@@ -19,14 +19,7 @@ export const ValidPlan = z.object({
 export type ValidPlan = z.infer<typeof ValidPlan>
 
 export function validateTwinPlan(plan: TwinPlan): ValidPlan {
-  const result = ValidPlan.safeParse(plan)
-  if (result.success) return result.data
-  const [issue] = result.error.issues
-  throw new RequestError(
-    'invalid',
-    'PlanInvalid',
-    `twin plan: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`,
-  )
+  return parseRequest(ValidPlan, plan, 'PlanInvalid', 'twin plan')
 }
 
 /** The API server cuts a generated name's prefix to this length, and appends five characters. */
