@@ -24,6 +24,7 @@ import type { HubRequest } from '#federation/wire/transfer/http.ts'
 import { type CrashGuard, createCrashGuard } from './crash-guard.ts'
 import { Delivery, type Hub } from './delivery.ts'
 import { OutgoingSum } from './outgoing-sum.ts'
+import { uploadPath } from '#federation/coordinator/campaign/update-files.ts'
 
 interface Reply {
   readonly status: number
@@ -126,7 +127,7 @@ afterEach(async () => {
 async function accept(participant: string, samples: number, values: number[]): Promise<void> {
   const bytes = Buffer.from(Float32Array.from(values).buffer)
   const digest = computeDigest(bytes)
-  const path = round.uploadPath(participant, digest)
+  const path = uploadPath(round.directory, participant, digest)
   await mkdir(dirname(path), { recursive: true })
   await writeFile(path, bytes)
   const record = { participant, digest, size: 8, samples, steps: 1, loss: 0.5, acceptedMs: 0 }
@@ -347,7 +348,7 @@ describe('failures while summing', () => {
   it('retries a transient failure without blocking other rounds', async () => {
     await finishNext()
     const { digest } = round.updates.get('b')!
-    const path = round.uploadPath('b', digest)
+    const path = uploadPath(round.directory, 'b', digest)
     const bytes = await readFile(path)
     await rm(path)
     const delivery = startDelivery()

@@ -14,12 +14,6 @@ export class ByteWriter {
     return this.bytes(bytes)
   }
 
-  float32(value: number): this {
-    const bytes = new Uint8Array(4)
-    new DataView(bytes.buffer).setFloat32(0, value, true)
-    return this.bytes(bytes)
-  }
-
   float32s(values: Float32Array): this {
     return this.bytes(new Uint8Array(values.buffer, values.byteOffset, values.byteLength))
   }

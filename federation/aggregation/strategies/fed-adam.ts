@@ -5,17 +5,14 @@
 import { fedAvg } from './fed-avg.ts'
 import type { MergingRule, ServerSlice, StepContext } from '../strategy.ts'
 
-export function fedAdam({
-  serverLearningRate,
-  beta1,
-  beta2,
-  tau,
-}: {
+export interface AdaptiveParameters {
   readonly serverLearningRate: number
   readonly beta1: number
   readonly beta2: number
   readonly tau: number
-}): MergingRule {
+}
+
+export function fedAdam({ serverLearningRate, beta1, beta2, tau }: AdaptiveParameters): MergingRule {
   return {
     ...fedAvg(),
     serverState: ['firstMoment', 'secondMoment'],

@@ -1,20 +1,11 @@
 // FedYogi (Reddi et al., "Adaptive Federated Optimization", ICLR 2021, Algorithm 2): m ← β₁m + (1−β₁)Δ, v ← v −
 // (1−β₂)Δ²·sign(v − Δ²) and x ← x + η·m/(√v + τ), where Δ is the sample-weighted mean update. As in Flower, there is no
 // bias correction and v starts at 0. The paper starts v at τ² or more.
+import type { AdaptiveParameters } from './fed-adam.ts'
 import { fedAvg } from './fed-avg.ts'
 import type { MergingRule, ServerSlice } from '../strategy.ts'
 
-export function fedYogi({
-  serverLearningRate,
-  beta1,
-  beta2,
-  tau,
-}: {
-  readonly serverLearningRate: number
-  readonly beta1: number
-  readonly beta2: number
-  readonly tau: number
-}): MergingRule {
+export function fedYogi({ serverLearningRate, beta1, beta2, tau }: AdaptiveParameters): MergingRule {
   return {
     ...fedAvg(),
     serverState: ['firstMoment', 'secondMoment'],

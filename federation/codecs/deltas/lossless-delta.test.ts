@@ -3,10 +3,12 @@ import { describe, expect, it } from 'vitest'
 import { getQuantization } from '../codec.ts'
 import { EncodingError } from '../errors.ts'
 import { buildLayout, updateLayout } from '../layout.ts'
-import { applyParameterDelta, encodeParameterDelta, parameterDeltaSizeBound } from './lossless-delta.ts'
-import { applyQuantizedDelta, quantizedDeltaSizeBound, encodeQuantizedDelta } from './quantized-delta.ts'
+import { applyParameterDelta, encodeParameterDelta } from './lossless-delta.ts'
+import { applyQuantizedDelta, encodeQuantizedDelta } from './quantized-delta.ts'
 import { bytesSource } from '../source.ts'
 import { randomUpdate, layout, relativeError } from '../testing/updates.ts'
+import { containerSizeBound } from '../container/container.ts'
+import { quantizedSizeBound } from '../quantized.ts'
 
 const base = randomUpdate(1).map((value) => value + Math.fround(0.02))
 const change = randomUpdate(2).map((value) => value / 100)
@@ -22,7 +24,7 @@ describe('lossless parameter deltas', () => {
     const got = await applyParameterDelta(base, bytesSource(delta), layout)
     expect(toBytes(got).equals(toBytes(next))).toBe(true)
     expect(delta.length).toBeLessThan(0.7 * 4 * layout.length)
-    expect(delta.length).toBeLessThan(parameterDeltaSizeBound(layout))
+    expect(delta.length).toBeLessThan(containerSizeBound(layout, 0))
   })
 
   it('encodes deterministically', () => {
@@ -57,7 +59,7 @@ describe('lossless parameter deltas', () => {
         const encoded = encodeParameterDelta(from, to, own)
         const got = await applyParameterDelta(from, bytesSource(encoded), own)
         expect(toBytes(got).equals(toBytes(to))).toBe(true)
-        expect(encoded.length).toBeLessThanOrEqual(parameterDeltaSizeBound(own))
+        expect(encoded.length).toBeLessThanOrEqual(containerSizeBound(own, 0))
       }),
       { numRuns: 300, seed: 11 },
     )
@@ -119,7 +121,7 @@ describe('quantized parameter deltas', () => {
       const got = published.map((value, index) => value - base[index]!)
       // The margin covers float32 rounding of the parameters, which is noticeable for small changes.
       expect(relativeError(got, change)).toBeLessThan(error * 1.01)
-      expect(delta.length).toBeLessThan(quantizedDeltaSizeBound(layout))
+      expect(delta.length).toBeLessThan(quantizedSizeBound(layout))
     },
   )
 

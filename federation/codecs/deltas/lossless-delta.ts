@@ -1,7 +1,7 @@
 // Lossless deltas between parameter vectors. Each value is predicted as the base plus a low-rank approximation of the
 // change. The prediction error, in ulps, is entropy-coded with row, column and exponent as context. The caller must
 // verify the digests of the base and of the result.
-import { BLOCK_LENGTH, containerSizeBound, splitByMatrix, writeContainer } from '../container/container.ts'
+import { BLOCK_LENGTH, splitByMatrix, writeContainer } from '../container/container.ts'
 import { Container } from '../container/container-reader.ts'
 import type { Layout } from '../layout.ts'
 import { chooseLowRank } from '../container/low-rank-choice.ts'
@@ -35,10 +35,6 @@ export function encodeParameterDelta(base: Float32Array, next: Float32Array, lay
     integers,
     units,
   })
-}
-
-export function parameterDeltaSizeBound(layout: Layout): number {
-  return containerSizeBound(layout, 0)
 }
 
 /** Reconstructs `next` bit for bit from the encoder's `base`. Throws EncodingError for an invalid delta. */

@@ -1,7 +1,7 @@
 // Quantized deltas for parameter downloads. The hub distributes base + quantized change, so nodes that apply the delta
 // get identical bits. The quantization error is carried into the next delta and does not accumulate.
 import { decodeAll } from '../reader.ts'
-import { encodeQuantized, openQuantized, type Quantization, quantizedSizeBound } from '../quantized.ts'
+import { encodeQuantized, openQuantized, type Quantization } from '../quantized.ts'
 import { EXACT, type Layout } from '../layout.ts'
 import { bytesSource, type ByteSource } from '../source.ts'
 
@@ -68,8 +68,4 @@ export async function applyQuantizedDelta(
   const values = await decodeAll(await openQuantized(delta, layout))
   for (let i = 0; i < values.length; i++) values[i] = (base[i] as number) + (values[i] as number)
   return values
-}
-
-export function quantizedDeltaSizeBound(layout: Layout): number {
-  return quantizedSizeBound(layout)
 }

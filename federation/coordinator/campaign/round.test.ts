@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { SpareFiles } from '../store/spare-files.ts'
 import { Round } from './round.ts'
+import { uploadPath } from './update-files.ts'
 
 const SIZE = 100_000
 const DIGEST = `sha256:${'a'.repeat(64)}`
@@ -29,7 +30,7 @@ beforeEach(async () => {
     population: 2,
   })
   for (const node of ['a', 'b']) {
-    const path = round.uploadPath(node, DIGEST)
+    const path = uploadPath(round.directory, node, DIGEST)
     await mkdir(dirname(path), { recursive: true })
     await writeFile(path, Buffer.alloc(SIZE))
   }

@@ -21,7 +21,7 @@ import { ClosedRecord, EvaluationRecord } from '../store/results.ts'
 import type { SpareFiles } from '../store/spare-files.ts'
 import { StatisticsFiles } from '../store/statistics-files.ts'
 import { sumKey, toMemberUpdates } from './sum-members.ts'
-import { dropUpdateFiles, listUnaccepted, uploadDirectory, uploadPath } from './update-files.ts'
+import { dropUpdateFiles, listUnaccepted, uploadDirectory } from './update-files.ts'
 
 interface Spool {
   readonly directory: string
@@ -172,10 +172,6 @@ export class Round {
 
   uploadDirectory(participant: string): string {
     return uploadDirectory(this.directory, participant)
-  }
-
-  uploadPath(participant: string, digest: string): string {
-    return uploadPath(this.directory, participant, digest)
   }
 
   /** The directory that stores a zone's uploaded sum and its offer (the list of the sum's members). */

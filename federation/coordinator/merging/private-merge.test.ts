@@ -18,6 +18,7 @@ import { adaptiveClipping, fixedClipping, NODES_GUARANTEE, protectedTraining } f
 import { MAX_METRIC } from '../updates/bounds.ts'
 import { mergeRound, updatesToMerge } from './merging.ts'
 import { adaptClipping } from './private-merge.ts'
+import { uploadPath } from '../campaign/update-files.ts'
 
 /** Longer than a slice of the merge. */
 const LENGTH = 140_000
@@ -84,8 +85,8 @@ async function commit(
     const bytes = Buffer.alloc(4 * LENGTH)
     bytes.writeFloatLE(first)
     const [participant, digest] = [`node-${index}`, computeDigest(bytes)]
-    await mkdir(dirname(round.uploadPath(participant, digest)), { recursive: true })
-    await writeFile(round.uploadPath(participant, digest), bytes)
+    await mkdir(dirname(uploadPath(round.directory, participant, digest)), { recursive: true })
+    await writeFile(uploadPath(round.directory, participant, digest), bytes)
     records.push({ participant, digest, size: bytes.length, samples, steps: 1, loss: 0, norm, acceptedMs: 0 })
   }
   await round.save('commit', buildCommit(records, 0))

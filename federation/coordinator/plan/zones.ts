@@ -48,36 +48,25 @@ export function validateZones(
   if (zones.length > 0 && !allowsTiers) {
     return [{ path: [], message: `${type} needs individual updates and does not support edge controllers` }]
   }
-  const known = { names: new Set<string>(), pods: new Set<string>(), zones: new Map<string, string>() }
+  const names = new Set<string>()
+  const pods = new Set<string>()
+  const zoneByNode = new Map<string, string>()
   return zones.flatMap((zone, index) => {
-    const problems = [...findDuplicates(zone, known), ...checkLimits(zone, deadlineSeconds)]
+    const { name, pod, nodes } = zone
+    const problems: ZoneProblem[] = []
+    if (names.has(name)) problems.push({ path: ['name'], message: `duplicate zone ${name}` })
+    if (pods.has(pod)) problems.push({ path: ['pod'], message: `${pod} is the edge controller of two zones` })
+    names.add(name)
+    pods.add(pod)
+    for (const node of nodes) {
+      const other = zoneByNode.get(node)
+      if (other !== undefined)
+        problems.push({ path: ['nodes'], message: `${node} is also in ${other}; a node belongs to one zone` })
+      zoneByNode.set(node, name)
+    }
+    problems.push(...checkLimits(zone, deadlineSeconds))
     return problems.map(({ path, message }) => ({ path: [index, ...path], message }))
   })
-}
-
-interface Seen {
-  readonly names: Set<string>
-  readonly pods: Set<string>
-  /** Zone name by node. */
-  readonly zones: Map<string, string>
-}
-
-function findDuplicates(
-  { name: zone, pod, nodes }: PlannedZone,
-  { names, pods, zones }: Seen,
-): ZoneProblem[] {
-  const problems: ZoneProblem[] = []
-  if (names.has(zone)) problems.push({ path: ['name'], message: `duplicate zone ${zone}` })
-  if (pods.has(pod)) problems.push({ path: ['pod'], message: `${pod} is the edge controller of two zones` })
-  names.add(zone)
-  pods.add(pod)
-  for (const node of nodes) {
-    const other = zones.get(node)
-    if (other !== undefined)
-      problems.push({ path: ['nodes'], message: `${node} is also in ${other}; a node belongs to one zone` })
-    zones.set(node, zone)
-  }
-  return problems
 }
 
 function checkLimits(zone: PlannedZone, maxSeconds: number | undefined): ZoneProblem[] {

@@ -1,5 +1,6 @@
 // Serves /healthz, /readyz and /metrics without TLS. A check that throws is reported as failed.
 
+import { once } from 'node:events'
 import * as http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Registry } from 'prom-client'
@@ -39,13 +40,7 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
       response.destroy(error instanceof Error ? error : undefined)
     })
   })
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(options.port, options.host, () => {
-      server.off('error', reject)
-      resolve()
-    })
-  })
+  await once(server.listen(options.port, options.host), 'listening')
   return {
     port: (server.address() as AddressInfo).port,
     close: () =>

@@ -32,7 +32,7 @@ export function hubMetrics(registry: Registry, countPhases: () => ReadonlyMap<st
       },
     })
   registerEventLoopMetric(registers)
-  return {
+  const metrics = {
     uploadsEnded: new Counter({
       name: 'tributary_hub_uploads_total',
       help: 'Upload requests by outcome',
@@ -49,35 +49,12 @@ export function hubMetrics(registry: Registry, countPhases: () => ReadonlyMap<st
       help: 'Bytes of blobs sent',
       registers,
     }),
-    ...roundMetrics(registers),
-    streams: new Gauge({
-      name: 'tributary_hub_streams',
-      help: 'Open gRPC streams',
-      labelNames: ['service'],
+    roundsEnded: new Counter({
+      name: 'tributary_hub_rounds_total',
+      help: 'Finished round attempts by outcome: done, or short of the quorum',
+      labelNames: ['outcome'],
       registers,
     }),
-    ...connectionMetrics(registers),
-    openRounds: byPhase('tributary_hub_open_rounds', 'Current rounds by phase'),
-    roundsByPhase: byPhase(
-      'tributary_hub_rounds',
-      'Same as tributary_hub_open_rounds. Deprecated: in OpenMetrics its name collides with tributary_hub_rounds_total',
-    ),
-  }
-}
-
-function roundMetrics(
-  registers: Registry[],
-): Pick<HubMetrics, 'roundsEnded' | 'mergeSeconds' | 'roundSeconds'> {
-  const roundsEnded = new Counter({
-    name: 'tributary_hub_rounds_total',
-    help: 'Finished round attempts by outcome: done, or short of the quorum',
-    labelNames: ['outcome'],
-    registers,
-  })
-  // Prometheus would miss the first increase of a series that appears only then.
-  for (const outcome of ['done', 'short']) roundsEnded.inc({ outcome }, 0)
-  return {
-    roundsEnded,
     mergeSeconds: new Histogram({
       name: 'tributary_hub_merge_seconds',
       help: 'Time to merge the updates of a round',
@@ -91,25 +68,33 @@ function roundMetrics(
       buckets: [0.25, 1, 5, 15, 60, 180, 600, 1800, 7200],
       registers,
     }),
-  }
-}
-
-function connectionMetrics(registers: Registry[]): Pick<HubMetrics, 'connections' | 'connectionsRefused'> {
-  const connectionsRefused = new Counter({
-    name: 'tributary_hub_connections_refused_total',
-    help: 'Calls, requests and connections rejected because no slot was free or the connection queue was full',
-    labelNames: ['reason'],
-    registers,
-  })
-  for (const reason of ['full', 'crowded']) connectionsRefused.inc({ reason }, 0)
-  return {
-    connectionsRefused,
+    streams: new Gauge({
+      name: 'tributary_hub_streams',
+      help: 'Open gRPC streams',
+      labelNames: ['service'],
+      registers,
+    }),
+    connectionsRefused: new Counter({
+      name: 'tributary_hub_connections_refused_total',
+      help: 'Calls, requests and connections rejected because no slot was free or the connection queue was full',
+      labelNames: ['reason'],
+      registers,
+    }),
     connections: new Gauge({
       name: 'tributary_hub_connections',
       help: 'Open connections from nodes and the operator',
       registers,
     }),
+    openRounds: byPhase('tributary_hub_open_rounds', 'Current rounds by phase'),
+    roundsByPhase: byPhase(
+      'tributary_hub_rounds',
+      'Same as tributary_hub_open_rounds. Deprecated: in OpenMetrics its name collides with tributary_hub_rounds_total',
+    ),
   }
+  // Prometheus would miss the first increase of a series that appears only then.
+  for (const outcome of ['done', 'short']) metrics.roundsEnded.inc({ outcome }, 0)
+  for (const reason of ['full', 'crowded']) metrics.connectionsRefused.inc({ reason }, 0)
+  return metrics
 }
 
 /** CPU time would not do: it includes the threads that merge, and excludes the time that the process is throttled. */

@@ -1,5 +1,6 @@
 // Serves gRPC and HTTP on one TLS port. ALPN selects the protocol: `h2` goes to grpc-js and `http/1.1` to node:http.
 // Keepalive pings (gRPC) and idle timeouts (HTTP) close dead connections.
+import { once } from 'node:events'
 import {
   Server as GrpcServer,
   ServerCredentials,
@@ -130,12 +131,6 @@ function httpServer(options: MuxOptions, onRequest: RequestListener): HttpServer
 }
 
 async function listen(server: TcpServer, { host, port }: MuxOptions): Promise<number> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen({ port, host }, () => {
-      server.off('error', reject)
-      resolve()
-    })
-  })
+  await once(server.listen({ port, host }), 'listening')
   return (server.address() as AddressInfo).port
 }

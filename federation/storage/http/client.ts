@@ -3,7 +3,6 @@
 import { lookup } from 'node:dns'
 import { type ClientRequest, type IncomingHttpHeaders, request as plainRequest } from 'node:http'
 import { type AgentOptions, request } from 'node:https'
-import type { LookupFunction } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls'
 import { createAgent } from '#federation/wire/transfer/agent.ts'
@@ -62,15 +61,26 @@ export function createFetch(
   downloadPace = DOWNLOAD_PACE,
   tls: TlsOptions = {},
 ): Fetch {
+  const openRequest = (url: string, options: Omit<HttpRequest, 'body'>): ClientRequest => {
+    const { protocol, hostname, port } = new URL(url)
+    const headers = {
+      accept: '*/*',
+      'accept-encoding': 'identity',
+      'user-agent': 'tributary',
+      ...options.headers,
+    }
+    if (protocol === 'http:') return plainRequest(url, { ...options, headers, lookup: resolve })
+    const proxy = proxyFor({ host: hostname, port: Number(port || 443) }, environment)
+    const agent = createAgent(
+      { secureContext: getSecureContext(), ...tls, ...(!proxy && { lookup: resolve }) },
+      proxy && { proxy, timeoutMs: downloadPace.windowMs },
+    )
+    return request(url, { ...options, agent, headers })
+  }
   return async (url, { method, headers = {}, body, signal }) => {
     const isLarge = Number(headers['content-length']) > EXPECT_CONTINUE_BYTES
     const options = { method, headers: { ...headers, ...(isLarge && { expect: '100-continue' }) }, signal }
-    const outgoing = openRequest(url, options, {
-      environment,
-      resolve,
-      tls,
-      timeoutMs: downloadPace.windowMs,
-    })
+    const outgoing = openRequest(url, options)
     abortOnStall(outgoing, method === 'GET' || method === 'HEAD' ? downloadPace : UPLOAD_PACE)
     const write = async (): Promise<void> => {
       if (isLarge) await waitForContinue(outgoing)
@@ -105,20 +115,6 @@ export function createSend(environment: Environment, tls?: TlsOptions): Send {
   return toSend(createFetch(environment, lookup, DOWNLOAD_PACE, tls))
 }
 
-interface OpenOptions {
-  readonly method?: string
-  readonly headers?: Readonly<Record<string, string>>
-  readonly signal: AbortSignal
-}
-
-interface Route {
-  readonly environment: Environment
-  readonly resolve: LookupFunction
-  readonly tls: TlsOptions
-  /** For opening a proxy's tunnel. */
-  readonly timeoutMs: number
-}
-
 /** By the list of default CAs, which Node.js replaces when it changes. */
 const secureContexts = new WeakMap<readonly string[], SecureContext>()
 
@@ -129,25 +125,4 @@ function getSecureContext(): SecureContext {
     secureContexts.get(defaults) ?? createSecureContext({ ca: [...defaults, ...getCACertificates('system')] })
   secureContexts.set(defaults, context)
   return context
-}
-
-function openRequest(
-  url: string,
-  options: OpenOptions,
-  { environment, resolve, tls, timeoutMs }: Route,
-): ClientRequest {
-  const { protocol, hostname, port } = new URL(url)
-  const headers = {
-    accept: '*/*',
-    'accept-encoding': 'identity',
-    'user-agent': 'tributary',
-    ...options.headers,
-  }
-  if (protocol === 'http:') return plainRequest(url, { ...options, headers, lookup: resolve })
-  const proxy = proxyFor({ host: hostname, port: Number(port || 443) }, environment)
-  const agent = createAgent(
-    { secureContext: getSecureContext(), ...tls, ...(!proxy && { lookup: resolve }) },
-    proxy && { proxy, timeoutMs },
-  )
-  return request(url, { ...options, agent, headers })
 }

@@ -9,9 +9,8 @@ import { retry } from '#lib/retry.ts'
 import { sleep } from '#lib/sleep.ts'
 import { type MinThroughput, type Sender, byteCountHeader, readProblem } from './http.ts'
 import { MAX_BLOB_BYTES, MAX_CHUNK_BYTES, UPLOAD_HEADERS, updatePath } from '../protocol.ts'
-import type { Pacer } from './pacer.ts'
 import { toRetryableError, pushbackMs } from '../pushback.ts'
-import { type ByteRange, sendFile } from './send-file.ts'
+import { sendFile } from './send-file.ts'
 
 interface UpdateFile {
   readonly campaign: string
@@ -164,22 +163,15 @@ async function sendFrom(offset: number, update: AnyUpdate, options: UploadOption
       'content-length': String(length),
     },
     ...(length > 0 && {
-      body: async (outgoing: Writable, pacer) => sendPart(update.path, range, outgoing, pacer),
+      body: async (outgoing: Writable, pacer) => {
+        await using file = await open(update.path)
+        await sendFile(file, range, outgoing, { pacer })
+      },
     }),
     signal: options.signal,
     ...(options.pace && { pace: options.pace }),
   })
   return await parseResponse(response, update, offset)
-}
-
-async function sendPart(
-  path: string,
-  range: ByteRange,
-  outgoing: Writable,
-  pacer: Pacer | undefined,
-): Promise<void> {
-  await using file = await open(path)
-  await sendFile(file, range, outgoing, { pacer })
 }
 
 function updateHeaders(update: AnyUpdate): Record<string, string> {
