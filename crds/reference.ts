@@ -2,24 +2,7 @@
 import { openApiSchema, type Kind } from './definition.ts'
 import { type Advice, fillText } from './problems/advice.ts'
 import type { Rows } from './problems/row.ts'
-import type { Rule } from './common/rules.ts'
-
-interface Field {
-  type?: string
-  description?: string
-  default?: unknown
-  enum?: string[]
-  minimum?: number
-  maximum?: number
-  exclusiveMinimum?: boolean
-  exclusiveMaximum?: boolean
-  pattern?: string
-  required?: string[]
-  properties?: Record<string, Field>
-  items?: Field
-  additionalProperties?: Field
-  'x-kubernetes-validations'?: Rule[]
-}
+import type { Schema } from './validation/schema.ts'
 
 /** Kubernetes types, whose nested fields are documented upstream. */
 const KUBERNETES_FIELDS = new Set([
@@ -90,7 +73,7 @@ function replaceSection(page: string, name: string, lines: string[]): string {
   return `${before}${begin}\n${lines.join('\n')}\n\n${after.slice(end)}`
 }
 
-function renderSpecTable(shape: Field): string[] {
+function renderSpecTable(shape: Schema): string[] {
   const rows = listFields(shape).map(({ path, field, isRequired }) => {
     const value = isRequired ? 'required' : formatDefault(field)
     return `| \`${path}\` | ${formatType(field)} | ${value} | ${formatDescription(field)} |`
@@ -103,18 +86,18 @@ function renderSpecTable(shape: Field): string[] {
   return ['| field | type | default | meaning |', '|---|---|---|---|', ...rows, ...checks]
 }
 
-function renderStatusTable(shape: Field): string[] {
+function renderStatusTable(shape: Schema): string[] {
   const rows = listFields(shape).map(({ path, field }) => `| \`${path}\` | ${formatDescription(field)} |`)
   return ['| field | meaning |', '|---|---|', ...rows]
 }
 
 interface FieldRow {
   path: string
-  field: Field
+  field: Schema
   isRequired: boolean
 }
 
-function listFields({ properties = {}, required = [] }: Field, above = ''): FieldRow[] {
+function listFields({ properties = {}, required = [] }: Schema, above = ''): FieldRow[] {
   return Object.entries(properties).flatMap(([name, field]) => {
     const inner = field.items?.properties ? field.items : field
     const path = `${above}${name}${inner === field ? '' : '[]'}`
@@ -123,9 +106,9 @@ function listFields({ properties = {}, required = [] }: Field, above = ''): Fiel
   })
 }
 
-function formatType(field: Field): string {
+function formatType(field: Schema): string {
   const { type, items, additionalProperties, pattern } = field
-  if (field.enum) return field.enum.map((value) => escapeCell(`\`${value}\``)).join(', ')
+  if (field.enum) return field.enum.map((value) => escapeCell(`\`${String(value)}\``)).join(', ')
   if (items) return items.properties ? 'list' : `list of ${formatType(items)}`
   if (additionalProperties) return 'map'
   if (type === undefined) return formatIntOrString(pattern)
@@ -137,7 +120,7 @@ function formatIntOrString(pattern: string | undefined): string {
   return pattern.endsWith('%$') ? 'number or percentage' : 'quantity'
 }
 
-function formatLimits({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: Field): string {
+function formatLimits({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: Schema): string {
   if (minimum === undefined) return ''
   if (maximum === undefined) return `, at least ${formatNumber(minimum)}`
   if (!exclusiveMinimum && !exclusiveMaximum) return `, ${formatNumber(minimum)} to ${formatNumber(maximum)}`
@@ -151,13 +134,13 @@ function formatNumber(value: number): string {
   return isRound ? value.toExponential().replace('+', '') : String(value)
 }
 
-function formatDefault({ default: value }: Field): string {
+function formatDefault({ default: value }: Schema): string {
   const json = JSON.stringify(value ?? {})
   return json === '{}' ? '' : `\`${json}\``
 }
 
 /** Removes the default value (it has its own column) and any reference to docs/reference/api.md. */
-function formatDescription({ description = '', default: value }: Field): string {
+function formatDescription({ description = '', default: value }: Schema): string {
   const text = description
     .replace(` Default: ${String(value)}.`, '')
     .replace(/; docs\/reference\/api\.md [^.]*\./, '.')

@@ -14,7 +14,6 @@ export interface RoundInput {
 }
 
 export interface RoundEstimate extends RoundBytes {
-  readonly downSeconds: number
   readonly upSeconds: number
   readonly latencySeconds: number
   /** From the assignment to the accepted update. This is what the deadline limits. */
@@ -30,7 +29,6 @@ export function estimateRound({ link, model, encoding }: RoundInput, skipped: Sk
   const latencySeconds = ROUND_TRIPS * link.latencySeconds
   return {
     ...sizes,
-    downSeconds,
     upSeconds,
     latencySeconds,
     seconds: latencySeconds + downSeconds + upSeconds,

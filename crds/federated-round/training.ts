@@ -1,18 +1,46 @@
-// spec.training and spec.evaluation of a FederatedRound.
+// spec.training and spec.evaluation of a FederatedRound. The parameters, defaults and formulas of optimizers and
+// schedules come from training/.
 import * as z from 'zod'
 import { MetricName } from '#federation/metrics/settings.ts'
-import { ADAPTER_FIELDS, Device, GradientClipping, LOSSES } from '#training/configuration.ts'
+import { ADAPTER_FIELDS, Device, GradientClipping, LOSSES, OPTIMIZERS } from '#training/configuration.ts'
+import { SCHEDULES, warmupRounds } from '#training/runtime/schedule.ts'
 import { Quantity } from '../common/kubernetes.ts'
 import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
 import { Augmentation } from './augmentation.ts'
-import { Optimizer } from './optimizer.ts'
-import { Schedule } from './schedule.ts'
 import { rule, seconds, validations } from '../common/rules.ts'
 
 const Loss = z
   .object({ type: typeEnum(LOSSES).describe(describeTypes(LOSSES)), ...memberSchemas(LOSSES) })
   .meta(validations(...memberRules(LOSSES)))
   .describe('Loss function, averaged over the samples of a batch. Required unless trainer.type is Container.')
+
+const Optimizer = z
+  .object({
+    type: typeEnum(OPTIMIZERS)
+      .default('SGD')
+      .describe(
+        `SGD, Adam (Kingma and Ba 2015), AdamW (Loshchilov and Hutter 2019), Adagrad (Duchi et al. 2011) and RMSProp follow torch.optim; ${describeTypes(OPTIMIZERS)}`,
+      ),
+    learningRate: z.number().gt(0).max(1000).default(0.01).describe('Step size.'),
+    ...memberSchemas(OPTIMIZERS),
+  })
+  .meta(validations(...memberRules(OPTIMIZERS)))
+  .prefault({})
+  .describe('Optimizer for local training. Its state is reset each round and never leaves the node.')
+
+const Schedule = z
+  .object({
+    type: typeEnum(SCHEDULES)
+      .default('Constant')
+      .describe('Shape of the decay. Cosine follows Loshchilov and Hutter 2017.'),
+    warmupRounds,
+    ...memberSchemas(SCHEDULES),
+  })
+  .meta(validations(...memberRules(SCHEDULES)))
+  .prefault({})
+  .describe(
+    'Per-round multiplier of optimizer.learningRate. Cosine and Linear end at the last of spec.rounds. A round keeps the rate that it started with.',
+  )
 
 export const Training = z
   .object({

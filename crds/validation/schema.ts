@@ -1,8 +1,9 @@
-// The subset of a CRD schema that the validator reads, and helpers to navigate it.
+// The subset of a CRD schema that the validator and the reference read, and helpers to navigate it.
 import type { Rule } from '../common/rules.ts'
 
 export interface Schema {
   readonly type?: 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean'
+  readonly description?: string
   readonly default?: unknown
   readonly enum?: readonly unknown[]
   readonly minimum?: number
