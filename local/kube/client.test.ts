@@ -31,7 +31,6 @@ describe('unsupported features of the in-memory API server', () => {
       name: 'label selector',
       attempt: () => client.list(configMaps, { labelSelector: 'tier in (a,b)' }),
     },
-    { name: 'apply without force', attempt: () => client.apply(configMaps, map, { force: false }) },
     { name: 'replace without', attempt: () => client.replace(configMaps, map) },
     { name: 'token review', attempt: () => client.reviewToken('token', []) },
     { name: 'token issuer discovery', attempt: () => client.getTokenIssuer() },

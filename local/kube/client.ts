@@ -1,14 +1,7 @@
 // A KubeClient backed by an in-memory store, for running without a cluster. It returns the same errors as the API
 // server, and throws for features that the operator does not use. Contract tests compare it with a real API server.
 import { API_VERSION } from '#crds/common/names.ts'
-import type {
-  ApplyOptions,
-  KubeClient,
-  ListOptions,
-  ListPage,
-  WatchOptions,
-  WriteGuard,
-} from '#operator/kube/api.ts'
+import type { KubeClient, ListOptions, ListPage, WatchOptions, WriteGuard } from '#operator/kube/api.ts'
 import type { KubeObject, ObjectMeta, ObjectRef, ResourceType } from '#operator/kube/types.ts'
 import type { WatchStream } from '#operator/kube/watch-stream.ts'
 import { applyFields, merge, recordWrite } from './fields.ts'
@@ -43,8 +36,8 @@ export function createLocalKubeClient(store: ObjectStore, guard?: WriteGuard): K
     create: (type, object) =>
       write(() => store.create(type, object.metadata, recordWrite(getInitialFields(type, object)))),
     replace: (type, object) => write(() => replace(store, type, object)),
-    apply: (type, object, options) => write(() => apply(store, type, object, options)),
-    applyStatus: (type, object, options) => write(() => applyStatus(store, type, object, options)),
+    apply: (type, object) => write(() => apply(store, type, object)),
+    applyStatus: (type, object) => write(() => applyStatus(store, type, object)),
     mergePatch: (type, ref, patch) => write(() => mergePatch(store, type, ref, patch)),
     delete: (type, ref, options = {}) => write(() => store.delete(type, ref, options)),
     guardedBy: (held) => createLocalKubeClient(store, held),
@@ -95,8 +88,7 @@ function mergePatch(store: ObjectStore, type: Type, ref: ObjectRef, patch: objec
   })
 }
 
-function apply(store: ObjectStore, type: Type, object: KubeObject, options?: ApplyOptions): KubeObject {
-  assertForced(options)
+function apply(store: ObjectStore, type: Type, object: KubeObject): KubeObject {
   const { metadata } = object
   const desired = preserveStatus({}, extractFields(object))
   const change = (before: Owned): Owned => applyFields(desired, before, 'object')
@@ -108,17 +100,12 @@ function apply(store: ObjectStore, type: Type, object: KubeObject, options?: App
   return store.create(type, metadata, change(recordWrite(getInitialStatus(type))))
 }
 
-function applyStatus(store: ObjectStore, type: Type, object: KubeObject, options?: ApplyOptions): KubeObject {
-  assertForced(options)
+function applyStatus(store: ObjectStore, type: Type, object: KubeObject): KubeObject {
   const { status = {} } = extractFields(object)
   const { name, namespace, uid, resourceVersion } = object.metadata
   // The API server ignores the UID when applying the status of a custom resource.
   const target = { name, namespace, resourceVersion, ...(type.apiVersion !== API_VERSION && { uid }) }
   return store.update(type, target, (before) => applyFields({ status }, before, 'status'))
-}
-
-function assertForced(options?: ApplyOptions): void {
-  if (options?.force === false) throw unsupported('apply without force')
 }
 
 function extractFields(object: object): Fields {

@@ -33,11 +33,6 @@ export interface WatchOptions extends Selection {
   signal?: AbortSignal | undefined
 }
 
-export interface ApplyOptions {
-  /** Take ownership of fields from other field managers. Default true. */
-  force?: boolean | undefined
-}
-
 export interface DeleteOptions {
   uid?: string | undefined
   resourceVersion?: string | undefined
@@ -78,14 +73,10 @@ export interface KubeClient {
   create<T extends KubeObject>(type: ResourceType<T>, object: Applied<T>): Promise<T>
   /** PUT. With metadata.resourceVersion set, a concurrent write causes a 409. */
   replace<T extends KubeObject>(type: ResourceType<T>, object: T): Promise<T>
-  /** Server-side apply as FIELD_MANAGER. metadata.uid or resourceVersion, when given, are preconditions. */
-  apply<T extends KubeObject>(type: ResourceType<T>, object: Applied<T>, options?: ApplyOptions): Promise<T>
+  /** Forced server-side apply as FIELD_MANAGER. metadata.uid or resourceVersion, when given, are preconditions. */
+  apply<T extends KubeObject>(type: ResourceType<T>, object: Applied<T>): Promise<T>
   /** Server-side apply of the status subresource. */
-  applyStatus<T extends KubeObject>(
-    type: ResourceType<T>,
-    object: Applied<T>,
-    options?: ApplyOptions,
-  ): Promise<T>
+  applyStatus<T extends KubeObject>(type: ResourceType<T>, object: Applied<T>): Promise<T>
   /** JSON merge patch; metadata.resourceVersion in the patch is a precondition. */
   mergePatch<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, patch: object): Promise<T>
   /** Returns false if the object does not exist or its UID differs from `options.uid`. */

@@ -68,15 +68,13 @@ describe('KubeClient against a real API server', () => {
     expect(second.data).toEqual({ y: '2' })
   })
 
-  it('takes ownership of conflicting fields unless force is false', async () => {
+  it('takes ownership of conflicting fields', async () => {
     await cluster.direct.create(configMaps, aMap('contested', { x: 'theirs' }))
     await cluster.direct.replace(configMaps, {
       ...(await cluster.direct.get(configMaps, { namespace, name: 'contested' }))!,
       data: { x: 'theirs again' },
     })
     const mine = aMap('contested', { x: 'mine' })
-    const rejection = await expectApiError(cluster.client.apply(configMaps, mine, { force: false }))
-    expect(rejection.isConflict).toBe(true)
     expect((await cluster.client.apply(configMaps, mine)).data).toEqual({ x: 'mine' })
   })
 

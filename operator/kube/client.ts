@@ -88,9 +88,8 @@ function buildClient(context: Context): KubeClient {
       const path = withQuery(objectPath(type, object.metadata), { fieldManager: FIELD_MANAGER })
       return write(context, 'replace', type, { method: 'PUT', path, body: json(object) })
     },
-    apply: (type, object, options) => apply(context, type, object, { ...options }),
-    applyStatus: (type, object, options) =>
-      apply(context, type, object, { ...options, subresource: 'status' }),
+    apply: (type, object) => apply(context, type, object),
+    applyStatus: (type, object) => apply(context, type, object, 'status'),
     mergePatch: (type, ref, patch) => {
       const path = withQuery(objectPath(type, ref), { fieldManager: FIELD_MANAGER })
       const body = { contentType: MERGE_TYPE, value: patch }
@@ -113,13 +112,13 @@ async function apply<T extends KubeObject>(
   context: Context,
   type: ResourceType<T>,
   object: KubeObject,
-  options: { force?: boolean | undefined; subresource?: string },
+  subresource?: 'status',
 ): Promise<T> {
-  const path = withQuery(objectPath(type, object.metadata, options.subresource), {
+  const path = withQuery(objectPath(type, object.metadata, subresource), {
     fieldManager: FIELD_MANAGER,
-    force: options.force ?? true,
+    force: true,
   })
-  const verb = options.subresource ? 'apply-status' : 'apply'
+  const verb = subresource ? 'apply-status' : 'apply'
   const request = { method: 'PATCH', path, body: { contentType: APPLY_TYPE, value: object } }
   try {
     return await write(context, verb, type, request)
