@@ -8,6 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { readDataset } from '../dataset.ts'
 import type { Extent } from '../sample-set.ts'
+import { getNoteTexts } from '../table/notes.ts'
 import { gatherInputs } from './inputs.ts'
 import { DatasetConfiguration } from '../configuration.ts'
 import { FORMATS } from '../formats/testing/files.ts'
@@ -33,7 +34,13 @@ async function read(name: string, settings: object = {}, again?: Extent) {
   })
   const table = await readDataset(configuration, again)
   const { labels, skipped = {}, notes = [] } = table
-  return { ...table, x: [...gatherInputs(table)], y: [...labels], skipped, notes: notes.join('\n') }
+  return {
+    ...table,
+    x: [...gatherInputs(table)],
+    y: [...labels],
+    skipped,
+    notes: getNoteTexts(notes).join('\n'),
+  }
 }
 
 /** @param rows separated by spaces */
