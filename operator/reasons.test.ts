@@ -3,10 +3,12 @@ import { globSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { REASONS } from '#crds/problems/problems.ts'
 
+const REPORTED = ['../federation/trainer/report.ts', '../federation/wire/reports/collector-problems.ts']
+
 it('uses every reason listed in REASONS', () => {
-  const files = globSync(['**/*.ts', '../hub/**/*.ts', '../federation/trainer/report.ts'], {
-    cwd: import.meta.dirname,
-  }).filter((file) => !/\.test\.ts$|testing\//.test(file))
+  const files = globSync(['**/*.ts', '../hub/**/*.ts', ...REPORTED], { cwd: import.meta.dirname }).filter(
+    (file) => !/\.test\.ts$|testing\//.test(file),
+  )
   const source = files.map((file) => readFileSync(new URL(file, import.meta.url), 'utf8')).join('\n')
   const listed = Object.values(REASONS).flatMap((rows) => Object.keys(rows))
   expect(listed.filter((reason) => !source.includes(`'${reason}'`))).toEqual([])
