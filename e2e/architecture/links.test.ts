@@ -36,3 +36,11 @@ it('has no link to a missing file or heading in the docs', () => {
   expect(links.length).toBeGreaterThan(100)
   expect(broken).toEqual([])
 })
+
+it('keeps the pages that the messages of release 0.3.0 name', () => {
+  const guides = `backup data devices edge export gpu history install local metrics operations personalization privacy
+    privacy-budgets runbook secure-aggregation sources tflite versions`
+  const others = ['concepts/threat-model', 'reference/api', 'reference/cli', 'reference/payloads']
+  const pages = [...guides.split(/\s+/).map((name) => `guides/${name}`), ...others]
+  expect(pages.filter((page) => !existsSync(join(checkoutFolder, `docs/${page}.md`)))).toEqual([])
+})
