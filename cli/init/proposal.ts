@@ -1,0 +1,43 @@
+// What `init` proposes for some data: parts of the three manifests, with the reason for each guess.
+import type * as z from 'zod'
+import type { Dataset } from '#crds/device-profile/dataset.ts'
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+
+export const TASKS = ['classification', 'regression', 'forecast', 'anomalies'] as const
+export type Task = (typeof TASKS)[number]
+
+export type DatasetFields = Omit<z.input<typeof Dataset>, 'name'>
+export type ModelFields = Pick<z.input<typeof EdgeModelSpec>, 'inputs' | 'outputs'>
+export type CampaignFields = Partial<z.input<typeof FederatedRoundSpec>>
+
+export interface Commented<Fields> {
+  readonly fields: Fields
+  /** One short sentence for each guess, by the path of its field, such as `training.loss` or `inputs.0.columns.2`. */
+  readonly comments: Readonly<Record<string, string>>
+}
+
+export interface Proposal {
+  readonly task: Task
+  /** The number of samples of each node, by its name. It is an estimate if only a part of the data was read. */
+  readonly rows: ReadonlyMap<string, number>
+  readonly dataset: Commented<DatasetFields>
+  readonly model: Commented<ModelFields>
+  /** The renderer adds the references and the quorum. */
+  readonly campaign: Commented<CampaignFields>
+  /** What the user should know, such as the columns that were dropped. */
+  readonly notes: readonly string[]
+  /** What probably makes the result wrong, such as a column that gives the label away. */
+  readonly warnings: readonly string[]
+}
+
+/** Adds settings to a campaign. The fields of `training` are merged, and all others are replaced. */
+export function extendCampaign(proposal: Proposal, added: Commented<CampaignFields>): Proposal {
+  const { fields, comments } = proposal.campaign
+  const training = { ...fields.training, ...added.fields.training }
+  const campaign = {
+    fields: { ...fields, ...added.fields, training },
+    comments: { ...comments, ...added.comments },
+  }
+  return { ...proposal, campaign }
+}

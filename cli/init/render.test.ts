@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest'
+import { readManifests } from '#crds/validation/read.ts'
+import { validate } from '#crds/validation/validate.ts'
+import { extendCampaign, type Proposal } from './proposal.ts'
+import { renderManifests } from './render.ts'
+
+const STRINGS = [
+  'No',
+  'on',
+  'y',
+  '007',
+  '1e3',
+  '1_000',
+  '0x1F',
+  '~',
+  '12:30',
+  '2026-01-01',
+  'a: b',
+  '#1',
+  '<<',
+  '=',
+  'a\nb',
+  '\u2028',
+  '\u0085',
+]
+
+const PROPOSAL: Proposal = {
+  task: 'classification',
+  rows: new Map([
+    ['north', 100],
+    ['south', 100],
+  ]),
+  dataset: { fields: { hostPath: '/srv/churn/samples.csv' }, comments: {} },
+  model: {
+    fields: {
+      inputs: [{ columns: [{ name: 'off', categories: STRINGS }] }],
+      outputs: [{ column: 'y', classes: STRINGS }],
+    },
+    comments: { 'inputs.0.columns.0': 'A name with\nkind: Secret\u2028in it.' },
+  },
+  campaign: { fields: { training: { loss: { type: 'SoftmaxCrossEntropy' } } }, comments: {} },
+  notes: [],
+  warnings: [],
+}
+
+test('the manifests are valid, and strings and comments survive YAML 1.1', () => {
+  const settings = {
+    fields: { rounds: 3, training: { epochs: 2 } },
+    comments: { 'training.epochs': 'Few rows.' },
+  }
+  const text = [...renderManifests('007', extendCampaign(PROPOSAL, settings)).values()].join('---\n')
+  const manifests = readManifests(Buffer.from(text))
+  expect(manifests.flatMap((manifest) => validate(manifest).errors)).toEqual([])
+  expect(manifests[1]).toMatchObject({ metadata: { name: '007' }, spec: PROPOSAL.model.fields })
+  expect(manifests[2]).toMatchObject({ spec: { completion: { minUpdates: 2 } } })
+  expect(text).toContain('    # Few rows.\n    epochs: 2\n')
+  // kubectl's parser also breaks lines at these characters.
+  expect(text).not.toMatch(/[\u0085\u2028]/)
+})

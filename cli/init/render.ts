@@ -1,0 +1,103 @@
+// Renders a proposal as manifests, with each guess's reason as a comment.
+import { Document, isCollection, isMap, isNode, isScalar, type Node, visit } from 'yaml'
+import { API_VERSION } from '#crds/common/names.ts'
+import { sanitize } from '#insights/sanitize.ts'
+import type { Commented, Proposal } from './proposal.ts'
+
+export const MODEL_FILE = 'model.onnx'
+
+const EDGE_NODES = { matchExpressions: [{ key: 'node-role.kubernetes.io/edge', operator: 'Exists' }] }
+/** Other strings are quoted, because YAML parsers disagree on what looks like a number or a date. */
+const PLAIN = /^[A-Za-z/][\w./-]*$/
+/** The entries of these lists take one line each. */
+const ONE_LINE_ITEMS = new Set<unknown>(['columns', 'matchExpressions'])
+
+/** Returns the text of each manifest by its file name. `name` must be a valid Kubernetes name. */
+export function renderManifests(name: string, proposal: Proposal): Map<string, string> {
+  return new Map([
+    ['device-profile.yaml', render('DeviceProfile', name, describeProfile(name, proposal))],
+    ['edge-model.yaml', render('EdgeModel', name, describeModel(name, proposal))],
+    ['federated-round.yaml', render('FederatedRound', name, describeCampaign(name, proposal))],
+  ])
+}
+
+function describeProfile(name: string, { dataset }: Proposal): Commented<object> {
+  const comments = Object.entries(dataset.comments).map(
+    ([path, text]) => [`datasets.0.${path}`, text] as const,
+  )
+  return {
+    fields: { nodeSelector: EDGE_NODES, datasets: [{ name, ...dataset.fields }] },
+    comments: {
+      'datasets.0.hostPath':
+        'On a cluster, each node has its data here. A local run reads data/NODE/ instead.',
+      ...Object.fromEntries(comments),
+    },
+  }
+}
+
+function describeModel(name: string, { model }: Proposal): Commented<object> {
+  const source = { storageUri: `configmap://${name}-model/${MODEL_FILE}` }
+  return {
+    fields: { source, ...model.fields, serving: { nodeSelector: EDGE_NODES } },
+    comments: {
+      source: `On a cluster: kubectl create configmap ${name}-model --from-file=${MODEL_FILE}`,
+      ...model.comments,
+    },
+  }
+}
+
+function describeCampaign(name: string, { campaign, rows }: Proposal): Commented<object> {
+  const minUpdates = Math.floor(rows.size / 2) + 1
+  const { rounds, ...fields } = campaign.fields
+  return {
+    fields: {
+      modelRef: { name },
+      dataset: name,
+      rounds,
+      participants: { profiles: [name] },
+      completion: { minUpdates },
+      ...fields,
+    },
+    comments: {
+      completion: `A round counts if a majority of the nodes finishes it (${minUpdates} of ${rows.size}).`,
+      ...campaign.comments,
+    },
+  }
+}
+
+/** Follows YAML 1.1, as kubectl does, so that strings such as `on` and `No` are quoted. */
+function render(kind: string, name: string, { fields, comments }: Commented<object>): string {
+  const manifest = { apiVersion: API_VERSION, kind, metadata: { name }, spec: fields }
+  const document = new Document(manifest, { compat: 'yaml-1.1', aliasDuplicateObjects: false })
+  visit(document, {
+    Pair(_key, { key, value }) {
+      if (!isCollection(value)) return
+      if (isScalar(key) && ONE_LINE_ITEMS.has(key.value))
+        for (const item of value.items) if (isMap(item)) item.flow = true
+    },
+    Scalar(_key, node) {
+      if (typeof node.value === 'string' && !PLAIN.test(node.value)) node.type = 'QUOTE_DOUBLE'
+    },
+    Seq(_key, node) {
+      node.flow = node.items.every(isScalar)
+    },
+  })
+  for (const [path, text] of Object.entries(comments)) {
+    const node = findCommentTarget(document, ['spec', ...path.split('.')])
+    // Comments quote column names, which may contain line breaks.
+    node.commentBefore = ` ${sanitize(text)}`
+  }
+  // JSON leaves some characters unescaped that kubectl rejects or reads as line breaks.
+  const lines = document.toString({ lineWidth: 0, doubleQuotedAsJSON: true }).split('\n')
+  return lines.map(sanitize).join('\n')
+}
+
+/** Returns the key of a field, or the entry of a list. */
+function findCommentTarget(document: Document, path: readonly string[]): Node {
+  const parent = document.getIn(path.slice(0, -1))
+  const target = isMap(parent)
+    ? parent.items.find(({ key }) => isScalar(key) && key.value === path.at(-1))?.key
+    : document.getIn(path, true)
+  if (!isNode(target)) throw new Error(`there is a comment for ${path.join('.')}, which is not set`)
+  return target
+}

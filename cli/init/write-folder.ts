@@ -1,0 +1,37 @@
+// Writes a campaign folder completely or not at all. It never replaces a file.
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+
+/** A file of the folder, or a symbolic link to the user's data. `path` is relative to the folder. */
+export type Entry = { readonly path: string } & (
+  | { readonly content: string | Uint8Array }
+  | { readonly target: string }
+)
+
+export function checkEmpty(folder: string): void {
+  if (existsSync(folder) && !(statSync(folder).isDirectory() && readdirSync(folder).length === 0))
+    throw new Error(`${folder} exists and is not an empty directory; name another folder`)
+}
+
+/** Removes what it has written if writing or `verify` fails. */
+export async function writeFolder(
+  folder: string,
+  entries: Iterable<Entry>,
+  verify: () => Promise<void>,
+): Promise<void> {
+  checkEmpty(folder)
+  const created: (string | undefined)[] = []
+  try {
+    for (const entry of entries) {
+      const path = join(folder, entry.path)
+      created.push(mkdirSync(dirname(path), { recursive: true }))
+      if ('target' in entry) symlinkSync(entry.target, path)
+      else writeFileSync(path, entry.content, { flag: 'wx' })
+      created.push(path)
+    }
+    await verify()
+  } catch (error) {
+    for (const path of created) if (path !== undefined) rmSync(path, { recursive: true, force: true })
+    throw error
+  }
+}
