@@ -5,7 +5,7 @@ import { type CampaignSource, identifyCampaign, pairCampaigns } from '#insights/
 import { formatList } from '#lib/text/shorten.ts'
 import { federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { printNote } from '../output/print.ts'
-import { suggestNames } from './close-matches.ts'
+import { suggestNames } from '#lib/text/close-matches.ts'
 import type { ClusterReader } from './reader.ts'
 import { readRecords } from './records.ts'
 import { findKind } from './target.ts'
