@@ -1,9 +1,10 @@
-// Generates the CRD YAML and the tables in docs/reference/api.md. Run by `make generate`.
+// Generates the CRD YAML, the JSON schema and the tables in docs/reference/api.md. Run by `make generate`.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { stringify } from 'yaml'
 import { customResourceDefinition, KINDS, type Kind } from './definition.ts'
 import { GROUP } from './common/names.ts'
+import { manifestsJsonSchema } from './json-schema.ts'
 import { REASONS } from './problems/problems.ts'
 import { withFields, withReasons } from './reference.ts'
 
@@ -19,6 +20,8 @@ if (import.meta.main) {
   mkdirSync(dir, { recursive: true })
   for (const kind of KINDS)
     writeFileSync(dir + customResourceDefinitionFile(kind), customResourceDefinitionYaml(kind))
+  const schema = fileURLToPath(new URL('./generated/tributary.schema.json', import.meta.url))
+  writeFileSync(schema, `${JSON.stringify(manifestsJsonSchema(), undefined, 1)}\n`)
   const page = fileURLToPath(new URL('../docs/reference/api.md', import.meta.url))
   writeFileSync(page, withReasons(withFields(readFileSync(page, 'utf8'), KINDS), REASONS))
 }

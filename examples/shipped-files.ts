@@ -13,8 +13,12 @@ export const CITY_FILES = [
   'app/web/{!(*.test).ts,*.css,*.html}',
 ]
 
+/** The JSON schema of the manifests, relative to the checkout. */
+export const SCHEMA_FILE = 'crds/generated/tributary.schema.json'
+
 /** Relative to the checkout. */
 export const SHIPPED_FILES = [
+  SCHEMA_FILE,
   'examples/*/{manifests/*,data/*,model.onnx,model.safetensors}',
   ...TRAINER_FILES.map((glob) => `examples/{flower,detection}/${glob}`),
   ...CITY_FILES.map((glob) => `examples/city/${glob}`),

@@ -69,7 +69,7 @@ interface Definition {
 }
 
 /** The status is a subresource: the API server ignores it in a manifest. */
-function schemaWithoutStatus({ status: _status, ...kind }: Kind): Schema {
+export function schemaWithoutStatus({ status: _status, ...kind }: Kind): Schema {
   const { spec } = customResourceDefinition(kind) as unknown as Definition
   const schema = spec.versions[0]?.schema.openAPIV3Schema ?? {}
   return { ...schema, properties: { ...schema.properties, metadata: METADATA } }
