@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { readPrograms } from '#local/folder/programs.ts'
+import { describeOutdatedSchema } from './editor-schema.ts'
 import { DEVICES, EXAMPLES } from './examples.ts'
 import { writeCity, writeExample } from './new.ts'
 
@@ -19,6 +20,25 @@ it.each(EXAMPLES)('writes the %s example as a valid campaign folder', async (exa
   const campaign = await readCampaignFolder(folder)
   expect([...campaign.data.keys()]).toEqual(DEVICES)
   expect(campaign.rounds).toHaveLength(1)
+})
+
+it('lowers the quorum to the number of nodes, and refers to a schema that kubectl does not apply', async () => {
+  await writeExample({ example: 'digits', folder: parent, devices: ['a', 'b'], seed: 1 })
+  expect((await readCampaignFolder(parent)).rounds[0]?.spec.completion.minUpdates).toBe(2)
+  const files = globSync(join(parent, 'manifests/*'))
+  const schemas = files.map(
+    (file) => /^# yaml-language-server: \$schema=(.*)/.exec(readFileSync(file, 'utf8'))?.[1],
+  )
+  expect(schemas).toEqual(Array(3).fill('../tributary.schema.json'))
+  expect(describeOutdatedSchema(parent)).toBeUndefined()
+  writeFileSync(join(parent, 'tributary.schema.json'), '{}')
+  expect(describeOutdatedSchema(parent)).toContain('to update it, run cp ')
+})
+
+it('writes no privacy example with too few nodes for secure aggregation', async () => {
+  const request = { example: 'privacy' as const, folder: parent, devices: ['a', 'b'], seed: 1 }
+  await expect(writeExample(request)).rejects.toThrow('needs at least 3 nodes, but got 2')
+  expect(globSync(join(parent, '*'))).toEqual([])
 })
 
 it('writes the city with its nodes, its programs, and every file that they import', async () => {

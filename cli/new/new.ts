@@ -11,6 +11,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { stringify } from 'yaml'
+import { BOUNDS } from '#federation/privacy/settings.ts'
 import { sumBy } from '#lib/sum.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { buildNodes, NODES } from '../../examples/city/nodes.ts'
@@ -22,6 +23,7 @@ import { getExampleDir, getUnit, type Prepare, type PreparedData } from '../../e
 import { CITY_FILES, PYTHON_PACKAGE_FILES, TRAINER_FILES } from '../../examples/shipped-files.ts'
 import { prepare as prepareSirens } from '../../examples/sirens/clips.ts'
 import { prepare as prepareTraffic } from '../../examples/traffic/samples.ts'
+import { SCHEMA_COMMENT, writeEditorSchema } from './editor-schema.ts'
 import { CITY, DEVICES, type Example, TRAINER_EXAMPLES } from './examples.ts'
 
 const PREPARE: Readonly<Record<Example, Prepare>> = {
@@ -75,9 +77,13 @@ function formatNextSteps(example: Example | typeof CITY, folder: string): string
 /** Rejects before writing anything if the directory is not empty. */
 export async function writeExample({ example, folder, devices, seed }: NewRequest): Promise<PreparedData> {
   checkEmpty(folder)
+  if (example === 'privacy' && devices.length < (BOUNDS.minMembers.minValue ?? 0))
+    throw new Error(
+      `--devices: secure aggregation needs at least ${BOUNDS.minMembers.minValue} nodes, but got ${devices.length}`,
+    )
   const prepared = await PREPARE[example]({ nodes: devices, outDir: join(folder, 'data'), seed })
   renameSync(prepared.test.path, join(folder, basename(prepared.test.path)))
-  writeManifests(example, folder)
+  writeManifests(example, folder, devices.length)
   copyFiles(['model.{onnx,safetensors}'], getExampleDir(example), folder)
   if (TRAINER_EXAMPLES.includes(example)) writeTrainer(example, folder)
   return prepared
@@ -88,7 +94,7 @@ export function writeCity(folder: string, devices: readonly string[] = NODES): n
   checkEmpty(folder)
   // Kubernetes reads YAML 1.1, in which a name such as `no` needs quotes.
   const nodes = buildNodes(devices).map((node) => stringify(node, { version: '1.1' }))
-  writeManifests(CITY, folder)
+  writeManifests(CITY, folder, nodes.length)
   const note = '# The nodes of a local run. Delete this file before you apply the manifests to a cluster.\n'
   writeFileSync(join(folder, 'manifests', 'nodes.yaml'), note + nodes.join('---\n'))
   copyFiles(CITY_FILES, getExampleDir(CITY), folder)
@@ -113,7 +119,7 @@ function copyFiles(globs: readonly string[], from: string, to: string): void {
   for (const file of globSync(globs, { cwd: from })) cpSync(join(from, file), join(to, file))
 }
 
-function writeManifests(example: string, folder: string): void {
+function writeManifests(example: string, folder: string, nodes: number): void {
   const from = join(getExampleDir(example), 'manifests')
   mkdirSync(join(folder, 'manifests'), { recursive: true })
   for (const name of readdirSync(from)) {
@@ -122,6 +128,8 @@ function writeManifests(example: string, folder: string): void {
       .replaceAll(`examples/${example}/`, `${folder}/`)
       // Drop the digest so that users can swap in their own model.
       .replace(/^ *digest: .*\n/m, '')
-    writeFileSync(join(folder, 'manifests', name), text)
+      .replace(/(?<=^ *minUpdates: )\d+$/m, (quorum) => String(Math.min(Number(quorum), nodes)))
+    writeFileSync(join(folder, 'manifests', name), SCHEMA_COMMENT + text)
   }
+  writeEditorSchema(folder)
 }
