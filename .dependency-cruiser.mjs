@@ -96,7 +96,7 @@ const rules = [
     'insights-are-pure',
     'The terminal, the dashboard server and the browser share this code.',
     sourcesUnder('insights'),
-    { pathNot: `^(insights|crds)/|${PURE_HELPERS}`, dependencyTypesNot: ['type-only'] },
+    { pathNot: `^(insights|crds)/|node_modules/zod/|${PURE_HELPERS}`, dependencyTypesNot: ['type-only'] },
   ),
   rule(
     'helpers-are-pure',

@@ -5,6 +5,7 @@ import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import { getContainerTrainer, getTaskType } from '#crds/federated-round/spec-access.ts'
 import { METRIC_NAMES } from '#federation/metrics/settings.ts'
 import { describeProtection } from '#insights/protection.ts'
+import { formatBaselineType } from '#insights/verdict/describe.ts'
 import { listWarnings } from '#operator/federated-round/status/warnings.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { formatNumber } from '#simulation/report/units.ts'
@@ -14,14 +15,6 @@ import { formatStatistics } from './statistics.ts'
 import { alignColumns } from './table.ts'
 
 type Campaign = Pick<FederatedRoundResource, 'metadata' | 'spec' | 'status'>
-
-const BASELINES: Readonly<Record<string, string>> = {
-  MostFrequentClass: 'most frequent class',
-  NoChange: 'no change',
-  Mean: 'mean label',
-}
-
-export const formatBaselineType = (type: string): string => BASELINES[type] ?? type
 
 /** `test` is the evaluation of the same round on a test set. Returns no lines if there is nothing to show. */
 export function formatResults(campaign: Campaign, test?: EvaluationStatus): string[] {

@@ -1,10 +1,10 @@
 // Prints the version that each agent serves after a campaign, and its metrics on the test set.
+import { formatBaselineType } from '#insights/verdict/describe.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { isServedBy } from '#local/folder/nodes.ts'
 import { formatClasses, formatMissedClasses } from '../output/classes.ts'
-import { formatBaselineType } from '../output/results.ts'
 import { formatScores } from '../output/scores.ts'
 import { scoreAgent, type AgentTest } from './evaluation.ts'
 import { fetchServedVersion } from './inference.ts'

@@ -1,0 +1,117 @@
+import { describe, expect, it } from 'vitest'
+import { describeVerdict } from './describe.ts'
+import { Verdict, type NodeScores, type Scores, type ShownVerdict } from './verdict.ts'
+
+const CLEAR = { value: 0.4, margin: 0.05 }
+
+function scores(alone: number, margin: number | undefined, others: Scores = {}): Scores {
+  const overAlone = { value: 0.9 - alone, margin }
+  return {
+    samples: 200,
+    baseline: 0.5,
+    start: 0.48,
+    alone,
+    federated: 0.9,
+    overAlone,
+    overBaseline: CLEAR,
+    ...others,
+  }
+}
+
+const node = (name: string, alone: number): NodeScores => ({ name, ...scores(alone, 0.04) })
+
+const verdict = (overall: Scores, others: Partial<ShownVerdict> = {}): ShownVerdict => ({
+  formatVersion: 1,
+  isStorable: true,
+  metric: 'accuracy',
+  better: 'Higher',
+  scoredOn: 'HeldOut',
+  baselineType: 'MostFrequentClass',
+  overall,
+  nodes: [],
+  ...others,
+})
+
+describe('the sentence', () => {
+  const mixed = { nodes: [node('north', 0.7), node('south', 0.97), node('west', 0.89)] }
+  const error = { metric: 'rootMeanSquaredError', better: 'Lower', baselineType: 'Mean' } as const
+  it.each<[ShownVerdict, string]>([
+    [verdict(scores(0.8, 0.03)), 'Federating helped: accuracy is 90.0 % federated and 80.0 % alone.'],
+    [verdict(scores(0.95, 0.03)), 'Federating hurt: accuracy is 90.0 % federated and 95.0 % alone.'],
+    [
+      verdict(scores(0.88, 0.03)),
+      'Federating made no clear difference: accuracy is 90.0 % federated and 88.0 % alone.',
+    ],
+    [
+      verdict(scores(0.8, 0.03), mixed),
+      'Federating helped overall, but hurt south: accuracy is 90.0 % federated and 80.0 % alone.',
+    ],
+    [
+      verdict(scores(0.88, 0.03), mixed),
+      'Federating made no clear difference overall, but helped north and hurt south: accuracy is 90.0 % federated and 88.0 % alone.',
+    ],
+    [
+      verdict(scores(0.5, undefined)),
+      'There are too few samples to tell whether federating helped: accuracy is 90.0 % federated and 50.0 % alone.',
+    ],
+    [
+      verdict(scores(0.8, 0.03, { baseline: 0.89, overBaseline: { value: 0.01, margin: 0.02 } }), {
+        baselineType: 'NoChange',
+      }),
+      'The federated model is not clearly better than the baseline (no change, 89.0 %); compared with training alone, federating helped: accuracy is 90.0 % federated and 80.0 % alone.',
+    ],
+    [
+      verdict(scores(1.2, 0.1, { baseline: 2, overBaseline: { value: -1.1, margin: 0.1 } }), error),
+      'Federating helped: rootMeanSquaredError is 0.900 federated and 1.200 alone.',
+    ],
+    [
+      verdict({ baseline: 0.5, federated: 0.9 }, { ...error, notCompared: 'Cluster' }),
+      'The model has rootMeanSquaredError 0.900, no better than the baseline (mean label, 0.500); on a cluster, no node trains alone for comparison.',
+    ],
+    [
+      verdict({ federated: 0.871 }, { notCompared: 'Private', metricError: 0.03 }),
+      'The model has accuracy 0.87 ± 0.03; under privacy, a comparison with training alone is kept only if there is a test set.',
+    ],
+    [
+      verdict({}, { notCompared: 'NoSamples' }),
+      'There is no verdict: a comparison with training alone needs a test set or held-out samples.',
+    ],
+  ])('states only what the intervals support (%#)', (facts, sentence) => {
+    expect(describeVerdict(facts).sentence).toBe(sentence)
+  })
+})
+
+describe('the table', () => {
+  it('has a row for each node and one overall, and names the nodes that are left out', () => {
+    const nodes = [node('north', 0.7), { name: 'south', skipped: 'NeverTrained' as const }]
+    const { caption, header, rows, notes } = describeVerdict(
+      verdict(scores(0.88, 0.03), { nodes, omittedNodes: 5 }),
+    )
+    expect([
+      caption,
+      ...[header, ...rows.map(({ cells }) => cells)].map((cells) => cells.join('|')),
+      ...notes,
+    ]).toEqual([
+      "accuracy (higher is better) on the nodes' held-out samples",
+      'node|samples|baseline|start|alone|federated|difference|effect',
+      'north|200|50.0 %|48.0 %|70.0 %|90.0 %|+20.0 ± 4.0|helped',
+      'south|||||||',
+      'overall|200|50.0 %|48.0 %|88.0 %|90.0 %|+2.0 ± 3.0|noise',
+      'Baseline: most frequent class. Noise: within the paired 95 % interval (±).',
+      'Nodes left out of overall: south (never trained in the campaign); 5 more (at most 2 train alone).',
+    ])
+  })
+
+  it('omits the columns that a cluster cannot fill', () => {
+    const facts = verdict({ baseline: 0.5, start: 0.4, federated: 0.9 }, { notCompared: 'Cluster' })
+    expect(describeVerdict(facts).header).toEqual(['node', 'baseline', 'start', 'federated'])
+  })
+})
+
+it('rejects scores that privacy protects when a verdict is stored', () => {
+  const facts = verdict(scores(0.8, 0.03))
+  expect([true, false].map((isStorable) => Verdict.safeParse({ ...facts, isStorable }).success)).toEqual([
+    true,
+    false,
+  ])
+})

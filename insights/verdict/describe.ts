@@ -1,0 +1,200 @@
+// Makes the sentence and the table of a verdict, for the terminal, the dashboard and the report. Pure.
+import { formatWithError } from '#crds/common/with-error.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import type { Difference, NodeScores, NotCompared, Scores, ShownVerdict } from './verdict.ts'
+
+/** Unknown: there are too few samples for an interval. */
+export type Effect = 'Helped' | 'Hurt' | 'Noise' | 'Unknown'
+
+export interface VerdictText {
+  readonly sentence: string
+  /** The overall effect of federating. Absent if it was not compared. */
+  readonly effect: Effect | undefined
+  /** Whether the federated model is clearly better than the baseline. Absent if that is not known. */
+  readonly beatsBaseline: boolean | undefined
+  /** Names the metric and the samples. */
+  readonly caption: string
+  /** Columns without any value are omitted. The first holds names, and the others are best aligned right. */
+  readonly header: readonly string[]
+  /** The nodes, then the overall scores. A cell without a value is empty. */
+  readonly rows: readonly { readonly cells: readonly string[]; readonly effect: Effect | undefined }[]
+  /** How to read the table, and what it leaves out. */
+  readonly notes: readonly string[]
+}
+
+const BASELINES: Readonly<Record<string, string>> = {
+  MostFrequentClass: 'most frequent class',
+  NoChange: 'no change',
+  Mean: 'mean label',
+  Chance: 'chance',
+}
+
+const NOT_COMPARED: Readonly<Record<NotCompared, string>> = {
+  Cluster: 'on a cluster, no node trains alone for comparison',
+  Unfinished: 'nodes train alone for comparison only after the campaign has completed',
+  Skipped: 'no node trained alone for comparison, because of --skip-alone',
+  OneNode: 'only one node trained, so nothing was federated',
+  NoTraining: 'the campaign only evaluates, so nothing was federated',
+  ContainerTrainer: 'with a container trainer, no node trains alone for comparison',
+  NoSamples: 'a comparison with training alone needs a test set or held-out samples',
+  Private: 'under privacy, a comparison with training alone is kept only if there is a test set',
+  Failed: 'the comparison with training alone failed',
+}
+
+const SKIPPED: Readonly<Record<NonNullable<NodeScores['skipped']>, string>> = {
+  NeverTrained: 'never trained in the campaign',
+  NoSamples: 'no score on the held-out samples',
+  Failed: 'training alone failed',
+}
+
+const SAMPLES = {
+  TestSet: 'the test set',
+  HeldOut: "the nodes' held-out samples",
+  Nodes: "the nodes' samples",
+}
+const EFFECTS = { Helped: 'helped', Hurt: 'hurt', Noise: 'noise', Unknown: 'too few' }
+const PERCENTAGES = ['accuracy', 'balancedAccuracy']
+const MAX_NAMES = 3
+
+export const formatBaselineType = (type: string): string =>
+  Object.hasOwn(BASELINES, type) ? (BASELINES[type] ?? type) : type
+
+export function describeVerdict(verdict: ShownVerdict): VerdictText {
+  const { metric, better, scoredOn, overall } = verdict
+  const overBaseline = findEffect(overall.overBaseline, verdict)
+  const direction = better ? ` (${better.toLowerCase()} is better)` : ''
+  return {
+    sentence: `${verdict.notCompared ? describeResult(verdict, verdict.notCompared) : describeComparison(verdict)}.`,
+    effect: findEffect(overall.overAlone, verdict),
+    beatsBaseline: overBaseline && overBaseline !== 'Unknown' ? overBaseline === 'Helped' : undefined,
+    caption: `${metric}${direction} on ${SAMPLES[scoredOn]}`,
+    ...buildTable(verdict),
+    notes: listNotes(verdict),
+  }
+}
+
+function findEffect(difference: Difference | undefined, { better }: ShownVerdict): Effect | undefined {
+  if (!difference) return undefined
+  const { value, margin } = difference
+  if (margin === undefined) return 'Unknown'
+  if (Math.abs(value) <= margin) return 'Noise'
+  return value > 0 === (better === 'Higher') ? 'Helped' : 'Hurt'
+}
+
+function describeResult(verdict: ShownVerdict, reason: NotCompared): string {
+  const { federated, baseline } = verdict.overall
+  if (federated === undefined) return `There is no verdict: ${NOT_COMPARED[reason]}`
+  const result = `The model has ${verdict.metric} ${formatResult(verdict, federated)}`
+  const against =
+    baseline === undefined ? '' : `, ${describeShortfall(verdict) ?? 'against'} ${nameBaseline(verdict)}`
+  return `${result}${against}; ${NOT_COMPARED[reason]}`
+}
+
+/** Returns undefined if the model beats the baseline, or if that is not known. */
+function describeShortfall(verdict: ShownVerdict): string | undefined {
+  const { federated, baseline, overBaseline } = verdict.overall
+  if (federated === undefined || baseline === undefined || !verdict.better) return undefined
+  if (verdict.better === 'Higher' ? federated <= baseline : federated >= baseline) return 'no better than'
+  return findEffect(overBaseline, verdict) === 'Noise' ? 'not clearly better than' : undefined
+}
+
+function nameBaseline(verdict: ShownVerdict): string {
+  return `the baseline (${formatBaselineType(verdict.baselineType ?? '')}, ${formatScore(verdict, verdict.overall.baseline)})`
+}
+
+/** A model that does not beat the baseline is of no use, so that fact comes before any praise. */
+function describeComparison(verdict: ShownVerdict): string {
+  const { federated, alone } = verdict.overall
+  const scores = `${verdict.metric} is ${formatScore(verdict, federated)} federated and ${formatScore(verdict, alone)} alone`
+  const effect = `${describeEffect(verdict)}: ${scores}`
+  const shortfall = describeShortfall(verdict)
+  if (shortfall === undefined) return effect.charAt(0).toUpperCase() + effect.slice(1)
+  return `The federated model is ${shortfall} ${nameBaseline(verdict)}; compared with training alone, ${effect}`
+}
+
+function describeEffect(verdict: ShownVerdict): string {
+  const effect = findEffect(verdict.overall.overAlone, verdict) ?? 'Unknown'
+  if (effect === 'Unknown') return 'there are too few samples to tell whether federating helped'
+  const exceptions = (['Helped', 'Hurt'] as const).flatMap((other) => {
+    const nodes = verdict.nodes.filter(({ overAlone }) => findEffect(overAlone, verdict) === other)
+    const names = nodes.map(({ name }) => name)
+    return other === effect || names.length === 0 ? [] : [`${EFFECTS[other]} ${formatList(names, MAX_NAMES)}`]
+  })
+  const overall = effect === 'Noise' ? 'made no clear difference' : EFFECTS[effect]
+  return `federating ${overall}${exceptions.length > 0 ? ` overall, but ${exceptions.join(' and ')}` : ''}`
+}
+
+function buildTable(verdict: ShownVerdict): Pick<VerdictText, 'header' | 'rows'> {
+  const lines = [...verdict.nodes, { ...verdict.overall, name: 'overall' }]
+  const getEffect = ({ overAlone }: Scores) => findEffect(overAlone, verdict)
+  const all: [string, (line: NodeScores) => string][] = [
+    ['node', ({ name }) => name],
+    ['samples', ({ samples }) => String(samples ?? '')],
+    ['baseline', ({ baseline }) => formatScore(verdict, baseline)],
+    ['start', ({ start }) => formatScore(verdict, start)],
+    ['alone', ({ alone }) => formatScore(verdict, alone)],
+    [
+      verdict.notCompared === 'NoTraining' ? 'model' : 'federated',
+      ({ federated }) => formatResult(verdict, federated),
+    ],
+    ['difference', ({ overAlone }) => formatDifference(verdict, overAlone)],
+    ['effect', (line) => (line.overAlone ? EFFECTS[getEffect(line) ?? 'Unknown'] : '')],
+  ]
+  const columns = all.filter(([, getCell]) => lines.some((line) => getCell(line) !== ''))
+  return {
+    header: columns.map(([title]) => title),
+    rows: lines.map((line) => ({
+      cells: columns.map(([, getCell]) => getCell(line)),
+      effect: getEffect(line),
+    })),
+  }
+}
+
+function listNotes(verdict: ShownVerdict): string[] {
+  const { overall, nodes, baselineType, omittedNodes = 0 } = verdict
+  const legend = [
+    baselineType !== undefined && `Baseline: ${formatBaselineType(baselineType)}.`,
+    overall.overAlone?.margin !== undefined && 'Noise: within the paired 95 % interval (±).',
+  ]
+  const skipped = Object.entries(SKIPPED).flatMap(([reason, text]) => {
+    const names = nodes.filter((node) => node.skipped === reason).map(({ name }) => name)
+    return names.length > 0 ? [`${formatList(names, MAX_NAMES)} (${text})`] : []
+  })
+  const leftOut = [
+    ...skipped,
+    ...(omittedNodes > 0 ? [`${omittedNodes} more (at most ${nodes.length} train alone)`] : []),
+  ]
+  return [
+    legend.filter(Boolean).join(' '),
+    verdict.isPersonal && "Federated is each node's personal model.",
+    leftOut.length > 0 && `Nodes left out of overall: ${leftOut.join('; ')}.`,
+    !verdict.isStorable && 'Privacy does not protect these scores, so they are not stored.',
+  ].filter((note): note is string => typeof note === 'string' && note !== '')
+}
+
+function formatResult(verdict: ShownVerdict, value: number | undefined): string {
+  const { metricError } = verdict
+  return value === undefined || metricError === undefined
+    ? formatScore(verdict, value)
+    : formatWithError(value, metricError)
+}
+
+function formatScore(verdict: ShownVerdict, value: number | undefined): string {
+  if (value === undefined) return ''
+  return `${formatValue(verdict, value)}${PERCENTAGES.includes(verdict.metric) ? ' %' : ''}`
+}
+
+function formatDifference(verdict: ShownVerdict, difference: Difference | undefined): string {
+  if (!difference) return ''
+  const { value, margin } = difference
+  const interval = margin === undefined ? '' : ` ± ${formatValue(verdict, margin)}`
+  return `${value < 0 ? '-' : '+'}${formatValue(verdict, Math.abs(value))}${interval}`
+}
+
+/** All values have the decimals that give the federated score three digits, so that a column lines up. */
+function formatValue({ metric, overall }: ShownVerdict, value: number): string {
+  if (PERCENTAGES.includes(metric)) return (100 * value).toFixed(1)
+  const size = Math.abs(overall.federated ?? 0) || 1
+  const decimals = Math.max(0, 2 - Math.floor(Math.log10(size)))
+  return decimals > 6 || Math.abs(value) >= 1e7 ? value.toExponential(1) : value.toFixed(decimals)
+}

@@ -1,0 +1,80 @@
+// The form of a verdict that needs only a campaign's status or record: the baseline, the starting version and the result.
+import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
+import { getContainerTrainer, getTaskType } from '#crds/federated-round/spec-access.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { EvaluationStatus } from '#crds/federated-round/results.ts'
+import type { CampaignSource } from '../campaign-source.ts'
+import { getMetric } from '../curve.ts'
+import type { NotCompared, ShownVerdict, Verdict } from './verdict.ts'
+
+type Spec = Partial<FederatedRoundSpec>
+type Result = Pick<EvaluationStatus, 'metrics' | 'metricError' | 'baseline'> & { samples?: number }
+
+/** A loss comes late, because it has no baseline and no unit that a user knows. */
+const USUAL_METRICS = ['accuracy', 'rootMeanSquaredError', 'meanSquaredError', 'loss']
+
+/** Of the available metrics, the first that the campaign names. A container trainer's may be any of them. */
+export function chooseMetric({ until, evaluation }: Spec, available: readonly string[]): string | undefined {
+  const named = [until?.metric, ...(evaluation?.metrics ?? [])].filter((name) => name !== 'loss')
+  return [...named, ...USUAL_METRICS, ...available].find(
+    (name) => name !== undefined && available.includes(name),
+  )
+}
+
+/** Returns undefined until a round has been evaluated, and for a Statistics task. */
+export function summarizeCampaign(
+  source: CampaignSource,
+  notCompared: NotCompared = 'Cluster',
+): Verdict | undefined {
+  const { campaign, record } = source
+  const spec = campaign?.spec ?? record?.spec.campaign.spec ?? {}
+  const result = findResult(source)
+  const metric = chooseMetric(spec, Object.keys(result?.metrics ?? {}))
+  if (!result || metric === undefined) return undefined
+  const read = (from: Pick<Result, 'metrics'> | undefined) => from && getMetric(from, metric)
+  const baseline = read(result.baseline)
+  return {
+    formatVersion: 1,
+    isStorable: true,
+    metric,
+    better: getMetricDirection(spec, metric),
+    ...describeTask(spec, notCompared),
+    baselineType: baseline === undefined ? undefined : result.baseline?.type,
+    metricError: result.metricError,
+    overall: {
+      samples: result.samples === 0 ? undefined : result.samples,
+      baseline,
+      start: read(findStart(source)),
+      federated: read(result),
+    },
+    nodes: [],
+  }
+}
+
+/** Replaces scores that `privacy` protects with those that the campaign has released. */
+export function toStorable(verdict: ShownVerdict, source: CampaignSource): Verdict | undefined {
+  return verdict.isStorable ? { ...verdict, isStorable: true } : summarizeCampaign(source, 'Private')
+}
+
+function describeTask(
+  spec: Spec,
+  notCompared: NotCompared,
+): Pick<Verdict, 'scoredOn' | 'notCompared' | 'isPersonal'> {
+  if (getTaskType(spec) !== 'Training') return { scoredOn: 'Nodes', notCompared: 'NoTraining' }
+  if (getContainerTrainer(spec)) return { scoredOn: 'Nodes', notCompared: 'ContainerTrainer' }
+  return { scoredOn: 'HeldOut', notCompared, ...(spec.personalization && { isPersonal: true }) }
+}
+
+function findResult({ campaign, record }: CampaignSource): Result | undefined {
+  if (campaign?.status?.evaluation) return campaign.status.evaluation
+  const { rounds = [], publishedRound, baseline } = record?.spec ?? {}
+  const evaluated = rounds.filter(({ metrics }) => Object.keys(metrics).length > 0)
+  const result = evaluated.find(({ round }) => round === publishedRound) ?? evaluated.at(-1)
+  return result && { metrics: result.metrics, metricError: result.metricError, baseline }
+}
+
+/** Once the held-out samples have changed, the first evaluation is not on the same samples as the result. */
+function findStart({ campaign, record }: CampaignSource): Pick<Result, 'metrics'> | undefined {
+  const { initial, heldOutChangedIn } = campaign?.status ?? record?.spec ?? {}
+  return heldOutChangedIn === undefined ? initial : undefined
+}

@@ -1,0 +1,78 @@
+// The facts that answer "did federating help?". The sentence and the table are made from them when they are shown.
+// A verdict holds no free text, so no error message can carry a cell or a file name into a record.
+import * as z from 'zod'
+
+export const MAX_NODES_ALONE = 8
+
+const count = z.int().min(0)
+
+/** The federated model's score minus another score on the same samples. */
+const Difference = z.object({
+  value: z.number(),
+  /** Half the width of the paired 95 % interval. Absent if there are too few samples for one. */
+  margin: z.number().min(0).optional(),
+})
+export type Difference = z.output<typeof Difference>
+
+/** All scores are values of the verdict's metric on the same samples. One is absent if it is unknown or undefined. */
+const Scores = z.object({
+  samples: count.optional(),
+  baseline: z.number().optional(),
+  /** The version that the campaign started from. */
+  start: z.number().optional(),
+  alone: z.number().optional(),
+  federated: z.number().optional(),
+  overAlone: Difference.optional(),
+  overBaseline: Difference.optional(),
+})
+export type Scores = z.output<typeof Scores>
+
+const NodeScores = Scores.extend({
+  name: z.string().max(253),
+  /** Why the node has no score alone. It is then not part of the overall scores. */
+  skipped: z.enum(['NeverTrained', 'NoSamples', 'Failed']).optional(),
+})
+export type NodeScores = z.output<typeof NodeScores>
+
+export const Verdict = z.object({
+  formatVersion: z.literal(1),
+  /** See ShownVerdict. */
+  isStorable: z.literal(true),
+  metric: z.string().max(63),
+  /** Absent for a container trainer's metric that declares no direction. */
+  better: z.enum(['Higher', 'Lower']).optional(),
+  /** HeldOut: each node's own held-out samples. Nodes: those that a trainer or an Evaluation task chose. */
+  scoredOn: z.enum(['TestSet', 'HeldOut', 'Nodes']),
+  /** MostFrequentClass, NoChange, Mean, or Chance for anomaly scores. */
+  baselineType: z.string().max(63).optional(),
+  /** With `personalization`, the federated score is that of each node's personal model. */
+  isPersonal: z.boolean().optional(),
+  /** The standard deviation of the noise that a guarantee has added to the federated score. */
+  metricError: z.number().optional(),
+  overall: Scores,
+  nodes: z.array(NodeScores).max(MAX_NODES_ALONE),
+  /** Further nodes of the campaign, which did not train alone. */
+  omittedNodes: count.optional(),
+  /** Why there is no verdict on federating. `nodes` is then empty, or has only skipped nodes. */
+  notCompared: z
+    .enum([
+      'Cluster',
+      'Unfinished',
+      'Skipped',
+      'OneNode',
+      'NoTraining',
+      'ContainerTrainer',
+      'NoSamples',
+      'Private',
+      'Failed',
+    ])
+    .optional(),
+})
+export type Verdict = z.output<typeof Verdict>
+export type NotCompared = NonNullable<Verdict['notCompared']>
+
+/**
+ * Under `privacy`, scores on the nodes' own samples are not storable: only the terminal may show them. Records, reports
+ * and exports take a Verdict, whose type and schema both reject such scores.
+ */
+export type ShownVerdict = Omit<Verdict, 'isStorable'> & { isStorable: boolean }
