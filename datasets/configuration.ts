@@ -31,6 +31,13 @@ const FolderLabels = z.strictObject({
   suffix: z.string().min(1).max(64).optional(),
 })
 
+const ListPadding = z.strictObject({
+  size: z.int().min(1).max(65_536),
+  value: z.number().optional(),
+  mask: ColumnName.optional(),
+  cut: z.literal(true).optional(),
+})
+
 const Fields = z.strictObject({
   /** Path inside the pod. The file name may be a glob pattern, such as counts-*.csv. */
   path: z.string().regex(/^\/.*[^/]$/, 'expected the absolute path of a file'),
@@ -51,6 +58,8 @@ const Fields = z.strictObject({
   minCellCount: z.int().min(1).optional(),
   /** Declared number of elements of array features. */
   featureSizes: z.record(ColumnName, z.int().min(1)).optional(),
+  /** The feature and label columns whose lists are padded. */
+  padding: z.record(ColumnName, ListPadding).optional(),
   /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   labelClasses: z.array(ColumnName).min(2).max(1024).optional(),
   /** Thresholds that turn numeric labels into classes. A value at or above the first threshold gets class 0. */

@@ -90,6 +90,7 @@ const settings = fc.record(
     featureCategories: fc.constantFrom({ a: ['low', 'high'] }, { a: ['', 'NaN'], z: ['1', '2'] }),
     labelClasses: fc.constant(['low', 'high']),
     ignoredLabels: fc.constant([-7319]),
+    padding: fc.constant({ y: { size: 2, mask: 'z' } }),
     otherCategory: fc.boolean(),
     unusedColumns: fc.constant(['z']),
     time: fc.constant({ column: 'y', format: 'Auto', timeZone: 'UTC' } as const),

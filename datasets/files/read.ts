@@ -90,7 +90,9 @@ function checkMissingValues(parts: readonly Part[]): void {
 }
 
 function mergeReports(parts: readonly Part[], listed: DataFiles): Partial<Rows> {
+  const cutLists = sumBy(parts, ({ table }) => table.cutLists ?? 0)
   return {
+    ...(cutLists > 0 && { cutLists }),
     skipped: sumSkipped([listed.skipped, ...parts.map(({ table }) => table.skipped)]),
     skippedAt: parts.flatMap(({ file, table }) =>
       (table.skippedAt ?? []).map((text) => `${file.name}: ${text}`),

@@ -85,7 +85,7 @@ export class CellReader {
   }
 
   /** Skips the row if this invalid cell justifies that. After a true result, report nothing else for the row. */
-  skipRow(cell: string, role: ColumnRole, place: number): boolean {
+  skipRow(cell: string, role: ColumnRole, place: number, diagnosis?: Diagnosis): boolean {
     const reason = this.skipReason(cell, role)
     if (!reason) return false
     countSkipped(this.#skipped, reason)
@@ -93,7 +93,7 @@ export class CellReader {
     else {
       if (role.classes && CLASS_WORDS.test(cell))
         this.#classNote ??= this.#formatWarning(MAYBE_CLASS, place, role)
-      this.#tolerate(this.#diagnose(cell, role), place, role)
+      this.#tolerate(diagnosis ?? this.#diagnose(cell, role), place, role)
     }
     return true
   }

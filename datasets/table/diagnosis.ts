@@ -15,6 +15,11 @@ export const DECLARED_MISSING: Diagnosis = {
   what: "holds a value listed in the data set's missing",
   remedies: [MISSING],
 }
+export const PAD_LISTS = "set padding for the column in the EdgeModel's inputs or outputs"
+export const SHORT_LIST: Diagnosis = {
+  what: 'has a shorter list than other rows, so the lengths differ',
+  remedies: [`write lists of one length, or ${PAD_LISTS}`],
+}
 /** Suggested only if the model does not name its inputs yet. */
 export const NAME_COLUMNS = "name the model's columns in the EdgeModel's inputs, so that others are not read"
 /** Suggested only if the columns are named, as a category needs a name. */

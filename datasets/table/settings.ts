@@ -3,6 +3,16 @@ import type { Delimiter } from './parse-cell.ts'
 import type { RowKeySettings } from './row-keys.ts'
 import type { DecimalMark } from './decimal-marks.ts'
 
+export interface ListPadding {
+  readonly size: number
+  /** Fills a feature's list. Default: NaN, which the model replaces. A label's list gets an ignored label. */
+  readonly value?: number | undefined
+  /** Names a feature that is 1 for each value of the list and 0 for its padding. The file need not have it. */
+  readonly mask?: string | undefined
+  /** Whether a longer list is cut. By default it makes the file invalid. */
+  readonly cut?: boolean | undefined
+}
+
 export interface ModelColumns extends RowKeySettings {
   readonly labelColumns: readonly string[]
   /** In model input order. Default: every non-label column. */
@@ -11,6 +21,8 @@ export interface ModelColumns extends RowKeySettings {
   readonly optionalColumns?: readonly string[] | undefined
   /** Category names of each categorical feature, index 0 first. */
   readonly featureCategories?: Readonly<Record<string, readonly string[]>> | undefined
+  /** The feature and label columns whose lists are padded. */
+  readonly padding?: Readonly<Record<string, ListPadding>> | undefined
   /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   readonly labelClasses?: readonly string[] | undefined
   /** Label values that are valid even if they are not among `labelClasses`. */

@@ -15,6 +15,8 @@ export interface Rows extends Parts, RowKeys {
   /** Absent unless a manifest names a whole array. */
   readonly arrays?: Arrays
   readonly skipped?: Skipped
+  /** Number of lists that were cut to the size of their padding. */
+  readonly cutLists?: number
   /** Locations and reasons of the first skipped rows. Contains file names, so it must stay on the node. */
   readonly skippedAt?: readonly string[]
   /** See notes.ts. */

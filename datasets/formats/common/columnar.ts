@@ -4,9 +4,11 @@ import type { FileHandle } from 'node:fs/promises'
 import { matchColumns, renameColumns } from '../../table/match-columns.ts'
 import type { Rows } from '../../table/table.ts'
 import type { Limits, TableSettings } from '../../table/settings.ts'
+import { PAD_LISTS } from '../../table/diagnosis.ts'
 import { UnreadableError } from '../../table/errors.ts'
 import { type TimeType, convertTime } from '../../time/convert-ticks.ts'
-import { type Field, listLeafFields, isContainer, getAtPath } from './nested-fields.ts'
+import { type Field, listLeafFields, isContainer, getAtPath, getCellAtPath } from './nested-fields.ts'
+import { PaddedLists } from './padded-lists.ts'
 import { TypedColumns } from './typed-columns.ts'
 import { checkColumnCount } from './typed-layout.ts'
 
@@ -51,12 +53,20 @@ export async function readColumnar(
   limits: Limits,
 ): Promise<Rows> {
   if (file.rows > limits.maximumRows) throw new UnreadableError(`it has more than ${limits.maximumRows} rows`)
-  const columns = await listColumns(file)
+  const lists = new PaddedLists(await listColumns(file), settings, 'row')
+  const columns = lists.fields
   const names = columns.map(({ name }) => name)
   const table = new TypedColumns(names, file.rows, { settings, limits })
   const units = getDurationUnits(names, settings)
   const createFill = (columnIndex: number): Fill => {
-    const { path, list } = columns[columnIndex] as Column
+    const { path, list, padded } = columns[columnIndex] as (typeof columns)[number]
+    if (padded) {
+      const inside = padded.path.slice(1)
+      return ({ first, cells }) => {
+        const read = (cell: unknown, row: number) => padded.read(getAtPath(cell, inside), first + row + 1)
+        table.fill(columnIndex, first, Array.from(cells, read))
+      }
+    }
     const select = createSelector(path.slice(1), file.timeTypeAt(path), units.get(columnIndex))
     // Allow longer lists if the model names single elements, because it may use only the first ones.
     const isWhole = !settings.featureColumns || table.startsArray(columnIndex)
@@ -65,7 +75,8 @@ export async function readColumnar(
       table.fill(columnIndex, part.first, select(part.cells))
     }
   }
-  const getRoot = (columnIndex: number): string => columns[columnIndex]?.path[0] ?? ''
+  const getRoot = (columnIndex: number): string =>
+    (columns[columnIndex]?.padded ?? columns[columnIndex])?.path[0] ?? ''
   const usedColumns = [...table.columns]
   const steps = [true, false].flatMap((decides) => {
     const places = usedColumns.filter((columnIndex) => table.decidesSkipping(columnIndex) === decides)
@@ -76,7 +87,7 @@ export async function readColumnar(
   })
   for await (const read of file.batches(new Set(usedColumns.map(getRoot))))
     for (const { root, fill } of steps) for await (const part of read(root)) fill(part)
-  return table.end()
+  return { ...table.end(), ...lists.report }
 }
 
 function combineFills<Part>(fills: readonly ((part: Part) => void)[]): (part: Part) => void {
@@ -114,7 +125,7 @@ function checkLengths({ first, cells }: Cells, list: NonNullable<Column['list']>
     if (values > list.values)
       throw new UnreadableError(
         `row ${first + row + 1}, column ${columnIndex + 1} begins a list of ${values} values, expected ${list.values} as in row 1; ` +
-          "write lists of one length, or name the values to read in the EdgeModel's inputs, such as values.0",
+          `write lists of one length, or name the values to read in the EdgeModel's inputs, such as values.0; if the lengths differ on purpose, ${PAD_LISTS}`,
         [{ column: columnIndex + 1 }],
       )
   }
@@ -134,7 +145,7 @@ function getDurationUnits(
 function createSelector(inside: readonly string[], time: TimeType | undefined, form: string | undefined) {
   return (cells: ArrayLike<unknown>): ArrayLike<unknown> => {
     if (time) return Array.from(cells, (cell) => convertTime(getAtPath(cell, inside), time, form))
-    return inside.length === 0 ? cells : Array.from(cells, (cell) => getAtPath(cell, inside))
+    return inside.length === 0 ? cells : Array.from(cells, (cell) => getCellAtPath(cell, inside))
   }
 }
 

@@ -27,6 +27,21 @@ export function getAtPath(value: unknown, path: readonly string[]): unknown {
   return inside
 }
 
+/** The cell of an element that its list is too short to have. It counts as an empty cell. */
+export const PAST_END = Symbol('past the end of the list')
+
+/** Like getAtPath, but tells a list that is too short from a value that is absent. */
+export function getCellAtPath(value: unknown, path: readonly string[]): unknown {
+  const cell = getAtPath(value, path)
+  if (cell !== undefined) return cell
+  let inside = value
+  for (const key of path) {
+    if (Array.isArray(inside) && Number(key) >= inside.length) return PAST_END
+    inside = getAtPath(inside, [key])
+  }
+  return undefined
+}
+
 export function isContainer(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !(value instanceof Date) && !ArrayBuffer.isView(value)
 }

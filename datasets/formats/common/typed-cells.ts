@@ -4,7 +4,10 @@ import type { KeyRole, ColumnRole } from '../../table/columns.ts'
 import type { Unit } from '../../table/problems.ts'
 import type { TableSettings } from '../../table/settings.ts'
 import { MismatchError } from '../../table/errors.ts'
-import type { Diagnosis } from '../../table/diagnosis.ts'
+import { type Diagnosis, SHORT_LIST } from '../../table/diagnosis.ts'
+import { IGNORED_CLASS } from '../../table/classes.ts'
+import { PAST_END } from './nested-fields.ts'
+import { Filler } from './padded-lists.ts'
 
 const MAX_FLOAT32 = (2 - 2 ** -23) * 2 ** 127
 /** Values below this magnitude need no float32 precision check. */
@@ -28,8 +31,7 @@ interface SkippedRows {
 }
 
 interface InvalidCell {
-  /** Undefined if the cell is not a scalar. */
-  readonly text: string | undefined
+  readonly cell: unknown
   readonly role: ColumnRole
   readonly place: number
 }
@@ -43,9 +45,13 @@ export class TypedCells {
   readonly #isCollected: boolean
   /** Number of collected labels that are present but match no class. */
   #unknownLabels = 0
+  /** Pads the lists of labels. */
+  readonly #ignoredLabel: number | undefined
 
   constructor(settings: TableSettings, unit: Unit, skipped: SkippedRows) {
     this.#skipped = skipped
+    const [ignored] = settings.ignoredLabels ?? []
+    this.#ignoredLabel = ignored !== undefined && settings.labelClasses ? IGNORED_CLASS : ignored
     this.#isCollected = settings.collected === true
     this.#cells = new CellReader(settings, unit)
   }
@@ -63,9 +69,17 @@ export class TypedCells {
       this.#samplePrecision(value, role, place)
       if (Math.abs(value) <= MAX_FLOAT32 && !this.#isMissing(value)) return value
     }
+    return cell instanceof Filler ? this.#fill(cell, role, place) : this.#parse(cell, role, place)
+  }
+
+  #fill({ value }: Filler, role: ColumnRole, place: number): number {
+    return role.isLabel ? (this.#ignoredLabel ?? this.#parse(PAST_END, role, place)) : value
+  }
+
+  #parse(cell: unknown, role: ColumnRole, place: number): number {
     const text = toText(cell)
     const reading = text === undefined ? undefined : this.#cells.read(text, role)
-    if (!reading) this.#reject(text, role, place)
+    if (!reading) this.#reject(cell, role, place)
     else if (reading.mark) this.#cells.marks.record(reading.mark, reading.use, place, role.column)
     else this.#cells.marks.recordInteger(reading.value, role.column)
     return reading?.value ?? NaN
@@ -81,7 +95,7 @@ export class TypedCells {
     { row, place }: { readonly row: number; readonly place: number },
   ): void {
     const text = toText(cell)
-    if (text === undefined || !role.key.put(row, text)) this.#reject(text, role, place)
+    if (text === undefined || !role.key.put(row, text)) this.#reject(cell, role, place)
   }
 
   /** Records a fatal problem with a whole line or row. */
@@ -97,9 +111,11 @@ export class TypedCells {
   /** Reports invalid cells, except in skipped rows. Call it after reading the rows' labels and keys. */
   reportInvalidCells(): void {
     if (this.#pending.length === 0) return
-    for (const { text, role, place } of this.#pending.splice(0)) {
+    for (const { cell, role, place } of this.#pending.splice(0)) {
       if (this.#skipped.has(place)) continue
+      const text = toText(cell)
       if (text === undefined) this.#cells.addError(NOT_ONE_VALUE, place, role)
+      else if (cell === PAST_END) this.#cells.addError(SHORT_LIST, place, role)
       else this.#cells.addCellError(text, role, place)
       this.#cells.endLine(place)
     }
@@ -129,21 +145,23 @@ export class TypedCells {
     return numbers.length > 0 && numbers.includes(Math.fround(value))
   }
 
-  #reject(text: string | undefined, role: ColumnRole, place: number): void {
+  #reject(cell: unknown, role: ColumnRole, place: number): void {
+    const text = toText(cell)
     if (this.#isCollected) {
       if (role.isLabel && text !== '') this.#unknownLabels += 1
       return
     }
     if (this.#skipped.has(place)) return
-    if (text !== undefined && this.#cells.skipRow(text, role, place)) this.#skipped.add(place)
-    else if (this.#pending.push({ text, role, place }) === MAX_PENDING) this.reportInvalidCells()
+    const diagnosis = cell === PAST_END ? SHORT_LIST : undefined
+    if (text !== undefined && this.#cells.skipRow(text, role, place, diagnosis)) this.#skipped.add(place)
+    else if (this.#pending.push({ cell, role, place }) === MAX_PENDING) this.reportInvalidCells()
   }
 }
 
 /** Formats the cell as in a CSV file. Returns undefined if it is not a scalar. */
 function toText(cell: unknown): string | undefined {
   if (typeof cell === 'string') return cell
-  if (cell === null || cell === undefined) return ''
+  if (cell === null || cell === undefined || cell === PAST_END) return ''
   if (typeof cell === 'number' || typeof cell === 'bigint' || typeof cell === 'boolean') return String(cell)
   if (!(cell instanceof Date)) return undefined
   return Number.isNaN(cell.getTime()) ? '' : cell.toISOString()

@@ -7,10 +7,12 @@ import type { TableSettings } from '../../table/settings.ts'
 import type { TypedRows } from '../common/typed-rows.ts'
 import { JsonFields } from './json-fields.ts'
 
+type Fields = Pick<JsonFields, 'fields'>
+
 /** Warns if a line disagrees with the inferred columns. Matching each line by itself would read `t` for a missing `T`. */
 export function checkFields(
   lines: readonly { readonly object: object }[],
-  { columns, rows }: { readonly columns: JsonFields; readonly rows: TypedRows },
+  { columns, rows }: { readonly columns: Fields; readonly rows: TypedRows },
   { rename, featureColumns }: TableSettings,
 ): Note[] {
   const chosen = describeFields(columns, rename)
@@ -29,7 +31,8 @@ export function checkFields(
   return [...gaps].map(noteGap)
 }
 
-function describeFields({ fields, names }: JsonFields, rename: TableSettings['rename']) {
+function describeFields({ fields }: Fields, rename: TableSettings['rename']) {
+  const names = fields.map(({ name }) => name)
   const renamed = renameColumns(names, rename)
   return fields.map(({ path }, column) => ({
     path: JSON.stringify(path),

@@ -6,6 +6,8 @@ interface Node {
   /** Set if the node is a field. */
   name?: string
   children?: Map<string, Node>
+  /** Set if any content counts as known. */
+  isOpen?: boolean
 }
 
 export class JsonFields {
@@ -28,6 +30,12 @@ export class JsonFields {
   /** Whether every leaf of the object is a known field. */
   covers(object: object): boolean {
     return covers(this.#root, object, 0)
+  }
+
+  /** Makes `covers` accept a list of any length at this path. */
+  allowAnyLength(path: readonly string[]): void {
+    const node = path.reduce<Node | undefined>((parent, key) => parent?.children?.get(key), this.#root)
+    if (node) node.isOpen = true
   }
 
   /** Where a field has only nulls and lists, a null is a missing list. The list's elements take its position. */
@@ -77,6 +85,7 @@ function listNames({ name, children }: Node): string[] {
 }
 
 function covers(node: Node | undefined, value: unknown, depth: number): boolean {
+  if (node?.isOpen) return true
   if (!isFlattened(value, depth)) return node?.name !== undefined
   for (const key in value) if (!covers(node?.children?.get(key), value[key], depth + 1)) return false
   return true

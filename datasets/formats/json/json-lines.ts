@@ -10,7 +10,8 @@ import type { Rows } from '../../table/table.ts'
 import type { Limits, TableSettings } from '../../table/settings.ts'
 import { NoRowsError, UnreadableError } from '../../table/errors.ts'
 import { NAME_COLUMNS, type Diagnosis } from '../../table/diagnosis.ts'
-import { isContainer, getAtPath } from '../common/nested-fields.ts'
+import { type Field, isContainer, getAtPath, getCellAtPath } from '../common/nested-fields.ts'
+import { type PaddedField, PaddedLists } from '../common/padded-lists.ts'
 import { checkFields } from './consistent-fields.ts'
 import { JsonFields } from './json-fields.ts'
 import { TypedRows } from '../common/typed-rows.ts'
@@ -47,7 +48,8 @@ interface Line {
 type Reviver = (key: string, value: unknown, context?: { source?: string }) => unknown
 
 interface Table {
-  readonly columns: JsonFields
+  readonly known: JsonFields
+  readonly columns: PaddedLists<Field>
   readonly rows: TypedRows
 }
 
@@ -102,9 +104,11 @@ export class JsonLinesReader {
       Buffer.concat(this.#rest).toString(),
       this.#settings.grows ? 'unterminatedLine' : 'brokenLine',
     )
-    const rows = await (this.#table ?? this.#inferColumns()).rows.end()
+    const table = this.#table ?? this.#inferColumns()
+    const rows = await table.rows.end()
     return {
       ...rows,
+      ...table.columns.report,
       ...toNotesField([
         ...this.#uncovered,
         ...Object.values(this.#notes),
@@ -165,12 +169,15 @@ export class JsonLinesReader {
 
   #inferColumns(): Table {
     if (this.#firstLines.length === 0) throw this.#noObjectsError()
-    const columns = findColumns(
+    const known = findColumns(
       this.#firstLines.map(({ object }) => object),
       this.#settings,
     )
-    const rows = new TypedRows(columns.names, this.#settings, { ...this.#limits, unit: 'line' })
-    this.#table = { columns, rows }
+    const columns = new PaddedLists(known.fields, this.#settings, 'line')
+    for (const path of columns.paths) known.allowAnyLength(path)
+    const names = columns.fields.map(({ name }) => name)
+    const rows = new TypedRows(names, this.#settings, { ...this.#limits, unit: 'line' })
+    this.#table = { known, columns, rows }
     if (this.#settings.independentRows)
       this.#uncovered = checkFields(this.#firstLines, this.#table, this.#settings)
     for (const number of this.#broken) this.#skipBroken(number)
@@ -185,14 +192,22 @@ export class JsonLinesReader {
     return isCutObject ? new NoRowsError(message, this.#skipped) : new UnreadableError(message)
   }
 
-  #add({ columns, rows }: Table, { object, number, share }: Line): void {
-    const getCell = (column: number): unknown => getAtPath(object, columns.fields[column]?.path ?? [])
-    if (!rows.hasValues(getCell)) {
-      this.#skipMessage(object, number, { columns, rows })
+  #add(table: Table, { object, number, share }: Line): void {
+    const { known, columns, rows } = table
+    const getStored = (column: number): unknown => {
+      const field = columns.fields[column] as PaddedField
+      return getAtPath(object, (field.padded ?? field).path)
+    }
+    const getCell = (column: number): unknown => {
+      const { path, padded } = columns.fields[column] as PaddedField
+      return padded ? padded.read(getStored(column), number) : getCellAtPath(object, path)
+    }
+    if (!rows.hasValues(getStored)) {
+      this.#skipMessage(object, number, table)
       return
     }
     this.#lastMessages = undefined
-    if (!rows.add(getCell, number, share) || this.#notes.lateFields || columns.covers(object)) return
+    if (!rows.add(getCell, number, share) || this.#notes.lateFields || known.covers(object)) return
     if (!this.#settings.featureColumns) rows.cells.addError(OTHER_FIELDS, number)
     else
       this.#notes.lateFields = noteAtLine(
