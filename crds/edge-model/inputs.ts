@@ -1,6 +1,6 @@
-// spec.inputs of an EdgeModel: the columns, image or recording that form the model's input, and their preprocessing.
+// spec.inputs of an EdgeModel: the columns, image or recording that form each model input, and their preprocessing.
 import * as z from 'zod'
-import { Window, windowRules } from './window.ts'
+import { sharedWindowRules, Window, windowRules } from './window.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { Categories, categoriesRules } from './categories.ts'
 import { Audio, Image } from './media.ts'
@@ -69,12 +69,22 @@ export function needsSurvey({ scale, missing }: Pick<z.output<typeof Column>, 's
   return scale?.type === 'Standard' || missing?.type === 'Mean'
 }
 
+const MAX_COLUMNS = 4096
+
 const Input = z
   .object({
+    name: z
+      .string()
+      .min(1)
+      .max(256)
+      .optional()
+      .describe(
+        "Name of the input in the model file. Required if there are several entries. Without it, the columns fill all of the model's inputs in order.",
+      ),
     columns: z
       .array(Column)
       .min(1)
-      .max(4096)
+      .max(MAX_COLUMNS)
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
       .optional()
       .describe('Columns of the data set, in input order. Other columns are not read.'),
@@ -91,15 +101,36 @@ const Input = z
       ...windowRules,
     ),
   )
-  .describe('Composition of the model input.')
+  .describe('Composition of one model input.')
 
 export const Inputs = z
   .array(Input)
   .min(1)
-  .max(1)
-  .meta({ 'x-kubernetes-list-type': 'atomic' })
+  .max(16)
+  .meta({
+    'x-kubernetes-list-type': 'atomic',
+    ...validations(
+      rule(
+        'self.size() == 1 || self.all(i, has(i.name))',
+        'with several entries, each needs the name of its model input',
+      ),
+      rule(
+        'self.all(i, !has(i.name) || self.exists_one(other, has(other.name) && other.name == i.name))',
+        'two entries have the same name: list each model input once',
+      ),
+      rule(
+        `self.map(i, has(i.columns) ? i.columns.size() : 0).sum() <= ${MAX_COLUMNS}`,
+        `all entries together may have at most ${MAX_COLUMNS} columns: store them as arrays`,
+      ),
+      rule(
+        'self.filter(i, has(i.image) || has(i.audio)).size() <= 1',
+        'a sample is one file, so only one entry may have image or audio',
+      ),
+      ...sharedWindowRules,
+    ),
+  })
   .describe(
-    'The model input: columns, matched by name in any order, or an image or a recording. Immutable. Defaults to all columns except the labels, in file order.',
+    'One entry per model input: columns, matched by name in any order, or an image or a recording. Next to an image or a recording, columns come from the label table. Immutable. Defaults to all columns except the labels, in file order.',
   )
 
 /** CEL ignores order when it compares sets or map-type lists, but not when it compares the results of map(). */

@@ -45,3 +45,17 @@ export const windowRules = [
     { fieldPath: '.window' },
   ),
 ]
+
+const isSameInAll = (field: string): string =>
+  `self.all(i, self.all(other, !has(i.window) || !has(other.window) || (has(i.window.${field}) ? has(other.window.${field}) && i.window.${field} == other.window.${field} : true)))`
+
+/** Rules for the list of inputs. All windows of a sample end at the same row. */
+export const sharedWindowRules = [
+  rule(
+    'self.size() == 1 || !self.exists(i, has(i.window)) || self.all(i, has(i.columns))',
+    'a file has one row in the label table, so image and audio cannot be combined with a window: store the series as an array column',
+  ),
+  ...['everySeconds', 'maximumGapSeconds'].map((field) =>
+    rule(isSameInAll(field), `all windows end at the same row, so they must have the same ${field}`),
+  ),
+]

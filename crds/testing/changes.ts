@@ -63,6 +63,11 @@ const trainerChange = (
   says: 'trainer cannot be changed: create another FederatedRound',
 })
 
+const namedInput = (name: string, columns = ['a', 'b']) => ({
+  name,
+  columns: columns.map((name) => ({ name })),
+})
+
 export const INVALID_CHANGES: (Change & { says: string })[] = [
   ...INVALID_PRIVACY_CHANGES,
   reordering('columns', { columns: [WARD, AGE] }),
@@ -95,6 +100,18 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
     says: 'inputs cannot be changed: create another EdgeModel',
   },
   {
+    name: 'the order of named inputs',
+    stored: minimalModel({ inputs: [namedInput('x'), namedInput('y')] }, 'immutable-input-order'),
+    change: { inputs: [namedInput('y'), namedInput('x')] },
+    says: 'inputs cannot be changed: create another EdgeModel',
+  },
+  {
+    name: 'the order of the columns of a second input',
+    stored: minimalModel({ inputs: [namedInput('x'), namedInput('y')] }, 'immutable-second-input'),
+    change: { inputs: [namedInput('x'), namedInput('y', ['b', 'a'])] },
+    says: 'inputs cannot be changed: create another EdgeModel',
+  },
+  {
     name: 'the scale of an input of an EdgeModel',
     stored: minimalModel({ inputs: [{ columns: [{ name: 'a' }] }] }, 'immutable-scale'),
     change: { inputs: [{ columns: [{ name: 'a', scale: { type: 'Fixed', fixed: { width: 2 } } }] }] },
@@ -119,7 +136,19 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
 
 const zones = { minUpdates: '20%', deadlineSeconds: 7, controller: { whenLost: 'UseHub', port: 8444 } }
 
+const WIDE_INPUTS = Array.from({ length: 16 }, (_, input) =>
+  namedInput(
+    `input${input}`,
+    Array.from({ length: 256 }, (_, column) => `c${input}_${column}`),
+  ),
+)
+
 export const VALID_CHANGES: Change[] = [
+  {
+    name: 'the history limit of an EdgeModel with the most inputs and columns',
+    stored: minimalModel({ inputs: WIDE_INPUTS }, 'widest-inputs'),
+    change: { revisionHistoryLimit: 7 },
+  },
   ...VALID_PRIVACY_CHANGES,
   {
     name: 'the source of an EdgeModel',

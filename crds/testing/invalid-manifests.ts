@@ -9,6 +9,7 @@ import {
 import { exportDestinations } from './invalid-exports.ts'
 import { folders } from './invalid-folders.ts'
 import { labels } from './invalid-labels.ts'
+import { inputs } from './invalid-inputs.ts'
 import { media } from './invalid-media.ts'
 import { links } from './invalid-links.ts'
 import { microcontrollers } from './invalid-microcontrollers.ts'
@@ -584,6 +585,7 @@ export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...pods,
   ...modelsAndProfiles,
   ...labels,
+  ...inputs,
   ...media,
   ...folders,
   ...microcontrollers,

@@ -28,6 +28,7 @@ const environment = new Environment({ unlistedVariablesAreDyn: true })
   .registerFunction('list.lastIndexOf(double): int', (list: unknown[], x: number) =>
     BigInt(list.lastIndexOf(x)),
   )
+  .registerFunction('list.sum(): int', (list: bigint[]) => list.reduce((sum, x) => sum + x, 0n))
   .registerFunction('isQuantity(string): bool', (text: string) => parseQuantity(text) !== undefined)
   .registerFunction('quantity(string): Quantity', (text: string) => Quantity.of(text))
   .registerFunction('Quantity.compareTo(Quantity): int', (a: Quantity, b: Quantity) => a.compareTo(b))

@@ -48,14 +48,17 @@ describe('data description', () => {
     )
   })
 
-  it('reads format versions up to 1 and omits formatVersion when writing', () => {
+  it('reads format versions up to 2, and writes the version only for several inputs', () => {
     const marked = (formatVersion: number): Uint8Array => {
       const metadataProps = [{ key: 'tributary.data', value: JSON.stringify({ formatVersion, ...data }) }]
       return Buffer.concat([plain, toBinary(ModelProtoSchema, create(ModelProtoSchema, { metadataProps }))])
     }
     expect(descriptionIn(marked(1))).toEqual(data)
-    expect(() => descriptionIn(marked(2))).toThrow(/tributary.data: format version 2 .* newer release/)
+    expect(() => descriptionIn(marked(3))).toThrow(/tributary.data: format version 3 .* newer release/)
     expect(Buffer.from(withDescription(marked(1), data)).includes('formatVersion')).toBe(false)
+    const named = { inputs: ['a', 'b'].map((name) => ({ name, columns: data.columns })) }
+    expect(Buffer.from(withDescription(plain, named)).includes('"formatVersion":2')).toBe(true)
+    expect(descriptionIn(withDescription(plain, named))).toEqual(named)
   })
 
   it.each(['no JSON', '{"columns": 3}'])('is ignored if the metadata value is %s', (value) => {

@@ -6,8 +6,8 @@ import { ModelError } from '../errors.ts'
 import { DATA_KEY, readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
 import { AudioDescription, ImageDescription } from './media.ts'
 
-/** Stored in published models, so this format must stay compatible. Unknown keys are stripped. */
-export const DataDescription = z.object({
+/** What one model input takes. */
+const InputContent = z.object({
   /** Columns in input order. With a window, this is their order within each row. */
   columns: z
     .array(
@@ -28,6 +28,16 @@ export const DataDescription = z.object({
   image: ImageDescription.optional(),
   /** Set if a sample is a recording. */
   audio: AudioDescription.optional(),
+})
+
+/**
+ * Stored in published models, so this format must stay compatible. Unknown keys are stripped. A single entry of
+ * spec.inputs is stored at the top level, where all releases find it. Read both forms with `listInputs`.
+ */
+export const DataDescription = z.object({
+  ...InputContent.shape,
+  /** Set if spec.inputs has several entries. They are in the order of the spec, and cover all inputs of the model. */
+  inputs: z.array(z.object({ name: z.string(), ...InputContent.shape })).optional(),
   /** Class labels, in index order. */
   classes: z.array(z.string()).optional(),
   /** A single-output model predicts class 1 when its output exceeds this value. */
@@ -40,18 +50,20 @@ export const DataDescription = z.object({
   anomaly: z.object({ threshold: z.number().optional() }).optional(),
 })
 export type DataDescription = z.infer<typeof DataDescription>
+export type DescribedInput = z.infer<typeof InputContent> & { name?: string }
 export type DescribedColumn = NonNullable<DataDescription['columns']>[number]
 
 /** The output [batch] that an autoencoder gains: the mean squared error of its reconstruction. */
 export const ANOMALY_SCORE = 'anomaly_score'
 
-/** Writers omit `formatVersion` while it is 1, so that no digest changes. */
-const FORMAT_VERSION = 1
+/** Version 2 added `inputs`. Writers omit `formatVersion` without them, so that no digest changes. */
+const FORMAT_VERSION = 2
 const Versioned = z.object({ formatVersion: z.number() })
 
 /** Returns a copy of the model with its description replaced. */
 export function withDescription(model: Uint8Array, description: DataDescription): Uint8Array {
-  return withMetadata(model, DATA_KEY, JSON.stringify(DataDescription.parse(description)))
+  const version = description.inputs && { formatVersion: FORMAT_VERSION }
+  return withMetadata(model, DATA_KEY, JSON.stringify({ ...version, ...DataDescription.parse(description) }))
 }
 
 /** Returns undefined if the description is missing or malformed. Throws a ModelError if a newer release wrote it. */
@@ -62,7 +74,7 @@ export function descriptionIn(model: Uint8Array): DataDescription | undefined {
 /** Like `descriptionIn`, for the value of the metadata entry. */
 export function parseDescription(value: string | undefined): DataDescription | undefined {
   const stored = value === undefined ? undefined : tryParseJson(value)
-  const version = Versioned.safeParse(stored).data?.formatVersion ?? FORMAT_VERSION
+  const version = Versioned.safeParse(stored).data?.formatVersion ?? 1
   if (version > FORMAT_VERSION) {
     throw new ModelError(
       `the model's metadata ${DATA_KEY}: format version ${version} was written by a newer release of Tributary; ` +

@@ -50,7 +50,8 @@ describe.each<[format: string, file: string, mark: Mark]>([
     expect({ found: await readMarked(1) }).toMatchObject({ found })
   })
 
-  it('is rejected with format version 2', async () => {
-    await expect(readMarked(2)).rejects.toThrow(/format version 2 /)
+  it('is rejected with the next format version', async () => {
+    const next = format === 'tributary.data' ? 3 : 2
+    await expect(readMarked(next)).rejects.toThrow(`format version ${next} `)
   })
 })
