@@ -1,5 +1,5 @@
 // Assembles the commands of `tributary`. Each command loads its implementation lazily.
-import { Command, Option } from 'commander'
+import { Command } from 'commander'
 import packageDescription from '../package.json' with { type: 'json' }
 import { createCheckCommand } from './check/command.ts'
 import { createCompareCommand } from './compare/command.ts'
@@ -7,6 +7,7 @@ import { createCompleteCommand, createCompletionCommand } from './completion/com
 import { createDashboardCommand } from './dashboard/command.ts'
 import { createDataCommand } from './data/command.ts'
 import { createExportCommand } from './export/command.ts'
+import { addCommands } from './help.ts'
 import { createModelCommand } from './model/command.ts'
 import { createNewCommand } from './new/command.ts'
 import { createNodeCommand } from './node/command.ts'
@@ -18,6 +19,7 @@ import { createRolloutCommand } from './rollout/command.ts'
 import { createRunCommand } from './run/command.ts'
 import { createServeCommand } from './serve/command.ts'
 import { createSimulateCommand } from './simulate/command.ts'
+import { addSharedSpellings } from './spellings.ts'
 import { createStatusCommand } from './status/command.ts'
 import type { Dependencies } from './dependencies.ts'
 import { createVersionsCommand } from './versions/command.ts'
@@ -30,36 +32,30 @@ export function createProgram(dependencies: Dependencies): Command {
     .version(packageDescription.version)
     // Leaves `pull --version` to the subcommand.
     .enablePositionalOptions()
-  program.addCommand(createNewCommand())
-  program.addCommand(createRunCommand(dependencies))
-  program.addCommand(createNodeCommand())
-  program.addCommand(createReplayCommand(dependencies), { hidden: true })
-  program.addCommand(createSimulateCommand(dependencies))
-  program.addCommand(createPlanCommand())
-  program.addCommand(createStatusCommand(dependencies))
-  program.addCommand(createWhyCommand(dependencies))
-  program.addCommand(createCompareCommand())
-  program.addCommand(createWatchCommand(dependencies))
-  program.addCommand(createDashboardCommand(dependencies))
-  program.addCommand(createRolloutCommand())
-  program.addCommand(createPushCommand())
-  program.addCommand(createPullCommand())
-  program.addCommand(createVersionsCommand())
-  program.addCommand(createExportCommand(dependencies))
-  program.addCommand(createServeCommand(dependencies))
-  program.addCommand(createCheckCommand())
-  program.addCommand(createModelCommand())
-  program.addCommand(createDataCommand())
-  program.addCommand(createCompletionCommand())
-  program.addCommand(createCompleteCommand(program, dependencies), { hidden: true })
-  for (const command of program.commands) inheritVersionFlag(program, command)
+  addCommands(program, [
+    createNewCommand(),
+    createRunCommand(dependencies),
+    createNodeCommand(),
+    createReplayCommand(dependencies),
+    createSimulateCommand(dependencies),
+    createPlanCommand(),
+    createStatusCommand(dependencies),
+    createWhyCommand(dependencies),
+    createCompareCommand(),
+    createWatchCommand(dependencies),
+    createDashboardCommand(dependencies),
+    createRolloutCommand(),
+    createPushCommand(),
+    createPullCommand(),
+    createVersionsCommand(),
+    createExportCommand(dependencies),
+    createServeCommand(dependencies),
+    createCheckCommand(),
+    createModelCommand(),
+    createDataCommand(),
+    createCompletionCommand(),
+    createCompleteCommand(program, dependencies),
+  ])
+  addSharedSpellings(program)
   return program
-}
-
-/** Releases up to 0.2.0 accept --version after any command. */
-function inheritVersionFlag(program: Command, command: Command): void {
-  if (command.options.some(({ long }) => long === '--version')) return
-  command
-    .addOption(new Option('-V, --version').hideHelp())
-    .on('option:version', () => program.parse(['--version'], { from: 'user' }))
 }

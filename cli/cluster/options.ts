@@ -25,11 +25,15 @@ export function addReaderOptions(command: Command): Command {
   )
 }
 
-/** Accepts `-o=json`, as kubectl does. */
 export function addOutputOption(command: Command, formats: readonly string[], description: string): Command {
-  const option = new Option('-o, --output <format>', description).choices(formats)
+  return command.addOption(createOutputOption('-o, --output <format>', formats, description))
+}
+
+/** Accepts `-o=json`, as kubectl does. */
+export function createOutputOption(flags: string, formats: readonly string[], description: string): Option {
+  const option = new Option(flags, description).choices(formats)
   const validate = option.parseArg?.bind(option)
-  return command.addOption(option.argParser((text) => validate?.(stripLeadingEquals(text), text)))
+  return option.argParser((text) => validate?.(stripLeadingEquals(text), text))
 }
 
 export function addFailOnOption(command: Command): Command {

@@ -1,5 +1,5 @@
 // Defines the arguments of `tributary rollout`, which also runs as the plugin `kubectl tributary rollout`.
-import { Command, InvalidArgumentError } from 'commander'
+import { Command, InvalidArgumentError, Option } from 'commander'
 import type { Action } from '#crds/edge-model/rollout-change.ts'
 import { addModelArguments, parseDuration, parseVersion, stripLeadingEquals } from '../cluster/options.ts'
 import { runAndReportErrors } from '../errors.ts'
@@ -31,25 +31,38 @@ export function createRolloutCommand(): Command {
       runAndReportErrors(async () => (await import('./rollout.ts')).showStatus(name, flags)),
     )
   addChange('abort', 'stop the current rollout and roll its nodes back')
-  addChange('reject', 'reject a version, including the stable version or a queued one').requiredOption(
+  addVersionOption(
+    addChange('reject', 'reject a version, including the stable version or a queued one'),
+    new Option('--version <version>', 'version to reject').makeOptionMandatory(),
     '--revision <version>',
-    'version to reject',
-    parseVersion,
   )
-  addChange('retry', 'roll out a rejected, aborted or skipped version from the first step').option(
+  addVersionOption(
+    addChange('retry', 'roll out a rejected, aborted or skipped version from the first step'),
+    new Option('--version <version>', 'version to retry (default: the newest rejected version)'),
     '--revision <version>',
-    'version to retry (default: the newest rejected version)',
-    parseVersion,
   )
   addChange('promote', 'skip the soak time and gates of the current step, or resume a paused rollout').option(
     '--full',
     'skip all remaining steps',
   )
-  addChange(
-    'undo',
-    'abort the current rollout, or roll back to the previous stable version if none is in progress',
-  ).option('--to-revision <version>', 'pin this version instead', parseVersion)
+  addVersionOption(
+    addChange(
+      'undo',
+      'abort the current rollout, or roll back to the previous stable version if none is in progress',
+    ),
+    new Option('--version <version>', 'pin this version instead'),
+    '--to-revision <version>',
+  )
   return rollout
+}
+
+/** The alias is the spelling of release 0.3.0 and of `kubectl rollout`. */
+function addVersionOption(command: Command, option: Option, aliasFlags: string): void {
+  const alias = new Option(aliasFlags).argParser(parseVersion).hideHelp()
+  command
+    .addOption(option.argParser(parseVersion))
+    .addOption(alias)
+    .on(`option:${alias.name()}`, (text: string) => command.setOptionValue('version', parseVersion(text)))
 }
 
 function parseBoolean(argument: string): boolean {

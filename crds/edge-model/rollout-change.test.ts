@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { EdgeModelStatus } from './edge-model.ts'
 import { minimalModel } from '../testing/manifests.ts'
-import { planChange, type Action, type ActionFlags } from './rollout-change.ts'
+import { planChange, type Action } from './rollout-change.ts'
 
 type Model = Parameters<typeof planChange>[1]
 
@@ -22,15 +22,11 @@ function createModel(versions: number[], status: EdgeModelStatus = {}): Model {
 const FEW = [6, 5, 1]
 const MANY = [21, 20, 19, 18, 17, 16, 14, 13, 12, 11]
 
-const COMMANDS: { action: Action; flag: keyof ActionFlags }[] = [
-  { action: 'retry', flag: 'revision' },
-  { action: 'reject', flag: 'revision' },
-  { action: 'undo', flag: 'toRevision' },
-]
+const ACTIONS: Action[] = ['retry', 'reject', 'undo']
 
-it.each(COMMANDS)('`$action` fails for a version that does not exist or was lost', ({ action, flag }) => {
+it.each(ACTIONS)('`%s` fails for a version that does not exist or was lost', (action) => {
   const plan = (versions: number[], version: number) => () =>
-    planChange(action, createModel(versions), { [flag]: version })
+    planChange(action, createModel(versions), { version })
   expect(plan([], 2)).toThrow('the EdgeModel has no version yet')
   expect(plan(FEW, 7)).toThrow('version 7 does not exist; the newest is 6')
   expect(plan(FEW, 4)).toThrow('version 4 does not exist; the newest are 6, 5, 1')
@@ -40,15 +36,15 @@ it.each(COMMANDS)('`$action` fails for a version that does not exist or was lost
   expect(plan(MANY, 3)).toThrow('the hub has lost version 3')
 })
 
-it.each(COMMANDS)(
-  '`$action` accepts a version that is listed in the status or is older than all listed versions',
-  ({ action, flag }) => {
-    expect(planChange(action, createModel(FEW), { [flag]: 5 }).summary).toContain('version 5')
-    expect(planChange(action, createModel(MANY), { [flag]: 4 }).summary).toContain('version 4')
+it.each(ACTIONS)(
+  '`%s` accepts a version that is listed in the status or is older than all listed versions',
+  (action) => {
+    expect(planChange(action, createModel(FEW), { version: 5 }).summary).toContain('version 5')
+    expect(planChange(action, createModel(MANY), { version: 4 }).summary).toContain('version 4')
   },
 )
 
-it('`retry` without a revision fails if the rejected version was lost', () => {
+it('`retry` without a version fails if the rejected version was lost', () => {
   const model = createModel(FEW, { rollout: { stableVersion: 1, refusedVersions: [3], heldNodes: 0 } })
   expect(() => planChange('retry', model, {})).toThrow('the hub has lost version 3')
 })
@@ -60,7 +56,7 @@ it.each(['HubDataLost', 'AdoptionRequired'])(
       rollout: { stableVersion: 1, candidateVersion: 6, heldNodes: 0 },
       conditions: [{ type: 'Stalled', status: 'True', reason, message: 'details', lastTransitionTime: NOW }],
     })
-    expect(() => planChange('retry', model, { revision: 5 })).toThrow(`stalled with ${reason}`)
+    expect(() => planChange('retry', model, { version: 5 })).toThrow(`stalled with ${reason}`)
     expect(() => planChange('promote', model, {})).toThrow(`stalled with ${reason}`)
     expect(planChange('abort', model, {}).patch).toEqual({ abort: { version: 6 } })
   },
@@ -75,5 +71,5 @@ it('names pruning as a cause if the history is limited', () => {
     lastTransitionTime: NOW,
   } as const
   const model = createModel([6, 5], { conditions: [limited] })
-  expect(() => planChange('undo', model, { toRevision: 1 })).toThrow('does not exist, or was pruned')
+  expect(() => planChange('undo', model, { version: 1 })).toThrow('does not exist, or was pruned')
 })

@@ -6,8 +6,7 @@ import { RECOVERY_REASONS } from './recovery.ts'
 export type Action = 'abort' | 'reject' | 'retry' | 'promote' | 'undo'
 
 export interface ActionFlags {
-  revision?: number
-  toRevision?: number
+  version?: number
   full?: boolean
 }
 
@@ -37,12 +36,12 @@ const MAX_REJECTED = 64
 const MAX_LISTED = 10
 
 export function planChange(action: Action, model: Model, flags: ActionFlags): Change {
-  if (flags.toRevision !== undefined) {
-    requireVersion(model, flags.toRevision)
-    const patch = { ...clearRejections(model.spec.rollout, flags.toRevision), version: flags.toRevision }
+  if (action === 'undo' && flags.version !== undefined) {
+    requireVersion(model, flags.version)
+    const patch = { ...clearRejections(model.spec.rollout, flags.version), version: flags.version }
     return {
       patch,
-      summary: `pinned version ${flags.toRevision}; remove spec.rollout.version to roll out newer ones`,
+      summary: `pinned version ${flags.version}; remove spec.rollout.version to roll out newer ones`,
     }
   }
   return { abort, reject, retry, promote, undo }[action](readRolloutState(model), flags)
@@ -52,7 +51,7 @@ function readRolloutState(model: Model): RolloutState {
   const { metadata, status } = model
   const spec = model.spec.rollout
   if (!spec)
-    throw new Error('the EdgeModel has no spec.rollout; use `rollout undo --to-revision` to pin a version')
+    throw new Error('the EdgeModel has no spec.rollout; use `rollout undo --version` to pin a version')
   if (!status?.rollout) throw new Error('the EdgeModel has no rollout status yet; see `kubectl describe`')
   const { generation = 0 } = metadata
   // The generation alone is not unique: it restarts at 1 when the object is restored from a backup.
@@ -119,14 +118,12 @@ function abort(current: RolloutState): Change {
   }
 }
 
-function reject(current: RolloutState, { revision: version = 0 }: ActionFlags): Change {
+function reject(current: RolloutState, { version = 0 }: ActionFlags): Change {
   const { spec, status, model } = current
   requireVersion(model, version)
-  if (spec.version === version) requireNoPin(current, 'pin another version with `rollout undo --to-revision`')
+  if (spec.version === version) requireNoPin(current, 'pin another version with `rollout undo --version`')
   if (version === status.stableVersion && status.previousVersion === undefined)
-    throw new Error(
-      `no stable version before ${version} is known; pin one with \`rollout undo --to-revision\``,
-    )
+    throw new Error(`no stable version before ${version} is known; pin one with \`rollout undo --version\``)
   // Truncating is safe, because the hub remembers a rejection after its version leaves this list.
   const versions = [...new Set([...(spec.reject?.versions ?? []), version])].slice(-MAX_REJECTED)
   return {
@@ -135,11 +132,11 @@ function reject(current: RolloutState, { revision: version = 0 }: ActionFlags): 
   }
 }
 
-function retry(current: RolloutState, { revision }: ActionFlags): Change {
+function retry(current: RolloutState, flags: ActionFlags): Change {
   const { spec, status, model, id } = current
   requireNoRecovery(model)
   const { stableVersion = 0, refusedVersions = [] } = status
-  const version = revision ?? refusedVersions.findLast((each) => each > stableVersion)
+  const version = flags.version ?? refusedVersions.findLast((each) => each > stableVersion)
   if (version === undefined)
     throw new Error(`no version newer than the stable version ${stableVersion} was rejected`)
   requireVersion(model, version)
@@ -169,6 +166,6 @@ function promote(current: RolloutState, { full }: ActionFlags): Change {
 function undo(current: RolloutState): Change {
   const { candidateVersion, stableVersion = 0, previousVersion = 0 } = current.status
   if (candidateVersion !== undefined) return abort(current)
-  const { patch, summary } = reject(current, { revision: stableVersion })
+  const { patch, summary } = reject(current, { version: stableVersion })
   return { patch, summary: `${summary}; the fleet rolls back to version ${previousVersion}` }
 }

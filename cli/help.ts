@@ -1,0 +1,95 @@
+// The help of `tributary`: the commands by task, each with one line for the overview and an example.
+import type { Command } from 'commander'
+
+interface Topic {
+  readonly summary: string
+  /** Command lines without `tributary`. A command with subcommands has one for each of them. */
+  readonly examples: readonly string[]
+}
+
+const topic = (summary: string, ...examples: string[]): Topic => ({ summary, examples })
+
+const GROUPS: Readonly<Record<string, Readonly<Record<string, Topic>>>> = {
+  'Prepare a campaign:': {
+    init: topic(
+      'write a campaign folder for your own data',
+      'init churn --data north.csv south.csv --label churned',
+    ),
+    new: topic('write a campaign folder from an example', 'new digits'),
+    check: topic('validate manifests or a campaign folder', 'check churn'),
+    data: topic('show what each node reads from its data', 'data inspect churn --samples 3'),
+    model: topic(
+      'inspect, compile or pack a model file',
+      'model inspect model.onnx',
+      'model compile model.onnx --loss SoftmaxCrossEntropy --out compiled',
+      'model pack exported.onnx --out model.onnx',
+    ),
+    plan: topic('estimate the time and bytes of a round', 'plan churn'),
+  },
+  'Train on this machine:': {
+    run: topic('train and serve a campaign folder', 'run churn', 'run churn --out trained --serve'),
+    simulate: topic('compare campaigns on virtual nodes', 'simulate churn --plot curves.svg'),
+    node: topic('stop or start a node of a run', 'node stop north', 'node start north'),
+  },
+  'Follow campaigns:': {
+    status: topic('show what needs attention on a cluster', 'status -A'),
+    watch: topic('follow a campaign until it finishes', 'watch churn -n plant'),
+    why: topic('explain a problem and the next step', 'why churn', 'why edgemodel/churn -o json'),
+    dashboard: topic('show campaigns and models in a browser', 'dashboard -n plant'),
+    compare: topic('compare the results of campaigns', 'compare churn churn-2 -o csv'),
+    export: topic('write campaigns to MLflow', 'export churn --mlflow http://localhost:5000'),
+  },
+  'Release and serve models:': {
+    versions: topic('list the versions of a model', 'versions churn'),
+    rollout: topic(
+      'watch, promote or roll back a version',
+      'rollout status churn',
+      'rollout promote churn',
+      'rollout abort churn',
+      'rollout undo churn --version 3',
+      'rollout reject churn --version 4',
+      'rollout retry churn --version 4',
+    ),
+    push: topic('upload a file as the next version', 'push churn model.onnx'),
+    pull: topic('download and verify a version', 'pull churn --version 4 --out churn.onnx'),
+    serve: topic('serve a model without Kubernetes', 'serve trained/churn.onnx --unsigned'),
+  },
+  'Other commands:': {
+    completion: topic('print a script for shell completion', 'completion bash'),
+  },
+}
+
+const TOPICS = Object.entries(GROUPS).flatMap(([group, topics]) =>
+  Object.entries(topics).map(([name, entry]) => ({ group, name, ...entry })),
+)
+
+/** Adds the commands in the order of the help. A command without a topic is hidden. */
+export function addCommands(program: Command, commands: readonly Command[]): void {
+  for (const { group, name, summary } of TOPICS) {
+    const command = commands.find((each) => each.name() === name)
+    if (!command) continue
+    program.addCommand(command.helpGroup(group).summary(summary))
+    for (const each of [command, ...command.commands])
+      each.addHelpText('after', formatExamples(listExamples(each)))
+  }
+  for (const command of commands.filter(({ parent }) => !parent))
+    program.addCommand(command, { hidden: true })
+  program
+    .commandsGroup('Other commands:')
+    .helpCommand(true)
+    .configureHelp({ subcommandTerm: (command) => command.name() })
+    .addHelpText(
+      'after',
+      formatExamples(program.commands.slice(0, 1).flatMap(listExamples).concat('run churn')),
+    )
+}
+
+export function listExamples(command: Command): string[] {
+  const path = command.parent?.parent ? `${command.parent.name()} ${command.name()}` : command.name()
+  return TOPICS.flatMap(({ examples }) => examples).filter((line) => line.startsWith(`${path} `))
+}
+
+function formatExamples(examples: readonly string[]): string {
+  const title = examples.length > 1 ? 'Examples:' : 'Example:'
+  return [`\n${title}`, ...examples.map((line) => `  tributary ${line}`)].join('\n')
+}
