@@ -200,10 +200,11 @@ describe('the CRDs on an API server', () => {
         roundProgress: '3/20',
         updatesProgress: '7/10',
         metric: '0.942',
+        metricName: 'accuracy',
         modelVersion: 'v4',
       })
-      expect(line).toMatch(/^NAME +PHASE +ROUND +UPDATES +METRIC +MODEL +AGE\n/)
-      expect(line).toMatch(/\nshown +Training +3\/20 +7\/10 +0\.942 +v4 +\S+\n$/)
+      expect(line).toMatch(/^NAME +PHASE +ROUND +UPDATES +METRIC +MODEL +AGE +METRIC-NAME\n/)
+      expect(line).toMatch(/\nshown +Training +3\/20 +7\/10 +0\.942 +v4 +\S+ +accuracy\n$/)
     })
 
     it('shows the controller and state of each of fifty zones', async () => {
@@ -260,8 +261,9 @@ describe('the CRDs on an API server', () => {
         phase: 'RollingOut',
         updated: '9/10',
         metric: '0.942',
+        metricName: 'loss',
       })
-      expect(line).toMatch(/\nshown +v4 +RollingOut +9\/10 +0\.942 +\S+\n$/)
+      expect(line).toMatch(/\nshown +v4 +RollingOut +9\/10 +0\.942 +\S+ +loss\n$/)
       await status('em', 'shown', { rollout: { step: '2/3', heldNodes: 0 } })
       const wide = await kubectl(['get', 'em', 'shown', '--output=wide'])
       expect(wide).toMatch(/ AGE +STEP +REASON\n.* 2\/3 +\n$/)
@@ -273,7 +275,7 @@ describe('the CRDs on an API server', () => {
     it('shows a CampaignRecord in one line', async () => {
       await applyManifest(recordManifest())
       expect(await kubectl(['get', 'crec'])).toMatch(
-        /^NAME +CAMPAIGN +OUTCOME +ROUNDS +KEPT +METRIC +MODEL +VERSION +STARTED\ndigits-1 +digits +Completed +3 +3 +0\.900 +digits +v2 +\S+\n$/,
+        /^NAME +CAMPAIGN +OUTCOME +ROUNDS +KEPT +METRIC +MODEL +VERSION +STARTED +METRIC-NAME\ndigits-1 +digits +Completed +3 +3 +0\.900 +digits +v2 +\S+ +\w*\n$/,
       )
     })
 

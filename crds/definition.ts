@@ -48,6 +48,11 @@ function column(name: string, jsonPath: string, description: string, priority = 
   return { name, type: 'string', jsonPath, description, ...(priority > 0 ? { priority } : {}) }
 }
 
+/** It comes last, so that scripts find the other columns in their places. */
+export const METRIC_NAME_COLUMN = 'Metric-Name'
+const metricName = (parent: string): PrinterColumn =>
+  column(METRIC_NAME_COLUMN, `${parent}.metricName`, 'Name of the metric in the METRIC column.')
+
 function countColumn(...described: Parameters<typeof column>): PrinterColumn {
   return { ...column(...described), type: 'integer' }
 }
@@ -77,6 +82,7 @@ export const KINDS: Kind[] = [
       column('Metric', '.status.metric', 'Metric of the last finished round.'),
       column('Model', '.status.modelVersion', 'Last published version.'),
       age,
+      metricName('.status'),
       column(
         'Zones',
         '.status.zonesProgress',
@@ -104,6 +110,7 @@ export const KINDS: Kind[] = [
       column('Updated', '.status.updated', 'Serving nodes that have loaded this version, out of all.'),
       column('Metric', '.status.metric', 'Metric of this version.'),
       age,
+      metricName('.status'),
       column('Step', '.status.rollout.step', 'Current and total rollout steps.', 1),
       column('Reason', '.status.conditions[?(@.type=="Ready")].reason', 'Reason of the Ready condition.', 1),
     ],
@@ -164,6 +171,7 @@ export const KINDS: Kind[] = [
       column('Model', '.spec.campaign.model', 'Name of the EdgeModel.'),
       column('Version', '.spec.modelVersion', 'Last published version.'),
       { name: 'Started', type: 'date', jsonPath: '.spec.startedAt', description: 'Time since the start.' },
+      metricName('.spec'),
       countColumn('Best', '.spec.best.round', 'The best round.', 1),
       countColumn(
         'Missing',

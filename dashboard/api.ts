@@ -120,6 +120,7 @@ export interface ModelRow extends Ref {
   version?: string | undefined
   updated?: string | undefined
   metric?: string | undefined
+  metricName?: string | undefined
   step?: string | undefined
   candidateVersion?: number | undefined
 }

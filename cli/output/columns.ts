@@ -1,5 +1,6 @@
 // Computes the cells that `kubectl get` shows for Tributary's kinds, from the printer columns of their CRDs.
-import { KINDS, type PrinterColumn } from '#crds/definition.ts'
+import { KINDS, METRIC_NAME_COLUMN, type PrinterColumn } from '#crds/definition.ts'
+import { sanitize } from '#insights/sanitize.ts'
 import { formatAge } from '#lib/text/duration.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 
@@ -17,6 +18,15 @@ export function getCells(object: KubeObject, now: number): Cell[] {
       .filter(({ priority = 0 }) => priority === 0)
       .map((column) => ({ column: column.name, text: formatCell(column, object, now) })),
   ]
+}
+
+/** For output whose lines scripts rely on: the metric's name gets a line of its own instead of a column. */
+export function splitMetricName(all: readonly Cell[]): { cells: Cell[]; legend: string | undefined } {
+  const name = all.find(({ column }) => column === METRIC_NAME_COLUMN)?.text
+  return {
+    cells: all.filter(({ column }) => column !== METRIC_NAME_COLUMN),
+    legend: name ? sanitize(`METRIC of ${all[0]?.text} is ${name}`) : undefined,
+  }
 }
 
 function formatCell({ type, jsonPath }: PrinterColumn, object: KubeObject, now: number): string {

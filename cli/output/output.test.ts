@@ -31,6 +31,11 @@ it("formats a table with the kind's printer columns and pads each column to its 
   ])
 })
 
+it('names the metric below a table', () => {
+  const table = formatTable([round({ ...TRAINING, metricName: 'accuracy' })], T0)
+  expect(table).toMatch(/ AGE\n.*\nMETRIC of digits is accuracy$/)
+})
+
 describe('ProgressPrinter', () => {
   it('prints one line per change and appends the nodes that report a problem', () => {
     const lines: string[] = []
@@ -41,6 +46,17 @@ describe('ProgressPrinter', () => {
       'NAME        PHASE       ROUND       UPDATES     METRIC      MODEL',
       'digits      Training    2/20        0/4         0.61',
       'digits      Training    2/20        0/4         0.61  a: DatasetUnreadable',
+    ])
+  })
+
+  it('names the metric before its first value, and again if it changes', () => {
+    const lines: string[] = []
+    const progress = new ProgressPrinter((line) => lines.push(line), ['digits'])
+    for (const metricName of ['loss', 'loss', 'accuracy']) progress.show(round({ ...TRAINING, metricName }))
+    expect(lines.slice(1)).toEqual([
+      'METRIC of digits is loss',
+      'digits      Training    2/20        0/4         0.61',
+      'METRIC of digits is accuracy',
     ])
   })
 

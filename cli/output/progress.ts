@@ -4,7 +4,7 @@ import type { FederatedRoundStatus } from '#crds/federated-round/federated-round
 import { describeExclusions, isExclusionReason, isShortageReason } from '#insights/participation.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import { getCells } from './columns.ts'
+import { getCells, splitMetricName } from './columns.ts'
 
 export type Round = KubeObject & { status?: FederatedRoundStatus | undefined }
 
@@ -18,6 +18,7 @@ export class ProgressPrinter {
   readonly #print: (line: string) => void
   readonly #widths: readonly number[]
   readonly #last = new Map<string, string>()
+  readonly #legends = new Map<string, string>()
 
   constructor(print: (line: string) => void, names: readonly string[]) {
     this.#print = print
@@ -31,6 +32,11 @@ export class ProgressPrinter {
     const problems = listProblems(round.status ?? {}).map((problem) => `  ${sanitize(problem)}`)
     const line = this.#formatLine(getProgressCells(round).map(({ text }) => text)) + problems.join('')
     const { name } = round.metadata
+    const { legend } = splitMetricName(getCells(round, 0))
+    if (legend !== undefined && this.#legends.get(name) !== legend) {
+      this.#print(legend)
+      this.#legends.set(name, legend)
+    }
     if (this.#last.get(name) !== line) this.#print(line)
     this.#last.set(name, line)
   }
@@ -65,4 +71,4 @@ const describeShortage = ({ reason, message }: Condition): string =>
     : `${reason}: ${message}`
 
 const getProgressCells = (round: Round): ReturnType<typeof getCells> =>
-  getCells(round, 0).filter(({ column }) => column !== AGE)
+  splitMetricName(getCells(round, 0)).cells.filter(({ column }) => column !== AGE)

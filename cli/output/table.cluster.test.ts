@@ -5,7 +5,7 @@ import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manife
 import { shareApiServer } from '#crds/testing/shared-api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
-import { formatTable } from './table.ts'
+import { getCells } from './columns.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
 
 const NOW = '2026-01-02T03:04:05Z'
@@ -16,11 +16,12 @@ const STATUS = {
     roundProgress: '2/3',
     updatesProgress: '1/4',
     metric: '0.731',
+    metricName: 'accuracy',
     conditions: [
       { type: 'Complete', status: 'False', reason: 'Running', message: '', lastTransitionTime: NOW },
     ],
   },
-  EdgeModel: { phase: 'Ready', latestVersion: 'v2', updated: '4/4', metric: '0.731' },
+  EdgeModel: { phase: 'Ready', latestVersion: 'v2', updated: '4/4', metric: '0.731', metricName: 'loss' },
   DeviceProfile: { matchedNodes: 4, readyNodes: 3 },
 }
 const manifests = [minimalRound(), minimalModel(), minimalProfile()]
@@ -53,11 +54,11 @@ describe('CLI output against a real API server', () => {
     const cells = (text: string): string[] =>
       text
         .trimEnd()
-        .replaceAll(/\b\d+s$/gm, 'AGE')
+        .replaceAll(/\b\d+s\b/g, 'AGE')
         .split(/\s+/)
-    expect(cells(formatTable([object], Date.now()))).toEqual(
-      cells(await kubectl(['get', kind, metadata.name])),
-    )
+    const own = getCells(object, Date.now())
+    const words = [...own.map(({ column }) => column.toUpperCase()), ...own.map(({ text }) => text)]
+    expect(cells(words.join(' '))).toEqual(cells(await kubectl(['get', kind, metadata.name])))
   })
 
   it.each([

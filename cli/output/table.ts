@@ -2,14 +2,15 @@
 import { sanitize } from '#insights/sanitize.ts'
 import { padColumns } from '#lib/text/columns.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import { getCells } from './columns.ts'
+import { getCells, splitMetricName } from './columns.ts'
 
 const GAP = 3
 
 export function formatTable(objects: readonly KubeObject[], now: number): string {
-  const rows = objects.map((object) => getCells(object, now))
-  const header = rows[0]?.map(({ column }) => column.toUpperCase()) ?? []
-  return alignColumns([header, ...rows.map((row) => row.map(({ text }) => text))])
+  const rows = objects.map((object) => splitMetricName(getCells(object, now)))
+  const header = rows[0]?.cells.map(({ column }) => column.toUpperCase()) ?? []
+  const table = alignColumns([header, ...rows.map(({ cells }) => cells.map(({ text }) => text))])
+  return [table, ...rows.flatMap(({ legend }) => legend ?? [])].join('\n')
 }
 
 /** Cells may hold any text from the cluster. */

@@ -151,6 +151,7 @@ export const EdgeModelStatus = z
       .describe(
         "METRIC column: this version's accuracy, or else a container trainer's own metric, or else its loss.",
       ),
+    metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
     parameterCount: z
       .int()
       .min(0)

@@ -52,6 +52,10 @@ spec:
           type: date
           jsonPath: .spec.startedAt
           description: Time since the start.
+        - name: Metric-Name
+          type: string
+          jsonPath: .spec.metricName
+          description: Name of the metric in the METRIC column.
         - name: Best
           type: integer
           jsonPath: .spec.best.round

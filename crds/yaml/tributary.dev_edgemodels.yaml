@@ -42,6 +42,10 @@ spec:
           type: date
           jsonPath: .metadata.creationTimestamp
           description: Time since creation.
+        - name: Metric-Name
+          type: string
+          jsonPath: .status.metricName
+          description: Name of the metric in the METRIC column.
         - name: Step
           type: string
           jsonPath: .status.rollout.step
@@ -1205,6 +1209,10 @@ spec:
                     loss."
                   type: string
                   maxLength: 32
+                metricName:
+                  description: Name of the metric in the METRIC column.
+                  type: string
+                  maxLength: 63
                 parameterCount:
                   description: Number of trainable parameters of the stable version, or of the latest one without spec.rollout.
                   type: integer

@@ -46,6 +46,10 @@ spec:
           type: date
           jsonPath: .metadata.creationTimestamp
           description: Time since creation.
+        - name: Metric-Name
+          type: string
+          jsonPath: .status.metricName
+          description: Name of the metric in the METRIC column.
         - name: Zones
           type: string
           jsonPath: .status.zonesProgress

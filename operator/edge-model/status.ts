@@ -186,15 +186,15 @@ function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeMo
 }
 
 /** A container trainer's own metric, such as mAP, says more than its loss. Of several, the first by name is shown. */
-function formatMetric(version: ModelVersion): string | undefined {
+function formatMetric(version: ModelVersion): Pick<EdgeModelStatus, 'metric' | 'metricName'> {
   const { metrics } = version
   const [own = 'loss'] = Object.keys(metrics)
     .filter((name) => !findMetric(name))
     .sort()
-  const value = metrics['accuracy'] ?? metrics[own]
-  return value === undefined
-    ? undefined
-    : formatMetricValue(value, toPrivacyStatus(version).privacy?.metricError)
+  const metricName = 'accuracy' in metrics ? 'accuracy' : own
+  const value = metrics[metricName]
+  if (value === undefined) return {}
+  return { metric: formatMetricValue(value, toPrivacyStatus(version).privacy?.metricError), metricName }
 }
 
 function buildHubFields(
@@ -203,12 +203,11 @@ function buildHubFields(
   staged: RolloutState | undefined,
 ): Partial<EdgeModelStatus> {
   const { latest, serving, updated, behind, disconnected, held } = rollout
-  const metric = latest && formatMetric(latest)
   const unlisted = countUnlistedAgents(rollout).slice(0, MAX_UNLISTED_REASONS)
   return {
     ...(latest ? { latestVersion: `v${latest.version}` } : {}),
     updated: `${updated}/${serving.length}`,
-    ...(metric === undefined ? {} : { metric }),
+    ...(latest && formatMetric(latest)),
     ...(state.parameterCount > 0 ? { parameterCount: state.parameterCount } : {}),
     versions: state.versions.slice(0, 10).map(toVersionStatus),
     agents: [...behind, ...disconnected].slice(0, MAX_AGENTS),

@@ -102,10 +102,10 @@ describe('an EdgeModel with safetensors versions', () => {
 })
 
 it.each([
-  [{ loss: 3, mAP: 0.5, r2: 0.1 }, '0.500'],
-  [{ accuracy: 0.9, mAP: 0.5 }, '0.900'],
-  [{ loss: 3, r2: 0.1 }, '3.000'],
-])('the METRIC column of a version with %j is %s', (metrics, shown) => {
+  [{ loss: 3, mAP: 0.5, r2: 0.1 }, '0.500', 'mAP'],
+  [{ accuracy: 0.9, mAP: 0.5 }, '0.900', 'accuracy'],
+  [{ loss: 3, r2: 0.1 }, '3.000', 'loss'],
+])('the METRIC column of a version with %j is %s', (metrics, metric, metricName) => {
   const version = { ...VERSION, metrics }
-  expect(decide(observe({}, { versions: [version] })).status?.metric).toBe(shown)
+  expect(decide(observe({}, { versions: [version] })).status).toMatchObject({ metric, metricName })
 })

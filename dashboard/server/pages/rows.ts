@@ -97,6 +97,7 @@ export function toModelRow({ metadata, status = {} }: Model): ModelRow {
     version: status.latestVersion,
     updated: status.updated,
     metric: status.metric,
+    metricName: status.metricName,
     step: status.rollout?.step,
     candidateVersion: status.rollout?.candidateVersion,
   }

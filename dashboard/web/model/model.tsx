@@ -74,7 +74,7 @@ function Totals({
   model: EdgeModel
   drifted: number | undefined
 }): ReactNode {
-  const { rollout, latestVersion = NONE, metric = NONE } = status
+  const { rollout, latestVersion = NONE, metric = NONE, metricName = 'Metric' } = status
   const [updated, serving] = (status.updated ?? '').split('/').map(Number)
   const drift = drifted ?? status.retraining?.driftedNodes
   return (
@@ -101,7 +101,7 @@ function Totals({
         total={serving}
         tone={updated === serving ? 'good' : 'busy'}
       />
-      <Stat label="Metric" value={metric} note={status.metric && `Of ${latestVersion}`} />
+      <Stat label="Metric" value={metric} note={status.metric && `${metricName} of ${latestVersion}`} />
       <Stat
         label="Drifted nodes"
         value={formatCount(drift)}

@@ -189,7 +189,11 @@ const MODEL_COLUMNS: Column<ModelRow>[] = [
     isNumeric: true,
     cell: ({ updated }) => updated?.split('/').map(Number).map(formatCount).join(' of ') ?? NONE,
   },
-  { title: 'Metric', isNumeric: true, cell: ({ metric }) => metric ?? NONE },
+  {
+    title: 'Metric',
+    isNumeric: true,
+    cell: ({ metric = NONE, metricName = '' }) => `${metric} ${metricName}`.trim(),
+  },
 ]
 
 const PROFILE_COLUMNS: Column<ProfileRow>[] = [

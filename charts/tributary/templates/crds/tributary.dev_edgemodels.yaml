@@ -52,6 +52,10 @@ spec:
           type: date
           jsonPath: .metadata.creationTimestamp
           description: Time since creation.
+        - name: Metric-Name
+          type: string
+          jsonPath: .status.metricName
+          description: Name of the metric in the METRIC column.
         - name: Step
           type: string
           jsonPath: .status.rollout.step
@@ -1084,6 +1088,10 @@ spec:
                   description: "METRIC column: this version's accuracy, or else a container trainer's own metric, or else its loss."
                   type: string
                   maxLength: 32
+                metricName:
+                  description: Name of the metric in the METRIC column.
+                  type: string
+                  maxLength: 63
                 parameterCount:
                   description: Number of trainable parameters of the stable version, or of the latest one without spec.rollout.
                   type: integer
