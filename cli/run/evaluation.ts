@@ -6,6 +6,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { toEvaluationStatus } from '#operator/federated-round/status/evaluation.ts'
 import { rateAnomalyScores } from '#simulation/anomalies.ts'
 import type { TestSamples } from '#simulation/test-samples.ts'
+import type { OutputKind } from '#training/data/output-kind.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
 import type { Labels, SampleSource } from '#training/runtime/sample-source.ts'
 import { newBatch, sequentialIndices } from '#training/runtime/samples.ts'
@@ -28,6 +29,7 @@ export interface AgentTest {
   readonly title: string
   readonly anomalyThreshold: number | undefined
   readonly classNames: readonly string[] | undefined
+  readonly holds?: OutputKind | undefined
 }
 
 export interface AgentScore {
@@ -53,6 +55,7 @@ export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentS
         ),
       }
     const output = {
+      holds: test.holds,
       shape: parts[0]?.shape ?? [],
       values: Float64Array.from(
         parts.flatMap(({ rows }) => rows.flat()),

@@ -31,6 +31,18 @@ describe('scoreOutput', () => {
     })
   })
 
+  it.each([
+    { holds: undefined, accuracy: 0.5 },
+    { holds: 'Logits', accuracy: 1 },
+  ] as const)('reads scores between 0 and 1 that hold $holds', ({ holds, accuracy }) => {
+    const manifest = { loss: { type: 'BinaryCrossEntropy' }, label: { shape: [1, 1] } } as TrainingManifest
+    const output = { shape: [1], values: Float64Array.of(0.2, 0.9), holds }
+    const { metrics } = scoreOutput(output, { y: Float32Array.of(1, 1), count: 2 }, manifest, {
+      minimumSamples: 0,
+    })
+    expect(metrics['accuracy']).toBe(accuracy)
+  })
+
   it('scores numbers in raw units', () => {
     const metrics = score(
       'MeanSquaredError',

@@ -5,6 +5,7 @@ import { describeTarget } from '#federation/metrics/evaluate.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations, type Summary } from '#federation/metrics/summarize.ts'
 import { getLossActivation } from '#training/configuration.ts'
+import { areProbabilities, type OutputKind } from '#training/data/output-kind.ts'
 import { elementCount, getScoring, type Scoring, type TrainingManifest } from '#training/manifest.ts'
 import type { Labels } from '#training/runtime/sample-source.ts'
 
@@ -12,12 +13,11 @@ export interface ServedOutput {
   /** Without the batch axis. */
   readonly shape: readonly number[]
   readonly values: Float64Array
+  /** As the EdgeModel declares it. */
+  readonly holds?: OutputKind | undefined
 }
 
 type ScoredSamples = Pick<LabeledSource, 'count' | 'lastKnown'> & { readonly y: Labels }
-
-/** Tolerance for the sum of float32 probabilities. */
-const SUM_TOLERANCE = 1e-3
 
 /** Throws a RangeError that says why the output cannot be compared with the labels. */
 export function scoreOutput(
@@ -43,13 +43,10 @@ export function scoreOutput(
 function toPredictions(output: ServedOutput, { loss, label }: Scoring): Float64Array {
   const activation = getLossActivation(loss)
   if (!activation) return output.values
-  const isBounded = output.values.every((value) => value >= 0 && value <= 1)
-  if (activation === 'Sigmoid')
-    return isBounded ? output.values.map((p) => Math.log(p / (1 - p))) : output.values
   const classes = label.classes ?? 1
-  const values = moveClassAxisLast(output, classes)
-  const first = values.subarray(0, classes).reduce((sum, value) => sum + value, 0)
-  return isBounded && Math.abs(first - 1) < SUM_TOLERANCE ? values.map(Math.log) : values
+  const values = activation === 'Sigmoid' ? output.values : moveClassAxisLast(output, classes)
+  if (!areProbabilities(values, classes, output.holds)) return values
+  return values.map((p) => Math.log(activation === 'Sigmoid' ? p / (1 - p) : p))
 }
 
 function moveClassAxisLast({ shape, values }: ServedOutput, classes: number): Float64Array {

@@ -114,6 +114,7 @@ async function prepareAgentTest(
     // Only a published version has the threshold.
     anomalyThreshold: modelVersion === undefined ? undefined : evaluation?.anomalyThreshold,
     classNames: getClassNames(spec),
+    holds: spec.outputs?.[0]?.holds,
   }
 }
 

@@ -88,7 +88,7 @@ const Report = z
       ),
   })
   .describe(
-    "Sends each device's name, latest prediction and actuator state to the hub, which serves them as twins. Readings stay on the node. Requires sensor. Scores that do not sum to 1 pass through a softmax. Payloads are cut to 256 characters.",
+    "Sends each device's name, latest prediction and actuator state to the hub, which serves them as twins. Readings stay on the node. Requires sensor. Logits pass through a softmax. Payloads are cut to 256 characters.",
   )
 
 export const Dataset = z

@@ -1,5 +1,6 @@
 // spec.outputs of an EdgeModel: the label that the model learns to predict.
 import * as z from 'zod'
+import { OUTPUT_KINDS } from '#training/data/output-kind.ts'
 import { ObjectName } from '../common/kubernetes.ts'
 import { DISTINCT_NUMBERS, rule, seconds, validations } from '../common/rules.ts'
 import { Scale } from './inputs.ts'
@@ -45,6 +46,16 @@ const labelRules = [
   rule(`!has(self.anomalyQuantile) || ${RECONSTRUCTS}`, 'requires reconstruct: true', {
     fieldPath: '.anomalyQuantile',
   }),
+  rule(
+    "!has(self.holds) || self.holds != 'Values' || !(has(self.classes) || has(self.below))",
+    'must be Logits or Probabilities with classes or below',
+    { fieldPath: '.holds', value: 'self.holds' },
+  ),
+  rule(
+    `!has(self.holds) || self.holds == 'Values' || !(${RECONSTRUCTS} || (has(self.scale) && has(self.scale.type) && self.scale.type != 'None'))`,
+    'must be Values with scale or reconstruct',
+    { fieldPath: '.holds', value: 'self.holds' },
+  ),
 ]
 
 const Output = z
@@ -56,6 +67,12 @@ const Output = z
       .optional()
       .describe(
         "Label column, instead of labelColumns of the data set. It may also be an input. An array's name stands for all its elements.",
+      ),
+    holds: z
+      .enum(OUTPUT_KINDS)
+      .optional()
+      .describe(
+        "What the model's prediction holds, for losses, metrics, predict and rollout gates. Logits and Probabilities score classes or yes/no labels; Values are numbers. Default: inferred from the model's last operators, its loss and the range of its output.",
       ),
     ahead: z
       .int()

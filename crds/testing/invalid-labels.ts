@@ -24,6 +24,21 @@ export const labels: InvalidManifest[] = [
     manifest: output({ anomalyQuantile: 0.9 }),
     says: ['spec.outputs[0].anomalyQuantile', 'requires reconstruct: true'],
   },
+  {
+    name: 'classes that are declared as values',
+    manifest: output({ classes: ['ok', 'fault'], holds: 'Values' }),
+    says: ['spec.outputs[0].holds', 'must be Logits or Probabilities'],
+  },
+  {
+    name: 'scaled logits',
+    manifest: output({ scale: { type: 'Standard' }, holds: 'Logits' }),
+    says: ['spec.outputs[0].holds', 'must be Values'],
+  },
+  {
+    name: 'an autoencoder that holds probabilities',
+    manifest: output({ reconstruct: true, holds: 'Probabilities' }),
+    says: ['spec.outputs[0].holds', 'must be Values'],
+  },
   ...['below', 'ignore'].map((field) => ({
     name: `a duplicate number in ${field}`,
     manifest: output({ column: 'load', [field]: [2, 0.5, 2] }),

@@ -172,8 +172,8 @@ spec:
                         required:
                           - model
                         description: Sends each device's name, latest prediction and actuator state to the hub, which serves them as
-                          twins. Readings stay on the node. Requires sensor. Scores that do not sum to 1 pass
-                          through a softmax. Payloads are cut to 256 characters.
+                          twins. Readings stay on the node. Requires sensor. Logits pass through a softmax.
+                          Payloads are cut to 256 characters.
                       hostPath:
                         description: "Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files
                           is set. The directory, which cannot be /, is mounted read-only into training pods.

@@ -468,6 +468,15 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 256
+                      holds:
+                        description: "What the model's prediction holds, for losses, metrics, predict and rollout gates. Logits and
+                          Probabilities score classes or yes/no labels; Values are numbers. Default: inferred
+                          from the model's last operators, its loss and the range of its output."
+                        type: string
+                        enum:
+                          - Logits
+                          - Probabilities
+                          - Values
                       ahead:
                         description: "Forecast horizon: the label is taken this many rows after the last input row. If unset, from
                           that row itself."
@@ -642,6 +651,15 @@ spec:
                       - rule: "!has(self.anomalyQuantile) || (has(self.reconstruct) && self.reconstruct)"
                         message: "requires reconstruct: true"
                         fieldPath: .anomalyQuantile
+                      - rule: "!has(self.holds) || self.holds != 'Values' || !(has(self.classes) || has(self.below))"
+                        message: must be Logits or Probabilities with classes or below
+                        messageExpression: "'\"' + self.holds + '\": must be Logits or Probabilities with classes or below'"
+                        fieldPath: .holds
+                      - rule: "!has(self.holds) || self.holds == 'Values' || !((has(self.reconstruct) && self.reconstruct) ||
+                          (has(self.scale) && has(self.scale.type) && self.scale.type != 'None'))"
+                        message: must be Values with scale or reconstruct
+                        messageExpression: "'\"' + self.holds + '\": must be Values with scale or reconstruct'"
+                        fieldPath: .holds
                     description: Meaning of the model output.
                   x-kubernetes-list-type: atomic
                   description: How labels are derived from the data. Immutable. Defaults to the numbers in the label columns,

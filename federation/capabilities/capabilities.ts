@@ -153,6 +153,14 @@ export const CAPABILITIES = {
     operator: 'It cannot send the plan, so no round starts.',
     pod: 'The node fails with `DatasetUnreadable`.',
   },
+  outputKinds: {
+    since: '0.4.0',
+    feature: '`holds` in `outputs`',
+    hub: flag('ModelState', 'supportsOutputKinds', MODEL_WAITS),
+    agent:
+      'One of 0.3.0 rejects the version. Older ones predict the right class, but gates misread several `Values`.',
+    collector: 'Its twins have no probabilities, or wrong ones, for a single logit.',
+  },
   coarseSurvey: {
     since: '0.4.0',
     feature: 'Coarse scales for sparse columns',

@@ -26,13 +26,18 @@ export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inpu
 
 /** Lists the fields that the hub would ignore. It admits a model only once, so an upgrade would not apply them either. */
 export function listUnsupportedSettings({ hub, model }: Pick<Observation, 'hub' | 'model'>): string[] {
-  const sourceFields = listUnsupportedSourceFields({ hub, model })
-  if (hub.kind !== 'known' || CAPABILITIES.labelSettings.hub.has(hub.state)) return sourceFields
+  const fields = [...listUnsupportedSourceFields({ hub, model }), ...listUnsupportedKind({ hub, model })]
+  if (hub.kind !== 'known' || CAPABILITIES.labelSettings.hub.has(hub.state)) return fields
   const data = serializeDataSpec(model.spec)
-  return [...sourceFields, ...(data === '' ? [] : listNewerSettings(JSON.parse(data) as PlannedData))]
+  return [...fields, ...(data === '' ? [] : listNewerSettings(JSON.parse(data) as PlannedData))]
 }
 
-function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct }: Output): PlannedData {
+function listUnsupportedKind({ hub, model }: Pick<Observation, 'hub' | 'model'>): string[] {
+  const isIgnored = hub.kind === 'known' && !CAPABILITIES.outputKinds.hub.has(hub.state)
+  return isIgnored && model.spec.outputs?.[0]?.holds ? ['spec.outputs[0].holds'] : []
+}
+
+function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct, holds }: Output): PlannedData {
   return {
     ...(classes && { classes }),
     ...(steps > 1 && { steps }),
@@ -41,6 +46,7 @@ function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct }: Out
     // A set: an update may reorder it.
     ...(ignore && { ignore: ignore.toSorted((one, other) => one - other) }),
     ...(reconstruct && { reconstruct }),
+    ...(holds && { holds }),
   }
 }
 

@@ -49,6 +49,7 @@ export class ScriptedHub implements HubClient {
         known?.state ??
         ModelState.fromPartial({
           supportsLabelSettings: true,
+          supportsOutputKinds: true,
           uid: plan.uid,
           phase: Phase.READY,
           versions: [{ version: 1, digest: 'sha256:1' }],
@@ -62,7 +63,12 @@ export class ScriptedHub implements HubClient {
     return this.#respond(
       () =>
         this.models.get(uid)?.state ??
-        ModelState.fromPartial({ uid, phase: Phase.UNKNOWN, supportsLabelSettings: true }),
+        ModelState.fromPartial({
+          uid,
+          phase: Phase.UNKNOWN,
+          supportsLabelSettings: true,
+          supportsOutputKinds: true,
+        }),
     )
   }
 

@@ -1,6 +1,7 @@
 /* Probes the model at the configured batch sizes, adapts its head to the loss, and collects warnings. */
 import { probeBatchSize } from './batch-size.ts'
 import type { TrainingConfiguration } from '../configuration.ts'
+import { checkDeclaredOutput } from './frontend/declared-head.ts'
 import type { Discovered } from './frontend/discover.ts'
 import { onlyFlattensInput } from './frontend/flattened-input.ts'
 import { exposeLogits } from './frontend/head.ts'
@@ -38,6 +39,7 @@ export async function analyzeModel(
   const { discovered } = probed
   const whole = { ...given, flattensInput: onlyFlattensInput(given, discovered) }
   if (batchSize === 1) assertNoSingleValueStatistics(whole, discovered)
+  await checkDeclaredOutput(whole, settings.loss, discovered)
   const analyzed = { whole, discovered, settings, mixesRows }
   if (settings.loss.type === 'Model') {
     const stable = { ...whole, nodes: stabilizeLoss(whole.nodes, discovered) }

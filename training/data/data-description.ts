@@ -5,6 +5,7 @@ import { tryParseJson } from '#lib/attempt.ts'
 import { ModelError } from '../errors.ts'
 import { DATA_KEY, readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
 import { AudioDescription, ImageDescription } from './media.ts'
+import { OUTPUT_KINDS } from './output-kind.ts'
 
 /** What one model input takes. */
 const InputContent = z.object({
@@ -42,6 +43,8 @@ export const DataDescription = z.object({
   classes: z.array(z.string()).optional(),
   /** A single-output model predicts class 1 when its output exceeds this value. */
   threshold: z.number().optional(),
+  /** What the prediction holds, if the EdgeModel declares it. */
+  holds: z.enum(OUTPUT_KINDS).optional(),
   /** Number of consecutive rows that a forecast predicts. */
   steps: z.int().min(1).optional(),
   /** Label values that count neither in the loss nor in the metrics. */
@@ -56,13 +59,13 @@ export type DescribedColumn = NonNullable<DataDescription['columns']>[number]
 /** The output [batch] that an autoencoder gains: the mean squared error of its reconstruction. */
 export const ANOMALY_SCORE = 'anomaly_score'
 
-/** Version 2 added `inputs`. Writers omit `formatVersion` without them, so that no digest changes. */
+/** Version 2 added `inputs` and `holds`. Writers omit `formatVersion` without them, so that no digest changes. */
 const FORMAT_VERSION = 2
 const Versioned = z.object({ formatVersion: z.number() })
 
 /** Returns a copy of the model with its description replaced. */
 export function withDescription(model: Uint8Array, description: DataDescription): Uint8Array {
-  const version = description.inputs && { formatVersion: FORMAT_VERSION }
+  const version = (description.inputs ?? description.holds) && { formatVersion: FORMAT_VERSION }
   return withMetadata(model, DATA_KEY, JSON.stringify({ ...version, ...DataDescription.parse(description) }))
 }
 

@@ -10,7 +10,7 @@ import {
   descriptionIn,
   withDescription,
 } from './data-description.ts'
-import { ActivationMatcher } from '../onnx/final-activation.ts'
+import { findClassThreshold } from './declared-output.ts'
 import { type ColumnStatistics, type LearnedFields, withStatistics } from './learned-scales.ts'
 import type { MediaSettings } from './media.ts'
 import { withMediaInput } from './media-input.ts'
@@ -45,7 +45,8 @@ const MAX_SAMPLE_VALUES = 2 ** 22
  */
 export function prepareForServing(model: Uint8Array, data: string): Uint8Array {
   if (data === '') return model
-  if (listNewerSettings(JSON.parse(data) as PlannedData).length > 0)
+  const planned = JSON.parse(data) as PlannedData
+  if (planned.holds !== undefined || listNewerSettings(planned).length > 0)
     return applyDataSettings(withDetachedLoss(model), data)
   try {
     return applyDataSettings(model, data)
@@ -153,8 +154,7 @@ export function withLearnedScales(
 export function withClassThreshold(published: Uint8Array): Uint8Array {
   const description = descriptionIn(published)
   if (description?.classes === undefined) return published
-  const { classes } = description
-  return withDescription(published, { ...description, ...describeThresholds(published, { classes }) })
+  return withDescription(published, { ...description, ...describeClassThreshold(published, description) })
 }
 
 function hasScale({ width, substitute, learnt }: PlannedColumn): boolean {
@@ -199,9 +199,14 @@ function assertNoIndices(columns: readonly PlannedColumn[], isOneHot: boolean): 
 }
 
 /** A published version that becomes another EdgeModel's source keeps its anomaly threshold, as its weights stay. */
-function describeThresholds(model: Uint8Array, { classes, reconstruct }: PlannedData): DataDescription {
-  if (reconstruct) return { anomaly: descriptionIn(model)?.anomaly ?? {} }
-  return classes?.length === 2 && endsInProbability(model) ? { threshold: 0.5 } : {}
+function describeThresholds(model: Uint8Array, planned: PlannedData): DataDescription {
+  if (planned.reconstruct) return { anomaly: descriptionIn(model)?.anomaly ?? {} }
+  return describeClassThreshold(model, planned)
+}
+
+function describeClassThreshold(model: Uint8Array, settings: PlannedData | DataDescription): DataDescription {
+  const threshold = findClassThreshold(model, settings)
+  return threshold === undefined ? {} : { threshold }
 }
 
 function expandArrays<Column extends PlannedColumn>(columns: readonly Column[]): Column[] {
@@ -222,10 +227,4 @@ function assertWithinLimit(values: number): void {
     throw new ModelError(
       `spec.inputs describes ${values} values per sample; the limit is ${MAX_SAMPLE_VALUES}`,
     )
-}
-
-function endsInProbability(model: Uint8Array): boolean {
-  const { nodes, initializers, outputs } = readModel(model)
-  const ending = new ActivationMatcher(nodes, initializers).findFinalActivation(outputs[0]?.name ?? '')
-  return outputs.length === 1 && ending?.kind === 'Sigmoid' && ending.form === 'probabilities'
 }

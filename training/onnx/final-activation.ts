@@ -41,6 +41,12 @@ const COMBINING_OPS: ReadonlySet<string> = new Set(
 /** A clamp or offset up to this size is treated as a guard against log(0). */
 const MAX_EPSILON = 0.01
 
+/** Whether the output, after all later nodes, has logarithms of probabilities. */
+export function isLogarithm({ form, after }: FinalActivation): boolean {
+  const last = after.findLast(({ node }) => node.op === 'Log' || node.op === 'Exp')?.node.op
+  return last === undefined ? form === 'logarithms' : last === 'Log'
+}
+
 export class ActivationMatcher {
   private readonly nodes: readonly Node[]
   private readonly producers: ReadonlyMap<string, Node>

@@ -109,6 +109,7 @@ const MODELS: Record<string, object> = {
     source: { storageUri: 's3://models/a.onnx', revision: 2 },
     promotion: { allowedNamespaces: ['a'] },
   },
+  'declared output': { outputs: [{ holds: 'Logits' }] },
   'no source': { source: undefined },
   threads: { serving: { ...serving, threads: 2 } },
   'one thread': { serving: { ...serving, threads: 1 } },

@@ -6,6 +6,7 @@ import * as z from 'zod'
 
 import { ReasonedError } from '#lib/errors.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
+import { OUTPUT_KINDS } from '#training/data/output-kind.ts'
 import type { RequestTensor } from '../../server/http/inference-request.ts'
 import type { ProblemReason, Problem } from '../problems.ts'
 import { AgentAccessError, AgentConnection, type AgentProtection } from './agent-connection.ts'
@@ -44,6 +45,7 @@ const ModelMetadata = z.object({
     .object({
       classes: z.array(z.string()).optional(),
       steps: z.number().optional(),
+      holds: z.enum(OUTPUT_KINDS).optional().catch(undefined),
       anomaly: z.boolean().optional(),
       anomaly_threshold: z.number().optional(),
     })
@@ -128,7 +130,10 @@ export class AgentClient {
     const prediction = toPrediction(result, classes.names, request.output)
     if (!request.wantsSummary) return prediction
     const facts = { model, isAutoencoder, modelVersion: Number(result.model_version), names: classes.names }
-    return { ...prediction, summary: summarize(result.outputs, facts) }
+    return {
+      ...prediction,
+      summary: summarize(result.outputs, { ...facts, holds: classes.parameters?.holds }),
+    }
   }
 
   async #fetchClasses(request: PredictionRequest, path: string, signal: AbortSignal): Promise<Classes> {

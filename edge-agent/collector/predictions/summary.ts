@@ -3,6 +3,7 @@
 import { TWIN_LIMITS } from '#federation/wire/reports/twins.ts'
 import { sum } from '#lib/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
+import { areProbabilities, type OutputKind } from '#training/data/output-kind.ts'
 
 import type { Problem } from '../problems.ts'
 import type { Summary } from './prediction.ts'
@@ -19,10 +20,8 @@ export interface ModelFacts {
   readonly isAutoencoder: boolean
   /** Undefined if the model's classes have no names. */
   readonly names: readonly string[] | undefined
+  readonly holds?: OutputKind | undefined
 }
-
-/** Float32 rounding keeps the sum of a softmax this close to 1. */
-const SUM_TOLERANCE = 1e-3
 
 /** @param outputs for a model with named classes, `predict` and then the scores, if they were requested */
 export function summarize(outputs: readonly Output[], facts: ModelFacts): Summary | Problem {
@@ -39,17 +38,19 @@ export function summarize(outputs: readonly Output[], facts: ModelFacts): Summar
       `returns ${data.length} values for a sample, but a twin holds at most ${TWIN_LIMITS.values}: declare its classes, or use a model with fewer outputs`,
     )
   if (names && classes.length > 0) {
-    return { modelVersion, classes, ...(second && rankClasses(second.data.map(Number), names)) }
+    return { modelVersion, classes, ...(second && rankClasses(second.data.map(Number), names, facts.holds)) }
   }
   const values = data.map(Number)
   if (values.length > 0 && values.map(Math.fround).every(Number.isFinite)) return { modelVersion, values }
   return mismatch('returns strings or numbers beyond float32, but a twin needs numbers or declared classes')
 }
 
-function rankClasses(scores: readonly number[], names: readonly string[]): Pick<Summary, 'probabilities'> {
-  const [positive = NaN] = scores
-  // The agent derives one of two classes from a single score only if that is a probability.
-  const all = scores.length === 1 ? [1 - positive, positive] : toProbabilities(scores)
+function rankClasses(
+  scores: readonly number[],
+  names: readonly string[],
+  holds: OutputKind | undefined,
+): Pick<Summary, 'probabilities'> {
+  const all = toProbabilities(scores, holds)
   if (all.length !== names.length || !all.every((each) => each >= 0 && each <= 1)) return {}
   const ranked = names
     .map((name, index): [string, number] => [name, all[index] ?? 0])
@@ -57,10 +58,12 @@ function rankClasses(scores: readonly number[], names: readonly string[]): Pick<
   return { probabilities: ranked.slice(0, TWIN_LIMITS.candidates) }
 }
 
-/** A model may end in Softmax or in logits, and only the numbers tell which. */
-function toProbabilities(scores: readonly number[]): readonly number[] {
-  const isInRange = scores.every((each) => each >= 0 && each <= 1)
-  if (isInRange && Math.abs(sum(scores) - 1) < SUM_TOLERANCE) return scores
+function toProbabilities(scores: readonly number[], holds: OutputKind | undefined): readonly number[] {
+  const [positive = NaN] = scores
+  // Without a declaration, the agent derives one of two classes from a single score only if that is a probability.
+  if (scores.length === 1)
+    return holds === 'Logits' ? toProbabilities([0, positive], holds) : [1 - positive, positive]
+  if (areProbabilities(scores, scores.length, holds)) return scores
   const largest = Math.max(...scores)
   const weights = scores.map((each) => Math.exp(each - largest))
   const total = sum(weights)

@@ -165,6 +165,7 @@ function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
     anomaly: data.anomaly && true,
     anomaly_threshold: data.anomaly?.threshold,
     steps: data.steps,
+    holds: data.holds,
     personalized: personal && personal.round > 0,
   }
   return {

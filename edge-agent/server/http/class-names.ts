@@ -39,7 +39,7 @@ export function selectOutputs(
   return [...selected].flatMap((name) => all.filter((output) => output.name === name))
 }
 
-/** Finds the first output that holds one score per class, the probability of the positive class, or anomaly scores. */
+/** Finds the first output that holds one score per class, the score of the positive class, or anomaly scores. */
 export function findClassOutput(
   outputs: readonly TensorValue[],
   data: DataDescription,
@@ -105,7 +105,7 @@ function predictClassNames(outputs: readonly TensorValue[], data: DataDescriptio
   const classes = getClassNames(data) ?? []
   const found = findClassOutput(outputs, data)
   if (!found) {
-    const binaryHint = 'or one that ends in Sigmoid for two classes'
+    const binaryHint = 'or one that ends in Sigmoid for two classes; for a single logit, set outputs[0].holds'
     throw new InvalidTensorError(
       `${PREDICT} needs an output with a score for each of the ${classes.length} classes, ${binaryHint}`,
     )

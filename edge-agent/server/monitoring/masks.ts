@@ -13,7 +13,7 @@ const TOLERANCE = 0.05
 export interface MaskLayout {
   readonly height: number
   readonly width: number
-  /** Scores per pixel. A single score is the probability of the second class. */
+  /** Scores per pixel. A single score is that of the second class. */
   readonly scores: number
   readonly isChannelsLast: boolean
 }

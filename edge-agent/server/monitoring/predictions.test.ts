@@ -70,3 +70,12 @@ it('counts a sample as different if any output differs', () => {
     toPredictions([floats([2], 1, 2), { ...floats([2], 1, second), name: 'z' }])
   expect(countDifferences(both(2), both(3))).toEqual({ bad: 1, total: 2 })
 })
+
+it('compares each of several declared values, instead of the position of the largest', () => {
+  const count = (data: Parameters<typeof toPredictions>[1]) =>
+    countDifferences(toPredictions([floats([1, 2], 1, 5)], data), toPredictions([floats([1, 2], 1, 9)], data))
+  expect([count({}), count({ holds: 'Values' })]).toEqual([
+    { bad: 0, total: 1 },
+    { bad: 1, total: 2 },
+  ])
+})

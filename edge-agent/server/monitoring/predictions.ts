@@ -103,6 +103,9 @@ export function toPredictions(outputs: readonly TensorValue[], data: DataDescrip
 }
 
 function toDescribedPrediction(output: TensorValue, data: DataDescription): Prediction {
+  // Several values of a sample are not the scores of classes, so each is compared by itself.
+  if (data.holds === 'Values' && output.type.startsWith('float'))
+    return toPrediction({ ...output, shape: [output.data.length, 1] })
   const layout = findMaskLayout(output, data)
   if (!layout) return toPrediction(splitSteps(output, data), data.threshold)
   const values = toMask(output, layout, data.threshold)

@@ -1821,7 +1821,11 @@ export interface ModelState {
     | SourceState
     | undefined;
   /** absent from hubs of 0.2.0 and older, which keep all versions */
-  retention?: RetentionState | undefined;
+  retention?:
+    | RetentionState
+    | undefined;
+  /** absent from hubs of 0.3.0 and older, which ignore `holds` in ModelPlan.data */
+  supportsOutputKinds?: boolean | undefined;
 }
 
 export const ModelState_Phase = {
@@ -17109,6 +17113,7 @@ function createBaseModelState(): ModelState {
     supportsImports: undefined,
     source: undefined,
     retention: undefined,
+    supportsOutputKinds: undefined,
   };
 }
 
@@ -17164,6 +17169,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.retention !== undefined) {
       RetentionState.encode(message.retention, writer.uint32(138).fork()).join();
+    }
+    if (message.supportsOutputKinds !== undefined) {
+      writer.uint32(160).bool(message.supportsOutputKinds);
     }
     return writer;
   },
@@ -17317,6 +17325,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.retention = RetentionState.decode(reader, reader.uint32());
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.supportsOutputKinds = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -17361,6 +17377,7 @@ export const ModelState: MessageFns<ModelState> = {
     message.retention = (object.retention !== undefined && object.retention !== null)
       ? RetentionState.fromPartial(object.retention)
       : undefined;
+    message.supportsOutputKinds = object.supportsOutputKinds ?? undefined;
     return message;
   },
 };

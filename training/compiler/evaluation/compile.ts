@@ -54,8 +54,7 @@ export async function compileEvaluation(
     batchSize: DEFAULT_BATCH_SIZE,
     ...given,
   })
-  const first = await analyze(model, settings)
-  const analyzed = given.loss === undefined ? await withInferredLoss(model, first) : first
+  const analyzed = await (given.loss === undefined ? inferLoss : analyze)(model, settings)
   const { settings: final, warnings } = analyzed
   const baseline = await buildEvaluation(analyzed, final.batchSize)
   const evaluation = await shrinkEvaluation(final.memoryLimitBytes ?? Infinity, baseline, analyzed)
@@ -75,11 +74,14 @@ export async function compileEvaluation(
 }
 
 /** The batch size does not affect the results, so a model that runs with only one size gets that size. */
-async function analyze(model: Model, given: TrainingConfiguration): Promise<Analysis> {
+async function analyze(model: Model, given: TrainingConfiguration, isTrial = false): Promise<Analysis> {
   const run = async (batchSize: number): Promise<Analysis> => {
     const sized = { ...given, batchSize, evaluationBatchSize: undefined }
     const { prepared, settings } = prepareSupervised(model, sized, { forwardOnly: true })
-    return analyzeModel(prepared, settings)
+    // A trial with a numeric loss only finds the shapes, so it must not be held against declared scores.
+    const { holds, ...undeclared } = prepared.supervision ?? {}
+    const hidesScores = isTrial && holds !== 'Values' && !undeclared.ownLoss
+    return analyzeModel(hidesScores ? { ...prepared, supervision: undeclared } : prepared, settings)
   }
   const largest = hasMediaInput(model) ? MAX_MEDIA_BATCH_SIZE : Infinity
   try {
@@ -90,14 +92,22 @@ async function analyze(model: Model, given: TrainingConfiguration): Promise<Anal
   }
 }
 
-async function withInferredLoss(model: Model, analyzed: Analysis): Promise<Analysis> {
+async function inferLoss(model: Model, given: TrainingConfiguration): Promise<Analysis> {
+  const analyzed = await analyze(model, given, true)
   const { settings, whole } = analyzed
   const { ownLoss, reconstruction, scale } = whole.supervision ?? {}
   if (ownLoss ?? reconstruction ?? scale) return analyzed
-  const { classes, steps } = readDataSettings(model).description
-  const loss = inferClassLoss(analyzed, classes?.length)
+  const { classes, steps, holds } = readDataSettings(model).description
+  if (holds === 'Values') return analyzed
+  const loss = inferClassLoss(analyzed, classes?.length) ?? (holds && chooseClassLoss(analyzed, steps))
   if (loss) return analyze(model, { ...settings, loss })
   return steps === undefined ? withGuessedLoss(model, analyzed) : analyzed
+}
+
+/** For declared scores without declared classes: one score per step is a yes/no label. */
+function chooseClassLoss({ whole, discovered }: AnalyzedModel, steps = 1): Loss {
+  const size = elementCount(discovered.shapes.get(whole.output)?.slice(1) ?? [])
+  return { type: size === steps ? 'BinaryCrossEntropy' : 'SoftmaxCrossEntropy' }
 }
 
 /** A wrong guess cannot give a wrong result, because nodes then find another number of label columns. */

@@ -1,6 +1,6 @@
 /*
  * Strips a final Softmax or Sigmoid so that a classification loss receives logits. This keeps the loss exact where
- * probabilities round to 0 or 1. Post-processed probabilities are treated as logits and cause a warning.
+ * probabilities round to 0 or 1. Undeclared post-processed probabilities count as logits, with a warning.
  */
 import { findClassAxis } from './class-axis.ts'
 import { getLossActivation, type Loss, listLosses } from '../../configuration.ts'
@@ -31,16 +31,17 @@ export function exposeLogits(prepared: PreparedModel, loss: Loss, discovered: Di
   if (!activation) return { prepared }
   const endings = new ActivationMatcher(prepared.nodes, discovered.constants)
   const ending = endings.findFinalActivation(prepared.output)
+  const isDeclared = prepared.supervision?.holds !== undefined
   const unchanged = (problem: string): Head => {
-    if (ending && isFinal(ending, PASS_THROUGH[activation])) throw new ModelError(problem)
+    if (isDeclared || (ending && isFinal(ending, PASS_THROUGH[activation]))) throw new ModelError(problem)
     return {
       prepared: { ...prepared, ...(activation === 'Softmax' && { classAxis: 1 }) },
       warning: `${problem}. Training treats the output as logits`,
     }
   }
-  const problem = ending
-    ? describeMismatch(ending, loss)
-    : probabilitiesProblem(endings, prepared.output, loss)
+  const guessProblem = (): string | undefined =>
+    isDeclared ? undefined : probabilitiesProblem(endings, prepared.output, loss)
+  const problem = ending ? describeMismatch(ending, loss) : guessProblem()
   if (problem !== undefined) return unchanged(problem)
   const nodes = stripActivation(prepared.nodes, ending)
   if (activation !== 'Softmax') return { prepared: { ...prepared, nodes } }

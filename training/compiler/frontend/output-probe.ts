@@ -3,6 +3,7 @@
  * loss would otherwise normalize them a second time.
  */
 import { getLossActivation, type Loss } from '../../configuration.ts'
+import { contradictionError } from '../../data/declared-output.ts'
 import { quote } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import { ActivationMatcher, LAYOUT_OPS } from '../../onnx/final-activation.ts'
@@ -20,7 +21,7 @@ const TOLERANCE = 0.02
 const NORMALIZING = ['Div', 'Exp']
 const LINEAR = ['Gemm', 'MatMul', 'Conv', 'ConvTranspose', 'Add']
 
-/** Evaluation converts probabilities to logits. Training only warns, so that it keeps its released results. */
+/** Converts probabilities to logits. If they are not declared, training only warns, to keep its released results. */
 export async function checkProbabilities(
   head: Head,
   whole: PreparedModel,
@@ -28,29 +29,56 @@ export async function checkProbabilities(
   discovered: Discovered,
 ): Promise<Head> {
   const activation = getLossActivation(loss)
-  if (!activation || !mayHoldProbabilities(whole, discovered)) return head
+  if (!activation || endsInActivation(whole, discovered)) return head
+  const converted = { ...head.prepared, probabilities: activation }
+  if (whole.supervision?.holds === 'Probabilities') return { prepared: converted }
+  return mayHoldProbabilities(whole, discovered)
+    ? await probeOutput(head, whole, converted, discovered)
+    : head
+}
+
+async function probeOutput(
+  head: Head,
+  whole: PreparedModel,
+  converted: PreparedModel,
+  discovered: Discovered,
+): Promise<Head> {
   const outputs = await withProbe(whole, discovered, drawOutputs)
   if (!areInRange(outputs.flat())) return head
   const { classAxis } = head.prepared
   const shape = discovered.shapes.get(whole.output) ?? []
   const isCertain = classAxis !== undefined && sumToOne(outputs[0] ?? [], shape, classAxis)
-  const [output, remedy] = [`output ${quote(whole.output)}`, `let the model end in ${activation}`]
+  const [output, remedy] = [
+    `output ${quote(whole.output)}`,
+    `let the model end in ${converted.probabilities}`,
+  ]
+  if (whole.supervision?.holds) {
+    if (!isCertain) return head
+    throw contradictionError('Logits', `${output} sums to 1 on test values`, 'declare Probabilities')
+  }
   if (whole.parameters.length > 0) {
     const warning = `${output} holds probabilities, but training treats it as logits: ${remedy}, or before it`
     return isCertain ? { warning, ...head } : head
   }
-  const prepared = { ...head.prepared, probabilities: activation }
-  if (isCertain) return { prepared }
+  if (isCertain) return { prepared: converted }
   if (LINEAR.includes(findLastOperator(whole))) return head
   const warning = `${output} is read as probabilities, because it stays between 0 and 1 on test values; if it holds logits, ${remedy}`
-  return { prepared, warning }
+  return { prepared: converted, warning }
 }
 
-function mayHoldProbabilities(whole: PreparedModel, { constants, types }: Discovered): boolean {
-  const { output, nodes, parameters } = whole
-  if (types.get(output) !== 'float32' || new ActivationMatcher(nodes, constants).findFinalActivation(output))
-    return false
-  return parameters.length === 0 || NORMALIZING.includes(findLastOperator(whole))
+export async function leavesUnitRange(whole: PreparedModel, discovered: Discovered): Promise<boolean> {
+  const values = (await withProbe(whole, discovered, drawOutputs)).flat()
+  return values.length > 0 && !areInRange(values)
+}
+
+function endsInActivation({ nodes, output }: PreparedModel, { constants }: Discovered): boolean {
+  return new ActivationMatcher(nodes, constants).findFinalActivation(output) !== undefined
+}
+
+function mayHoldProbabilities(whole: PreparedModel, { types }: Discovered): boolean {
+  if (types.get(whole.output) !== 'float32') return false
+  if (whole.supervision?.holds && !LINEAR.includes(findLastOperator(whole))) return true
+  return whole.parameters.length === 0 || NORMALIZING.includes(findLastOperator(whole))
 }
 
 function findLastOperator({ nodes, output }: PreparedModel): string {

@@ -41,7 +41,7 @@ export interface PreparedModel {
   constants: Set<string>
   /** The output's class axis, for classification losses. */
   classAxis?: number
-  /** Evaluation only: set if the output holds probabilities, which the loss reads as the result of this activation. */
+  /** Set if the output holds probabilities, which the loss reads as the result of this activation. */
   probabilities?: 'Softmax' | 'Sigmoid'
   supervision?: Supervision
   /** Decided once, because all graphs of a model must give their input the same name. */

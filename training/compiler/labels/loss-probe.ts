@@ -28,7 +28,7 @@ export async function measurePrediction(
   mixesRows: boolean,
 ): Promise<{ prepared: PreparedModel; warnings: string[] }> {
   const { supervision = {} } = prepared
-  const { ownLoss, scale, ignored } = supervision
+  const { ownLoss, scale, ignored, holds } = supervision
   const scored = findScoredPrediction(prepared, discovered)
   if (!ownLoss || !scored || scored.scoring.label.classes !== undefined) return { prepared, warnings: [] }
   const [label = '', ...otherLabels] = ownLoss.labels
@@ -36,14 +36,14 @@ export async function measurePrediction(
   const source = findSource(prepared, scored.ending?.logits ?? scored.output)
   const measure = async (probe: Probe) => {
     const lossAt = createLossAt(probe, elementCount(scored.scoring.label.shape.slice(1)))
-    const holds = scale ? 'Values' : await classify(lossAt, mixesRows)
-    const isBinary = type === 'bool' || (holds === 'Logits' && (await breaksAtWhite(lossAt)))
+    const expects = scale || holds === 'Values' ? 'Values' : await classify(lossAt, mixesRows)
+    const isBinary = type === 'bool' || (expects === 'Logits' && (await breaksAtWhite(lossAt)))
     const marker = type === 'float32' || otherLabels.length > 0 ? NaN : -1
     const countsIgnored = ignored !== undefined && (await dependsOnPrediction(lossAt, marker))
-    return { holds, needsBinaryLabels: isBinary && otherLabels.length === 0, countsIgnored }
+    return { expects, needsBinaryLabels: isBinary && otherLabels.length === 0, countsIgnored }
   }
   const { countsIgnored, ...measured } = await withProbe(prepared, discovered, measure, source)
-  const isMisread = measured.holds === 'Other' && scored.scoring.loss.type === 'MeanSquaredError'
+  const isMisread = measured.expects === 'Other' && scored.scoring.loss.type === 'MeanSquaredError'
   return {
     prepared: { ...prepared, supervision: { ...supervision, ownLoss: { ...ownLoss, ...measured } } },
     warnings: [
@@ -100,7 +100,7 @@ const isBelow = (one: number, other: number): boolean =>
 const differ = (one: number, other: number): boolean => isBelow(one, other) || isBelow(other, one)
 
 /** The loss of values is lowest at the label. That of logits keeps falling above label 1 and below label 0. */
-async function classify(lossAt: LossAt, mixesRows: boolean): Promise<NonNullable<OwnLoss['holds']>> {
+async function classify(lossAt: LossAt, mixesRows: boolean): Promise<NonNullable<OwnLoss['expects']>> {
   const at = (label: number, prediction: number, other = 1 - label): Promise<number> =>
     lossAt({ label, prediction }, { label: 1 - label, prediction: other })
   const [yes, aboveYes, belowYes] = [await at(1, 1), await at(1, 2), await at(1, 0)]

@@ -30,6 +30,7 @@ export function prepareSupervised(
   const own = settings.loss.type === 'Model' ? resolveOwnLoss(model, settings, given.storedLoss) : undefined
   const output = own?.loss.output ?? settings.output ?? reconstruction?.output
   const supervision: Supervision = {
+    ...(description.holds && { holds: description.holds }),
     ...(scaled && { scale: scaled.scale }),
     ...(reconstruction && { reconstruction }),
     ...describeIgnored(description),

@@ -1,9 +1,10 @@
 /* Decides how metrics read the prediction of a model that computes its own loss: as classes, flags or numbers. */
+import { getLossActivation } from '../../configuration.ts'
 import { ModelError } from '../../errors.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { quote } from '../../graph/graph.ts'
 import { elementCount, type Scoring } from '../../manifest.ts'
-import { ActivationMatcher, type FinalActivation } from '../../onnx/final-activation.ts'
+import { ActivationMatcher, type FinalActivation, isLogarithm } from '../../onnx/final-activation.ts'
 import { findClassAxis } from '../frontend/class-axis.ts'
 import type { Discovered } from '../frontend/discover.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
@@ -14,6 +15,8 @@ export interface ScoredPrediction {
   readonly scoring: Scoring
   readonly classAxis: number
   readonly ending: FinalActivation | undefined
+  /** Set if the output is declared to hold probabilities. It need not have an ending. */
+  readonly probabilities?: FinalActivation['kind'] | undefined
 }
 
 /** Returns undefined if there is no prediction to compare with the first label input, unless the user named one. */
@@ -21,12 +24,14 @@ export function findScoredPrediction(
   prepared: PreparedModel,
   discovered: Discovered,
 ): ScoredPrediction | undefined {
-  const { ownLoss, reconstruction } = prepared.supervision ?? {}
+  const { ownLoss, reconstruction, holds } = prepared.supervision ?? {}
   if (!ownLoss?.prediction) return undefined
   const { prediction, labels } = ownLoss
   const [label] = labels
   const found =
     label === undefined ? undefined : match({ ...prepared, output: prediction.name }, discovered, label)
+  if (found && holds === 'Probabilities')
+    return { ...found, probabilities: getLossActivation(found.scoring.loss) }
   if (found || !prediction.isNamed || reconstruction) return found
   const describe = (name: string): string =>
     `${discovered.types.get(name)} [${['batch', ...(discovered.shapes.get(name) ?? []).slice(1)].join(', ')}]`
@@ -48,8 +53,13 @@ function match(prepared: PreparedModel, discovered: Discovered, label: string): 
   const type = discovered.types.get(label)
   const perLabel = elementCount(shape) / elementCount(labelShape)
   if (perLabel === 1) return matchElementwise({ output, ending, shape, isBool: type === 'bool' }, supervision)
-  if (type === 'float32' && supervision?.ownLoss?.classes === undefined) return undefined
+  if (!scoresClasses(type === 'float32', supervision)) return undefined
   return matchClasses(prepared, discovered, { ending, classes: perLabel })
+}
+
+/** Several numbers for one label may also be its quantiles, or its mean and variance. */
+function scoresClasses(hasFloatLabels: boolean, { holds, ownLoss }: Supervision = {}): boolean {
+  return holds ? holds !== 'Values' : !hasFloatLabels || ownLoss?.classes !== undefined
 }
 
 interface Elementwise {
@@ -59,20 +69,32 @@ interface Elementwise {
   isBool: boolean
 }
 
-/** Probabilities over classes, with one-hot or soft labels, fit none of the metrics. */
 function matchElementwise(
-  { output, ending, shape, isBool }: Elementwise,
-  { ownLoss, scale }: Supervision = {},
+  prediction: Elementwise,
+  supervision: Supervision = {},
 ): ScoredPrediction | undefined {
-  if (ending?.kind === 'Softmax') return undefined
-  const isBinary =
-    isBool || ownLoss?.classes === 2 || ownLoss?.holds === 'Logits' || (ending !== undefined && !scale)
-  if (!isBinary && ownLoss?.holds === 'Other' && !ownLoss.prediction?.isNamed) return undefined
+  const { output, ending, shape } = prediction
+  const { holds, ownLoss } = supervision
+  // Scores of competing classes, with one-hot or soft labels, fit none of the metrics.
+  const competes = ending?.kind === 'Softmax' || (holds !== undefined && (ownLoss?.classes ?? 2) > 2)
+  if (competes && holds !== 'Values') return undefined
+  const isBinary = holds ? holds !== 'Values' : guessIsBinary(prediction, supervision)
+  if (isBinary === undefined) return undefined
   const scoring: Scoring = {
     loss: { type: isBinary ? 'BinaryCrossEntropy' : 'MeanSquaredError' },
     label: { shape: [...shape], type: 'float32' },
   }
   return { output, scoring, classAxis: 1, ending: isBinary ? ending : undefined }
+}
+
+/** Returns undefined if the prediction holds neither yes/no scores nor the labels' values. */
+function guessIsBinary(
+  { ending, isBool }: Elementwise,
+  { ownLoss, scale }: Supervision,
+): boolean | undefined {
+  const { classes, expects, prediction } = ownLoss ?? {}
+  if (isBool || classes === 2 || expects === 'Logits' || (ending && !scale)) return true
+  return expects === 'Other' && !prediction?.isNamed ? undefined : false
 }
 
 function matchClasses(
@@ -98,12 +120,13 @@ function matchClasses(
 const MIN_PROBABILITY = Number.EPSILON
 
 /** Recovers logits from the prediction. The model's loss reads the activation, so it cannot be stripped. */
-export function emitLogits(builder: GraphBuilder, { output, ending }: ScoredPrediction): string {
-  if (!ending) return output
+export function emitLogits(
+  builder: GraphBuilder,
+  { output, ending, probabilities }: ScoredPrediction,
+): string {
+  if (!ending) return invertActivation(builder, output, probabilities)
   if (ending.after.length === 0) return ending.logits
-  const last = ending.after.findLast(({ node }) => node.op === 'Log' || node.op === 'Exp')?.node.op
-  const isLogarithm = last === undefined ? ending.form === 'logarithms' : last === 'Log'
-  return invertActivation(builder, isLogarithm ? builder.add('Exp', [output]) : output, ending.kind)
+  return invertActivation(builder, isLogarithm(ending) ? builder.add('Exp', [output]) : output, ending.kind)
 }
 
 /** Returns logits. Without an activation, `probability` already holds them. */
@@ -117,4 +140,18 @@ export function invertActivation(
     builder.add('Log', [builder.add('Max', [value, builder.scalar(MIN_PROBABILITY)])])
   if (activation === 'Softmax') return log(probability)
   return builder.add('Sub', [log(probability), log(builder.add('Sub', [builder.scalar(1), probability]))])
+}
+
+/** Turns a gradient with respect to the result of `invertActivation` into one with respect to the probabilities. */
+export function backThroughInversion(
+  builder: GraphBuilder,
+  gradient: string,
+  probability: string,
+  activation: FinalActivation['kind'],
+): string {
+  const divisor =
+    activation === 'Softmax'
+      ? probability
+      : builder.add('Mul', [probability, builder.add('Sub', [builder.scalar(1), probability])])
+  return builder.add('Div', [gradient, builder.add('Max', [divisor, builder.scalar(MIN_PROBABILITY)])])
 }

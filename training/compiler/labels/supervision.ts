@@ -1,6 +1,9 @@
 /* Describes how a model's output is compared with labels. A plain supervised model has none of these fields. */
+import type { OutputKind } from '../../data/output-kind.ts'
 
 export interface Supervision {
+  /** What the EdgeModel declares about the prediction. */
+  readonly holds?: OutputKind
   /** The loss compares the output with (label − center) / width. */
   readonly scale?: { readonly center: number; readonly width: number }
   /** Set if some labels do not count. `value` is what a model with its own loss receives in their place. */
@@ -18,8 +21,8 @@ export interface OwnLoss {
   readonly prediction?: { readonly name: string; readonly isNamed: boolean }
   /** Number of classes that the EdgeModel declares. */
   readonly classes?: number | undefined
-  /** What a prediction with one number per label holds. Other stands for a risk score or a log rate, for example. */
-  readonly holds?: 'Values' | 'Logits' | 'Other'
+  /** What the loss expects of a prediction with one number per label. Other stands for a risk score or a log rate, for example. */
+  readonly expects?: 'Values' | 'Logits' | 'Other'
   /** Set if the only label input takes yes/no labels, and the loss is meaningless for a mask value such as 255. */
   readonly needsBinaryLabels?: boolean
 }

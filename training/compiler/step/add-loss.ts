@@ -8,7 +8,7 @@ import type { Label } from '../../manifest.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
 import { describeNoLabel } from '../labels/label-inputs.ts'
 import { emitIgnored } from '../labels/label-values.ts'
-import { invertActivation } from '../labels/scoring.ts'
+import { backThroughInversion, invertActivation } from '../labels/scoring.ts'
 import type { Supervision } from '../labels/supervision.ts'
 import type { Forward } from './forward.ts'
 import { describeLabel, emitLoss, type Head, type LossGraph } from './losses.ts'
@@ -32,8 +32,12 @@ export function addLoss(
   }
   const label = describeLabel(loss, shape, classAxis)
   const y = builder.input('label', label.shape, label.type)
+  const graph = emitLoss(loss, { ...head, y, scale, ignored: ignored && emitIgnored(builder, y, label.type) })
+  const gradient: LossGraph['gradient'] = probabilities
+    ? (coefficient) => backThroughInversion(builder, graph.gradient(coefficient), output, probabilities)
+    : graph.gradient
   return {
-    loss: emitLoss(loss, { ...head, y, scale, ignored: ignored && emitIgnored(builder, y, label.type) }),
+    loss: { ...graph, gradient },
     label: { name: y, ...label, ...(ignored && { ignores: true }) },
   }
 }
