@@ -1,10 +1,10 @@
 // Records each campaign's metrics per round for --plot. A status keeps only the last rounds.
+import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { toKey } from '#operator/kube/types.ts'
-import { renderLines } from '#simulation/report/plot.ts'
+import { type Line, renderLines } from '#simulation/report/plot.ts'
 
-interface History {
-  readonly name: string
+interface History extends Omit<Line, 'points'> {
   readonly metricName: string
   /** Round 0 is the model before training. */
   readonly rounds: Map<number, Readonly<Record<string, number>>>
@@ -13,19 +13,21 @@ interface History {
 export class MetricHistory {
   readonly #campaigns = new Map<string, History>()
 
-  add({ metadata, status }: Pick<FederatedRoundResource, 'metadata' | 'status'>): void {
+  add({ metadata, spec, status }: Pick<FederatedRoundResource, 'metadata' | 'spec' | 'status'>): void {
     if (status?.metricName === undefined) return
     const key = toKey(metadata)
     const rounds = this.#campaigns.get(key)?.rounds ?? new Map<number, Readonly<Record<string, number>>>()
     if (status.initial) rounds.set(0, status.initial.metrics)
     for (const { round, metrics } of status.history ?? []) rounds.set(round, metrics)
-    this.#campaigns.set(key, { name: metadata.name, metricName: status.metricName, rounds })
+    const better = getMetricDirection(spec, status.metricName)
+    this.#campaigns.set(key, { name: metadata.name, metricName: status.metricName, better, rounds })
   }
 
   renderPlot(): string {
     const campaigns = [...this.#campaigns.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
-    const lines = campaigns.map(({ name, metricName, rounds }) => ({
+    const lines = campaigns.map(({ name, metricName, better, rounds }) => ({
       name,
+      better,
       points: [...rounds]
         .flatMap(([x, { [metricName]: y }]) => (y === undefined ? [] : [{ x, y }]))
         .sort((a, b) => a.x - b.x),

@@ -55,7 +55,7 @@ it('plots every round, although a status keeps only the last ones', () => {
   const initial = { evaluations: 1, metrics: { loss: 9 } }
   for (let round = 1; round <= 12; round++) {
     const status = { metricName: 'loss', initial, history: [{ round, metrics: { loss: 1 / round } }] }
-    history.add({ metadata: { name: 'long' }, status: status as never })
+    history.add({ metadata: { name: 'long' }, spec: {} as never, status: status as never })
   }
   expect(/<polyline points="([^"]*)"/.exec(history.renderPlot())?.[1]?.split(' ')).toHaveLength(1 + 12)
 })

@@ -1,5 +1,6 @@
 // Describes a chart as plain data, from which its drawing, its legend and its text alternative are made.
 import { formatWithError } from '#crds/common/with-error.ts'
+import type { Point } from '#insights/cut-off.ts'
 import { formatBytes, formatCount, formatDuration, formatNumber, pluralize } from './format.ts'
 
 const FORMATS = { count: formatCount, number: formatNumber, seconds: formatDuration, bytes: formatBytes }
@@ -14,7 +15,7 @@ export interface Series {
   /** An index into MARKERS, which also selects the color; or a gray, dashed reference. */
   style: number | 'reference'
   /** `error` is the standard deviation of a guarantee's noise, drawn as a bar. */
-  points: { x: number; y: number; error?: number }[]
+  points: (Point & { error?: number })[]
 }
 
 export interface ChartSpec {
@@ -25,6 +26,9 @@ export interface ChartSpec {
   /** If set, x is an index into this list. */
   categories?: string[]
   series: Series[]
+  /** If set, lines that diverge in the other direction can be cut off. */
+  better?: 'Higher' | 'Lower' | undefined
+  isLogarithmic?: boolean
 }
 
 /** Each series has its own marker, so that lines can be told apart without color. */
@@ -39,7 +43,8 @@ export function formatValue({ unit }: Axis, value: number | undefined): string {
 }
 
 export function formatY({ y: axis }: ChartSpec, point: Series['points'][number] | undefined): string {
-  return point?.error === undefined ? formatValue(axis, point?.y) : formatWithError(point.y, point.error)
+  if (point?.error !== undefined) return formatWithError(point.y, point.error)
+  return formatValue(axis, point?.cutFrom ?? point?.y)
 }
 
 export function formatX({ x, categories }: ChartSpec, value: number): string {
@@ -49,7 +54,8 @@ export function formatX({ x, categories }: ChartSpec, value: number): string {
 /** The accessible name of a chart. */
 export function describeChart(spec: ChartSpec): string {
   const parts = spec.series.map((series) => `${series.label}: ${describeSeries(spec, series)}.`)
-  return [`${spec.y.title} by ${spec.x.title.toLowerCase()}.`, ...parts].join(' ')
+  const scale = spec.isLogarithmic ? ', on a logarithmic scale' : ''
+  return [`${spec.y.title} by ${spec.x.title.toLowerCase()}${scale}.`, ...parts].join(' ')
 }
 
 function describeSeries(spec: ChartSpec, { points }: Series): string {

@@ -4,7 +4,11 @@ import { type ChartSpec, createReference, type Series } from './chart.ts'
 import { type AxisName, listMetricPoints, readMetric, X_AXES } from './curves.ts'
 import { formatBytes, formatCount, formatDuration, formatNumber, NONE, toWords } from './format.ts'
 
-export function createComparisonChart({ campaigns }: Comparison, metric: string, axis: AxisName): ChartSpec {
+export function createComparisonChart(
+  { campaigns, metrics }: Comparison,
+  metric: string,
+  axis: AxisName,
+): ChartSpec {
   const series = campaigns.map(({ label, curve }, style): Series => {
     const points = listMetricPoints(curve, metric, axis)
     return { label: points.length > 0 ? label : `${label} (no values)`, style, points }
@@ -17,6 +21,7 @@ export function createComparisonChart({ campaigns }: Comparison, metric: string,
     x: X_AXES[axis],
     y: { title: metric, unit: 'number' },
     series: [...series, ...createReference('Baseline', baseline, series)],
+    better: metrics.find(({ name }) => name === metric)?.better,
   }
 }
 

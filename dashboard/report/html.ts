@@ -80,9 +80,11 @@ function renderCurves({ campaigns, metrics }: Comparison): string {
 <div class="controls">
 <div><label for="metric">Metric</label> <select id="metric">${metrics.map(({ name }) => `<option>${escape(name)}</option>`).join('')}</select></div>
 <div><label for="axis">Horizontal axis</label> <select id="axis">${axes.join('')}</select></div>
+<label><input type="checkbox" id="logarithmic"> Logarithmic scale</label>
 </div>
 <div class="chart"><canvas id="chart" role="img"></canvas></div>
 <ul id="legend" aria-label="Legend">${styles.map((style) => `<li>${renderMarker(style)} <span></span></li>`).join('')}</ul>
+<p id="hidden-values" role="status"></p>
 </section>`
 }
 

@@ -20,7 +20,7 @@ h1 { margin: 0; font-size: 24px; }
 h2 { margin: 0; font-size: 16px; }
 p { margin: 4px 0; color: var(--muted); }
 section { margin-top: 16px; padding: 16px; border: 1px solid var(--border); border-radius: 8px; background: var(--surface); }
-.controls, #legend { display: flex; flex-wrap: wrap; gap: 4px 16px; margin: 8px 0; padding: 0; }
+.controls, #legend { display: flex; flex-wrap: wrap; align-items: center; gap: 4px 16px; margin: 8px 0; padding: 0; }
 #legend { justify-content: center; list-style: none; }
 select { max-width: 220px; padding: 4px; font: inherit; }
 .chart { position: relative; height: min(380px, 80vw); }

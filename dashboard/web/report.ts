@@ -2,6 +2,7 @@
 import { describeChart } from '#dashboard/display/chart.ts'
 import { createComparisonChart } from '#dashboard/display/comparison.ts'
 import { parseAxis } from '#dashboard/display/curves.ts'
+import { applyScale } from '#dashboard/display/scale.ts'
 import type { Comparison } from '#insights/comparison/comparison.ts'
 
 function find<T extends HTMLElement>(id: string, type: new () => T): T {
@@ -13,6 +14,7 @@ function find<T extends HTMLElement>(id: string, type: new () => T): T {
 const comparison = JSON.parse(find('data', HTMLScriptElement).text) as Comparison
 const metric = find('metric', HTMLSelectElement)
 const axis = find('axis', HTMLSelectElement)
+const logarithmic = find('logarithmic', HTMLInputElement)
 const canvas = find('chart', HTMLCanvasElement)
 const dark = matchMedia('screen and (prefers-color-scheme: dark)')
 
@@ -20,11 +22,13 @@ find('curves', HTMLElement).hidden = false
 const drawing = tributaryCharts.createDrawing(canvas, 'line')
 
 function draw(): void {
-  const spec = createComparisonChart(
+  const whole = createComparisonChart(
     comparison,
     comparison.metrics[metric.selectedIndex]?.name ?? '',
     parseAxis(axis.value),
   )
+  const { spec, notes } = applyScale(whole, logarithmic.checked)
+  find('hidden-values', HTMLElement).textContent = notes.join(' ')
   drawing.update(spec, dark.matches ? 'dark' : 'light')
   canvas.setAttribute('aria-label', describeChart(spec))
   for (const [index, item] of [...find('legend', HTMLElement).querySelectorAll('li')].entries()) {
@@ -34,5 +38,5 @@ function draw(): void {
   }
 }
 
-for (const source of [metric, axis, dark]) source.addEventListener('change', draw)
+for (const source of [metric, axis, logarithmic, dark]) source.addEventListener('change', draw)
 draw()

@@ -3,6 +3,7 @@ import type { RunResult } from '../engine/engine.ts'
 
 export interface Curve {
   readonly run: RunResult
+  readonly metric: string
   /** The metric's name, which starts with "test" if the values are from the test set. */
   readonly label: string
   /** One per round; undefined if the round has no such metric. */
@@ -26,6 +27,6 @@ export function chooseCurves(runs: readonly RunResult[]): Curve[] {
     const name = run.round.status?.metricName ?? common
     const usesTest = !isPersonal && run.rounds.some(({ test }) => test !== undefined)
     const values = run.rounds.map(({ test, metrics }) => (usesTest ? test : metrics)?.[name])
-    return { run, label: usesTest ? `test ${name}` : name, values }
+    return { run, metric: name, label: usesTest ? `test ${name}` : name, values }
   })
 }

@@ -1,4 +1,6 @@
 // Plots each campaign's metric as SVG.
+import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
+import { cutOffDiverged, findExtreme, type Point } from '#insights/cut-off.ts'
 import { truncate } from '#lib/text/shorten.ts'
 import { chooseCurves } from './curves.ts'
 import { getNotice } from './notice.ts'
@@ -7,7 +9,8 @@ import { chooseTimeUnit } from './units.ts'
 
 export interface Line {
   readonly name: string
-  readonly points: readonly { readonly x: number; readonly y: number }[]
+  readonly points: readonly Point[]
+  readonly better: 'Higher' | 'Lower' | undefined
 }
 
 /** Maps values to SVG coordinates. */
@@ -21,18 +24,20 @@ const AREA = { left: 70, right: 780, top: 36, bottom: 400 }
 /** Colorblind-safe palette (Okabe and Ito, 2008). */
 const COLORS = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9', '#000000'] as const
 const TICKS = 6
+const ARROW_UP = 'v-12m-4,6l4,-6l4,6'
+const ARROW_DOWN = 'v12m-4,-6l4,6l4,-6'
 const LEGEND = { top: 458, columns: 4, width: 175, height: 18 } as const
 
 /** The x axis is virtual time, because round durations differ between campaigns. */
 export function renderPlot(runs: readonly RunResult[]): string {
   const unit = chooseTimeUnit(Math.max(0, ...runs.map(({ rounds }) => rounds.at(-1)?.seconds ?? 0)))
   const curves = chooseCurves(runs)
-  const lines = curves.map(({ run, values }): Line => {
+  const lines = curves.map(({ run, metric, values }): Line => {
     const points = run.rounds.flatMap(({ seconds }, index) => {
       const y = values[index]
       return y === undefined ? [] : [{ x: seconds / unit.size, y }]
     })
-    return { name: run.name, points }
+    return { name: run.name, points, better: getMetricDirection(run.round.spec, metric) }
   })
   const metrics = curves.filter(({ values }) => values.length > 0).map(({ label }) => label)
   return renderLines(lines, `virtual time, ${unit.name}`, metrics, runs.map(getNotice).find(Boolean))
@@ -40,11 +45,18 @@ export function renderPlot(runs: readonly RunResult[]): string {
 
 /** `metrics` names the y axis; duplicates are dropped. */
 export function renderLines(
-  lines: readonly Line[],
+  whole: readonly Line[],
   xTitle: string,
   metrics: readonly string[],
   notice?: string,
 ): string {
+  const lines = cutOffDiverged(whole, new Set(metrics).size === 1 ? whole[0]?.better : undefined)
+  const notes = lines.flatMap(({ name, points }) => {
+    const extreme = findExtreme(points)
+    return extreme === undefined
+      ? []
+      : `${name} is cut off at the arrows. It reaches ${extreme.toPrecision(3)}.`
+  })
   const points = lines.flatMap((line) => line.points)
   const x = createAxis([0, ...points.map((point) => point.x)], AREA.left, AREA.right)
   const y = createAxis(
@@ -52,7 +64,8 @@ export function renderLines(
     AREA.bottom,
     AREA.top,
   )
-  const height = LEGEND.top + LEGEND.height * Math.ceil(lines.length / LEGEND.columns)
+  const notesTop = LEGEND.top + LEGEND.height * Math.ceil(lines.length / LEGEND.columns)
+  const height = notesTop + LEGEND.height * notes.length
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" font-family="sans-serif" font-size="13">`,
     `<rect width="${WIDTH}" height="${height}" fill="white"/>`,
@@ -62,6 +75,7 @@ export function renderLines(
     renderText(AREA.left, AREA.top - 16, [...new Set(metrics)].join(', '), 'start'),
     ...(notice ? [renderText(AREA.right, AREA.top - 16, notice, 'end')] : []),
     ...lines.flatMap((line, index) => renderLine(line, index, { x, y })),
+    ...notes.map((note, index) => renderText(AREA.left, notesTop + LEGEND.height * index, note, 'start')),
     '</svg>\n',
   ].join('\n')
 }
@@ -82,10 +96,14 @@ function createAxis(values: readonly number[], from: number, to: number): Axis {
 function renderLine({ name, points }: Line, index: number, { x, y }: { x: Axis; y: Axis }): string[] {
   const color = COLORS[index % COLORS.length] ?? 'black'
   const places = points.map((point) => `${x.place(point.x).toFixed(1)},${y.place(point.y).toFixed(1)}`)
+  const arrows = points.flatMap(({ cutFrom }, at) =>
+    cutFrom === undefined ? [] : `M${places[at] ?? ''}${cutFrom > 0 ? ARROW_UP : ARROW_DOWN}`,
+  )
   const column = AREA.left + LEGEND.width * (index % LEGEND.columns)
   const row = LEGEND.top + LEGEND.height * Math.floor(index / LEGEND.columns)
   return [
     `<polyline points="${places.join(' ')}" fill="none" stroke="${color}" stroke-width="2"/>`,
+    ...(arrows.length > 0 ? [`<path d="${arrows.join('')}" fill="none" stroke="${color}"/>`] : []),
     `<rect x="${column}" y="${row - 9}" width="14" height="4" fill="${color}"/>`,
     renderText(column + 20, row - 2, truncate(name, 22), 'start'),
   ]

@@ -64,3 +64,10 @@ it('plots one line per campaign over virtual time', () => {
   expect(svg).toContain('>virtual time, seconds<')
   expect(svg).toContain('>average<')
 })
+
+it('cuts off a diverged campaign in the plot, and marks it', () => {
+  const svg = renderPlot([createRunResult('calm', [0.2, 0.8]), createRunResult('wild', [0.2, -4e6])])
+  const [, first, last] = /<polyline points="[\d.]+,([\d.]+) [\d.]+,([\d.]+)"/.exec(svg) ?? []
+  expect(Number(first) - Number(last)).toBeGreaterThan(50)
+  expect(svg).toMatch(/<path d="M[^M]*v12.*>wild is cut off at the arrows\. It reaches -4\.00e\+6\.</s)
+})

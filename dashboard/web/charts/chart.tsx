@@ -1,5 +1,5 @@
 // A chart with its legend, its accessible name, and its values as a table.
-import { useComputedColorScheme } from '@mantine/core'
+import { Checkbox, useComputedColorScheme } from '@mantine/core'
 import { type ReactNode, useEffect, useRef } from 'react'
 import {
   type ChartSpec,
@@ -10,8 +10,10 @@ import {
   type Series,
 } from '#dashboard/display/chart.ts'
 import { getSeriesColor, type Scheme } from '#dashboard/display/palette.ts'
+import { applyScale } from '#dashboard/display/scale.ts'
 import { DataTable } from '../components/data-table.tsx'
-import { Disclosure, Empty } from '../components/layout.tsx'
+import { Disclosure, Empty, Notes } from '../components/layout.tsx'
+import { setQuery, useWholeQuery } from '../data/use-query.ts'
 import type { Drawing } from './draw.ts'
 
 function useScheme(): Scheme {
@@ -53,11 +55,17 @@ interface Props {
 }
 
 export function Chart({ spec, empty, size = 'medium' }: Props): ReactNode {
+  const { title, unit } = spec.y
+  const logarithmic = useWholeQuery().getAll('log')
   if (spec.series.every(({ points }) => points.length === 0)) return <Empty>{empty}</Empty>
   const barGlyph = ({ style }: Series): string => (style === 0 ? '■' : '□')
+  const isScalable = spec.type === 'line' && unit === 'number'
+  const isLogarithmic = isScalable && logarithmic.includes(title)
+  const scaled = applyScale(spec, isLogarithmic)
+  const toggled = isLogarithmic ? logarithmic.filter((each) => each !== title) : [...logarithmic, title]
   return (
     <div>
-      <Canvas spec={spec} className={`chart ${size}`} />
+      <Canvas spec={scaled.spec} className={`chart ${size}`} />
       {spec.series.length > 1 && (
         <ul className="legend" aria-label="Legend">
           {spec.series.map((series) => (
@@ -68,9 +76,21 @@ export function Chart({ spec, empty, size = 'medium' }: Props): ReactNode {
           ))}
         </ul>
       )}
-      <Disclosure title="Show values">
-        <Values spec={spec} />
-      </Disclosure>
+      <Notes notes={scaled.notes} />
+      <div className="chart-footer">
+        {isScalable && (
+          <Checkbox
+            size="xs"
+            radius="sm"
+            label="Logarithmic scale"
+            checked={isLogarithmic}
+            onChange={() => setQuery({ log: toggled })}
+          />
+        )}
+        <Disclosure title="Show values">
+          <Values spec={spec} />
+        </Disclosure>
+      </div>
     </div>
   )
 }

@@ -9,6 +9,7 @@ import {
   LinearScale,
   LineController,
   LineElement,
+  LogarithmicScale,
   PointElement,
   type PointStyle,
   Tooltip,
@@ -23,6 +24,7 @@ import {
 } from '#dashboard/display/chart.ts'
 import { getSeriesColor, PALETTES, type Scheme } from '#dashboard/display/palette.ts'
 import { truncateMiddle } from '#lib/text/shorten.ts'
+import { ARROW_PIXELS, CUT_MARKS, findEdge } from './cut-marks.ts'
 import { ERROR_BARS, fitErrorBars } from './error-bars.ts'
 
 Chart.register(
@@ -32,6 +34,7 @@ Chart.register(
   LinearScale,
   LineController,
   LineElement,
+  LogarithmicScale,
   PointElement,
   Tooltip,
 )
@@ -54,7 +57,7 @@ export function createDrawing(canvas: HTMLCanvasElement, type: ChartSpec['type']
   const chart = new Chart<Type, Series['points']>(canvas, {
     type: type === 'bar' ? 'bar' : 'line',
     data: { datasets: [] },
-    plugins: type === 'line' ? [ERROR_BARS] : [],
+    plugins: type === 'line' ? [ERROR_BARS, CUT_MARKS] : [],
     options: { animation: false, maintainAspectRatio: false, ...(type === 'sparkline' && { events: [] }) },
   })
   Chart.defaults.font.family = getComputedStyle(canvas).fontFamily
@@ -91,6 +94,11 @@ function createLine({ label, style, points }: Series, scheme: Scheme, { type }: 
     backgroundColor: isHollow ? PALETTES[scheme].surface : color,
     pointStyle: style === 2 * SHAPES.length - 1 ? 'cross' : (SHAPES[style % SHAPES.length] ?? 'circle'),
     pointRadius: points.map((_, index) => ((points.length - 1 - index) % stride === 0 ? 3.5 : 0)),
+    // The true line runs outside the chart.
+    segment: {
+      borderDash: ({ p0DataIndex, p1DataIndex }) =>
+        points[p0DataIndex]?.cutFrom && points[p1DataIndex]?.cutFrom ? [1, 5] : undefined,
+    },
     pointBorderWidth: 1.5,
     pointHoverRadius: 6,
   }
@@ -118,8 +126,10 @@ function createOptions(spec: ChartSpec, scheme: Scheme): ChartOptions<Type> {
     return { ...common, events: [], layout: { padding: 2 }, scales: { x: hidden, y: hidden } }
   }
   const isBar = spec.type === 'bar'
+  const edge = findEdge(spec)
   return {
     ...common,
+    layout: { padding: { top: edge.max === undefined ? 0 : ARROW_PIXELS + 2 } },
     interaction: { mode: isBar ? 'index' : 'nearest', intersect: false },
     scales: {
       x: createXScale(spec, scheme),
@@ -128,6 +138,8 @@ function createOptions(spec: ChartSpec, scheme: Scheme): ChartOptions<Type> {
         ...fitErrorBars(spec),
         stacked: isBar,
         beginAtZero: isBar || spec.y.unit !== 'number',
+        ...edge,
+        ...(spec.isLogarithmic && { type: 'logarithmic' }),
       },
     },
     plugins: {
