@@ -91,4 +91,6 @@ export interface FleetSnapshot {
   /** Absent if they were not read. */
   budgets?: readonly Budget[] | undefined
   system?: SystemState | undefined
+  /** In a local run or a simulation, advice cannot use kubectl, which would address some other cluster. */
+  isLocal?: boolean
 }

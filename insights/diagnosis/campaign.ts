@@ -35,7 +35,10 @@ const STATE_TYPES = [
   'ControllersAvailable',
   'BudgetAvailable',
 ]
-const RECREATE = 'A failed campaign does not restart: delete the FederatedRound and apply it again.'
+const describeRestart = ({ isLocal }: Context): string =>
+  isLocal
+    ? 'Then run the folder again.'
+    : 'A failed campaign does not restart: delete the FederatedRound and apply it again.'
 
 /** The operator retries a rejected record every minute. */
 const RECORD_DUE_MS = 120_000
@@ -113,7 +116,8 @@ function diagnoseFailure(
   outcome: Condition,
   { isOld, successor }: { isOld: boolean; successor: Campaign | undefined },
 ): Symptom[] {
-  const { campaign, scope } = subject
+  const { campaign, scope, context } = subject
+  const restart = describeRestart(context)
   const [failure] = listProblems([outcome], 'FederatedRound', DESCRIBE_CAMPAIGN)
   if (!failure) return []
   const nodeProblems = isCausedByNodes(failure) ? listParticipantProblems(campaign) : []
@@ -126,13 +130,13 @@ function diagnoseFailure(
   const root = isCurrent && (findOuterCause(failure, subject) ?? (ofProfile && { ...ofProfile, nodes }))
   if (root) {
     const { effect } = toSymptom(scope, failure)
-    return [{ effect: { ...effect, next: RECREATE }, root: { ...root, since: root.since ?? failure.since } }]
+    return [{ effect: { ...effect, next: restart }, root: { ...root, since: root.since ?? failure.since } }]
   }
   const own = toFinding(scope, { ...refineAdvice(failure, subject), ...likely, nodes })
   const cause = `The campaign has failed. ${own.cause}`
   if (!successor) {
     const severity = isOld ? 'Warning' : 'Critical'
-    return [toSymptom(scope, failure, { ...own, severity, cause, next: `${own.next} ${RECREATE}` })]
+    return [toSymptom(scope, failure, { ...own, severity, cause, next: `${own.next} ${restart}` })]
   }
   const { metadata, status } = successor
   const next = status?.round

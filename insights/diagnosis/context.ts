@@ -14,6 +14,7 @@ import type { SystemDiagnosis } from './system.ts'
 
 export interface Context {
   now: number
+  isLocal: boolean
   system: SystemDiagnosis
   /** By `toSubjectKey`. */
   profiles: ReadonlyMap<string, Profile>

@@ -14,11 +14,11 @@ import { diagnoseSystem } from './system.ts'
 
 /** The most urgent finding comes first. */
 export function diagnose(snapshot: FleetSnapshot): Finding[] {
-  const { now, campaigns, models, profiles } = snapshot
+  const { now, campaigns, models, profiles, isLocal = false } = snapshot
   const system = diagnoseSystem(snapshot)
   const symptoms = new Map<string, Symptom[]>()
   const byKey = new Map(profiles.map((profile) => [toKey('DeviceProfile', profile.metadata), profile]))
-  const context: Context = { now, system, symptoms, profiles: byKey }
+  const context: Context = { now, isLocal, system, symptoms, profiles: byKey }
   const add = (
     { metadata, status }: Campaign | Model | Profile,
     watched: Pick<Watched, 'kind' | 'isLive' | 'needsHub'>,
@@ -45,7 +45,8 @@ export function diagnose(snapshot: FleetSnapshot): Finding[] {
     root ? { root, effect: { object: root.object, reason: root.reason } } : [],
   )
   const ofBudgets = (snapshot.budgets ?? []).flatMap((budget) => diagnoseBudget(budget, context))
-  return mergeSymptoms([...outages, ...[...symptoms.values()].flat(), ...ofBudgets])
+  const findings = mergeSymptoms([...outages, ...[...symptoms.values()].flat(), ...ofBudgets])
+  return isLocal ? findings.map((finding) => ({ ...finding, command: undefined })) : findings
 }
 
 /** The findings whose cause is in the object, or that affect it. For many objects, use `indexFindings`. */

@@ -1,5 +1,4 @@
 // A local run as a source. Its objects, operator and hub are in this process, and the user may do everything.
-import type { Finding } from '#insights/finding.ts'
 import type { DetailReader } from '#operator/runtime/detail-reader.ts'
 import { applyAction } from '../rollout-actions.ts'
 import type { Source } from '../source.ts'
@@ -17,18 +16,10 @@ export function startLocalSource(options: LocalOptions): Source & AsyncDisposabl
   const watched = new WatchedFleet(options, true)
   return {
     describe: () => ({ mode: 'run', title, notices: watched.listNotices() }),
-    read: () => {
-      const fleet = watched.read()
-      return { ...fleet, diagnose: () => withoutCommands(fleet.diagnose()) }
-    },
+    read: () => watched.read(),
     readDetail: shareDetails(details, clock),
     explainReadOnly: () => Promise.resolve(undefined),
     act: (model, request) => applyAction(client, model, request),
     [Symbol.asyncDispose]: () => watched[Symbol.asyncDispose](),
   }
-}
-
-/** The commands use kubectl, and so would address some other cluster. */
-export function withoutCommands(findings: readonly Finding[]): Finding[] {
-  return findings.map((finding) => ({ ...finding, command: undefined }))
 }

@@ -9,7 +9,6 @@ import type { Detail, Notice } from '../../api.ts'
 import { RequestError } from '../failure.ts'
 import type { DetailRequest, Fleet, Source } from '../source.ts'
 import { listEventRows } from './events.ts'
-import { withoutCommands } from './local.ts'
 
 const NO_ROLLOUTS = 'A simulation publishes no versions and runs no agents or collectors.'
 
@@ -67,10 +66,8 @@ export class SimulationSource implements Source {
       budgets: [],
       isLoadingRecords: false,
       diagnose: () =>
-        withoutCommands(
-          started.flatMap(({ campaign, now }) =>
-            diagnose({ now: now(), campaigns: [campaign], models: [], profiles: [] }),
-          ),
+        started.flatMap(({ campaign, now }) =>
+          diagnose({ now: now(), campaigns: [campaign], models: [], profiles: [], isLocal: true }),
         ),
       listEvents: (uid) => started.flatMap(({ listEvents }) => listEventRows(listEvents(), uid)),
     }

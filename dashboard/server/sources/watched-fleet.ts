@@ -50,6 +50,7 @@ export class WatchedFleet implements AsyncDisposable {
   /** Resolves once `read` has objects, or knows why not. */
   readonly settled: Promise<void>
   readonly #context: WatchContext
+  readonly #isLocal: boolean
   readonly #seen = new SeenRounds()
   readonly #campaigns: WatchedKind<FederatedRoundResource>
   readonly #models: WatchedKind<EdgeModelResource>
@@ -61,6 +62,7 @@ export class WatchedFleet implements AsyncDisposable {
   /** @param isLocal the store of a local run has only one group of events, and no field selectors */
   constructor(context: WatchContext, isLocal: boolean) {
     this.#context = context
+    this.#isLocal = isLocal
     this.#campaigns = new WatchedKind(context, federatedRounds)
     this.#models = new WatchedKind(context, edgeModels)
     this.#profiles = new WatchedKind(context, deviceProfiles)
@@ -108,7 +110,7 @@ export class WatchedFleet implements AsyncDisposable {
       profiles,
       ...this.#readBudgets(),
       isLoadingRecords: this.#records?.isLoading ?? true,
-      diagnose: () => diagnose({ now, campaigns, models, profiles, system }),
+      diagnose: () => diagnose({ now, campaigns, models, profiles, system, isLocal: this.#isLocal }),
       listEvents: (uid) => listEventRows(this.#events?.list() ?? [], uid),
     }
   }
