@@ -1,17 +1,31 @@
 // A campaign is known from its FederatedRound, from its CampaignRecord, or from both.
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { getRecordName } from '#crds/campaign-record/identity.ts'
+import type { Finding } from './finding.ts'
 import type { Campaign, Metadata } from './snapshot.ts'
+import type { Verdict } from './verdict/verdict.ts'
 
 export interface CampaignRecord {
   metadata: Metadata
   spec: CampaignRecordSpec
 }
 
-/** At least one is set. */
+/** A run or a simulation that a campaign folder has kept. */
+export interface KeptRunInfo {
+  /** Counts the folder's runs from 1. */
+  number: number
+  command: 'run' | 'simulate'
+  /** The diagnosis of the campaign when the run ended. */
+  findings: Finding[]
+}
+
+/** At least one of `campaign` and `record` is set. */
 export interface CampaignSource {
   campaign?: Campaign | undefined
   record?: CampaignRecord | undefined
+  /** Only a local run or a simulation has its own. */
+  verdict?: Verdict | undefined
+  run?: KeptRunInfo | undefined
 }
 
 export interface CampaignIdentity {

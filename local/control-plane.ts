@@ -5,10 +5,13 @@ import { createReadStream } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
+import { buildRecord } from '#crds/campaign-record/build.ts'
+import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { createTokenIssuer, type TokenIssuer } from '#federation/coordinator/server/token-issuer.ts'
 import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { createHubCertificates } from '#operator/bootstrap/certificates.ts'
+import { readProgress } from '#operator/campaign-record/progress.ts'
 import { createLocalDetailReader } from '#operator/api/local-details.ts'
 import { createControlClient } from '#operator/hub-client/hub-client.ts'
 import { createSubresourceClient } from '#operator/hub-client/subresource-client.ts'
@@ -23,11 +26,13 @@ import type { Random } from '#operator/kube/types.ts'
 import { generateSecret } from '#federation/privacy/masking/keys.ts'
 import { Certifier } from '#operator/federated-round/certificates/certifier.ts'
 import { startCaches, type Caches } from '#operator/runtime/caches.ts'
+import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import type { DetailReader } from '#operator/runtime/detail-reader.ts'
 import { startControllers, type OperatorOptions } from '#operator/controllers.ts'
 import { CollectorSettings } from '#operator/pods/collector-settings.ts'
 import type { Clock } from '#lib/clock.ts'
 import type { AgentSettings } from './agent-pod.ts'
+import { getClassNames } from './folder/campaign-model.ts'
 import { createLocalKubeClient } from './kube/client.ts'
 import { ObjectStore } from './kube/store.ts'
 
@@ -55,6 +60,8 @@ export interface ControlPlane {
   /** Nodes and versions, as the aggregated API of a cluster serves them. */
   readonly details: DetailReader
   readonly twinsUrl: string | undefined
+  /** The campaign's record as of now. That of the operator can be 30 s old. */
+  readonly readRecord: (campaign: FederatedRoundResource) => Promise<CampaignRecordSpec>
   stopOperator(): Promise<void>
   stopHub(): Promise<void>
 }
@@ -119,6 +126,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
     },
     details: createLocalDetailReader({ client, hub: subresources, clock, getCaches: () => watches.caches }),
     twinsUrl: hub.twinsPort === undefined ? undefined : `https://127.0.0.1:${hub.twinsPort}`,
+    readRecord: (campaign) => readRecord(campaign, control, watches.caches, clock.now()),
     stopOperator: async () => {
       await operator.stop()
       await watches.stop()
@@ -127,6 +135,18 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
     },
     stopHub: () => hub.close(),
   }
+}
+
+async function readRecord(
+  campaign: FederatedRoundResource,
+  hub: OperatorOptions['hub'],
+  { models }: Caches,
+  nowMs: number,
+): Promise<CampaignRecordSpec> {
+  const { uid = '', namespace } = campaign.metadata
+  const model = models.get({ namespace, name: campaign.spec.modelRef?.name ?? '' })
+  const classNames = model && getClassNames(model.spec)
+  return buildRecord(campaign, await readProgress(hub, { uid, namespace, nowMs, classNames }))
 }
 
 async function startHub(

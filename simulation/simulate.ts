@@ -31,6 +31,7 @@ export interface SimulationOptions {
   readonly onRound: (campaign: string, round: FinishedRound) => void
   /** Receives each new state of the running campaign. */
   readonly onObservation?: RunPlan['onObservation']
+  readonly onEnd?: RunPlan['onEnd']
   /** Receives warnings about the devices' data and the test set. */
   readonly onWarning?: (warning: string) => void
   /** Whether the results include the models that the campaigns would publish. */
@@ -41,7 +42,7 @@ export interface SimulationOptions {
 /** Rejects with the signal's reason if aborted, or with a FleetError if the data does not fit the fleet. */
 export async function simulate(prepared: SimulationInput, options: SimulationOptions): Promise<RunResult[]> {
   const { fleet, campaign } = prepared
-  const { log, signal, startCompiler, onRound, onObservation, onWarning, buildsModel } = options
+  const { log, signal, startCompiler, onRound, onObservation, onEnd, onWarning, buildsModel } = options
   const copies = Math.max(
     ...campaign.rounds.map(({ spec }) => estimateModelCopies(spec, campaign.nodes.length)),
   )
@@ -63,6 +64,7 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
         buildsModel,
         onWarning,
         onObservation,
+        onEnd,
         onRound: (finished) => onRound(name, finished),
       })
       outcomes.push(pools.dropKnownWarnings(outcome))

@@ -43,7 +43,10 @@ export interface LocalRuntime {
   readonly userEnvironment: LocalTrainersOptions['environment']
 }
 
-export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches' | 'details' | 'twinsUrl'> {
+export interface LocalCampaign extends Pick<
+  ControlPlane,
+  'client' | 'caches' | 'details' | 'twinsUrl' | 'readRecord'
+> {
   /** Base URL of the agent of each node that serves a model and is not stopped, by node name. */
   readonly agents: ReadonlyMap<string, string>
   /** For each device, the data set paths that match no file. */
@@ -123,6 +126,7 @@ export async function startLocalCampaign(
       caches,
       details,
       twinsUrl,
+      readRecord: plane.readRecord,
       missing,
       power,
       stop,

@@ -13,7 +13,6 @@ import { downloadModels } from '#local/folder/download-models.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { readPrograms, type Program } from '#local/folder/programs.ts'
-import { getDiskDir } from '#local/pods/nodes.ts'
 import { events } from '#operator/kube/resources.ts'
 import { validateCandidates } from '#simulation/candidates.ts'
 import { keepOpen, openDashboard } from '../dashboard/open.ts'
@@ -25,6 +24,8 @@ import { formatTable } from '../output/table.ts'
 import { getServingAgents } from './agent-results.ts'
 import { formatClusterCommands, formatMemoryNote, formatMissingData, CLUSTER_DIFFERENCES } from './notes.ts'
 import { readDataReports } from './data-reports.ts'
+import { createRunKeeper, toNodePaths } from './ended-campaigns.ts'
+import type { RunKeeper } from './keeper.ts'
 import type { LiveFlags } from './live/options.ts'
 import { describeConnections, planLive, validateLive } from './live/plan.ts'
 import { startLocalCampaign, type LocalCampaign, type LocalRuntime } from './local-campaign.ts'
@@ -93,15 +94,18 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
   try {
     await using _switches = followNodeSwitches(campaign, folder, options)
     await using _attached = live?.attach(campaign)
-    await using _shown = dashboard && (await showRun(dashboard, campaign, options))
+    await using keeper = createRunKeeper(campaign, folder, options)
+    await using _shown = dashboard && (await showRun(dashboard, campaign, keeper, options))
     const context = {
       ...options,
       folder,
       tests,
+      keeper,
       incidents: new TrainerIncidents(),
       addresses: live?.addresses,
     }
     const isCompleted = await monitorCampaign(campaign, context)
+    await keeper.keep()
     if (dashboard) await keepOpen(dashboard, options.signal, print)
     return isCompleted
   } finally {
@@ -130,10 +134,11 @@ async function validateRun(
 async function showRun(
   dashboard: Dashboard,
   { client, details }: LocalCampaign,
+  { findVerdict }: RunKeeper,
   { folder: title, runtime: { clock, random } }: RunOptions,
 ): Promise<AsyncDisposable> {
   const { startLocalSource } = await import('#dashboard/server/sources/local.ts')
-  const source = startLocalSource({ title, client, details, clock, random })
+  const source = startLocalSource({ title, client, details, clock, random, findVerdict })
   dashboard.show(source)
   return source
 }
@@ -141,6 +146,7 @@ async function showRun(
 interface RunContext extends Omit<RunOptions, 'folder'> {
   readonly folder: CampaignFolder
   readonly tests: TestSets
+  readonly keeper: RunKeeper
   readonly incidents: TrainerIncidents
   /** What the folder's programs have said about their pages. */
   readonly addresses: ReadonlyMap<string, string> | undefined
@@ -152,14 +158,7 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
   const history = new MetricHistory()
   const outcome = await followCampaigns(campaign, history, options)
   const devices = join(root, 'devices')
-  // Strip the local disk prefix, so that paths appear as they would on a device.
-  const printAsOnDevice = (lines: string): void =>
-    print(
-      folder.nodes.reduce(
-        (text, { metadata }) => text.replaceAll(getDiskDir(devices, metadata.name), ''),
-        lines,
-      ),
-    )
+  const printAsOnDevice = (lines: string): void => print(toNodePaths(lines, folder, root))
   for (const line of await readDataReports(devices, campaign.caches.campaigns.list())) print(line)
   for (const round of campaign.caches.campaigns.values())
     for (const line of formatLocalResults(round, campaign.listTrainers())) printAsOnDevice(line)
@@ -171,6 +170,7 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
   if (outcome !== 'completed') return false
   if (folder.models.length > 0) print(`\n${formatTable(campaign.caches.models.list(), machine.clock.now())}`)
   const allServeLatest = await printTestResults(campaign, { ...options, entry: machine.entry })
+  await options.keeper.keep()
   print(`\n${CLUSTER_DIFFERENCES}\n${formatClusterCommands(folder)}`)
   if (serve) await serveUntilStopped(campaign, options)
   return allServeLatest

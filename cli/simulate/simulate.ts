@@ -26,6 +26,8 @@ import { keepOpen, openDashboard } from '../dashboard/open.ts'
 import type { DashboardFlags } from '../dashboard/options.ts'
 import { formatFailure } from '../output/failure.ts'
 import { toJson, validateOutDir } from '../output/files.ts'
+import type { RunKeeper } from '../run/keeper.ts'
+import { createSimulationKeeper } from './keeper.ts'
 import { formatSummary } from './summary.ts'
 
 export interface SimulateFlags extends DashboardFlags {
@@ -53,9 +55,12 @@ export async function simulateFolder(folder: string, options: Options): Promise<
     if (options.out !== undefined) await validateOutDir(options.out)
     print(formatIntro(prepared))
     await using dashboard = await openDashboard(options, print)
-    const onObservation = dashboard && (await showSimulation(dashboard, prepared))
-    const runs = await simulateWithProgress(prepared, { ...options, onObservation }, stop.signal)
+    const { keeper, onEnd } = createSimulationKeeper(folder, options.now(), stop.signal)
+    await using _kept = keeper
+    const onObservation = dashboard && (await showSimulation(dashboard, prepared, keeper))
+    const runs = await simulateWithProgress(prepared, { ...options, onObservation, onEnd }, stop.signal)
     const status = await reportResults(runs, prepared.comparisons, options)
+    await keeper.keep()
     if (!dashboard) return status
     await keepOpen(dashboard, stop.signal, print)
     return 130
@@ -99,9 +104,10 @@ async function reportResults(
 async function showSimulation(
   dashboard: Dashboard,
   { folder, campaign: { rounds, models, profiles } }: SimulationInput,
+  { findVerdict }: RunKeeper,
 ): Promise<SimulationOptions['onObservation']> {
   const { SimulationSource } = await import('#dashboard/server/sources/simulation.ts')
-  const source = new SimulationSource({ title: folder, rounds, models, profiles })
+  const source = new SimulationSource({ title: folder, rounds, models, profiles, findVerdict })
   dashboard.show(source)
   return (observation) => source.update(observation)
 }
@@ -132,7 +138,7 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
 
 async function simulateWithProgress(
   prepared: SimulationInput,
-  { entry, out, onObservation }: Options & Pick<SimulationOptions, 'onObservation'>,
+  { entry, out, onObservation, onEnd }: Options & Pick<SimulationOptions, 'onObservation' | 'onEnd'>,
   signal: AbortSignal,
 ): Promise<RunResult[]> {
   const { isTTY } = process.stderr
@@ -151,6 +157,7 @@ async function simulateWithProgress(
       log,
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
       onObservation,
+      onEnd,
       onWarning: (warning) => print(`warning: ${warning}`),
       buildsModel: out !== undefined,
       signal,

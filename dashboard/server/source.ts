@@ -20,6 +20,9 @@ export interface Fleet {
   listEvents(uid: string): EventRow[]
 }
 
+/** How a local run or a simulation supplies its verdicts. */
+export type FindVerdict = (source: CampaignSource) => CampaignSource['verdict']
+
 export interface DetailRequest extends Ref {
   readonly plural: keyof NodePages
   readonly uid: string

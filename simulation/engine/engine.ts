@@ -59,6 +59,8 @@ export interface RunPlan {
   readonly log: Logger
   readonly onRound: (round: FinishedRound) => void
   readonly onObservation?: ((observation: Observation) => void) | undefined
+  /** Receives the last state, also if the campaign is interrupted. */
+  readonly onEnd?: RunPlan['onObservation']
   readonly onWarning?: ((warning: string) => void) | undefined
   /** Whether the result includes the model that the campaign would publish. */
   readonly buildsModel?: boolean | undefined
@@ -138,7 +140,7 @@ async function runToCompletion(
   plan: RunPlan,
   { eventQueue, store, hub, uid, evaluate, secrets }: World,
 ): Promise<RunResult> {
-  const { round, campaign, pool, signal, onObservation } = plan
+  const { round, campaign, pool, signal, onObservation, onEnd } = plan
   const { name, namespace = '' } = round.metadata
   const now = (): number => eventQueue.now()
   const events = new EventList(uid, now)
@@ -182,8 +184,10 @@ async function runToCompletion(
   }
   const world = { eventQueue, store, hub, operator, devices, absences, traffic }
   const classNames = plan.model && getClassNames(plan.model.spec)
-  const observe =
-    onObservation && createObserver({ ...world, events, rounds, classNames, now }, onObservation)
+  const [observe, observeEnd] = [onObservation, onEnd].map(
+    (listener) => listener && createObserver({ ...world, events, rounds, classNames, now }, listener),
+  )
+  let latest: FederatedRoundResource | undefined
   const log = new PlanningLog(now)
   const run: SimulationRun = new SimulationRun({
     ...world,
@@ -191,12 +195,13 @@ async function runToCompletion(
     evaluateOnTestSet: async (digest) => (await evaluate(digest))?.metrics,
     onRound,
     onStatus: async (resource) => {
+      latest = resource
       log.add(resource)
       await observe?.(resource)
     },
     signal,
   })
-  const ended = await run.run()
+  const ended = await run.run().finally(() => latest && observeEnd?.(latest))
   return {
     name,
     round: ended,

@@ -7,7 +7,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 import type { Event } from '#operator/kube/resources.ts'
 import type { Detail, Notice } from '../../api.ts'
 import { RequestError } from '../failure.ts'
-import type { DetailRequest, Fleet, Source } from '../source.ts'
+import type { DetailRequest, FindVerdict, Fleet, Source } from '../source.ts'
 import { listEventRows } from './events.ts'
 
 const NO_ROLLOUTS = 'A simulation publishes no versions and runs no agents or collectors.'
@@ -15,7 +15,7 @@ const NO_ROLLOUTS = 'A simulation publishes no versions and runs no agents or co
 const NOTICE: Notice = {
   id: 'simulation',
   type: 'Info',
-  message: `Times are virtual. Curves show the devices' own evaluation; results on the test set are in the terminal. ${NO_ROLLOUTS}`,
+  message: `Times are virtual. Curves show the nodes' own evaluation. ${NO_ROLLOUTS}`,
 }
 
 export interface SimulatedCampaign extends CampaignSource {
@@ -30,6 +30,7 @@ export interface SimulatedFolder {
   readonly rounds: readonly Campaign[]
   readonly models: readonly Model[]
   readonly profiles: readonly Profile[]
+  readonly findVerdict?: FindVerdict
 }
 
 export class SimulationSource implements Source {
@@ -53,12 +54,12 @@ export class SimulationSource implements Source {
   }
 
   read(): Fleet {
-    const { rounds, models, profiles } = this.#folder
+    const { rounds, models, profiles, findVerdict } = this.#folder
     const started = [...this.#started.values()]
     return {
       campaigns: rounds.map((waiting) => {
         const { campaign = waiting, record } = this.#started.get(waiting.metadata.name) ?? {}
-        return { campaign, record }
+        return { campaign, record, verdict: findVerdict?.({ campaign, record }) }
       }),
       // No operator gives them a status.
       models: models.map((model) => ({ ...model, status: { phase: 'Simulated' } })),

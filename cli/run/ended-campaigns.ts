@@ -1,0 +1,68 @@
+// Reads the records and findings of a local run's campaigns, while its hub is still up.
+import { join } from 'node:path'
+import { diagnose, findingsFor } from '#insights/diagnosis/diagnose.ts'
+import type { Finding } from '#insights/finding.ts'
+import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { getDiskDir } from '#local/pods/nodes.ts'
+import { type EndedCampaign, RunKeeper } from './keeper.ts'
+import type { LocalCampaign, LocalRuntime } from './local-campaign.ts'
+import { omitLogPointers } from './trainer-failures.ts'
+
+export function createRunKeeper(
+  local: LocalCampaign,
+  folder: CampaignFolder,
+  { root, runtime, signal }: { root: string; runtime: LocalRuntime; signal: AbortSignal },
+): RunKeeper {
+  const listCampaigns = (): Promise<EndedCampaign[]> =>
+    listEndedCampaigns(local, runtime.clock.now(), (message) => toNodePaths(message, folder, root))
+  return new RunKeeper({ folder: folder.path, command: 'run', signal, listCampaigns })
+}
+
+/** Strips the prefix of each local disk, so that paths appear as they would on a node. */
+export function toNodePaths(text: string, { nodes }: CampaignFolder, root: string): string {
+  const disks = nodes.map(({ metadata }) => getDiskDir(join(root, 'devices'), metadata.name))
+  return disks.reduce((rest, disk) => rest.replaceAll(disk, ''), text)
+}
+
+async function listEndedCampaigns(
+  local: LocalCampaign,
+  now: number,
+  asOnNode: (message: string) => string,
+): Promise<EndedCampaign[]> {
+  const { caches } = local
+  const [campaigns, models, profiles] = [
+    caches.campaigns.list(),
+    caches.models.list(),
+    caches.profiles.list(),
+  ]
+  const all = diagnose({ now, campaigns, models, profiles, isLocal: true })
+  const ended = campaigns.map(async (campaign) => {
+    const { namespace = '', name } = campaign.metadata
+    const ofModel = findingsFor(all, {
+      kind: 'EdgeModel',
+      namespace,
+      name: campaign.spec.modelRef?.name ?? '',
+    })
+    const own = findingsFor(all, { kind: 'FederatedRound', namespace, name })
+    // A run also fails if the agents cannot serve the campaign's model.
+    const findings = new Set([...own, ...ofModel.filter(({ severity }) => severity !== 'Info')])
+    const clean = (message: string): string =>
+      asOnNode(omitLogPointers(message, campaign, local.listTrainers()))
+    return {
+      campaign,
+      record: await local.readRecord(campaign),
+      findings: [...findings].map((finding) => mapMessages(finding, clean)),
+    }
+  })
+  return await Promise.all(ended)
+}
+
+function mapMessages(finding: Finding, map: (message: string) => string): Finding {
+  const { detail, nodes, affected } = finding
+  return {
+    ...finding,
+    detail: detail && map(detail),
+    nodes: nodes.map((group) => ({ ...group, message: map(group.message) })),
+    affected: affected.map((effect) => ({ ...effect, detail: effect.detail && map(effect.detail) })),
+  }
+}
