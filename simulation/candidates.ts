@@ -2,6 +2,7 @@
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { getCampaignDataConfig } from '#local/folder/dataset.ts'
+import { type Finding, locate } from '#local/folder/finding.ts'
 import { hasTrainer } from '#local/folder/trainers.ts'
 import {
   findAugmentationMismatch,
@@ -15,7 +16,7 @@ import { validateDataset } from './fleet/tables.ts'
 export function validateCandidates(
   folder: Pick<CampaignFolder, 'profiles' | 'models' | 'nodes'>,
   round: Manifest<FederatedRoundSpec>,
-): string[] {
+): Finding[] {
   const mismatches = findMismatches(folder, round)
   if (mismatches.length > 0) return mismatches
   if (hasTrainer(round)) return []
@@ -24,15 +25,15 @@ export function validateCandidates(
     problem = validateDataset(dataset)
     if (problem === undefined) return []
   }
-  const subject = `FederatedRound ${JSON.stringify(round.metadata.name)}: data set ${JSON.stringify(round.spec.dataset)}`
-  return problem === undefined ? [] : [`${subject}: ${problem}`]
+  const subject = `data set ${JSON.stringify(round.spec.dataset)}`
+  return problem === undefined ? [] : [locate(round, 'spec.dataset', `${subject}: ${problem}`)]
 }
 
 /** Finds a data set or an augmentation that does not fit the model's kind of input. */
 export function findMismatches(
   folder: Pick<CampaignFolder, 'profiles' | 'models'>,
   round: Manifest<FederatedRoundSpec>,
-): string[] {
+): Finding[] {
   // A container trainer reads the data in its own way.
   if (hasTrainer(round)) return []
   const { metadata, spec } = round
@@ -48,9 +49,11 @@ export function findMismatches(
       const problem = dataset && findDataMismatch(dataset, config, datasets)
       return problem && `DeviceProfile ${JSON.stringify(profile.metadata.name)}: ${problem}`
     })
-  return [findAugmentationMismatch(config), ...ofProfiles].flatMap((problem) =>
-    problem ? [`FederatedRound ${JSON.stringify(metadata.name)}: ${problem}`] : [],
-  )
+  const augmentation = findAugmentationMismatch(config)
+  return [
+    ...(augmentation ? [locate(round, 'spec.training.augmentation', augmentation)] : []),
+    ...ofProfiles.flatMap((problem) => (problem ? [locate(round, 'spec.dataset', problem)] : [])),
+  ]
 }
 
 export function getCandidates(

@@ -7,6 +7,7 @@ import { toOnnx } from '#training/tflite/import.ts'
 import { computeDigest } from '#lib/digest.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
+import { inField } from '#local/folder/finding.ts'
 import { getLocalUri } from '#local/folder/stand-ins.ts'
 import { toPublicUri } from '#federation/artifact/origin.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
@@ -27,9 +28,7 @@ export async function loadSourceBytes(
   const { metadata, spec } = model
   const [storageUri, digest] = [getLocalUri(model), spec.source?.digest]
   const fail = (field: string, text: string): never => {
-    throw new InvalidFolderError([
-      `EdgeModel ${JSON.stringify(metadata.name)}: spec.source.${field}: ${text}`,
-    ])
+    throw new InvalidFolderError([inField(model, `spec.source.${field}`, text)])
   }
   const source = parseConfigMapUri(storageUri)
   const map = configMaps.find(

@@ -10,6 +10,7 @@ import { FLEET_FILE } from '#local/folder/manifests.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError, SelectorConflictError } from '#local/folder/errors.ts'
+import { type Finding, inField } from '#local/folder/finding.ts'
 import { hasTrainer } from '#local/folder/trainers.ts'
 import { validateCandidates } from './candidates.ts'
 import { listVirtualDevices } from './fleet-data.ts'
@@ -48,10 +49,9 @@ function adviseGroups(error: unknown): never {
 }
 
 /** Returns an error for each feature that cannot be simulated, so that no feature is silently ignored. */
-function findUnsupportedFeatures(round: Manifest<FederatedRoundSpec>): string[] {
-  const { metadata, spec } = round
-  const toError = (field: string, text: string): string =>
-    `FederatedRound ${JSON.stringify(metadata.name)}: ${field}: ${text}`
+function findUnsupportedFeatures(round: Manifest<FederatedRoundSpec>): Finding[] {
+  const { spec } = round
+  const toError = (field: string, text: string): Finding => inField(round, field, text)
   const zones = 'Zones cannot be simulated; remove spec.hierarchy or run the campaign on a cluster'
   const version = 'a simulation has only version 1, the model file; remove the field or use `tributary run`'
   const trainer = 'a Container trainer cannot be simulated; use `tributary run --allow-trainer`'

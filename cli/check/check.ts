@@ -9,10 +9,10 @@ import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { Fields } from '#crds/validation/schema.ts'
 import { detectFormat, isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
+import { formatKindAndName } from '#local/folder/finding.ts'
 import {
   DATA_DIR,
   findManifests,
-  formatKindAndName,
   formatWarning,
   MANIFESTS_DIR,
   readAndValidate,

@@ -70,7 +70,7 @@ export async function planInspection(path: string, device?: string): Promise<Pla
   const { found, duplicates } = manifests
   const errors = [...duplicates, ...validateCampaignRefs(path, found)]
   if (!found.profiles.some(({ spec }) => spec.datasets.length > 0))
-    errors.push(`${path}: no DeviceProfile has a data set; add one to spec.datasets`)
+    errors.push({ file: path, message: 'no DeviceProfile has a data set; add one to spec.datasets' })
   if (errors.length === 0) errors.push(...found.rounds.flatMap((round) => findMismatches(found, round)))
   if (errors.length > 0) throw new InvalidFolderError(errors)
   const skipped = listTrainerNotes(found)

@@ -46,7 +46,8 @@ export async function planCampaigns(path: string): Promise<CampaignPlan[]> {
   const folder = { ...(await readFolderManifests(path)), path }
   const { found, duplicates } = folder
   const errors = [...duplicates, ...validateCampaignRefs(path, found)]
-  if (found.rounds.length === 0) errors.push(`${path}: no FederatedRound found, so there is nothing to plan`)
+  if (found.rounds.length === 0)
+    errors.push({ file: path, message: 'no FederatedRound found, so there is nothing to plan' })
   if (errors.length > 0) throw new InvalidFolderError(errors)
   const plans: CampaignPlan[] = []
   // One at a time, because a compilation holds its model in memory several times.

@@ -20,7 +20,9 @@ it.each([
   [{ dataset: { hostPath: '/srv/x.csv', allowTrainers: false } }, /"numbers" .*set allowTrainers: true/],
 ])('rejects %j even with --allow-trainer', async (overrides, message) => {
   writeTrainerCampaign(folder, overrides)
-  expect(validateTrainers(await readCampaignFolder(folder), true)).toEqual([expect.stringMatching(message)])
+  expect(validateTrainers(await readCampaignFolder(folder), true)).toMatchObject([
+    { message: expect.stringMatching(message) as string },
+  ])
 })
 
 it('is the command to which simulate and data inspect refer', async () => {
@@ -33,6 +35,6 @@ it('says first that a safetensors model needs spec.trainer', async () => {
   const training = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD', learningRate: 0.1 } }
   writeTrainerCampaign(folder, { round: { trainer: undefined, training } })
   await expect(runFolder({ folder, runtime: {} } as never)).rejects.toThrow(
-    /^FederatedRound "mean": .*set spec\.trainer/,
+    /^\S+ FederatedRound "mean": .*set spec\.trainer/,
   )
 })

@@ -7,37 +7,36 @@ import { withFileErrors } from '#lib/files/bounded.ts'
 import { isSafetensors } from '#lib/safetensors/header.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
+import { type Finding, locate } from '#local/folder/finding.ts'
 import { findClosedDatasets, formatCommand, hasTrainer, NO_GRAPH } from '#local/folder/trainers.ts'
 import { chooseThreads, withTrainerDefaults } from '#local/pods/trainer-command.ts'
 import type { LocalTrainersOptions } from '#local/pods/trainers.ts'
 import { getCandidates } from '#simulation/candidates.ts'
 import { loadSourceBytes } from '#simulation/model-bytes.ts'
 
-export function validateTrainers({ path, rounds, profiles }: CampaignFolder, isAllowed: boolean): string[] {
-  return rounds.filter(hasTrainer).flatMap((round) => {
+export function validateTrainers(
+  { path, rounds, profiles }: CampaignFolder,
+  isAllowed: boolean,
+): (string | Finding)[] {
+  return rounds.filter(hasTrainer).flatMap((round): (string | Finding)[] => {
     const command = getContainerTrainer(round.spec)?.command
-    const errors = findClosedDatasets(round, profiles)
-    if (!command)
-      errors.push(
-        "spec.trainer.container.command is not set, and a local run cannot use the image's entrypoint; set it, such as [python, train.py]",
-      )
-    else if (!isAllowed)
-      errors.push(
-        `spec.trainer would run this command in ${path}, with your permissions and environment:\n  ${formatCommand(command)}\nIf you trust it, pass --allow-trainer.`,
-      )
-    return errors.map((error) => `FederatedRound ${JSON.stringify(round.metadata.name)}: ${error}`)
+    const closed = findClosedDatasets(round, profiles).map((text) => locate(round, 'spec.dataset', text))
+    const unset =
+      "spec.trainer.container.command is not set, and a local run cannot use the image's entrypoint; set it, such as [python, train.py]"
+    if (!command) return [...closed, locate(round, 'spec.trainer.container', unset)]
+    const consent = `FederatedRound ${JSON.stringify(round.metadata.name)}: spec.trainer would run this command in ${path}, with your permissions and environment:\n  ${formatCommand(command)}\nIf you trust it, pass --allow-trainer.`
+    return isAllowed ? closed : [...closed, consent]
   })
 }
 
 /** Returns an error for each campaign that gives a safetensors model to the built-in engine. */
-export async function findMissingTrainers(folder: CampaignFolder): Promise<string[]> {
-  const errors: string[] = []
+export async function findMissingTrainers(folder: CampaignFolder): Promise<Finding[]> {
+  const errors: Finding[] = []
   for (const round of folder.rounds.filter((each) => !hasTrainer(each))) {
     const model = findCampaignModel(folder, round)
     // The hub reports a wrong digest.
     const bytes = model && (await loadSourceBytes(folder, model).catch(() => undefined))
-    if (bytes && isSafetensors(bytes))
-      errors.push(`FederatedRound ${JSON.stringify(round.metadata.name)}: ${NO_GRAPH}`)
+    if (bytes && isSafetensors(bytes)) errors.push(locate(round, 'spec.modelRef', NO_GRAPH))
   }
   return errors
 }

@@ -1,8 +1,13 @@
 // Prunes null and unknown fields and applies defaults, as the API server does.
-import { joinPath, isFields, getFieldSchema, type Fields, type Schema } from './schema.ts'
+import { joinPath, isFields, getFieldSchema, type FieldError, type Fields, type Schema } from './schema.ts'
 
-/** @param unknown receives the path of each field that is not in the schema */
-export function pruneAndDefault(schema: Schema, value: unknown, path: string, unknown: string[]): unknown {
+/** @param unknown receives an error for each field that is not in the schema */
+export function pruneAndDefault(
+  schema: Schema,
+  value: unknown,
+  path: string,
+  unknown: FieldError[],
+): unknown {
   const { type, items = {} } = schema
   if (type === 'array' && Array.isArray(value)) {
     return value.map((item, index) => pruneAndDefault(items, item, `${path}[${index}]`, unknown))
@@ -13,7 +18,8 @@ export function pruneAndDefault(schema: Schema, value: unknown, path: string, un
     Object.entries(fields).flatMap(([name, part]) => {
       const fieldSchema = getFieldSchema(schema, name)
       if (fieldSchema) return [[name, pruneAndDefault(fieldSchema, part, joinPath(path, name), unknown)]]
-      unknown.push(joinPath(path, name))
+      const [field, choices] = [joinPath(path, name), Object.keys(schema.properties ?? {})]
+      unknown.push({ path: field, text: `unknown field "${field}"`, unknown: { name, choices } })
       return []
     }),
   )

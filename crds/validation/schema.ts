@@ -36,6 +36,8 @@ export interface FieldError {
   /** If set, this error makes the API server skip the object's CEL rules. */
   readonly blocksRules?: true
   readonly hasTooManyItems?: true
+  /** An unknown field or value, and those that the schema has in its place. */
+  readonly unknown?: { readonly name: string; readonly choices: readonly string[] }
 }
 
 export const isFields = (value: unknown): value is Fields =>

@@ -16,6 +16,7 @@ export function* validateStructure(schema: Schema, value: unknown, path: string)
     yield {
       path,
       text: `Unsupported value: ${formatValue(value)}: supported values: ${supported}`,
+      unknown: { name: String(value), choices: schema.enum.map(String) },
       blocksRules: true,
     }
   }

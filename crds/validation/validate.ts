@@ -13,6 +13,8 @@ export interface ValidationResult {
   readonly object: Fields
   /** One line per error; empty if an API server would accept the manifest. */
   readonly errors: readonly string[]
+  /** The same errors with their details. Each `text` is the whole line. */
+  readonly details: readonly FieldError[]
 }
 
 export const isTributaryManifest = ({ apiVersion }: Fields): boolean =>
@@ -21,36 +23,32 @@ export const isTributaryManifest = ({ apiVersion }: Fields): boolean =>
 const NOT_CHECKED =
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
 
-/**
- * @param before the stored object, if the manifest is an update
- * @param advise returns a text to append to an error
- */
-export function validate(
-  manifest: Fields,
-  before?: Fields,
-  advise?: (error: FieldError) => string,
-): ValidationResult {
+/** @param before the stored object, if the manifest is an update */
+export function validate(manifest: Fields, before?: Fields): ValidationResult {
   const { apiVersion, kind, status: _ignoredByTheServer, ...content } = manifest
   const schema = apiVersion === API_VERSION ? getKindSchema(kind) : undefined
   if (!schema) {
-    const error = `no matches for kind ${JSON.stringify(kind)} in version ${JSON.stringify(apiVersion)}`
-    return { object: manifest, errors: [error] }
+    const text = `no matches for kind ${JSON.stringify(kind)} in version ${JSON.stringify(apiVersion)}`
+    const [path, choices] =
+      apiVersion === API_VERSION ? ['kind', KINDS.map((each) => each.kind)] : ['apiVersion', [API_VERSION]]
+    return toResult(manifest, [{ path, text, unknown: { name: String(manifest[path]), choices } }])
   }
-  const unknown: string[] = []
+  const unknown: FieldError[] = []
   const completed = pruneAndDefault(schema, { apiVersion, kind, ...content }, '', unknown) as Fields
   const metadata = isFields(completed['metadata']) ? withGeneratedName(completed['metadata']) : {}
   const object = { ...completed, metadata }
   const faults = [...validateName(metadata), ...validateStructure(schema, object, '')]
   const isBlocked = faults.some(({ blocksRules }) => blocksRules)
   if (!isBlocked) faults.push(...validateRules(schema, object, before))
-  return {
-    object,
-    errors: [
-      ...unknown.map((path) => `unknown field "${path}"`),
-      ...faults.map((fault) => formatError(fault) + (advise?.(fault) ?? '')),
-      ...(isBlocked ? [NOT_CHECKED] : []),
-    ],
-  }
+  return toResult(object, [
+    ...unknown,
+    ...faults.map((fault) => ({ ...fault, text: formatError(fault) })),
+    ...(isBlocked ? [{ path: '', text: NOT_CHECKED }] : []),
+  ])
+}
+
+function toResult(object: Fields, details: readonly FieldError[]): ValidationResult {
+  return { object, details, errors: details.map(({ text }) => text) }
 }
 
 const formatError = ({ path, text }: FieldError): string => (path === '' ? text : `${path}: ${text}`)

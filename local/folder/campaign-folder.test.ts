@@ -114,7 +114,7 @@ describe('readCampaignFolder validation', () => {
       arrange: () => {
         change('manifests/federated-round.yaml', 'rounds: 20', 'rounds: 0')
       },
-      messages: ['federated-round.yaml: FederatedRound "digits": spec.rounds: Invalid value: 0'],
+      messages: ['federated-round.yaml:10: FederatedRound "digits": spec.rounds: Invalid value: 0'],
     },
     {
       because: 'a campaign references a missing model and profile',
@@ -136,7 +136,7 @@ describe('readCampaignFolder validation', () => {
       },
       messages: [
         'EdgeModel "digits": spec.retraining.federatedRoundRef.name: no FederatedRound "digit" in ',
-        'trains this model; available: "digits"',
+        'trains this model; available: "digits"; did you mean digits?',
       ],
     },
     {
@@ -162,7 +162,7 @@ describe('readCampaignFolder validation', () => {
       arrange: () => {
         write('manifests/again.yaml', readFileSync(join(folder, 'manifests/edge-model.yaml')))
       },
-      messages: ['EdgeModel "digits" is defined twice'],
+      messages: ['edge-model.yaml:6: EdgeModel "digits": it is defined twice'],
     },
     {
       because: 'the model is missing',

@@ -11,7 +11,8 @@ import type { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import type { Fields } from '#crds/validation/schema.ts'
 import type { ConfigMap, Node } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
-import { DATA_DIR, findManifests, readAndValidate, formatKindAndName } from './manifests.ts'
+import { DATA_DIR, findManifests, readAndValidate } from './manifests.ts'
+import { type Finding, formatKindAndName, locate } from './finding.ts'
 import { findModelFiles, type ModelFiles } from './model-files.ts'
 import { isServedBy, buildNodes } from './nodes.ts'
 import { validateReferences } from './references.ts'
@@ -96,8 +97,7 @@ export interface FolderManifests extends Pick<CampaignFolder, 'warnings'> {
   readonly found: Pick<CampaignFolder, 'profiles' | 'models' | 'rounds' | 'budgets'>
   /** Manifests of other API groups. */
   readonly others: readonly Fields[]
-  /** One error message per duplicate object. */
-  readonly duplicates: readonly string[]
+  readonly duplicates: readonly Finding[]
 }
 
 /** Validates each manifest, but not the references between them. Throws InvalidFolderError or FileError. */
@@ -158,7 +158,7 @@ function withDefaultNamespace(manifest: Fields): KubeObject {
   return { ...object, metadata: { ...object.metadata, namespace: object.metadata.namespace ?? 'default' } }
 }
 
-function findDuplicates(objects: readonly KubeObject[]): string[] {
+function findDuplicates(objects: readonly KubeObject[]): Finding[] {
   const seen = new Set<string>()
   return objects.flatMap((object) => {
     const key = `${object.kind} ${toKey(object.metadata)}`
@@ -166,7 +166,7 @@ function findDuplicates(objects: readonly KubeObject[]): string[] {
       seen.add(key)
       return []
     }
-    return [`${formatKindAndName(object as never)} is defined twice; rename one of them`]
+    return [locate(object, 'metadata.name', 'it is defined twice; rename one of them')]
   })
 }
 

@@ -9,6 +9,7 @@ import { SourceError } from '#federation/storage/sources/source.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
 import { InvalidFolderError } from './errors.ts'
+import { formatFinding, inField } from './finding.ts'
 import { describeMissingStandIn } from './stand-ins.ts'
 
 export interface Downloader {
@@ -39,11 +40,11 @@ export async function downloadModels(
 }
 
 async function download(
-  { metadata, spec }: Manifest<EdgeModelSpec>,
+  model: Manifest<EdgeModelSpec>,
   path: string,
   { fetch, environment, now, signal, print }: Downloader,
 ): Promise<void> {
-  const { storageUri = '', digest } = spec.source ?? {}
+  const { storageUri = '', digest } = model.spec.source ?? {}
   const [credentials, maximumBytes] = [createLocalCredentials(environment), MAX_MODEL_BYTES]
   print(`Downloading ${toPublicUri(storageUri)}`)
   try {
@@ -61,7 +62,7 @@ async function download(
     print(`Downloaded ${details.join(', ')}`)
   } catch (error) {
     if (!(error instanceof SourceError)) throw error
-    const message = `EdgeModel ${JSON.stringify(metadata.name)}: spec.source: ${error.message}`
-    throw error.isPermanent ? new InvalidFolderError([message]) : new Error(message)
+    const finding = inField(model, 'spec.source', error.message)
+    throw error.isPermanent ? new InvalidFolderError([finding]) : new Error(formatFinding(finding))
   }
 }

@@ -1,11 +1,17 @@
+import { type Finding, formatFinding } from './finding.ts'
+
 /** A campaign folder failed validation. `lines` has one message per problem. */
 export class InvalidFolderError extends Error {
   override readonly name = 'InvalidFolderError'
   readonly lines: readonly string[]
+  readonly findings: readonly Finding[]
 
-  constructor(lines: readonly string[]) {
+  /** A string is a problem that has no place in a manifest. */
+  constructor(problems: readonly (string | Finding)[]) {
+    const lines = problems.map((problem) => (typeof problem === 'string' ? problem : formatFinding(problem)))
     super(lines.join('\n'))
     this.lines = lines
+    this.findings = problems.map((problem) => (typeof problem === 'string' ? { message: problem } : problem))
   }
 }
 

@@ -5,13 +5,19 @@ import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { untilWarnings } from '#crds/federated-round/until.ts'
 import { isTributaryManifest, validate } from '#crds/validation/validate.ts'
-import { MAX_MANIFEST_BYTES, readManifests } from '#crds/validation/read.ts'
+import {
+  type LocatedManifest,
+  ManifestSyntaxError,
+  MAX_MANIFEST_BYTES,
+  readLocatedManifests,
+} from '#crds/validation/read.ts'
 import type { FieldError, Fields } from '#crds/validation/schema.ts'
 import { profileWarnings } from '#crds/device-profile/warnings.ts'
 import { readBounded, withFileErrors } from '#lib/files/bounded.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { suggestNames } from '#lib/text/close-matches.ts'
 import { InvalidFolderError } from './errors.ts'
-import { escapeControlChars } from './escape.ts'
+import { formatFinding, formatKindAndName, locate, withSource } from './finding.ts'
 
 /** Configures the virtual devices of a simulation. Not a manifest. */
 export const FLEET_FILE = 'fleet.yaml'
@@ -44,29 +50,38 @@ export async function findManifests(folder: string): Promise<{ place: string; fi
 /** Throws if the file cannot be read. */
 export async function readAndValidate(file: string): Promise<ValidatedFile> {
   const bytes = await readBounded(file, MAX_MANIFEST_BYTES)
-  let objects: Fields[]
+  let manifests: LocatedManifest[]
   try {
-    objects = readManifests(bytes)
+    manifests = readLocatedManifests(bytes)
   } catch (error) {
-    const message = getErrorMessage(error)
-    return { errors: [escapeControlChars(`${file}: ${message}`)], warnings: [], valid: [], others: [] }
+    const line = error instanceof ManifestSyntaxError && { line: error.line }
+    const errors = [formatFinding({ file, ...line, message: getErrorMessage(error) })]
+    return { errors, warnings: [], valid: [], others: [] }
   }
-  const results = objects.filter(isTributaryManifest).map((manifest) => validate(manifest, undefined, advise))
-  const valid = results.filter(({ errors }) => errors.length === 0).map(({ object }) => object)
+  const results = manifests
+    .filter(({ object }) => isTributaryManifest(object))
+    .map(({ object: manifest, findLine }) => {
+      const { object, details } = validate(manifest)
+      return { object: withSource(object, { file, findLine }), details }
+    })
+  const valid = results.filter(({ details }) => details.length === 0).map(({ object }) => object)
   return {
-    errors: results.flatMap(({ object, errors }) =>
-      errors.map((error) => escapeControlChars(`${file}: ${formatKindAndName(object)}: ${error}`)),
+    errors: results.flatMap(({ object, details }) =>
+      details.map((error) => formatFinding(locate(object, error.path, error.text + advise(error)))),
     ),
     warnings: valid.flatMap((object) =>
       getWarnings(object).map((text) => formatWarning({ file, object }, text)),
     ),
     valid,
-    others: objects.filter((object) => !isTributaryManifest(object)),
+    others: manifests
+      .filter(({ object }) => !isTributaryManifest(object))
+      .map(({ object, findLine }) => withSource(object, { file, findLine })),
   }
 }
 
-/** The API server's message for a list that is too long names no remedy. */
-function advise({ path, hasTooManyItems }: FieldError): string {
+/** The API server's messages name no remedy. */
+function advise({ path, hasTooManyItems, unknown }: FieldError): string {
+  if (unknown) return suggestNames(unknown.name, unknown.choices)
   return hasTooManyItems && path.endsWith('.labelColumns')
     ? '; store the labels as an array, whose name stands for all its elements'
     : ''
@@ -80,11 +95,6 @@ function getWarnings({ kind, spec }: Fields): string[] {
   return kind === 'DeviceProfile' && spec ? profileWarnings(spec as DeviceProfileSpec) : []
 }
 
-export function formatKindAndName({ kind, metadata }: Fields): string {
-  const { name } = (metadata ?? {}) as Fields
-  return `${String(kind)}${typeof name === 'string' ? ` ${JSON.stringify(name)}` : ''}`
-}
-
 export function formatWarning({ file, object }: { file: string; object: Fields }, message: string): string {
-  return escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`)
+  return formatFinding({ file, object: formatKindAndName(object), message }, 'warning')
 }

@@ -11,6 +11,7 @@ import type { ConfigMap } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import { InvalidFolderError } from './errors.ts'
+import { inField } from './finding.ts'
 import {
   describeOversizedModel,
   describeTooLarge,
@@ -71,13 +72,13 @@ export async function findModelFiles(
 }
 
 function findModelFile(model: Model, key: string, searchDirs: readonly string[]): string {
-  const field = `EdgeModel ${JSON.stringify(model.metadata.name)}: spec.source.storageUri: ${getLocalUri(model)}`
+  const toError = (text: string): Error =>
+    new InvalidFolderError([inField(model, 'spec.source.storageUri', `${getLocalUri(model)}: ${text}`)])
   const files = searchDirs.map((dir) => join(dir, key))
   const file = files.find(existsSync)
-  if (file === undefined)
-    throw new InvalidFolderError([`${field}: model file not found; expected it at ${files.join(' or ')}`])
+  if (file === undefined) throw toError(`model file not found; expected it at ${files.join(' or ')}`)
   const { size } = statSync(file)
-  if (size > MAX_MODEL_BYTES) throw new InvalidFolderError([`${field}: ${describeTooLarge(file, size)}`])
+  if (size > MAX_MODEL_BYTES) throw toError(describeTooLarge(file, size))
   return file
 }
 

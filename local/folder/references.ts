@@ -4,9 +4,11 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
+import { suggestNames } from '#lib/text/close-matches.ts'
 import { hasLabels } from '#operator/federated-round/participants/profile-errors.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
+import { type Finding, inField } from './finding.ts'
 
 interface Parts {
   readonly profiles: readonly (KubeObject & { spec: DeviceProfileSpec })[]
@@ -20,12 +22,14 @@ export function validateReferences(
   folder: string,
   { profiles, models, rounds, budgets = [] }: Parts,
   serve: boolean,
-): string[] {
+): Finding[] {
   if (rounds.length === 0) {
-    const toError = `${folder}: no FederatedRound found, so there is nothing to train`
+    const toError = (more: string): Finding[] => [
+      { file: folder, message: `no FederatedRound found, so there is nothing to train${more}` },
+    ]
     if (!models.some(({ spec }) => spec.serving))
-      return [serve ? `${toError}, and no EdgeModel has spec.serving, so there is nothing to serve` : toError]
-    if (!serve) return [`${toError}; use \`tributary run --serve\` to serve the models without training`]
+      return toError(serve ? ', and no EdgeModel has spec.serving, so there is nothing to serve' : '')
+    if (!serve) return toError('; use `tributary run --serve` to serve the models without training')
   }
   return [
     ...validateCampaignRefs(folder, { profiles, models, rounds }),
@@ -37,43 +41,48 @@ export function validateReferences(
 /** A budget with a misspelled data set would limit nothing. */
 function validateBudgetRef(
   folder: string,
-  { metadata, spec }: NonNullable<Parts['budgets']>[number],
+  budget: NonNullable<Parts['budgets']>[number],
   profiles: Parts['profiles'],
-): string[] {
+): Finding[] {
+  const { metadata, spec } = budget
   const datasets = profiles
     .filter((profile) => profile.metadata.namespace === metadata.namespace)
     .flatMap((profile) => profile.spec.datasets.map(({ name }) => name))
   if (datasets.includes(spec.dataset)) return []
-  const text = `no DeviceProfile in ${folder} has data set ${JSON.stringify(spec.dataset)}; ${formatAvailable(datasets)}`
-  return [`PrivacyBudget ${JSON.stringify(metadata.name)}: spec.dataset: ${text}`]
+  const text = `no DeviceProfile in ${folder} has data set ${JSON.stringify(spec.dataset)}; ${formatAvailable(spec.dataset, datasets)}`
+  return [inField(budget, 'spec.dataset', text)]
 }
 
 function validateRetrainingRefs(
   folder: string,
   { models, rounds }: Pick<Parts, 'models' | 'rounds'>,
-): string[] {
-  return models.flatMap(({ metadata, spec }) => {
+): Finding[] {
+  return models.flatMap((model) => {
+    const { metadata, spec } = model
     const name = spec.retraining?.federatedRoundRef.name
     const campaignNames = rounds
       .filter((round) => round.metadata.namespace === metadata.namespace)
       .filter((round) => isTrainingSpec(round.spec) && round.spec.modelRef.name === metadata.name)
       .map((round) => round.metadata.name)
     if (name === undefined || campaignNames.includes(name)) return []
-    const text = `no FederatedRound ${JSON.stringify(name)} in ${folder} trains this model; ${formatAvailable(campaignNames)}`
-    return [`EdgeModel ${JSON.stringify(metadata.name)}: spec.retraining.federatedRoundRef.name: ${text}`]
+    const text = `no FederatedRound ${JSON.stringify(name)} in ${folder} trains this model; ${formatAvailable(name, campaignNames)}`
+    return [inField(model, 'spec.retraining.federatedRoundRef.name', text)]
   })
 }
 
-export function validateCampaignRefs(folder: string, { profiles, models, rounds }: Parts): string[] {
-  return rounds.flatMap(({ metadata, spec }) => {
+export function validateCampaignRefs(folder: string, { profiles, models, rounds }: Parts): Finding[] {
+  return rounds.flatMap((round) => {
+    const { metadata, spec } = round
     const inNamespace = <Object extends KubeObject>(objects: readonly Object[]): Object[] =>
       objects.filter((object) => object.metadata.namespace === metadata.namespace)
-    const toError = (field: string, text: string): string =>
-      `FederatedRound ${JSON.stringify(metadata.name)}: ${field}: ${text}`
+    const toError = (field: string, text: string): Finding => inField(round, field, text)
     const missing = (kind: string, name: string, available: readonly KubeObject[]): string =>
-      `${kind} ${JSON.stringify(name)} not found in ${folder}; ${formatAvailable(available.map((object) => object.metadata.name))}`
+      `${kind} ${JSON.stringify(name)} not found in ${folder}; ${formatAvailable(
+        name,
+        available.map((object) => object.metadata.name),
+      )}`
 
-    const errors: string[] = []
+    const errors: Finding[] = []
     const named = inNamespace(models).map(({ metadata: { name } }) => name)
     if (spec.modelRef && !named.includes(spec.modelRef.name))
       errors.push(
@@ -89,7 +98,7 @@ export function validateCampaignRefs(folder: string, { profiles, models, rounds 
     }
     const datasets = known.flatMap((profile) => profile.spec.datasets.map(({ name }) => name))
     if (errors.length === 0 && !datasets.includes(spec.dataset)) {
-      const text = `none of its profiles has data set ${JSON.stringify(spec.dataset)}; ${formatAvailable(datasets)}`
+      const text = `none of its profiles has data set ${JSON.stringify(spec.dataset)}; ${formatAvailable(spec.dataset, datasets)}`
       errors.push(toError('spec.dataset', text))
     }
     const model = inNamespace(models).find((object) => object.metadata.name === spec.modelRef?.name)
@@ -104,12 +113,12 @@ export function validateCampaignRefs(folder: string, { profiles, models, rounds 
 }
 
 /** Rejects a suspended campaign: a local run cannot resume it and would wait forever. */
-export function validateNotSuspended({ metadata, spec }: Parts['rounds'][number]): string[] {
-  const text = 'spec.suspend: true would prevent training; remove the field'
-  return spec.suspend ? [`FederatedRound ${JSON.stringify(metadata.name)}: ${text}`] : []
+export function validateNotSuspended(round: Parts['rounds'][number]): Finding[] {
+  const text = 'true would prevent training; remove the field'
+  return round.spec.suspend ? [inField(round, 'spec.suspend', text)] : []
 }
 
-const formatAvailable = (names: readonly string[]): string =>
+const formatAvailable = (wanted: string, names: readonly string[]): string =>
   names.length === 0
     ? 'available: none'
-    : `available: ${names.map((name) => JSON.stringify(name)).join(', ')}`
+    : `available: ${names.map((name) => JSON.stringify(name)).join(', ')}${suggestNames(wanted, names)}`

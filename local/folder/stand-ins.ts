@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
+import { type Finding, locate } from './finding.ts'
 
 type Model = KubeObject & { spec: EdgeModelSpec }
 
@@ -24,15 +25,19 @@ export function findStandIn(model: Model, searchDirs: readonly string[]): string
 }
 
 export function describeStandIn(model: Model, file: string): string {
-  return `${describeSource(model)}, so a local run uses ${file}`
+  return `EdgeModel ${JSON.stringify(model.metadata.name)}: ${describeSource(model)}, so a local run uses ${file}`
 }
 
-export function describeMissingStandIn(model: Model): string {
+export function describeMissingStandIn(model: Model): Finding {
   const names = `${model.metadata.name}.onnx or model.onnx (or .tflite, .safetensors)`
-  return `${describeSource(model)}, so a local run needs ${names} next to the manifests`
+  return locate(
+    model,
+    'spec.source',
+    `${describeSource(model)}, so a local run needs ${names} next to the manifests`,
+  )
 }
 
-function describeSource({ metadata, spec: { source } }: Model): string {
+function describeSource({ spec: { source } }: Model): string {
   const state = source ? `${source.storageUri} exists only on a cluster` : 'is not set'
-  return `EdgeModel ${JSON.stringify(metadata.name)}: spec.source ${state}`
+  return `spec.source ${state}`
 }
