@@ -266,7 +266,7 @@ describe('the CRDs on an API server', () => {
       expect(line).toMatch(/\nshown +v4 +RollingOut +9\/10 +0\.942 +\S+ +loss\n$/)
       await status('em', 'shown', { rollout: { step: '2/3', heldNodes: 0 } })
       const wide = await kubectl(['get', 'em', 'shown', '--output=wide'])
-      expect(wide).toMatch(/ AGE +STEP +REASON\n.* 2\/3 +\n$/)
+      expect(wide).toMatch(/ AGE +METRIC-NAME +STEP +REASON\n.* 2\/3 +\n$/)
       await applyManifest(minimalProfile({}, 'shown'))
       const profile = await status('devprof', 'shown', { matchedNodes: 4, readyNodes: 3, devices: 12 })
       expect(profile).toMatch(/^NAME +NODES +READY +DEVICES +AGE\nshown +4 +3 +12 +\S+\n$/)
