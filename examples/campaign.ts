@@ -18,7 +18,6 @@ import { simulateBaselines, type BaselineInput, type BaselineResult } from '#sim
 import { compileCampaign, getHoldout } from '#simulation/compile.ts'
 import { readColumns } from '#simulation/fleet/tables.ts'
 import { applyDataSettings } from '#training/data/data.ts'
-import type { Samples } from '#training/index.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
 import {
   buildNodeDataset,
@@ -49,7 +48,9 @@ export async function openExample(example: string): Promise<Campaign> {
   return { spec, model, compiled: await compileCampaign(spec, model), columns }
 }
 
-export async function readSamples({ columns, compiled }: Campaign, path: string): Promise<Samples> {
+export type TestSamples = ReturnType<typeof toSamples>
+
+export async function readSamples({ columns, compiled }: Campaign, path: string): Promise<TestSamples> {
   return toSamples(await readColumns(path, columns), compiled.manifest)
 }
 

@@ -12,13 +12,12 @@ import { parseArgs } from 'node:util'
 import type { BaselineResult } from '#simulation/baselines.ts'
 import { publishModel, type Samples } from '#training/index.ts'
 
-import { type Campaign, openExample, readSamples, runBaselines } from './campaign.ts'
+import { type Campaign, openExample, readSamples, runBaselines, type TestSamples } from './campaign.ts'
 import { prepare as prepareCounts } from './counts/log.ts'
 import { prepare as prepareDigits } from './digits/samples.ts'
 import { alignRight, percent, renderPlot, formatTable } from './plot.ts'
 import type { PreparedData, PrepareRequest } from './prepared.ts'
 import { predict, computeScores } from './scores.ts'
-import { persistence } from './traffic/persistence.ts'
 import { prepare as prepareTraffic } from './traffic/samples.ts'
 
 interface Example {
@@ -26,7 +25,7 @@ interface Example {
   /** The metric that the goals apply to. Default: accuracy. */
   readonly metric?: 'macroF1'
   /** Predictors that need no training, by name. A model has to beat them. */
-  readonly baselines: Readonly<Record<string, (test: Samples) => Int32Array>>
+  readonly baselines: Readonly<Record<string, (test: TestSamples) => Int32Array>>
 }
 
 const predictMajority = (test: Samples): Int32Array => {
@@ -36,13 +35,15 @@ const predictMajority = (test: Samples): Int32Array => {
   return new Int32Array(test.count).fill(most)
 }
 
+const predictNoChange = ({ lastKnown }: TestSamples): Int32Array => Int32Array.from(lastKnown ?? [])
+
 const EXAMPLES: Readonly<Record<string, Example>> = {
-  counts: { prepare: prepareCounts, baselines: { 'most frequent class': predictMajority } },
+  counts: { prepare: prepareCounts, baselines: { 'no change': predictNoChange } },
   digits: { prepare: prepareDigits, baselines: { 'most frequent class': predictMajority } },
   traffic: {
     prepare: prepareTraffic,
     metric: 'macroF1',
-    baselines: { 'most frequent class': predictMajority, 'as it is now': persistence },
+    baselines: { 'most frequent class': predictMajority, 'no change': predictNoChange },
   },
 }
 const NODES = ['edge-1', 'edge-2', 'edge-3', 'edge-4']

@@ -9,7 +9,7 @@ import { createProgress, step } from '#build/common/progress.ts'
 import type { Progress } from '#build/common/progress.ts'
 import { toolPath } from '#build/tools/tools.ts'
 import { waitForRollout } from '../product/campaign-status.ts'
-import { applyManifests, applyModelFile, copyDataToNodes } from '#e2e/product/example.ts'
+import { applyManifests, applyModelFile, copyDataToNodes, readManifest } from '#e2e/product/example.ts'
 import type { ExampleName, LabelledSample } from '#e2e/product/example.ts'
 import { predictClasses } from '#e2e/product/inference.ts'
 import { edgeNodes, getObject, namespaceManifest } from '#e2e/product/install.ts'
@@ -77,7 +77,7 @@ async function deployExample(
 /** Prints like `kubectl get fr -w`. Returns each round's accuracy, because the status drops older rounds. */
 async function watchCampaign(cluster: Cluster, example: ExampleName): Promise<number[]> {
   print(`\n$ kubectl get federatedrounds --namespace=${example} --watch`)
-  print(formatColumns(['NAME', 'PHASE', 'ROUND', 'UPDATES', 'METRIC', 'MODEL']))
+  print(formatColumns(['NAME', 'PHASE', 'ROUND', 'UPDATES', 'METRIC', 'MODEL', 'METRIC-NAME']))
   const accuracies: number[] = []
   let last = ''
   const ref = { namespace: example, name: example }
@@ -96,7 +96,15 @@ function formatWatchLine(name: string, status: FederatedRoundStatus): string {
   const { phase = '', roundProgress = '', updatesProgress = '', metric = '', modelVersion = '' } = status
   const problems = (status.participants ?? []).map(({ node, reason }) => `  ${node}: ${reason}`)
   return (
-    formatColumns([name, phase, roundProgress, updatesProgress, metric, modelVersion]) + problems.join('')
+    formatColumns([
+      name,
+      phase,
+      roundProgress,
+      updatesProgress,
+      metric,
+      modelVersion,
+      status.metricName ?? '',
+    ]) + problems.join('')
   )
 }
 
@@ -114,10 +122,11 @@ function showRounds(values: number[]): void {
 }
 
 async function showServing(cluster: Cluster, example: ExampleName, test: LabelledSample[]): Promise<void> {
-  const model = await waitForRollout(cluster, { namespace: example, name: example }, 180_000)
+  const ref = { namespace: example, name: (await readManifest(example, 'edge-model')).metadata.name }
+  const model = await waitForRollout(cluster, ref, 180_000)
   print(`\n$ kubectl get edgemodels --namespace=${example}`)
   print((await cluster.kubectl(['get', 'edgemodels', `--namespace=${example}`])).trimEnd())
-  const name = qualifiedName({ namespace: example, name: example })
+  const name = qualifiedName(ref)
   const samples = test.slice(0, TEST_SAMPLES)
   print(`\nAccuracy of each agent on ${samples.length} samples that no node has trained on:`)
   for (const node of edgeNodes(cluster)) {

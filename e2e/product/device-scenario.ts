@@ -30,6 +30,7 @@ const roadReadings = (speed: number, density: number) => ({
   limit: 1,
   service: speed,
 })
+const MODEL = 'traffic-forecast'
 const JAMMED = { ...roadReadings(0.05, 2), entered: 0.1, left: 0.1 }
 const FREE = { ...roadReadings(1, 0.1), entered: 0.5, left: 0.5 }
 
@@ -47,8 +48,8 @@ export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<Dev
   try {
     await apply(cluster, ref, namespaceManifest(ref.namespace))
     await applyModelFile(cluster, 'traffic', ref.namespace)
-    const profile = withBroker(await readSensorManifest('device-profile'), broker.address)
-    await apply(cluster, ref, await readSensorManifest('edge-model'))
+    const profile = withBroker(await readSensorProfile(), broker.address)
+    await apply(cluster, ref, await readManifest('traffic', 'edge-model'))
     await apply(cluster, ref, profile)
     await waitForProfile(cluster, ref, 'NoReadings')
     const end = Math.floor(Date.now() / WINDOW_MS) * WINDOW_MS
@@ -58,7 +59,7 @@ export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<Dev
     // Class weights trade accuracy for recall, and the test compares the accuracy with that of unweighted training.
     await apply(cluster, ref, withSpec(round, { training: { classWeights: undefined } }))
     const completed = await waitForCompletion(cluster, ref, 10 * MINUTE_MS)
-    await waitForRollout(cluster, ref, 2 * MINUTE_MS, 'v2')
+    await waitForRollout(cluster, { ...ref, name: MODEL }, 2 * MINUTE_MS, 'v2')
     await replaceCollectors(cluster, ref, withSignals(profile, broker.address))
     return {
       profile: collecting,
@@ -71,8 +72,10 @@ export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<Dev
   }
 }
 
-const readSensorManifest = async (kind: string): Promise<Manifest> =>
-  parse(await readFile(path.join(exampleFolder('traffic'), 'sensors', `${kind}.yaml`), 'utf8')) as Manifest
+const readSensorProfile = async (): Promise<Manifest> =>
+  parse(
+    await readFile(path.join(exampleFolder('traffic'), 'sensors/device-profile.yaml'), 'utf8'),
+  ) as Manifest
 
 export async function apply(cluster: Cluster, { namespace }: Ref, manifest: object): Promise<void> {
   const flags = (manifest as Manifest).kind === 'Namespace' ? [] : [`--namespace=${namespace}`]
@@ -88,7 +91,7 @@ function withSignals(profile: Manifest, address: string): Manifest {
   const signals = {
     name: 'signals',
     mqtt: { address, topic: 'signals/{node}/{device}/plan' },
-    model: 'traffic',
+    model: MODEL,
     dataset: 'traffic',
     switchOn: { atLeast: 2, payload: 'relief' },
     switchOff: { below: 2, payload: 'normal' },

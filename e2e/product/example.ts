@@ -5,6 +5,7 @@ import path from 'node:path'
 import { parse } from 'yaml'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { checkoutFolder } from '#build/common/paths.ts'
+import { openExample, readSamples } from '../../examples/campaign.ts'
 import { prepare as prepareDigits } from '../../examples/digits/samples.ts'
 import { prepare as prepareTraffic } from '../../examples/traffic/samples.ts'
 import { edgeNodes } from './install.ts'
@@ -34,18 +35,16 @@ export async function copyDataToNodes(
     for (const [node, file] of prepared.nodes) {
       await cluster.copyToNode(node, file.path, `/srv/tributary/${name}/samples.csv`)
     }
-    return await readSamples(prepared.test.path)
+    return await readTestSamples(name, prepared.test.path)
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
 }
 
-async function readSamples(file: string): Promise<LabelledSample[]> {
-  const lines = (await readFile(file, 'utf8')).trimEnd().split('\n').slice(1)
-  return lines.map((line) => {
-    const values = line.split(',').map(Number)
-    return { features: values.slice(0, -1), label: values.at(-1) ?? Number.NaN }
-  })
+async function readTestSamples(name: ExampleName, file: string): Promise<LabelledSample[]> {
+  const { x, y, count } = await readSamples(await openExample(name), file)
+  const width = x.length / count
+  return Array.from(y, (label, row) => ({ features: [...x.subarray(row * width, (row + 1) * width)], label }))
 }
 
 /** Creates or updates the model's ConfigMap. */

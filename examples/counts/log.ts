@@ -4,23 +4,10 @@
  */
 import { join } from 'node:path'
 
-import { Random } from '#training/random.ts'
-
-import {
-  checkNodes,
-  getExampleDir,
-  type PreparedData,
-  type PrepareRequest,
-  readLines,
-  toShuffled,
-  writePrepared,
-} from '../prepared.ts'
-import { DAYS, DISTRICTS } from '../traffic/history.ts'
+import { type PreparedData, type PrepareRequest, readLines } from '../prepared.ts'
+import { DATA, formatTime, type LogRow, writeDistricts } from '../traffic/history.ts'
 
 const HEADER = 'time,segment,speed,density,entered,left,waiting,service,limit,length,signals'
-const DATA = join(getExampleDir('traffic'), 'data')
-const SPLIT_STREAM = 102
-const FIRST_MINUTE = Date.UTC(2026, 2, 1, 7)
 /** Averaging window for the level of service. A single minute mostly reflects the traffic light phase. */
 const MEAN_MINUTES = 5
 
@@ -35,23 +22,10 @@ interface Station {
 }
 
 export function prepare(request: PrepareRequest): PreparedData {
-  checkNodes(request.nodes)
-  if (request.nodes.length !== DISTRICTS.length) {
-    throw new RangeError(`${request.nodes.length} nodes: expected ${DISTRICTS.length}, one for each district`)
-  }
-  const [testDay] = toShuffled(DAYS, new Random(request.seed, SPLIT_STREAM))
-  const test: string[] = []
-  const nodes = DISTRICTS.map((): string[] => [])
-  for (const day of DAYS) {
-    for (const { district, row } of generateLog(day)) {
-      const target = day === testDay ? test : nodes[DISTRICTS.findIndex((name) => name === district)]
-      target?.push(row)
-    }
-  }
-  return writePrepared(request, HEADER, { test, nodes })
+  return writeDistricts(request, HEADER, generateLog)
 }
 
-function* generateLog(day: number): Generator<{ district: string; row: string }> {
+function* generateLog(day: number): Generator<LogRow> {
   const stations = readStations()
   for (const line of readLines(join(DATA, `day${day}.csv.gz`), 'with header')) {
     const [minute = '', name = '', metersPerSecond = '', density = '', entered, left, waiting] =
@@ -87,9 +61,4 @@ function updateServiceLevel({ minutes, limit }: Station, speed: number, density:
   if (minutes.length > MEAN_MINUTES) minutes.shift()
   const vehicles = minutes.reduce((sum, minute) => sum + minute.density, 0)
   return vehicles > 0 ? minutes.reduce((sum, minute) => sum + minute.density * minute.speed, 0) / vehicles : 1
-}
-
-function formatTime(day: number, minute: number): string {
-  const time = new Date(FIRST_MINUTE + (day * 24 * 60 + minute) * 60_000)
-  return time.toISOString().slice(0, 16).replace('T', ' ')
 }

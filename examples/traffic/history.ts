@@ -4,11 +4,24 @@
  */
 import { join } from 'node:path'
 
-import { getExampleDir, readLines } from '../prepared.ts'
+import { Random } from '#training/random.ts'
+
+import {
+  checkNodes,
+  getExampleDir,
+  type PreparedData,
+  type PrepareRequest,
+  readLines,
+  toShuffled,
+  writePrepared,
+} from '../prepared.ts'
 
 export const DAYS = [1, 2, 3, 5] as const
 export const MINUTES_PER_DAY = 720
 export const DISTRICTS = ['northwest', 'northeast', 'southwest', 'southeast'] as const
+
+const SPLIT_STREAM = 102
+const FIRST_MINUTE = Date.UTC(2026, 2, 1, 7)
 
 interface Road {
   readonly name: string
@@ -89,4 +102,36 @@ export function readDay(day: number, segments: readonly Segment[], folder = DATA
     measurements.left[at] = Number(left)
   }
   return measurements
+}
+
+export interface LogRow {
+  readonly district: string
+  readonly row: string
+}
+
+/** Gives each node three days of its district. The seed chooses the fourth day, which is the test set. */
+export function writeDistricts(
+  request: PrepareRequest,
+  header: string,
+  generateLog: (day: number) => Iterable<LogRow>,
+): PreparedData {
+  checkNodes(request.nodes)
+  if (request.nodes.length !== DISTRICTS.length) {
+    throw new RangeError(`${request.nodes.length} nodes: expected ${DISTRICTS.length}, one for each district`)
+  }
+  const [testDay] = toShuffled(DAYS, new Random(request.seed, SPLIT_STREAM))
+  const test: string[] = []
+  const nodes = DISTRICTS.map((): string[] => [])
+  for (const day of DAYS) {
+    for (const { district, row } of generateLog(day)) {
+      const target = day === testDay ? test : nodes[DISTRICTS.findIndex((name) => name === district)]
+      target?.push(row)
+    }
+  }
+  return writePrepared(request, header, { test, nodes })
+}
+
+export function formatTime(day: number, minute: number): string {
+  const time = new Date(FIRST_MINUTE + (day * 24 * 60 + minute) * 60_000)
+  return time.toISOString().slice(0, 16).replace('T', ' ')
 }

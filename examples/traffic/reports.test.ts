@@ -2,7 +2,7 @@
  * Stores roadside messages with the collector, reads them back, and checks that they yield the example's prepared
  * samples.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 
@@ -24,9 +24,9 @@ import {
   getModelDataConfig,
 } from '#operator/federated-round/training-pod/dataset-config.ts'
 
-import { readDay, readSegments } from './history.ts'
+import { openExample, readSamples } from '../campaign.ts'
 import { generateReports } from './reports.ts'
-import { generateSamples } from './samples.ts'
+import { generateLog, HEADER } from './samples.ts'
 
 /** Use one day and one district to keep the test fast. All days and districts have the same structure. */
 const [DAY, DISTRICT] = [1, 'northwest']
@@ -35,8 +35,8 @@ const HOUR_MS = 3_600_000
 /** Rounding error of the example's files. */
 const ROUNDING = 0.0005 + 1e-6
 
-const readSpec = (kind: string): unknown =>
-  (parse(readFileSync(join(import.meta.dirname, `sensors/${kind}.yaml`), 'utf8')) as { spec: unknown }).spec
+const readSpec = (file: string): unknown =>
+  (parse(readFileSync(join(import.meta.dirname, `${file}.yaml`), 'utf8')) as { spec: unknown }).spec
 
 let folder: string
 beforeAll(() => {
@@ -47,28 +47,32 @@ afterAll(() => {
 })
 
 it('yields the prepared samples from one message per minute and road segment', async () => {
-  const spec = DeviceProfileSpec.parse(readSpec('device-profile'))
+  const spec = DeviceProfileSpec.parse(readSpec('sensors/device-profile'))
   const { datasets } = withFiles({ namespace: 'city', name: 'traffic', spec }, folder)
   const [dataset] = datasets
   const { hostPath: path, ...part } = buildNodeDataset(
     dataset!,
-    getModelDataConfig(EdgeModelSpec.parse(readSpec('edge-model'))),
+    getModelDataConfig(EdgeModelSpec.parse(readSpec('manifests/edge-model'))),
     datasets,
   )
   collect(spec, path)
 
   const table = await readDataset(DatasetConfiguration.parse({ path, ...part }))
   const [features, labels] = [gatherInputs(table), table.labels]
-  const segments = readSegments()
-  const prepared = [...generateSamples(readDay(DAY, segments), segments)]
-    .filter(({ district }) => district === DISTRICT)
-    .map(({ row }) => row.split(',').map(Number))
-  expect(prepared).toHaveLength(700)
-  expect([...labels]).toEqual(prepared.map((row) => row.at(-1)))
-  const expected = prepared.flatMap((row) => row.slice(0, -1))
-  expect(features).toHaveLength(expected.length)
-  expect(expected.filter((value, at) => Math.abs(value - (features[at] ?? NaN)) > ROUNDING)).toEqual([])
+  const prepared = await readSamples(await openExample('traffic'), writeLog())
+  expect(prepared.count).toBe(700)
+  expect([...labels]).toEqual([...prepared.y])
+  expect(features).toHaveLength(prepared.x.length)
+  expect([...prepared.x].filter((value, at) => Math.abs(value - (features[at] ?? NaN)) > ROUNDING)).toEqual(
+    [],
+  )
 })
+
+function writeLog(): string {
+  const rows = [...generateLog(DAY)].filter(({ district }) => district === DISTRICT).map(({ row }) => row)
+  writeFileSync(join(folder, 'log.csv'), [HEADER, ...rows, ''].join('\n'))
+  return join(folder, 'log.csv')
+}
 
 function collect({ sensors = [] }: DeviceProfileSpec, file: string): void {
   const { sensors: configured } = CollectionConfiguration.parse({

@@ -1,6 +1,6 @@
 /*
  * Generates the messages of the simulated city's roadside controllers: one per minute and road segment. With the
- * manifests in sensors/, nodes turn these messages into the example's samples.
+ * DeviceProfile in sensors/, nodes turn these messages into the example's samples.
  */
 import { MINUTES_PER_DAY, readDay, readSegments } from './history.ts'
 import { SERIES, serviceAt, getSeries } from './samples.ts'

@@ -1,29 +1,22 @@
 /*
- * Builds the forecast samples: ten minutes of history for a road segment and its neighbors, labeled with the segment's
- * congestion ten minutes later. Each node sees only its own district. A whole day is held out as the test set, so that
- * test and training samples never overlap in time.
+ * Writes each district's log: one row per minute and road segment, with the measurements of the segment and its
+ * neighbors. A whole day is the test set, so that test and training samples never overlap in time.
  */
-import { Random } from '#training/random.ts'
-
-import { checkNodes, type PreparedData, type PrepareRequest, toShuffled, writePrepared } from '../prepared.ts'
+import type { PreparedData, PrepareRequest } from '../prepared.ts'
 import {
-  DAYS,
-  DISTRICTS,
+  formatTime,
+  type LogRow,
   type Measurements,
   MINUTES_PER_DAY,
   readDay,
   readSegments,
   type Segment,
+  writeDistricts,
 } from './history.ts'
-import { HISTORY_MINUTES, classifyCongestion, computeServiceLevel } from './level.ts'
+import { computeServiceLevel } from './level.ts'
 
-const AHEAD_MINUTES = 10
-/** The label is a five-minute average, because a single minute mostly reflects the traffic light phase. */
-const AROUND_MINUTES = 2
-/** Sampling interval, long enough that consecutive samples of a segment barely overlap. */
-const EVERY_MINUTES = 20
-const TEST_DAYS = 1
-const SPLIT_STREAM = 102
+/** The level of service is a mean, because a single minute mostly reflects the traffic light phase. */
+const MEAN_MINUTES = 5
 const SCALES = { density: 1 / 60, flow: 1 / 10, limit: 1 / 13.89 }
 export const SERIES = [
   'speed',
@@ -36,6 +29,7 @@ export const SERIES = [
   'downstream_density',
   'limit',
 ] as const
+export const HEADER = ['time', 'day', 'segment', ...SERIES, 'service'].join(',')
 
 export interface Place {
   readonly segments: readonly Segment[]
@@ -44,57 +38,26 @@ export interface Place {
 }
 
 export function prepare(request: PrepareRequest): PreparedData {
-  checkNodes(request.nodes)
-  if (request.nodes.length !== DISTRICTS.length) {
-    throw new RangeError(`${request.nodes.length} nodes: expected ${DISTRICTS.length}, one for each district`)
-  }
-  const testDays = chooseTestDays(request.seed)
+  return writeDistricts(request, HEADER, generateLog)
+}
+
+export function* generateLog(day: number): Generator<LogRow> {
   const segments = readSegments()
-  const test: string[] = []
-  const nodes = DISTRICTS.map((): string[] => [])
-  for (const day of DAYS) {
-    const measurements = readDay(day, segments)
-    for (const { district, row } of generateSamples(measurements, segments)) {
-      const target = testDays.has(day) ? test : nodes[DISTRICTS.findIndex((name) => name === district)]
-      target?.push(row)
+  const measurements = readDay(day, segments)
+  const places = segments.map((segment, index) => ({ segments, segment, index }))
+  const series = places.map((place) => getSeries(measurements, place))
+  for (let minute = 0; minute < MINUTES_PER_DAY; minute++) {
+    const time = formatTime(day, minute)
+    for (const place of places) {
+      const values = series[place.index]?.map((value) => Math.round(1000 * value(minute)) / 1000) ?? []
+      // Rounding down keeps a value on its side of the thresholds between the levels.
+      const service = Math.floor(10_000 * serviceAt(measurements, place, minute)) / 10_000
+      yield {
+        district: place.segment.district,
+        row: [time, day, place.segment.name, ...values, service].join(','),
+      }
     }
   }
-  return writePrepared(request, buildHeader(), { test, nodes })
-}
-
-function chooseTestDays(seed: number): Set<number> {
-  return new Set<number>(toShuffled(DAYS, new Random(seed, SPLIT_STREAM)).slice(0, TEST_DAYS))
-}
-
-/** The model's input is [batch, series, minutes], so columns are grouped by series, oldest minute first. */
-function buildHeader(): string {
-  const minutes = Array.from({ length: HISTORY_MINUTES }, (_, index) => HISTORY_MINUTES - 1 - index)
-  return [...SERIES.flatMap((series) => minutes.map((ago) => `${series}_${ago}`)), 'level'].join(',')
-}
-
-export function* generateSamples(
-  measurements: Measurements,
-  segments: readonly Segment[],
-): Generator<{ district: string; row: string }> {
-  const last = MINUTES_PER_DAY - AHEAD_MINUTES - AROUND_MINUTES
-  for (let now = HISTORY_MINUTES - 1; now < last; now += EVERY_MINUTES) {
-    for (const [index, segment] of segments.entries()) {
-      const place = { segments, segment, index }
-      const row = [
-        ...buildFeatures(measurements, place, now),
-        levelAt(measurements, place, now + AHEAD_MINUTES),
-      ]
-      yield { district: segment.district, row: row.join(',') }
-    }
-  }
-}
-
-function buildFeatures(measurements: Measurements, place: Place, now: number): string[] {
-  return getSeries(measurements, place).flatMap((value) =>
-    Array.from({ length: HISTORY_MINUTES }, (_, step) =>
-      String(Math.round(1000 * value(now - HISTORY_MINUTES + 1 + step)) / 1000),
-    ),
-  )
 }
 
 /** Returns one function per series. Each function maps a minute to the value of its series. */
@@ -118,10 +81,6 @@ export function getSeries(measurements: Measurements, place: Place): ((minute: n
   ]
 }
 
-function levelAt(measurements: Measurements, place: Place, minute: number): number {
-  return classifyCongestion(...lastMinutes(measurements, place, minute + AROUND_MINUTES))
-}
-
 /** The numeric level of service over the last five minutes. */
 export function serviceAt(measurements: Measurements, place: Place, minute: number): number {
   return computeServiceLevel(...lastMinutes(measurements, place, minute))
@@ -133,7 +92,7 @@ function lastMinutes(
   { segments, index }: Place,
   last: number,
 ): [number[], number[]] {
-  const count = 2 * AROUND_MINUTES + 1
+  const count = MEAN_MINUTES
   const places = Array.from(
     { length: count },
     (_, step) => (last - count + 1 + step) * segments.length + index,

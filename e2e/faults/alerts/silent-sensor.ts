@@ -50,15 +50,15 @@ export async function silenceSensor(observer: Observer): Promise<void> {
 }
 
 async function deploy(cluster: Cluster, address: string): Promise<void> {
-  const read = async (kind: string): Promise<Manifest> => {
-    const text = await readFile(path.join(exampleFolder('traffic'), 'sensors', `${kind}.yaml`), 'utf8')
+  const read = async (file: string): Promise<Manifest> => {
+    const text = await readFile(path.join(exampleFolder('traffic'), file), 'utf8')
     return parse(
       text.replaceAll(/mqtt:\/\/[^']+/g, address).replace('stepSeconds: 60', 'stepSeconds: 1'),
     ) as Manifest
   }
   const signals = {
     name: 'signals',
-    model: 'traffic',
+    model: 'traffic-forecast',
     dataset: 'traffic',
     mqtt: { address, topic: 'signals/{device}' },
     switchOn: { atLeast: 2, payload: 'relief' },
@@ -67,9 +67,9 @@ async function deploy(cluster: Cluster, address: string): Promise<void> {
   }
   await apply(cluster, PROFILE, namespaceManifest(PROFILE.namespace))
   await applyModelFile(cluster, 'traffic', PROFILE.namespace)
-  await apply(cluster, PROFILE, await read('edge-model'))
-  await waitForRollout(cluster, PROFILE, TIMEOUT_MS)
-  const profile = await read('device-profile')
+  await apply(cluster, PROFILE, await read('manifests/edge-model.yaml'))
+  await waitForRollout(cluster, { ...PROFILE, name: signals.model }, TIMEOUT_MS)
+  const profile = await read('sensors/device-profile.yaml')
   const nodeSelector = { matchLabels: { 'kubernetes.io/hostname': NODE } }
   await apply(cluster, PROFILE, { ...profile, spec: { ...profile.spec, nodeSelector, actuators: [signals] } })
   await waitForProfile(cluster, PROFILE, 'NoReadings')

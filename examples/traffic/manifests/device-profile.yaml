@@ -1,4 +1,4 @@
-# Selects the edge nodes (one per district) and gives the path of the samples on each node.
+# Selects the edge nodes (one per district) and their logs: one row per minute and road segment.
 apiVersion: tributary.dev/v1alpha1
 kind: DeviceProfile
 metadata:
@@ -10,4 +10,5 @@ spec:
   datasets:
     - name: traffic
       hostPath: /srv/tributary/traffic/samples.csv
-      labelColumns: [level]
+      time: { column: time }
+      groupBy: [day, segment] # no sample spans a night

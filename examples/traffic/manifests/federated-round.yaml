@@ -5,7 +5,7 @@ metadata:
   name: traffic
 spec:
   modelRef:
-    name: traffic
+    name: traffic-forecast
   dataset: traffic
   rounds: 10
   participants:
