@@ -102,7 +102,13 @@ const settings = fc.record(
   } satisfies Record<
     keyof Omit<
       TableSettings,
-      'labelColumns' | 'partitionColumns' | 'groupNumbers' | 'extraKeys' | 'partitionValues' | 'onColumns'
+      | 'labelColumns'
+      | 'partitionColumns'
+      | 'groupNumbers'
+      | 'extraKeys'
+      | 'partitionValues'
+      | 'onColumns'
+      | 'onHeader'
     >,
     unknown
   >,

@@ -14,7 +14,7 @@ const [CSV, SQLITE] = [
 ]
 const OTHERS = ['jsonl', 'ndjson', 'parquet', 'npy', 'npz']
 const ARROW = ['arrow', 'arrows', 'feather', 'ipc']
-const EXTENSIONS = [...CSV, ...OTHERS, ...ARROW, ...SQLITE]
+export const TABLE_EXTENSIONS = [...CSV, ...OTHERS, ...ARROW, ...SQLITE]
 
 /** One segment of a glob. It cannot start with a dot, so the glob cannot escape its directory. */
 const PATTERN_PART = '[A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*'
@@ -189,8 +189,8 @@ export const Dataset = z
       }),
       // Training pods mount the file's directory, which must not be the node's root.
       rule(
-        `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${EXTENSIONS.join('|')})([.](gz|zst))?$') || (${ALLOWS_TRAINERS} && self.hostPath.matches(r'^(${PART}){2,}$'))`,
-        `must be an absolute file path outside /, such as /srv/x.csv, ${LETTERS}, ending in .${EXTENSIONS.join(', .')}, optionally plus .gz or .zst (any ending with allowTrainers); or a directory, if files is set`,
+        `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${TABLE_EXTENSIONS.join('|')})([.](gz|zst))?$') || (${ALLOWS_TRAINERS} && self.hostPath.matches(r'^(${PART}){2,}$'))`,
+        `must be an absolute file path outside /, such as /srv/x.csv, ${LETTERS}, ending in .${TABLE_EXTENSIONS.join(', .')}, optionally plus .gz or .zst (any ending with allowTrainers); or a directory, if files is set`,
         { fieldPath: '.hostPath', value: 'self.hostPath' },
       ),
       rule(

@@ -11,21 +11,21 @@ export class Classes extends Map<string, number> {
   constructor(names: readonly string[], ignored: readonly number[] = []) {
     super(names.map((name, number) => [name, number]))
     for (const [number, name] of names.entries()) {
-      const text = normalize(name)
+      const text = normalizeClass(name)
       this.#byNormalizedName.set(text, this.#byNormalizedName.has(text) ? undefined : number)
     }
     for (const text of ignored.map(String)) {
       this.set(text, IGNORED_CLASS)
-      this.#byNormalizedName.set(normalize(text), IGNORED_CLASS)
+      this.#byNormalizedName.set(normalizeClass(text), IGNORED_CLASS)
     }
   }
 
   override get(cell: string): number | undefined {
-    return super.get(cell) ?? this.#byNormalizedName.get(normalize(cell))
+    return super.get(cell) ?? this.#byNormalizedName.get(normalizeClass(cell))
   }
 }
 
-function normalize(name: string): string {
+export function normalizeClass(name: string): string {
   const text = name.trim().normalize('NFKC').toLowerCase()
   return String(parseNumber(text)?.value ?? text)
 }

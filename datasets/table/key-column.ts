@@ -5,6 +5,8 @@ const INITIAL_CAPACITY = 2 ** 12
 
 export class KeyColumn {
   readonly name: string
+  /** The text that stands for a list, an object or bytes. Without it, such a cell is invalid. */
+  readonly nonScalar: string | undefined
   readonly #parse: (text: string) => number | undefined
   readonly diagnose: (text: string) => Diagnosis
   #values = new Float64Array(INITIAL_CAPACITY)

@@ -65,6 +65,8 @@ export interface TableSettings extends ModelColumns {
   readonly lastRow?: number | undefined
   /** Called with a typed file's column names, which must not leave the node. */
   readonly onColumns?: ((names: readonly string[]) => void) | undefined
+  /** The same for the header of a CSV file. */
+  readonly onHeader?: ((names: readonly string[]) => void) | undefined
 }
 
 export interface Limits {

@@ -94,7 +94,7 @@ export class TypedCells {
     role: KeyRole,
     { row, place }: { readonly row: number; readonly place: number },
   ): void {
-    const text = toText(cell)
+    const text = toText(cell) ?? role.key.nonScalar
     if (text === undefined || !role.key.put(row, text)) this.#reject(cell, role, place)
   }
 
