@@ -8,6 +8,7 @@ import { createDashboardCommand } from './dashboard/command.ts'
 import { createDataCommand } from './data/command.ts'
 import { createExportCommand } from './export/command.ts'
 import { addCommands } from './help.ts'
+import { createInitCommand } from './init/command.ts'
 import { createModelCommand } from './model/command.ts'
 import { createNewCommand } from './new/command.ts'
 import { createNodeCommand } from './node/command.ts'
@@ -33,6 +34,7 @@ export function createProgram(dependencies: Dependencies): Command {
     // Leaves `pull --version` to the subcommand.
     .enablePositionalOptions()
   addCommands(program, [
+    createInitCommand(),
     createNewCommand(),
     createRunCommand(dependencies),
     createNodeCommand(),

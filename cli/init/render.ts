@@ -84,8 +84,8 @@ function render(kind: string, name: string, { fields, comments }: Commented<obje
   })
   for (const [path, text] of Object.entries(comments)) {
     const node = findCommentTarget(document, ['spec', ...path.split('.')])
-    // Comments quote column names, which may contain line breaks.
-    node.commentBefore = ` ${sanitize(text)}`
+    // Comments quote column names, which may contain other line breaks than \n.
+    node.commentBefore = text.replaceAll(/^|(?<=\n)/g, ' ').replaceAll(/[^\n]+/g, sanitize)
   }
   // JSON leaves some characters unescaped that kubectl rejects or reads as line breaks.
   const lines = document.toString({ lineWidth: 0, doubleQuotedAsJSON: true }).split('\n')

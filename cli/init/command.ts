@@ -1,0 +1,51 @@
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { runAndReportErrors } from '../errors.ts'
+import { TASKS, type Task } from './proposal.ts'
+
+export interface InitFlags {
+  readonly data: readonly string[]
+  readonly label?: string
+  readonly model?: string
+  readonly task?: Task
+  readonly horizon?: number
+  readonly test?: string
+  readonly splitBy?: string
+  readonly nodes?: number
+}
+
+const MAX_COUNT = 1000
+
+export function createInitCommand(): Command {
+  return new Command('init')
+    .description('create a campaign folder from your own data, with manifests and a model')
+    .argument('<folder>', 'folder to create')
+    .requiredOption('--data <path...>', 'one file or directory per node, or one table to split')
+    .option('--label <column>', 'column to predict')
+    .option('--model <file>', 'ONNX model to train (default for tables: a small built-in one)')
+    .addOption(new Option('--task <task>', 'what to learn (default: guessed from the label)').choices(TASKS))
+    .option('--horizon <rows>', 'forecast the label this many rows ahead', parseCount)
+    .option('--test <path>', 'test set: data that no node has')
+    .option('--split-by <column>', 'split the table into one node per value of this column')
+    .addOption(
+      new Option('--nodes <count>', 'split the table into this many nodes')
+        .argParser(parseCount)
+        .conflicts('splitBy'),
+    )
+    .action((folder: string, flags: InitFlags) =>
+      runAndReportErrors(async () => {
+        const [{ init }, { askOnTerminal }] = await Promise.all([
+          import('./init.ts'),
+          import('./question.ts'),
+        ])
+        const ask = process.stdin.isTTY && process.stderr.isTTY ? askOnTerminal : undefined
+        // Ignore EPIPE: `| head` closes the pipe early.
+        process.stdout.on('error', () => {})
+        process.stdout.write(`${(await init(folder, flags, ask)).join('\n')}\n`)
+      }),
+    )
+}
+
+export function parseCount(text: string): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= MAX_COUNT) return Number(text)
+  throw new InvalidArgumentError(`Expected an integer from 1 to ${MAX_COUNT}.`)
+}

@@ -1,0 +1,64 @@
+// `tributary init`: writes a campaign folder for the user's own data.
+import { basename, join, resolve } from 'node:path'
+import { sanitize } from '#insights/sanitize.ts'
+import { readBounded } from '#lib/files/bounded.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import { MANIFESTS_DIR } from '#local/folder/manifests.ts'
+import { formatCommand } from '#local/folder/trainers.ts'
+import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
+import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
+import type { InitFlags } from './command.ts'
+import { proposeTraining } from './model/propose-training.ts'
+import { extendCampaign, type Proposal } from './proposal.ts'
+import { type Ask, withAnswers } from './question.ts'
+import { MODEL_FILE, renderManifests } from './render.ts'
+import { toName } from './sources.ts'
+import { buildTableModel, prepareTables } from './tables/prepare.ts'
+import { verifyFolder } from './verify.ts'
+import { checkEmpty, writeFolder } from './write-folder.ts'
+
+/** Returns the lines to print. Without `ask`, an open question is an error. */
+export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise<string[]> {
+  checkEmpty(folder)
+  const name = toName(basename(resolve(folder)), 'campaign')
+  const supplied = flags.model === undefined ? undefined : await readBounded(flags.model, MAX_MODEL_BYTES)
+  const prepared = await withAnswers(flags, ask, (answered) => prepareTables(name, answered, supplied))
+  const proposal = extendCampaign(
+    prepared.proposal,
+    proposeTraining(prepared.proposal, { isBuiltIn: !supplied }),
+  )
+  const manifests = [...renderManifests(name, proposal)].map(([file, text]) => ({
+    path: join(MANIFESTS_DIR, file),
+    content: SCHEMA_COMMENT + text,
+  }))
+  const model = { path: MODEL_FILE, content: supplied ?? buildTableModel(proposal) }
+  await writeFolder(folder, [...manifests, model, ...prepared.entries], async () => {
+    // Reading the data as a node would takes time and memory that grow with its size.
+    if (!prepared.isPartial) await verifyFolder(folder)
+    writeEditorSchema(folder)
+  })
+  return summarize(folder, proposal, flags).map(sanitize)
+}
+
+function summarize(
+  folder: string,
+  { task, rows, model, notes, warnings }: Proposal,
+  flags: InitFlags,
+): string[] {
+  const [{ column, classes } = {}] = model.fields.outputs ?? []
+  const inputs = (model.fields.inputs ?? []).flatMap(
+    ({ columns, image }) => columns?.map(({ name }) => name) ?? (image ? 'images' : 'audio'),
+  )
+  return [
+    `${folder}: ${task}${column === undefined ? '' : ` of ${column}`}${classes ? ` (${formatList(classes, 10)})` : ''}`,
+    `  nodes   ${formatList(
+      [...rows].map(([node, count]) => `${node} (${count})`),
+      8,
+    )}`,
+    `  inputs  ${formatList(inputs, 12)}`,
+    `  model   ${flags.model ?? 'built in'}`,
+    ...notes.map((text) => `note: ${text}`),
+    ...warnings.map((text) => `warning: ${text}`),
+    `The comments in ${join(folder, MANIFESTS_DIR)} explain each guess. Next: tributary run ${formatCommand([folder])}`,
+  ]
+}

@@ -1,0 +1,144 @@
+// Fits columns and a label to the inputs and outputs of the user's model.
+import { toLooseName } from '#datasets/table/match-columns.ts'
+import { product } from '#lib/sum.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import type { ValueInfo } from '#training/graph/graph.ts'
+import { findBatchAxes } from '#training/onnx/batch-axis.ts'
+import { readModel } from '#training/onnx/read.ts'
+import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
+import { countValues, type Encoding, hasCategories, type Input } from './inputs.ts'
+import type { Profile } from './profile.ts'
+import type { Target } from './target.ts'
+
+/** A model's input or output, without the batch axis. An axis of unknown size is NaN. */
+export interface Port {
+  readonly name: string
+  readonly shape: readonly number[]
+  readonly isInteger: boolean
+}
+
+export interface Signature {
+  readonly inputs: readonly Port[]
+  readonly outputs: readonly Port[]
+  readonly hasLoss: boolean
+}
+
+/** A model's own loss, and the labels that only it needs, are not part of the signature. */
+export function readSignature(bytes: Uint8Array): Signature {
+  const { inputs, outputs, storedLoss } = readModel(withDetachedLoss(bytes))
+  const toPort = ({ name, type, shape }: ValueInfo, batchAxis = 0): Port => ({
+    name,
+    shape: shape.toSpliced(batchAxis, 1).map((size) => (typeof size === 'number' ? size : NaN)),
+    isInteger: type.includes('int'),
+  })
+  const axes = findBatchAxes(inputs)
+  return {
+    hasLoss: storedLoss !== undefined,
+    inputs: inputs.map((input, at) => toPort(input, axes[at])),
+    outputs: outputs.map((output) => toPort({ type: 'float32', shape: ['', ''], ...output })),
+  }
+}
+
+/** Returns the inputs for the first of `choices` that fits. Throws if none does. */
+export function matchInputs(
+  ports: readonly Port[],
+  choices: readonly (readonly Profile[])[],
+  isForecast: boolean,
+): Input[] {
+  const [only, ...others] = ports
+  for (const columns of choices) {
+    const found =
+      only && others.length === 0 ? matchOne(only, columns, isForecast) : matchSeveral(ports, columns)
+    if (found) return found
+  }
+  const [columns = []] = choices
+  const [plain, encoded] = [countValues(columns, 'index'), countValues(columns, 'oneHot')]
+  const names = formatList(
+    columns.map(({ name }) => name),
+    20,
+  )
+  const oneHot = encoded === plain ? '' : `, or ${encoded} with one-hot categories`
+  throw new Error(
+    `--model takes ${ports.map(formatPort).join(' and ')}, but a row has ${plain} values${oneHot} (${names}); export the model with that size, or omit --model`,
+  )
+}
+
+function matchOne(port: Port, columns: readonly Profile[], isForecast: boolean): Input[] | undefined {
+  const numbers = columns.filter((column) => !hasCategories(column))
+  const window = findWindow(port.shape, countValues(numbers, 'index'), isForecast)
+  if (window) return [{ columns: numbers, encoding: port.isInteger ? 'integer' : 'index', window }]
+  const encoding = listEncodings(port).find((each) => countValues(columns, each) === product(port.shape))
+  return encoding && [{ columns, encoding }]
+}
+
+/** Only a forecast's window may be flat, because any multiple of the columns would fit one. */
+function findWindow(shape: readonly number[], width: number, isForecast: boolean): Input['window'] {
+  const rows = product(shape) / width
+  const fits = shape.length === 2 ? shape.includes(width) : isForecast
+  if (!fits || !Number.isInteger(rows) || (rows === 1 && !isForecast)) return undefined
+  return { rows, order: shape.length === 2 && shape[1] !== width ? 'ColumnsFirst' : 'RowsFirst' }
+}
+
+function listEncodings({ isInteger }: Port): Encoding[] {
+  return isInteger ? ['integer'] : ['oneHot', 'index']
+}
+
+/**
+ * An input that is named like a column takes that column. Then integer inputs take the categories, and if those are too
+ * few, the integers with the fewest values. The other inputs take the remaining columns in file order.
+ */
+function matchSeveral(ports: readonly Port[], columns: readonly Profile[]): Input[] | undefined {
+  const left = new Set(columns)
+  const isNamesake = (port: Port, { name }: Profile): boolean =>
+    toLooseName(name.replace(/(\.\d+)+$/, '')) === toLooseName(port.name)
+  const rank = (port: Port): number =>
+    columns.some((column) => isNamesake(port, column)) ? 0 : port.isInteger ? 1 : 2
+  const integers = columns.filter((column) => column.isInteger && column.missing.size === 0)
+  const indices = new Set([
+    ...columns.filter(hasCategories),
+    ...integers.sort((one, other) => one.values.size - other.values.size),
+  ])
+  const inputs = new Map<Port, Input>()
+  for (const port of ports.toSorted((one, other) => rank(one) - rank(other))) {
+    const pools = [columns.filter((column) => isNamesake(port, column)), [...indices], columns]
+    const pool = (pools[rank(port)] ?? []).filter((column) => left.has(column))
+    const taken = takeFitting(port, pool)
+    if (!taken) return undefined
+    for (const column of taken.columns) left.delete(column)
+    const chosen = new Set(taken.columns)
+    inputs.set(port, { ...taken, name: port.name, columns: columns.filter((column) => chosen.has(column)) })
+  }
+  return left.size === 0 ? ports.flatMap((port) => inputs.get(port) ?? []) : undefined
+}
+
+/** Takes the first columns that fill the input. */
+function takeFitting(port: Port, pool: readonly Profile[]): Input | undefined {
+  for (const encoding of listEncodings(port)) {
+    let values = 0
+    const end = pool.findIndex(
+      (column) => (values += countValues([column], encoding)) === product(port.shape),
+    )
+    if (end >= 0) return { columns: pool.slice(0, end + 1), encoding }
+  }
+  return undefined
+}
+
+/** Returns the first output that fits the label. Throws if none does. */
+export function matchOutput(ports: readonly Port[], { task, label, classes }: Target): Port {
+  const fits = (size: number): boolean => {
+    if (Number.isNaN(size) || task === 'anomalies') return true
+    if (classes) return size === classes.length || (size === 1 && classes.length === 2)
+    return task === 'forecast' || size === 1
+  }
+  const found = ports.find(({ shape, isInteger }) => !isInteger && fits(product(shape)))
+  if (found) return found
+  const needs = classes ? `has ${classes.length} classes (${formatList(classes, 10)})` : 'is one number'
+  throw new Error(
+    `--model returns ${ports.map(formatPort).join(' and ')}, but the label ${JSON.stringify(label?.name)} ${needs}; export the model with that size, or omit --model`,
+  )
+}
+
+function formatPort({ name, shape, isInteger }: Port): string {
+  const sizes = ['batch', ...shape.map((size) => (Number.isNaN(size) ? '?' : size))]
+  return `${isInteger ? 'integers ' : ''}${JSON.stringify(name)} [${sizes.join(', ')}]`
+}

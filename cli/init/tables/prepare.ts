@@ -1,0 +1,126 @@
+// Reads the user's tables, and returns the proposal with the data files of its folder.
+import { basename, join, resolve } from 'node:path'
+import { sum } from '#lib/sum.ts'
+import type { InitFlags } from '../command.ts'
+import { buildModel } from '../model/build-model.ts'
+import type { Proposal } from '../proposal.ts'
+import { Question } from '../question.ts'
+import { findSource, nameSources, type Source, toLink } from '../sources.ts'
+import type { Entry } from '../write-folder.ts'
+import { locateTables } from './locate.ts'
+import { readSignature } from './match-model.ts'
+import { proposeForTables, type Tables } from './propose.ts'
+import { readTable } from './read-table.ts'
+import { formatCsv, splitByColumn, splitEvenly } from './split.ts'
+import type { Table } from './table.ts'
+
+export interface Prepared {
+  readonly proposal: Proposal
+  readonly entries: readonly Entry[]
+  /** Whether a part of the data was not read. */
+  readonly isPartial?: boolean
+}
+
+/** For all nodes together. The first cells show order and groups, and the counted ones show the categories. */
+const BUDGET = { kept: 1_000_000, counted: 30_000_000 }
+const MAX_SPLIT_CELLS = 10_000_000
+
+export async function prepareTables(
+  name: string,
+  flags: InitFlags,
+  model: Uint8Array | undefined,
+): Promise<Prepared> {
+  const sources = nameSources(await Promise.all(flags.data.map(findSource)))
+  const test = flags.test === undefined ? undefined : await findSource(flags.test)
+  const isSplit = flags.splitBy !== undefined || (flags.nodes ?? 1) > 1
+  if (sources.size > 1 && (flags.splitBy ?? flags.nodes) !== undefined)
+    throw new Error(`--split-by and --nodes split one table, but --data has ${sources.size} paths`)
+  if (sources.size === 1 && !isSplit && flags.nodes === undefined)
+    throw new Question(
+      'There is one table. Into how many nodes, or by which column, should it be split?',
+      'nodes',
+      '--nodes COUNT, --split-by COLUMN, or one file per node',
+    )
+  const data = await readTables(name, { sources, test, label: flags.label, isSplit })
+  const propose = (tables: Tables): Proposal => proposeForTables(tables, flags, model && readSignature(model))
+  const testLink = test
+    ? [{ path: test.isDirectory ? 'test' : nameTestFile(data, isSplit), target: resolve(test.path) }]
+    : []
+  const isPartial = [...data.nodes.values(), data.test].some((table) => table?.isPartial)
+  if (!isSplit) {
+    const links = [...sources].map(([node, source]) =>
+      toLink(source, join('data', node), data.location.hostPath),
+    )
+    return { proposal: propose(data), entries: [...links, ...testLink], isPartial }
+  }
+  const { proposal, nodes } = split(
+    { ...data, location: { hostPath: `/srv/tributary/${name}/samples.csv` } },
+    flags,
+    propose,
+  )
+  const files = [...nodes].map(([node, table]) => ({
+    path: join('data', node, 'samples.csv'),
+    content: formatCsv(table),
+  }))
+  return { proposal, entries: [...files, ...testLink], isPartial }
+}
+
+function nameTestFile({ location }: Tables, isSplit: boolean): string {
+  return isSplit || location.files ? 'test.csv' : basename(location.hostPath).replace('samples', 'test')
+}
+
+interface Request {
+  readonly sources: ReadonlyMap<string, Source>
+  readonly test?: Source | undefined
+  readonly label?: string | undefined
+  readonly isSplit?: boolean
+}
+
+export async function readTables(name: string, { sources, test, label, isSplit }: Request): Promise<Tables> {
+  const location = await locateTables(name, [...sources.values()])
+  if (test?.isDirectory && (isSplit === true || location.files === undefined))
+    throw new Error(`--test ${test.path}: the nodes have one file each, so the test set must be a file too`)
+  const shared = { kept: BUDGET.kept / sources.size, counted: BUDGET.counted / sources.size }
+  const budget = isSplit ? { kept: MAX_SPLIT_CELLS, counted: MAX_SPLIT_CELLS } : shared
+  const options = { files: location.files, label, budget, expandsArrays: isSplit === true }
+  const nodes = new Map<string, Table>()
+  for (const [node, source] of sources) nodes.set(node, await readTable(source, options))
+  return { location, nodes, test: test && (await readTable(test, { ...options, budget: shared })) }
+}
+
+function split(
+  data: Tables,
+  { splitBy, nodes: count = 1 }: InitFlags,
+  propose: (tables: Tables) => Proposal,
+) {
+  const [whole] = [...data.nodes.values()] as [Table]
+  if (whole.isPartial)
+    throw new Error(
+      `the table has more than ${MAX_SPLIT_CELLS} cells, which is too large to split; pass one file per node`,
+    )
+  if (splitBy !== undefined) {
+    const nodes = splitByColumn(whole, splitBy)
+    return { nodes, proposal: propose({ ...data, nodes }) }
+  }
+  // The groups and times of the whole table decide how it is split.
+  const proposal = propose(data)
+  const nodes = splitEvenly(whole, count, proposal)
+  return {
+    nodes,
+    proposal: { ...proposal, rows: new Map([...nodes].map(([node, { rows }]) => [node, rows])) },
+  }
+}
+
+export function buildTableModel({ task, rows, model }: Proposal): Uint8Array {
+  const [{ columns = [], window } = {}] = model.fields.inputs ?? []
+  const [{ column, classes } = {}] = model.fields.outputs ?? []
+  const widths = columns.map(({ categories, size }) => categories?.length ?? size ?? 1)
+  const label = classes ? -1 : columns.findIndex(({ name }) => name === column)
+  return buildModel({
+    task,
+    inputs: sum(widths),
+    outputs: classes?.length ?? 1,
+    rows: sum(rows.values()),
+    window: window && { rows: window.rows, ...(label >= 0 && { labelInput: sum(widths.slice(0, label)) }) },
+  })
+}

@@ -1,0 +1,162 @@
+// Decides what each column holds, from the cells of all nodes.
+import { normalizeClass } from '#datasets/table/classes.ts'
+import { toLooseName } from '#datasets/table/match-columns.ts'
+import { isMissing } from '#datasets/table/missing.ts'
+import { parseNumber } from '#datasets/table/parse-cell.ts'
+import { parseTimeOfDay, TimeParser, type TimeSettings } from '#datasets/time/parse-time.ts'
+import { sum, sumBy } from '#lib/sum.ts'
+import type { Cells, Table } from './table.ts'
+
+export type Kind =
+  | 'number'
+  | 'category'
+  | 'time'
+  | 'clock'
+  | 'identifier'
+  | 'text'
+  | 'constant'
+  | 'empty'
+  | 'absent'
+
+export interface Profile {
+  readonly name: string
+  readonly kind: Kind
+  /** The first cells of each node. */
+  readonly cells: readonly (readonly string[])[]
+  /** The number of rows with each value, in sorted order. Spellings that nodes read as one value are merged. */
+  readonly values: ReadonlyMap<string, number>
+  /** The number of rows with each cell that stands for a missing value. */
+  readonly missing: ReadonlyMap<string, number>
+  readonly isNumeric: boolean
+  readonly isInteger: boolean
+  /** The number of elements of an array. */
+  readonly size?: number | undefined
+}
+
+/** A value in fewer rows may point to a person. */
+export const RARE_ROWS = 5
+const MAX_CATEGORIES = 100
+const MAX_NAME_LENGTH = 256
+/** A column of numbers may have this many words, such as Offline. */
+const MAX_MARKERS = 8
+/** Nodes read these as missing unless the manifests list them. */
+const MAYBE_VALUE = /^(?:bad|none|nil|#\w+)$/i
+const SENTINEL = /^-9{3,}(?:[.,]0*)?$/
+/** Such as the postal code 01234. */
+const CODE = /^0\d+$/
+const ID_NAME = /(?:^|[\W_])(?:id|uuid|guid)$|^id[\W_]|^(?:index|row[\W_]?(?:number|names?)?|unnamed: \d+)$/i
+const CAMEL_ID_NAME = /[a-z]I[Dd]$/
+const TIME_NAME = /time|date|^(?:ts|t|epoch|step)$/i
+
+export const hasIdName = (name: string): boolean => ID_NAME.test(name) || CAMEL_ID_NAME.test(name)
+export const toNumber = (text: string): number => parseNumber(text)?.value ?? NaN
+
+/** The test set adds its values, because it is read with the same categories. */
+export function profileColumns(nodes: readonly Table[], test?: Table): Profile[] {
+  const tables = test ? [...nodes, test] : nodes
+  const indexes = tables.map(
+    ({ columns }) => new Map([...columns].map(([name, cells]) => [toLooseName(name), cells])),
+  )
+  const all = nodes.flatMap(({ columns }) => [...columns.keys()])
+  const respelled = new Set(indexes[0]?.keys())
+  const names = new Set(
+    all.filter((name) => nodes[0]?.columns.has(name) === true || !respelled.has(toLooseName(name))),
+  )
+  return [...names].map((name) => {
+    const found = tables.map(({ columns }, at) => columns.get(name) ?? indexes[at]?.get(toLooseName(name)))
+    const present = found.filter((cells) => cells !== undefined)
+    const cells = found.slice(0, nodes.length).map((column) => column?.first ?? [])
+    const column = { name, cells, size: present[0]?.size, ...sortValues(present) }
+    return { ...column, kind: present.length < tables.length ? 'absent' : findKind(column) }
+  })
+}
+
+function sortValues(
+  columns: readonly Cells[],
+): Pick<Profile, 'values' | 'missing' | 'isNumeric' | 'isInteger'> {
+  const counts = new Map<string, number>()
+  for (const column of columns)
+    for (const [text, count] of column.counts) counts.set(text, (counts.get(text) ?? 0) + count)
+  const numbers = new Map([...counts.keys()].map((text) => [text, toNumber(text)]))
+  const isWord = (text: string): boolean => Number.isNaN(numbers.get(text))
+  const words = [...counts.keys()].filter((text) => isWord(text) && !isMissing(text))
+  const distinct = [...counts.keys()].filter((text) => !isWord(text)).length
+  const isNumeric =
+    distinct > 2 * MAX_MARKERS ? words.length <= MAX_MARKERS : distinct > 0 && words.length === 0
+  const lacksValue = (text: string): boolean =>
+    isNumeric ? isWord(text) || SENTINEL.test(text) : isMissing(text) && !MAYBE_VALUE.test(text)
+  const present = [...counts].filter(([text]) => !lacksValue(text)).sort(([, one], [, other]) => other - one)
+  const spellings = Map.groupBy(present, ([text]) => (isNumeric ? numbers.get(text) : normalizeClass(text)))
+  const values = [...spellings.values()]
+    .map((same) => [same[0]?.[0] ?? '', sumBy(same, ([, count]) => count)] as const)
+    .sort(([one], [other]) =>
+      isNumeric ? (numbers.get(one) ?? 0) - (numbers.get(other) ?? 0) : one < other ? -1 : 1,
+    )
+  return {
+    values: new Map(values),
+    missing: new Map([...counts].filter(([text]) => lacksValue(text))),
+    isNumeric,
+    isInteger: isNumeric && values.every(([text]) => Number.isInteger(numbers.get(text))),
+  }
+}
+
+function findKind(column: Omit<Profile, 'kind'>): Kind {
+  const { name, values, isNumeric, size } = column
+  if (values.size === 0) return 'empty'
+  if (size !== undefined) return isNumeric ? 'number' : 'text'
+  if (values.size === 1 && (isNumeric || column.missing.size === 0)) return 'constant'
+  if ((!isNumeric || TIME_NAME.test(name)) && listTimeFormats(column).length > 0) return 'time'
+  return isNumeric ? findNumberKind(column) : findTextKind(column)
+}
+
+function findNumberKind(column: Omit<Profile, 'kind'>): Kind {
+  const { name, values, isInteger } = column
+  if (isInteger && hasIdName(name)) return findTextKind(column)
+  if (countsRows(column)) return 'identifier'
+  const isCode = values.size > 2 && [...values.keys()].some((text) => CODE.test(text) && text.length > 2)
+  return isInteger && isCode ? findTextKind(column) : 'number'
+}
+
+function findTextKind({ name, values, cells }: Omit<Profile, 'kind'>): Kind {
+  const texts = [...values.keys()]
+  if (texts.every((text) => /[:.]/.test(text) && parseTimeOfDay(text) !== undefined)) return 'clock'
+  const rows = sum(values.values())
+  const rareRows = sumBy(values.values(), (count) => (count < RARE_ROWS ? count : 0))
+  const isScattered = values.size > rows / 2 || (values.size > 10 && rareRows > rows / 5)
+  const isListable = texts.length <= MAX_CATEGORIES && texts.every(({ length }) => length <= MAX_NAME_LENGTH)
+  const groups = Math.min(...cells.map((first) => new Set(first).size))
+  if (hasIdName(name) && (groups >= 10 || isScattered || !isListable)) return 'identifier'
+  if (isListable && !isScattered) return 'category'
+  return 'text'
+}
+
+/** Whether the numbers rise by 1 from row to row, or steadily under a name such as `time`. */
+function countsRows({ name, cells, isInteger }: Omit<Profile, 'kind'>): boolean {
+  const isTime = TIME_NAME.test(name)
+  if (!isInteger && !isTime) return false
+  const steps = cells.flatMap((first) => listSteps(first.slice(0, 1000).map(toNumber)))
+  const expected = isTime ? (steps[0] ?? 0) : 1
+  const regular = steps.filter((step) => Math.abs(step - expected) < expected / 100)
+  return regular.length > steps.length * 0.95
+}
+
+export function listSteps(values: readonly number[]): number[] {
+  return values.slice(1).map((value, at) => value - (values[at] ?? NaN))
+}
+
+/** Returns the formats that read the most values, if that is nearly all. Two formats remain for 03/04/2026. */
+export function listTimeFormats({
+  name,
+  values,
+}: Pick<Profile, 'name' | 'values'>): TimeSettings['format'][] {
+  const texts = [...values.keys()]
+  const read = (['Auto', 'DayFirst', 'MonthFirst'] as const).map((format) => {
+    const parser = new TimeParser({ column: name, format, timeZone: 'UTC' })
+    return { format, count: texts.filter((text) => parser.read(text) !== undefined).length }
+  })
+  const most = Math.max(...read.map(({ count }) => count))
+  const best = read
+    .filter(({ count }) => count === most && count > texts.length * 0.9)
+    .map(({ format }) => format)
+  return best.includes('Auto') ? ['Auto'] : best
+}

@@ -1,0 +1,259 @@
+// Proposes manifests for tables. It does no I/O.
+import { isMissing } from '#datasets/table/missing.ts'
+import { product, sum, sumBy } from '#lib/sum.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import {
+  type Commented,
+  type DatasetFields,
+  extendCampaign,
+  type ModelFields,
+  type Proposal,
+} from '../proposal.ts'
+import { countValues, describeColumn, explainColumn, hasCategories, type Input } from './inputs.ts'
+import { findLeaks } from './leaks.ts'
+import type { Location } from './locate.ts'
+import { matchInputs, matchOutput, type Signature } from './match-model.ts'
+import { chooseWindow, findOrder, type Order } from './order.ts'
+import { type Kind, type Profile, profileColumns, RARE_ROWS } from './profile.ts'
+import type { Table } from './table.ts'
+import { chooseTarget, proposeScoring, type Target, type TargetFlags } from './target.ts'
+
+export interface Tables {
+  readonly nodes: ReadonlyMap<string, Table>
+  readonly test?: Table | undefined
+  readonly location: Location
+}
+
+const MAX_WINDOW_VALUES = 32_768
+const MAX_NAMES = 10
+const OWN_LOSS = { type: 'Model', reason: 'The model computes its own loss.' } as const
+const BINARY_LOSS = {
+  type: 'BinaryCrossEntropy',
+  reason: 'The model returns one score, for the second class.',
+} as const
+const REASONS: Readonly<Record<Kind, string>> = {
+  number: 'the model has no input for it',
+  category: 'the model takes only numbers',
+  time: 'a date',
+  clock: 'a time of day',
+  identifier: 'an identifier',
+  text: 'free text, an identifier, or too many different values',
+  constant: 'always the same',
+  empty: 'always empty',
+  absent: 'not in all of the data',
+}
+
+const formatNames = (columns: readonly Profile[]): string =>
+  formatList(
+    columns.map(({ name }) => JSON.stringify(name)),
+    MAX_NAMES,
+  )
+
+/** Throws a Question if a flag is needed. `model` is the signature of the user's model. */
+export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signature): Proposal {
+  const tables = [...data.nodes.values(), ...(data.test ? [data.test] : [])]
+  const all = profileColumns([...data.nodes.values()], data.test)
+  const scores = product(model?.outputs[0]?.shape ?? [NaN])
+  const target = chooseTarget(all, flags, Number.isNaN(scores) ? undefined : scores)
+  const others = all.filter((column) => column !== target.label && column.kind !== 'absent')
+  const { inputs, order } = chooseInputs(all, others, target, model)
+  const used = inputs.flatMap(({ columns }) => columns)
+  const isSeries = target.task === 'forecast' || inputs.some(({ window }) => window)
+  const label = target.task === 'anomalies' ? undefined : target.label
+  const missing = declareMissing(used, label)
+  const leaks = label && !isSeries ? findLeaks(used, label, target.classes !== undefined) : []
+  const dropped = listDropped(all, [...used, ...(label ? [label] : [])], order, target)
+  const proposal = {
+    task: target.task,
+    rows: new Map([...data.nodes].map(([name, { rows }]) => [name, rows])),
+    dataset: {
+      fields: { ...data.location, ...order.fields, ...missing.fields },
+      comments: { ...order.comments, ...missing.comments },
+    },
+    model: describeModel(inputs, target, { tables, dropped, leaks }),
+    campaign: proposeScoring(target, order, isSeries),
+    notes: [...dropped, ...noteMissingLabels(label), ...noteListed(used, target)],
+    warnings: [
+      ...warnOfPartialReads(data),
+      ...order.warnings,
+      ...leaks.map(
+        (column) =>
+          `column ${formatNames([column])} alone predicts the label almost perfectly; remove it from the inputs unless it is known before the label is`,
+      ),
+      ...warnOfRareValues(used, target),
+    ],
+  }
+  return model ? fitOutput(proposal, model, target) : proposal
+}
+
+function chooseInputs(
+  all: readonly Profile[],
+  others: readonly Profile[],
+  target: Target,
+  model: Signature | undefined,
+): { inputs: Input[]; order: Order } {
+  const isForecast = target.task === 'forecast'
+  const attempt = (isSeries: boolean): { inputs: Input[]; order: Order } => {
+    const order = findOrder(others, isSeries)
+    const choices = listChoices(all, target, order)
+    if (model) return { order, inputs: matchInputs(model.inputs, choices, isForecast) }
+    const [columns = []] = choices
+    if (columns.length === 0)
+      throw new Error(
+        `no column can be an input: ${listDropped(others, [], order, target).join('; ') || 'the label is the only one'}`,
+      )
+    const window = isForecast && { window: { rows: 0, order: 'RowsFirst' as const } }
+    return { order, inputs: [{ columns, encoding: 'oneHot', ...window }] }
+  }
+  const first = attempt(isForecast || model?.inputs.some(({ shape }) => shape.length === 2) === true)
+  const { inputs, order } =
+    isForecast || first.inputs.some(({ window }) => window) || !model ? first : attempt(false)
+  return { order, inputs: inputs.map((input) => withWindow(input, order)) }
+}
+
+/** A window of 0 rows is free to choose. */
+function withWindow(input: Input, order: Order): Input {
+  const { window, columns } = input
+  if (!window) return input
+  const chosen = chooseWindow(order, Math.floor(MAX_WINDOW_VALUES / countValues(columns, 'index')))
+  return { ...input, window: { ...window, ...chosen, ...(window.rows > 0 && { rows: window.rows }) } }
+}
+
+/** Lists the sets of columns that a model may take, the most sensible first. */
+function listChoices(all: readonly Profile[], { task, label }: Target, { fields }: Order): Profile[][] {
+  const isForecast = task === 'forecast'
+  const groups = new Set(fields.groupBy)
+  const select = (accept: (column: Profile) => boolean): Profile[] =>
+    all.filter((column) =>
+      column === label
+        ? isForecast && column.isNumeric
+        : accept(column) && !(isForecast && hasCategories(column)),
+    )
+  const isUseful = ({ kind, name }: Profile): boolean =>
+    (kind === 'number' || kind === 'category') && !groups.has(name)
+  return [
+    select(isUseful),
+    select((column) => isUseful(column) || (column.kind === 'constant' && column.isNumeric)),
+    select((column) => isUseful(column) && !hasCategories(column)),
+    select(({ kind, isNumeric }) => kind !== 'absent' && (isNumeric || kind === 'category')),
+    select(() => false),
+  ].filter((columns, at) => at === 0 || columns.length > 0)
+}
+
+function listDropped(
+  all: readonly Profile[],
+  used: readonly Profile[],
+  { fields }: Order,
+  { label }: Target,
+): string[] {
+  const kept = new Set([
+    ...used.map(({ name }) => name),
+    fields.time?.column,
+    fields.time?.timeOfDayColumn,
+    ...(fields.groupBy ?? []),
+  ])
+  const dropped = all.filter(({ name }) => !kept.has(name))
+  const byReason = Map.groupBy(dropped, (column) =>
+    column === label ? 'anomalies need no label' : REASONS[column.kind],
+  )
+  return [...byReason].map(([reason, columns]) => `left out ${formatNames(columns)}: ${reason}`)
+}
+
+/** Nodes skip only a few rows without a label, unless the data set declares their cells as missing. */
+function declareMissing(used: readonly Profile[], label: Profile | undefined): Commented<DatasetFields> {
+  const unusual = used.flatMap(({ missing }) => [...missing.keys()].filter((text) => !isMissing(text)))
+  const missing = [...new Set([...unusual, ...(label?.missing.keys() ?? [])])]
+  if (missing.length === 0) return { fields: {}, comments: {} }
+  return {
+    fields: { missing },
+    comments: { missing: 'These cells stand for a missing value. Rows without a label are skipped.' },
+  }
+}
+
+function describeModel(
+  inputs: readonly Input[],
+  target: Target,
+  found: { tables: readonly Table[]; dropped: readonly string[]; leaks: readonly Profile[] },
+): Commented<ModelFields> {
+  const { tables, dropped, leaks } = found
+  const [rows, isPartial] = [sumBy(tables, (table) => table.rows), tables.some((table) => table.isPartial)]
+  const comments: Record<string, string> = {
+    inputs: [
+      'Standard scales a number by its mean and deviation over all nodes.',
+      ...dropped.map((text) => `L${text.slice(1)}.`),
+    ].join('\n'),
+    outputs: target.reason,
+  }
+  for (const [at, { columns, window }] of inputs.entries()) {
+    if (window)
+      comments[`inputs.${at}.window`] =
+        `A sample is the last ${window.rows} rows${window.maximumGapSeconds ? ', unless one is missing' : ''}.`
+    for (const [place, column] of columns.entries()) {
+      const text = leaks.includes(column)
+        ? 'This column alone predicts the label. Is it known in time?'
+        : explainColumn(column, rows)
+      if (text !== undefined) comments[`inputs.${at}.columns.${place}`] = text
+    }
+  }
+  const described = inputs.map(({ encoding, columns, name, window }) => ({
+    name,
+    columns: columns.map((column) => describeColumn(column, encoding, isPartial)),
+    window,
+  }))
+  return { fields: { inputs: described, outputs: [target.output] }, comments }
+}
+
+function fitOutput(proposal: Proposal, { outputs, hasLoss }: Signature, target: Target): Proposal {
+  const port = matchOutput(outputs, target)
+  const size = product(port.shape)
+  const steps = target.task === 'forecast' && !target.classes && size > 1 && { steps: size }
+  const model = {
+    ...proposal.model,
+    fields: { ...proposal.model.fields, outputs: [{ ...target.output, ...steps }] },
+  }
+  const isBinary = target.classes !== undefined && size === 1
+  const loss = hasLoss ? OWN_LOSS : isBinary && BINARY_LOSS
+  const training = {
+    ...(loss && { loss: { type: loss.type } }),
+    ...(outputs.length > 1 && { output: port.name }),
+  }
+  const comments = {
+    ...(loss && { 'training.loss': loss.reason }),
+    ...(outputs.length > 1 && { 'training.output': 'This is the first output that fits the label.' }),
+  }
+  return extendCampaign({ ...proposal, model }, { fields: { training }, comments })
+}
+
+function warnOfPartialReads({ nodes, test }: Tables): string[] {
+  const all = [...nodes, ['the test set', test] as const]
+  const partial = all.flatMap(([name, table]) => (table?.isPartial ? `${table.rows} of ${name}` : []))
+  if (partial.length === 0) return []
+  return [
+    `only the first rows were read (${formatList(partial, MAX_NAMES)}), so a category or class may be missing; tributary check reads the rest`,
+  ]
+}
+
+function noteMissingLabels(label: Profile | undefined): string[] {
+  const rows = sum(label?.missing.values() ?? [])
+  return rows > 0 ? [`rows without a label are skipped: ${rows}`] : []
+}
+
+function listNamedValues(used: readonly Profile[], { label, classes }: Target): Profile[] {
+  return [...used.filter(hasCategories), ...(label && classes ? [label] : [])]
+}
+
+function noteListed(used: readonly Profile[], target: Target): string[] {
+  const listed = listNamedValues(used, target)
+  return listed.length > 0
+    ? [`the manifests list the values of ${formatNames(listed)}, which every node and the cluster will see`]
+    : []
+}
+
+/** A node rejects a value that the manifests lack, so rare values cannot be omitted. */
+function warnOfRareValues(used: readonly Profile[], target: Target): string[] {
+  const rare = listNamedValues(used, target).filter(({ values }) => Math.min(...values.values()) < RARE_ROWS)
+  if (rare.length === 0) return []
+  return [
+    `some listed values of ${formatNames(rare)} occur in fewer than ${RARE_ROWS} rows and may point to a person; merge them in the data, or remove the column, before you share the manifests`,
+  ]
+}

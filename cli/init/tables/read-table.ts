@@ -1,0 +1,231 @@
+// Reads the cells of a file or directory with the nodes' own readers, within a budget of cells.
+import { join } from 'node:path'
+import { listFiles } from '#datasets/files/list-files.ts'
+import { readRows } from '#datasets/formats/read.ts'
+import { MismatchError, NoRowsError } from '#datasets/table/errors.ts'
+import { KeyColumn } from '#datasets/table/key-column.ts'
+import { isMissing } from '#datasets/table/missing.ts'
+import { isNumber } from '#datasets/table/parse-cell.ts'
+import type { TableSettings } from '#datasets/table/settings.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import type { Source } from '../sources.ts'
+import { type Cells, countValue, type Table } from './table.ts'
+
+export interface ReadOptions {
+  /** The glob of a directory's files. */
+  readonly files: string | undefined
+  /** Tells the header from a title above it. */
+  readonly label: string | undefined
+  /** Makes each element of an array a column, as a CSV file needs. */
+  readonly expandsArrays: boolean
+  /** How many cells to keep, and how many to count. */
+  readonly budget: { readonly kept: number; readonly counted: number }
+}
+
+const LIMITS = { maximumBytes: 4 * 1024 ** 3, maximumRows: 50_000_000 }
+const NO_COLUMNS = { featureColumns: [], labelColumns: [] }
+const MAX_COLUMNS = 4096
+/** The elements of a shorter list are columns of their own, each with its own scale. */
+const MAX_ELEMENTS = 256
+const MAX_UNIT_LINES = 3
+const ELEMENT = /(?:\.\d+)+$/
+
+/** Stops a reader. */
+class Enough extends Error {}
+
+/** Receives the text of a column's cells. A reader may put a row twice, so a cell is counted when the next row comes. */
+class Tap extends KeyColumn {
+  override readonly nonScalar = ''
+  cells: Cells = { first: [], counts: new Map() }
+  #last = { row: -1, text: '' }
+  readonly #limits: {
+    readonly kept: number
+    readonly counted: number
+    readonly full: Set<Tap>
+    readonly all: number
+  }
+
+  constructor(name: string, limits: { kept: number; counted: number; full: Set<Tap>; all: number }) {
+    super(
+      name,
+      () => 0,
+      () => ({ what: 'is not a single value', remedies: [] }),
+    )
+    this.#limits = limits
+  }
+
+  /** A reader may start again with other settings. */
+  reset(): void {
+    this.cells = { first: [], counts: new Map() }
+    this.#last = { row: -1, text: '' }
+  }
+
+  override put(row: number, cell: string): boolean {
+    const { counted, full, all } = this.#limits
+    if (row > this.#last.row) this.flush(counted)
+    this.#last = { row, text: cell.trim() }
+    if (row >= counted && full.add(this).size === all) throw new Enough()
+    return true
+  }
+
+  flush(rows: number): void {
+    const { row, text } = this.#last
+    if (row < 0 || row >= rows) return
+    if (row < this.#limits.kept) this.cells.first.push(text)
+    countValue(this.cells.counts, text)
+  }
+
+  override values(): Float64Array {
+    return new Float64Array()
+  }
+}
+
+/** A directory's table has the columns that all its files have, and those of its key=value directories. */
+export async function readTable({ path, isDirectory }: Source, options: ReadOptions): Promise<Table> {
+  const listed = isDirectory ? await withPath(path, listFiles(join(path, options.files ?? '*'))) : undefined
+  let whole: Table | undefined
+  let { kept, counted } = options.budget
+  for (const file of listed?.files ?? [{ path, values: new Map<string, string>() }]) {
+    if (whole && counted <= 0) return { ...whole, isPartial: true }
+    const table = await withPath(file.path, readFile(file.path, { ...options, budget: { kept, counted } }))
+    if (table.rows === 0) continue
+    kept -= table.rows * table.columns.size
+    counted -= table.rows * table.columns.size
+    whole = append(whole, withConstants(table, file.values))
+  }
+  if (!whole) throw new Error(`${path}: it has no rows`)
+  return whole
+}
+
+async function withPath<Result>(path: string, work: Promise<Result>): Promise<Result> {
+  return await work.catch((error: unknown) => {
+    throw new Error(`${path}: ${getErrorMessage(error)}`, { cause: error })
+  })
+}
+
+async function readFile(path: string, { label, budget, expandsArrays }: ReadOptions): Promise<Table> {
+  const named = await listColumns(path, label, expandsArrays)
+  if (named.length > MAX_COLUMNS)
+    throw new Error(
+      `it has ${named.length} columns, and a model can name ${MAX_COLUMNS}; store them as an array`,
+    )
+  const toRows = (cells: number): number => Math.max(0, Math.ceil(cells / named.length))
+  const limits = {
+    kept: toRows(budget.kept),
+    counted: toRows(budget.counted),
+    full: new Set<Tap>(),
+    all: named.length,
+  }
+  const taps = named.map(({ element }) => new Tap(element, limits))
+  const reset = (): void => {
+    for (const tap of taps) tap.reset()
+  }
+  const settings = { ...NO_COLUMNS, extraKeys: taps, onColumns: reset, onHeader: reset }
+  const read = await readRows(path, settings, LIMITS).catch((error: unknown) => {
+    if (error instanceof NoRowsError) return { rows: 0, detected: [] }
+    if (!(error instanceof Enough)) throw error
+    return undefined
+  })
+  const rows = Math.min(read?.rows ?? Infinity, limits.counted)
+  for (const tap of taps) tap.flush(rows)
+  const columns = new Map(named.map(({ name, size }, at) => [name, { ...(taps[at] as Tap).cells, size }]))
+  const delimiter = read?.detected?.[0]?.delimiter
+  return { rows: rows - dropHeaderLines(columns), columns, isPartial: rows !== read?.rows, delimiter }
+}
+
+interface Named {
+  readonly name: string
+  /** The column to read, which is the first element of an array. */
+  readonly element: string
+  readonly size?: number
+}
+
+const toNamed = (element: string): Named => ({ name: element.trim(), element })
+
+async function listColumns(
+  path: string,
+  label: string | undefined,
+  expandsArrays: boolean,
+): Promise<Named[]> {
+  let found: Named[] = []
+  const stop = (named: Named[]): never => {
+    found = named.filter(({ name }) => name !== '')
+    throw new Enough()
+  }
+  const settings: TableSettings = {
+    ...NO_COLUMNS,
+    labelColumns: label === undefined ? [] : [label],
+    onHeader: (names) => stop(names.map(toNamed)),
+    onColumns: (names) => stop(expandsArrays ? names.map(toNamed) : groupArrays(names)),
+  }
+  try {
+    await readRows(path, settings, LIMITS)
+  } catch (error) {
+    if (error instanceof MismatchError && label !== undefined)
+      return await listColumns(path, undefined, expandsArrays)
+    if (error instanceof MismatchError)
+      throw new Error('it has no header; add a first line that names the columns', { cause: error })
+    if (!(error instanceof Enough)) throw error
+  }
+  return found
+}
+
+function groupArrays(names: readonly string[]): Named[] {
+  return [...Map.groupBy(names, (name) => name.replace(ELEMENT, ''))].flatMap(([stem, elements]) => {
+    const [element = ''] = elements
+    const isGrid = element.slice(stem.length).split('.').length > 2
+    if (isGrid || elements.length > MAX_ELEMENTS) return [{ name: stem, element, size: elements.length }]
+    return elements.map(toNamed)
+  })
+}
+
+/**
+ * Drops repeated headers and lines of units, and returns their number. The reader finds them only if it knows which
+ * columns hold numbers.
+ */
+function dropHeaderLines(columns: ReadonlyMap<string, Cells>): number {
+  const all = [...columns.values()]
+  const numeric = all.filter(({ first }) => isNumber(first[MAX_UNIT_LINES] ?? ''))
+  const isUnits = (row: number): boolean =>
+    row < MAX_UNIT_LINES &&
+    !all.some(({ first }) => isNumber(first[row] ?? '')) &&
+    numeric.some(({ first }) => !isMissing(first[row] ?? ''))
+  const names = [...columns.keys()]
+  const isHeader = (row: number): boolean => all.every(({ first }, at) => first[row] === names[at])
+  const dropped = new Set([...(all[0]?.first.keys() ?? [])].filter((row) => isUnits(row) || isHeader(row)))
+  const hasHeaders = [...columns].every(([name, { counts }]) => counts.has(name))
+  for (const [name, { first, counts }] of columns) {
+    let kept = 0
+    for (const [row, text] of first.entries()) {
+      if (dropped.has(row)) countValue(counts, text, -1)
+      else first[kept++] = text
+    }
+    first.length = kept
+    for (const [text, count] of counts) if (count <= 0 || (hasHeaders && text === name)) counts.delete(text)
+  }
+  return dropped.size
+}
+
+function withConstants(table: Table, values: ReadonlyMap<string, string>): Table {
+  const kept = [...table.columns.values()][0]?.first.length ?? 0
+  const toCells = (text: string): Cells => ({
+    first: Array<string>(kept).fill(text),
+    counts: new Map([[text, table.rows]]),
+  })
+  return {
+    ...table,
+    columns: new Map([...table.columns, ...[...values].map(([key, text]) => [key, toCells(text)] as const)]),
+  }
+}
+
+/** Reuses the cells of `whole`. */
+function append(whole: Table | undefined, part: Table): Table {
+  if (!whole) return part
+  const shared = [...whole.columns].filter(([name]) => part.columns.has(name))
+  for (const [name, { first, counts }] of shared) {
+    const added = part.columns.get(name) as Cells
+    for (const text of added.first) first.push(text)
+    for (const [text, count] of added.counts) countValue(counts, text, count)
+  }
+  return { ...part, rows: whole.rows + part.rows, columns: new Map(shared) }
+}

@@ -1,0 +1,44 @@
+// The cells of a node's table as text. Memory is bounded: a column keeps its first cells, and counts the values of all.
+
+export interface Cells {
+  readonly first: string[]
+  /** How often each value occurs. Values are missing from it if the column has more than MAX_VALUES. */
+  readonly counts: Map<string, number>
+  /** Set for a large array, of which only one element is read. */
+  readonly size?: number | undefined
+}
+
+export interface Table {
+  /** The number of rows that were read. */
+  readonly rows: number
+  readonly columns: ReadonlyMap<string, Cells>
+  /** Whether reading stopped before the end. */
+  readonly isPartial?: boolean
+  /** The delimiter of a CSV file, which decides how 1.234 is read. */
+  readonly delimiter?: string | undefined
+}
+
+/** More than a manifest can list as categories or classes. */
+const MAX_VALUES = 1100
+
+export function countValue(counts: Map<string, number>, text: string, count = 1): void {
+  const known = counts.get(text)
+  // A full column of numbers still has room for the words that mark missing values.
+  const limit =
+    known !== undefined || counts.size < MAX_VALUES || /^[-+]?\d/.test(text) ? MAX_VALUES : 2 * MAX_VALUES
+  if (known !== undefined || counts.size < limit) counts.set(text, (known ?? 0) + count)
+}
+
+export function toCells(first: string[]): Cells {
+  const counts = new Map<string, number>()
+  for (const text of first) countValue(counts, text)
+  return { first, counts }
+}
+
+/** Requires a table that has kept all its cells. */
+export function selectRows(table: Table, rows: readonly number[]): Table {
+  const columns = [...table.columns].map(
+    ([name, { first }]) => [name, toCells(rows.map((row) => first[row] ?? ''))] as const,
+  )
+  return { ...table, rows: rows.length, columns: new Map(columns) }
+}

@@ -1,0 +1,179 @@
+// Decides what the model learns: the task, the label and its classes, and how the campaign scores them.
+import { matchColumns } from '#datasets/table/match-columns.ts'
+import { sum } from '#lib/sum.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import { suggestNames } from '#lib/text/close-matches.ts'
+import type { CampaignFields, Commented, ModelFields, Task } from '../proposal.ts'
+import { Question } from '../question.ts'
+import type { Order } from './order.ts'
+import { type Profile, RARE_ROWS, toNumber } from './profile.ts'
+
+export interface TargetFlags {
+  readonly label?: string | undefined
+  readonly task?: Task | undefined
+  readonly horizon?: number | undefined
+}
+
+export interface Target {
+  readonly task: Task
+  /** For anomalies, it is only kept out of the inputs. */
+  readonly label?: Profile | undefined
+  readonly classes?: readonly string[]
+  readonly output: NonNullable<ModelFields['outputs']>[number]
+  readonly reason: string
+}
+
+const MAX_CLASSES = 1024
+/** An integer label with more values is a quantity. */
+const MAX_NUMBERED_CLASSES = 20
+/** Classes are weighted if the largest has this many times the rows of the smallest. */
+const IMBALANCE = 10
+const CLASS_NAME = /class|label|categor|type/i
+const STANDARD = { type: 'Standard' } as const
+
+export function findColumn<Column extends { readonly name: string }>(
+  flag: string,
+  name: string,
+  columns: readonly Column[],
+): Column {
+  const names = columns.map((column) => column.name)
+  const found = columns[matchColumns([name], names).positions.get(name) ?? -1]
+  if (found) return found
+  const hint = suggestNames(name, names) || `; the columns are ${formatList(names, 20)}`
+  throw new Error(`${flag} ${name}: the data has no such column${hint}`)
+}
+
+/** @param scores how many values the user's model returns per sample */
+export function chooseTarget(columns: readonly Profile[], flags: TargetFlags, scores?: number): Target {
+  const { horizon, task = horizon === undefined ? undefined : 'forecast' } = flags
+  if (horizon !== undefined && task !== 'forecast')
+    throw new Error(`--horizon needs --task forecast, not ${task}`)
+  const label = flags.label === undefined ? undefined : findColumn('--label', flags.label, columns)
+  if (task === 'anomalies')
+    return {
+      task,
+      label,
+      output: { reconstruct: true },
+      reason: 'A row that the model cannot reproduce is an anomaly.',
+    }
+  if (!label) {
+    const names = formatList(
+      columns.map(({ name }) => name),
+      20,
+    )
+    throw new Question(
+      `Which column should the model predict (${names})?`,
+      'label',
+      '--label COLUMN, or --task anomalies',
+    )
+  }
+  checkLabel(label)
+  if (task === 'forecast') return toForecast(label, horizon ?? 1)
+  return (task ?? guessTask(label, scores)) === 'classification' ? toClasses(label) : toNumbers(label)
+}
+
+function checkLabel({ name, kind, values, size }: Profile): void {
+  if (kind === 'absent')
+    throw new Error(
+      `--label ${name}: some of the data lacks this column; every node and the test set need it`,
+    )
+  if (size !== undefined)
+    throw new Error(
+      `--label ${name}: it is an array of ${size} values, and init needs one value per row; docs/guides/recipes.md has manifests for arrays`,
+    )
+  if (values.size < 2)
+    throw new Error(
+      `--label ${name}: the column has ${values.size === 0 ? 'no' : 'only one'} value, so there is nothing to learn`,
+    )
+}
+
+function guessTask({ name, values, isNumeric, isInteger }: Profile, scores: number | undefined): Task {
+  if (!isNumeric || values.size === 2) return 'classification'
+  if (scores !== undefined) return scores > 1 ? 'classification' : 'regression'
+  if (isInteger && CLASS_NAME.test(name)) return 'classification'
+  if (!isInteger || values.size > MAX_NUMBERED_CLASSES) return 'regression'
+  const numbers = [...values.keys()].map(toNumber)
+  const isNumbering = [0, 1].some((start) => numbers.every((value, at) => value === start + at))
+  if (isNumbering && Math.min(...values.values()) >= RARE_ROWS) return 'classification'
+  throw new Question(
+    `Column ${JSON.stringify(name)} has ${values.size} integers from ${numbers[0]} to ${numbers.at(-1)}. Is this classification or regression?`,
+    'task',
+    '--task classification or --task regression',
+  )
+}
+
+function toClasses(label: Profile): Target {
+  const { name, values, isNumeric } = label
+  if (values.size > Math.min(MAX_CLASSES, Math.max(2, sum(values.values()) / 2))) {
+    const remedy = isNumeric
+      ? 'pass --task regression'
+      : 'name another column, or store numbers without units'
+    throw new Error(`--label ${name}: the column has too many different values to be classes; ${remedy}`)
+  }
+  const classes = [...values.keys()]
+  const reason = `The label has ${classes.length} values, which are taken as classes. The model scores them in this order.`
+  return { task: 'classification', label, classes, output: { column: name, classes }, reason }
+}
+
+function toNumbers(label: Profile): Target {
+  if (!label.isNumeric)
+    throw new Error(`--label ${label.name}: the column does not hold numbers; pass --task classification`)
+  const reason = 'The label is a number. The model learns it scaled, and predicts it in its own unit.'
+  return { task: 'regression', label, output: { column: label.name, scale: STANDARD }, reason }
+}
+
+function toForecast(label: Profile, ahead: number): Target {
+  const target = label.isNumeric ? toNumbers(label) : toClasses(label)
+  const reason = `The label is taken ${ahead} ${ahead === 1 ? 'row' : 'rows'} after the window (--horizon).`
+  return { ...target, task: 'forecast', output: { ...target.output, ahead }, reason }
+}
+
+/** Chooses the loss, the class weights, the split and the metrics. */
+export function proposeScoring(
+  { label, classes }: Target,
+  order: Order,
+  isSeries: boolean,
+): Commented<CampaignFields> {
+  const [split, reason] = chooseSplit(order, isSeries, classes !== undefined)
+  if (!label || !classes)
+    return {
+      fields: { training: { loss: { type: 'MeanSquaredError' } }, evaluation: { split } },
+      comments: { 'training.loss': 'The model predicts numbers.', 'evaluation.split': reason },
+    }
+  const ratio = Math.max(...label.values.values()) / Math.min(...label.values.values())
+  const isImbalanced = ratio >= IMBALANCE && classes.length === 2
+  const ranking = classes.length === 2 ? (['auc'] as const) : []
+  return {
+    fields: {
+      training: {
+        loss: { type: 'SoftmaxCrossEntropy' },
+        ...(isImbalanced && { classWeights: 'SquareRoot' }),
+      },
+      evaluation: { split, metrics: ['accuracy', 'balancedAccuracy', 'macroF1', ...ranking] },
+    },
+    comments: {
+      'training.loss': 'The model predicts a class.',
+      ...(isImbalanced && {
+        'training.classWeights': `One class is ${Math.round(ratio)} times as frequent as the other.`,
+      }),
+      'evaluation.split': reason,
+      'evaluation.metrics': 'Accuracy alone hides a rare class that the model misses.',
+    },
+  }
+}
+
+function chooseSplit({ fields }: Order, isSeries: boolean, hasClasses: boolean) {
+  if (fields.time || isSeries)
+    return ['Tail', 'The newest rows are held out, so the model is scored on the future.'] as const
+  if (fields.groupBy)
+    return [
+      'Groups',
+      'Whole groups are held out, so the model is scored on groups that it has not seen.',
+    ] as const
+  if (hasClasses)
+    return [
+      'Stratified',
+      'The rows have no time, so the same share of each class is held out at random.',
+    ] as const
+  return ['Random', 'The rows have no time, so they are held out at random.'] as const
+}
