@@ -25,7 +25,7 @@ export function chooseShardCount(
   { mixesRows, microseconds, parameters }: StepProfile,
 ): number {
   const { update, stepsPerCall } = others
-  // Shards do not apply class weights.
+  // Earlier releases used one shard with class weights, and more would change the bits.
   if (classWeights) return 1
   if (mixesRows || privacy || gradientClipping || update === 'Graph' || (stepsPerCall ?? 1) > 1) return 1
   // With explicit host updates every call runs a single step anyway, so even short steps are sharded.

@@ -7,7 +7,7 @@ import type { TrainingManifest } from '../manifest.ts'
 import { Random } from '../random.ts'
 import type { Chunk } from './run.ts'
 import { mapIndices, type SampleSource } from './sample-source.ts'
-import { getSampleWeight } from './sample-weights.ts'
+import { getSampleWeight, pickWeights } from './sample-weights.ts'
 import { checkLabels, newBatch, type Samples, sequentialIndices } from './samples.ts'
 
 const AUGMENTATION_STREAM = 3
@@ -42,10 +42,10 @@ function createStreamingLoader(source: SampleSource, manifest: TrainingManifest,
   const fitting = Math.floor(MAX_CHUNK_BYTES / (batchSize * getRowBytes(manifest)))
   const size = batchSize * Math.max(1, Math.min(stepsPerCall, fitting, Math.ceil(source.count / batchSize)))
   const { x, y } = newBatch(manifest, size)
-  const samples: Samples = { x, y, count: size }
   const [rows, random] = [sequentialIndices(size), new Random(seed, AUGMENTATION_STREAM)]
   const load = async (indices: Uint32Array): Promise<Chunk> => {
     const count = indices.length
+    const samples: Samples = { x, y, count: size, weights: pickWeights(source, indices) }
     const draws = indices.map(() => random.uint32())
     await source.fill(indices, samples, draws)
     const batches = cutBatches(rows.subarray(0, count), batchSize)

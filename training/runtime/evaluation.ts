@@ -16,7 +16,7 @@ import type { Engine } from './engine.ts'
 import { batchTensors, parameterTensors, tensor } from './feeds.ts'
 import type { EvaluatedBatch, EvaluateRequest, EvaluateResult, EvaluationSums } from './requests.ts'
 import type { SampleSource } from './sample-source.ts'
-import { applySampleWeights, listCountingSamples } from './sample-weights.ts'
+import { getSampleWeight, listCountingSamples, pickWeights } from './sample-weights.ts'
 import {
   type Batch,
   checkLabels,
@@ -62,7 +62,8 @@ export async function evaluateSamples(
     addTotals(totals, outputs)
     if (request.onMetrics) reportMetrics(outputs, manifest, request.onMetrics)
     const observed = onBatch && readBatch(manifest, outputs, batch, rows)
-    if (observed) onBatch({ first, rows, ...observed })
+    if (observed)
+      onBatch({ first, rows, weights: samples.weights?.subarray(first, first + rows), ...observed })
     await nextTurn()
   }
   const sums = toSums(totals, manifest)
@@ -78,9 +79,9 @@ async function loadBatch(
 ): Promise<number> {
   await source.fill(indices, batch)
   padBatch(batch, indices.length)
-  const labeled = { y: batch.y, count: batch.weight.length }
+  const labeled = { y: batch.y, count: batch.weight.length, weights: pickWeights(source, indices) }
   if (!source.labels) checkLabels(labeled, manifest.label)
-  applySampleWeights(batch.weight, labeled, sequentialIndices(indices.length), manifest)
+  batch.weight.set(Array.from(indices, (_, row) => getSampleWeight(labeled, row, manifest)))
   return indices.length
 }
 

@@ -80,11 +80,13 @@ export interface EvaluatedBatch {
   labels: Samples['y']
   /** One anomaly score per sample, if the model reconstructs its input. */
   scores?: Float32Array
+  /** The samples' weights in the data set, if it has any. */
+  weights?: Float32Array | undefined
 }
 
 export interface EvaluationSums {
   loss: number
-  /** The number of samples. If labels are ignored, each sample adds the share of its labels that count. */
+  /** The sum of the samples' weights, each multiplied by the share of the sample's labels that count. */
   weight: number
   correct?: number
   absoluteError?: number

@@ -17,6 +17,8 @@ export interface SampleSource {
   readonly count: number
   /** The labels of all samples. Absent if they are too large to hold, as masks are. */
   readonly labels?: Labels | undefined
+  /** One positive weight per sample. Default: 1. */
+  readonly weights?: Float32Array | undefined
   /**
    * Writes the inputs and labels of `indices`, which may repeat, into the first rows of `into`. Inputs are finite, or
    * NaN if missing. `draws` has one random number per index, which determines its augmentation; evaluation has none.
@@ -50,12 +52,12 @@ export interface ResidentSamples {
 /** Wraps arrays without copying them. Returns a source unchanged. */
 export function toSource(samples: Samples | SampleSource): SampleSource {
   if ('fill' in samples) return samples
-  const { x, y, count } = samples
+  const { x, y, count, weights } = samples
   const fill: SampleSource['fill'] = (indices, into) => {
     copyRows(x, count, indices, into.x)
     copyRows(y, count, indices, into.y)
   }
-  return { count, labels: y, fill, resident: { samples } }
+  return { count, labels: y, weights, fill, resident: { samples } }
 }
 
 /** Validates arrays completely. Of a source, only the labels are validated, because reading it may be slow. */
@@ -72,14 +74,26 @@ export function toCheckedSource(samples: Samples | SampleSource, manifest: Train
 
 /** Returns a view whose sample `i` is sample `indices[i]` of the source. Copies at most the labels. */
 export function selectSource(source: SampleSource, indices: Uint32Array): SampleSource {
-  const { count, labels, content, resident } = source
+  const { count, labels, weights, content, resident } = source
   return {
     count: indices.length,
     labels: labels && selectRows(labels, count, indices),
+    weights: weights && selectRows(weights, count, indices),
     fill: async (own, into, draws) => await source.fill(mapIndices(own, indices), into, draws),
     content: content && selectContent(content, indices),
     resident: resident && { samples: resident.samples, rows: mapIndices(indices, resident.rows) },
   }
+}
+
+/** Returns a view of the samples with other weights, or with none. */
+export function withWeights(
+  samples: Samples | SampleSource,
+  weights: Float32Array | undefined,
+): Samples | SampleSource {
+  if (!samples.weights && !weights) return samples
+  if (!('fill' in samples)) return { ...samples, weights }
+  const { count, labels, content, fill } = samples
+  return { count, labels, content, fill, weights }
 }
 
 function selectContent(content: SampleContent, indices: Uint32Array): SampleContent {

@@ -12,6 +12,8 @@ export interface Samples {
   /** Labels of all `count` samples: class indices (Int32Array) or target values (Float32Array). */
   y: Float32Array | Int32Array
   count: number
+  /** One positive weight per sample. Default: 1. */
+  weights?: Float32Array | undefined
 }
 
 export interface Batch {

@@ -5,7 +5,7 @@ import { computeBiasCorrections } from '../compiler/optimizers/host-step.ts'
 import { Random } from '../random.ts'
 import type { TrainRequest } from './requests.ts'
 import { DROPOUT_STREAM } from './run.ts'
-import { applySampleWeights } from './sample-weights.ts'
+import { applyTrainingWeights } from './sample-weights.ts'
 import type { Samples } from './samples.ts'
 
 export class StepInputs {
@@ -37,7 +37,7 @@ export class StepInputs {
 
   /** Fills slot `index` of the call and returns the batch's sample count. `step` is the step number, from 1. */
   fill(index: number, samples: Samples, batch: Uint32Array, step: number): number {
-    const { stepsPerCall, batchSize, optimizer, classWeights } = this.manifest
+    const { stepsPerCall, batchSize, optimizer } = this.manifest
     const sliceStep = (all: Float32Array): Float32Array => {
       const size = all.length / stepsPerCall
       return all.subarray(index * size, (index + 1) * size)
@@ -45,9 +45,7 @@ export class StepInputs {
     const start = index * batchSize
     this.rows.fill(batch[0] ?? 0, start, start + batchSize).set(batch, start)
     const weight = sliceStep(this.weight).fill(1).fill(0, batch.length)
-    applySampleWeights(weight, samples, batch, this.manifest)
-    // Class weights need one label per sample, so the weights they replace are all 1.
-    if (classWeights) weight.set(Array.from(batch, (sample) => classWeights[samples.y[sample] ?? 0] ?? 1))
+    applyTrainingWeights(weight, samples, batch, this.manifest)
     const { first, second } = computeBiasCorrections(optimizer, step)
     this.corrections.first[index] = first
     this.corrections.second[index] = second

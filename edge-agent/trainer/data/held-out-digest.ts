@@ -17,7 +17,7 @@ export async function digestHeldOut(source: SampleSource, manifest: TrainingMani
 
 async function hashSamples(source: SampleSource, manifest: TrainingManifest): Promise<string> {
   const { count, content, labels } = source
-  const hash = createHash('sha256')
+  const hash = createHash('sha256').update(source.weights ?? '')
   if (content) {
     // Files have digests already, so they need not be decoded again.
     for (let index = 0; index < count; index++) hash.update(content.getDigest(index))

@@ -5,6 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import { ROWS_GUARANTEE } from '#federation/coordinator/testing/protection.ts'
 import { getNominalHeldOut, type RowsGuarantee } from '#federation/privacy/settings.ts'
 import { compileTraining, LocalTrainer, readModel, toSource } from '#training/index.ts'
+import { scriptSteps } from '#training/testing/scripted-steps.ts'
 import { someNumbers } from '#training/testdata/models.ts'
 
 import { createSteps, evaluateWithNoise } from './rows-job.ts'
@@ -28,7 +29,10 @@ function createSamples(first = 0) {
   return toSource({ x, y: new Float32Array(2 * COUNT).fill(first || 0, 0, 1), count: COUNT })
 }
 
-async function evaluate({ first = 0, noise = 1e-8, secret = 0, name = 'loss', nominal = COUNT }) {
+async function evaluate(
+  { first = 0, noise = 1e-8, secret = 0, name = 'loss', nominal = COUNT },
+  weights?: Float32Array,
+) {
   const guarantee = {
     metric: { name, maximum: 3 },
     metricNoiseMultiplier: noise,
@@ -36,7 +40,9 @@ async function evaluate({ first = 0, noise = 1e-8, secret = 0, name = 'loss', no
     holdoutFraction: 0.5,
   } as RowsGuarantee
   const job = { guarantee, secret: new Uint8Array(32).fill(secret) }
-  return (await evaluateWithNoise(trainer, { parameters, samples: createSamples(first) }, job)).metrics
+  return (
+    await evaluateWithNoise(trainer, { parameters, samples: { ...createSamples(first), weights } }, job)
+  ).metrics
 }
 
 it('gives the mean if there is no noise and no sample exceeds the maximum', async () => {
@@ -88,4 +94,23 @@ it.each([
   { split: 'Random', minRows: 16, independentRows: true, want: 2 },
 ] as const)('expects $want held-out samples with $split and minRows $minRows', ({ want, ...changes }) => {
   expect(getNominalHeldOut({ ...ROWS_GUARANTEE, ...changes })).toBe(want)
+})
+
+it('releases the same metric whatever the sample weights are', async () => {
+  // In float32, the last weight times its loss overflows.
+  const weights = Float32Array.of(1e-30, 7, 1, 3e38)
+  expect(await evaluate({}, weights)).toEqual(await evaluate({}))
+})
+
+it('weighs a gradient before it clips it, so that no weight exceeds the clipping norm', async () => {
+  const measureStep = async (weight: number, other = 1): Promise<number> => {
+    const samples = { ...createSamples(), weights: Float32Array.of(other, weight, 1, 1) }
+    const request = { parameters, samples, epochs: 1, learningRate: 1, seed: 1, privacy: scriptSteps([[1]]) }
+    const trained = (await trainer.trainEpochs(request)).parameters
+    return compiled.manifest.batchSize * Math.hypot(...trained.map((value, at) => value - parameters[at]!))
+  }
+  const small = await measureStep(0.01)
+  expect(await measureStep(0.02)).toBeCloseTo(2 * small, 5)
+  expect(await measureStep(0.01, 1000)).toBe(small)
+  for (const weight of [1000, 1e12]) expect(await measureStep(weight)).toBeCloseTo(1, 4)
 })

@@ -10,6 +10,7 @@ import type {
   SampleSource,
   TrainingManifest,
 } from '#training/index.ts'
+import { withWeights } from '#training/runtime/sample-source.ts'
 
 import type { RowsJob } from '../jobs.ts'
 import { requireSetting } from './check-work.ts'
@@ -69,6 +70,7 @@ export async function evaluateWithNoise(
   if (count > 0)
     await trainer.evaluate({
       ...request,
+      samples: withWeights(request.samples, undefined),
       onMetrics: ({ [name]: value = 0 }) => {
         total += Number.isNaN(value) ? worst : Math.max(0, Math.min(maximum, value))
       },

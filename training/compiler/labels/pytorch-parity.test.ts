@@ -1,4 +1,4 @@
-// Ignored labels and models with their own loss train as in PyTorch, however the step is compiled.
+// Ignored labels, sample weights and models with their own loss train as in PyTorch, however the step is compiled.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest'
 
 import { readModel } from '../../onnx/read.ts'
 import { LocalTrainer } from '../../runtime/local-trainer.ts'
+import { toSource } from '../../runtime/sample-source.ts'
 import { LACKS_GPU_PROVIDER } from '../../testing/gpu.ts'
 import { scriptFullBatches } from '../../testing/scripted-steps.ts'
 import type { CompiledModel } from '../compile.ts'
@@ -28,8 +29,13 @@ import {
 } from './testing/cases.ts'
 
 const TOLERANCE = 2e-5
-const DETERMINISTIC = CASES.filter(({ name }) => name !== 'VAE')
-const SOME = ['SoftmaxCrossEntropy', 'Huber', 'several heads', 'k-means'].map(getCase)
+const withWeights = (each: Case): Case => ({ ...each, ...each.weighted, name: `${each.name}, weighted` })
+const PLAIN = CASES.filter(({ name }) => name !== 'VAE')
+const DETERMINISTIC = [...PLAIN, ...PLAIN.map(withWeights)]
+const SOME = [
+  ...['SoftmaxCrossEntropy', 'Huber', 'several heads', 'k-means'].map(getCase),
+  withWeights(getCase('Huber')),
+]
 
 async function expectParity(each: Case, file: Uint8Array, compiled: CompiledModel): Promise<void> {
   const { losses, published } = await trainAndPublish(file, compiled, toSamples(each, compiled.manifest))
@@ -43,7 +49,7 @@ describe('losses, compared with PyTorch', () => {
     await expectParity(each, file, await compile(file, { ...each.settings, batchSize: 8 }))
   })
 
-  it.each(DETERMINISTIC.filter(({ name }) => name !== 'class weights'))(
+  it.each(DETERMINISTIC.filter(({ name }) => !name.startsWith('class weights')))(
     'evaluates to the loss of the first step: $name',
     async (each) => {
       const compiled = await compile(admit(each.model, each.data), {
@@ -81,6 +87,17 @@ describe('losses, compared with PyTorch', () => {
       )
     },
   )
+
+  it('applies sample weights to a source that is not in memory', async () => {
+    const each = withWeights(getCase('class weights'))
+    const compiled = await compile(admit(each.model, each.data), each.settings)
+    const samples = toSamples(each, compiled.manifest)
+    const streamed = { ...toSource(samples), resident: undefined }
+    const { losses } = await trainAndPublish(admit(each.model, each.data), compiled, samples, {
+      samples: streamed,
+    })
+    expect(maxError(losses, each.losses)).toBeLessThan(TOLERANCE)
+  })
 
   it.skipIf(LACKS_GPU_PROVIDER).each(SOME)('gives the same losses on a GPU: $name', async (each) => {
     const compiled = await compile(admit(each.model, each.data), { ...each.settings, device: 'GPU' })

@@ -68,7 +68,7 @@ interface Body {
 async function exampleBody({ forward, loss, output, trainable }: MicroBatch): Promise<Body> {
   const { builder, sampleWeight } = forward
   const perExample = builder.inputs.map(({ name }) => name).filter((name) => !forward.weights.has(name))
-  // The weight comes before the clipping, or a class weight above 1 would exceed the norm.
+  // The weight comes before the clipping, or a weight above 1 would exceed the norm.
   const seeds = new Map([[output, loss.gradient(sampleWeight)]])
   const found = emitBackward(
     forward,

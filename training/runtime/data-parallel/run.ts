@@ -10,7 +10,7 @@ import { BufferPool } from '../buffer-pool.ts'
 import { rowsPerShard, type TrainingManifest } from '../../manifest.ts'
 import { Random } from '../../random.ts'
 import type { TrainRequest } from '../requests.ts'
-import { applySampleWeights } from '../sample-weights.ts'
+import { applyTrainingWeights } from '../sample-weights.ts'
 import { fillBatch, type Samples } from '../samples.ts'
 import { checkFinite, type Chunk, DROPOUT_STREAM, type Run, type Step } from '../run.ts'
 import type { Host } from '../training-state.ts'
@@ -100,22 +100,21 @@ export class DataParallelRun implements Run {
 
   private fillShard({ batch, uniforms }: ShardMemory, samples: Samples, rows: Uint32Array): void {
     fillBatch(batch, samples, rows)
-    applySampleWeights(batch.weight, samples, rows, this.manifest)
+    applyTrainingWeights(batch.weight, samples, rows, this.manifest)
     for (const numbers of uniforms) this.dropout.fillUniform(numbers)
   }
 
   /** Gives each row the weight and the random numbers that it has without shards. All shards run, with equal shares. */
   private fillInLockstep(samples: Samples, all: Uint32Array): number[] {
     const { manifest } = this
-    const { batchSize, classWeights, shards } = manifest
+    const { batchSize, shards } = manifest
     const { memories } = this.pool
     const rows = rowsPerShard(manifest)
     for (const [index, { batch }] of memories.entries()) {
       const own = all.subarray(index * rows, (index + 1) * rows)
       fillBatch(batch, samples, own.length > 0 ? own : all.subarray(0, 1))
       batch.weight.fill(0, own.length)
-      applySampleWeights(batch.weight, samples, own, manifest)
-      if (classWeights) batch.weight.set(Array.from(own, (row) => classWeights[samples.y[row] ?? 0] ?? 1))
+      applyTrainingWeights(batch.weight, samples, own, manifest)
     }
     for (const layer of manifest.uniforms.keys()) {
       for (const [index, { uniforms }] of memories.entries()) {

@@ -34,6 +34,7 @@ interface Request {
 export class FeatureSource implements SampleSource {
   readonly count: number
   readonly labels: Labels | undefined
+  readonly weights: Float32Array | undefined
   readonly #source: SampleSource
   readonly #options: FeatureOptions
   readonly #cached: CachedFeatures | undefined
@@ -45,6 +46,7 @@ export class FeatureSource implements SampleSource {
     const { content, labels } = source
     this.count = source.count
     this.labels = labels
+    this.weights = source.weights
     this.#source = source
     this.#options = options
     this.#cached = cache?.select(backbone.id, content)

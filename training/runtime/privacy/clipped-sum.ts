@@ -6,7 +6,7 @@ import type { LoadedGraph } from '../loaded-graph.ts'
 import { type Constants, constantTensors } from '../objective-constants.ts'
 import type { PrivateSteps } from '../requests.ts'
 import type { SampleSource } from '../sample-source.ts'
-import { getSampleWeight } from '../sample-weights.ts'
+import { getTrainingWeight, pickWeights } from '../sample-weights.ts'
 import { type Batch, checkLabels, newBatch } from '../samples.ts'
 
 interface Vectors {
@@ -96,12 +96,14 @@ export class ClippedSum {
     await samples.fill(indices, this.#batch, draws)
     const labeled = { y: y.subarray(0, indices.length * (y.length / weight.length)), count: indices.length }
     if (!samples.labels) checkLabels(labeled, manifest.label)
+    // The weights stay as they are: dividing by their sum would let one row change the gradients of the others.
+    const weighted = { ...labeled, weights: pickWeights(samples, indices) }
     let count = 0
     for (let row = 0; row < indices.length; row++) {
-      const share = getSampleWeight(labeled, row, manifest)
-      if (share === 0) continue
+      const own = getTrainingWeight(weighted, row, manifest)
+      if (own === 0) continue
       this.#rows[count] = row
-      weight[count++] = manifest.classWeights?.[y[row] ?? 0] ?? share
+      weight[count++] = own
     }
     weight.fill(0, count)
     for (const numbers of this.#uniforms) fillUniform(numbers, privacy)

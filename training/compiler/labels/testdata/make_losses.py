@@ -2,9 +2,11 @@
 
 Run it with PyTorch, onnx and onnxscript installed. Each line of losses.jsonl has a model (gzip, base64), its data
 settings and samples, and the losses of three full-batch SGD steps. Ignored labels are written as null.
+`weighted` has the results with sample weights.
 """
 
 import base64
+import copy
 import gzip
 import json
 import pathlib
@@ -18,6 +20,7 @@ ROWS = 6
 STEPS = 3
 LEARNING_RATE = 0.1
 IGNORE = -100
+SAMPLE_WEIGHTS = torch.tensor([0.25, 3.0, 1.0, 7.5, 0.5, 2.0])
 
 torch.set_num_threads(1)
 torch.manual_seed(0)
@@ -65,6 +68,22 @@ def train(model: nn.Module, compute_loss: Callable[[], Tensor]) -> list[float]:
     return losses
 
 
+def train_weighted(
+    original: nn.Module,
+    compute_losses: Callable[[nn.Module], Tensor],
+    shares: Tensor,
+    predict: Callable[[nn.Module], Tensor],
+) -> dict[str, object]:
+    """Divides the weighted sum of the unreduced losses by that of `shares`, as the reduction "mean" does."""
+    model = copy.deepcopy(original)
+
+    def weigh(values: Tensor) -> Tensor:
+        return (values.reshape(ROWS, -1).sum(1) * SAMPLE_WEIGHTS).sum()
+
+    losses = train(model, lambda: weigh(compute_losses(model)) / weigh(shares))
+    return {"weights": SAMPLE_WEIGHTS.tolist(), "losses": losses, "predictions": predict(model).flatten().tolist()}
+
+
 def describe(name: str, file: str, x: Tensor, labels: list[Tensor]) -> dict[str, object]:
     y = torch.cat([label.reshape(ROWS, -1).float() for label in labels] or [torch.zeros(ROWS, 0)], 1)
     values = [None if value == IGNORE else value for value in y.flatten().tolist()]
@@ -73,10 +92,14 @@ def describe(name: str, file: str, x: Tensor, labels: list[Tensor]) -> dict[str,
 
 
 def builtin(
-    name: str, model: nn.Module, y: Tensor, criterion: Callable[[Tensor, Tensor], Tensor], **settings: object
+    name: str, model: nn.Module, y: Tensor, criterion: Callable[..., Tensor], **settings: object
 ) -> dict[str, object]:
     x = random(ROWS, 2, 4)
     case = describe(name, export(model, {"x": x}, ["z"]), x, [y])
+    shares = (y != IGNORE).float()
+    if "classWeights" in settings:
+        shares *= torch.tensor(WEIGHTS)[y.clamp(min=0)]
+    case["weighted"] = train_weighted(model, lambda m: criterion(m(x), y, reduction="none"), shares, lambda m: m(x))
     losses = train(model, lambda: criterion(model(x), y))
     return {**case, "settings": settings, "losses": losses, "predictions": model(x).flatten().tolist()}
 
@@ -90,13 +113,18 @@ def own(
     counts = torch.tensor(
         [not values or any(bool((label[row] != IGNORE).any()) for label in values) for row in range(ROWS)]
     )
+    case["weighted"] = train_weighted(model, lambda m: m(x, *values)[-1] * counts, counts, lambda m: m(x, *values)[0])
     losses = train(model, lambda: model(x, *values)[-1][counts].mean())
     predictions = model(x, *values)[0].flatten().tolist()
     return {**case, "settings": {"loss": {"type": "Model"}, **settings}, "losses": losses, "predictions": predictions}
 
 
-def masked(loss: Callable[[Tensor, Tensor], Tensor]) -> Callable[[Tensor, Tensor], Tensor]:
-    return lambda z, y: loss(z[y != IGNORE], y[y != IGNORE])
+def masked(loss: Callable[..., Tensor]) -> Callable[..., Tensor]:
+    def compute(z: Tensor, y: Tensor, reduction: str = "mean") -> Tensor:
+        counts = y != IGNORE
+        return loss(z[counts], y[counts]) if reduction == "mean" else loss(z, y, reduction="none") * counts
+
+    return compute
 
 
 class Dice(nn.Module):
@@ -203,7 +231,7 @@ CASES = [
         "class weights",
         nn.Sequential(nn.Flatten(), nn.Linear(8, 3)),
         torch.tensor([0, IGNORE, 2, 1, IGNORE, 2]),
-        lambda z, y: F.cross_entropy(z, y, torch.tensor(WEIGHTS)),
+        lambda z, y, **options: F.cross_entropy(z, y, torch.tensor(WEIGHTS), **options),
         loss={"type": "SoftmaxCrossEntropy"},
         classWeights=WEIGHTS,
     ),

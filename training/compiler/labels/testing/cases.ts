@@ -29,8 +29,9 @@ const Case = z.object({
   y: z.array(z.number().nullable()),
   losses: numbers,
   predictions: numbers,
+  weighted: z.object({ weights: numbers, losses: numbers, predictions: numbers }).optional(),
 })
-export type Case = z.infer<typeof Case>
+export type Case = z.infer<typeof Case> & { weights?: number[] }
 
 export const CASES = readFileSync(new URL('../testdata/losses.jsonl', import.meta.url), 'utf8')
   .trim()
@@ -76,7 +77,7 @@ export async function compileInMicroBatches(
 }
 
 export function toSamples(
-  { x, y }: Pick<Case, 'x' | 'y'>,
+  { x, y, weights }: Pick<Case, 'x' | 'y' | 'weights'>,
   { label }: TrainingManifest,
   count = ROWS,
 ): Samples {
@@ -84,7 +85,7 @@ export function toSamples(
     label.type === 'int32'
       ? Int32Array.from(y, (value) => value ?? -1)
       : Float32Array.from(y, (value) => value ?? NaN)
-  return { x: Float32Array.from(x), y: labels, count }
+  return { x: Float32Array.from(x), y: labels, count, weights: weights && Float32Array.from(weights) }
 }
 
 type Compiled = Omit<CompiledModel, 'report'>
@@ -118,7 +119,7 @@ export async function trainAndPublish(
   }
 }
 
-type Collected = Record<keyof Omit<EvaluatedBatch, 'first' | 'rows'>, number[]>
+type Collected = Record<keyof Omit<EvaluatedBatch, 'first' | 'rows' | 'weights'>, number[]>
 
 /** Evaluates the initial parameters, and concatenates what `onBatch` receives. */
 export async function evaluate(compiled: Compiled, samples: Samples): Promise<EvaluateResult & Collected> {
