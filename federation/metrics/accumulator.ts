@@ -1,10 +1,12 @@
 // Turns a node's predictions into statistics, batch by batch. Only the statistics of the chosen metrics are collected.
+import { sum } from '#lib/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import type { StatisticName, Target } from './metric.ts'
 import { type EvaluationSettings, selectMetrics } from './settings.ts'
 import { AnomalyHistogram } from './statistics/anomaly-scores.ts'
 import { encodeTarget, NO_CHANGE, STATISTICS } from './statistics/index.ts'
 import { type Collector, type Observations, toDense, type Vectors } from './statistics/statistic.ts'
+import { markWeighted } from './weights.ts'
 
 type Numbers = Float32Array | Float64Array | Int32Array
 
@@ -18,6 +20,8 @@ export interface PredictedBatch {
   readonly scores?: Numbers | undefined
   /** For a forecast: each row's last known value of each label column. NaN if there is none. */
   readonly lastKnown?: Numbers | undefined
+  /** One positive weight per row, in all batches or in none. Minimum counts and anomaly scores ignore them. */
+  readonly weights?: Numbers | undefined
 }
 
 /** Why a node sends no statistics. Only a container trainer's are NotSent or Invalid. */
@@ -38,6 +42,8 @@ export class StatisticsAccumulator {
   #labeledRows = 0
   #forecastRows = 0
   #weight = 0
+  /** The sum of the rows' weights, if they have any. */
+  #sampleWeights: number | undefined
   #isFinite = true
 
   constructor(target: Target, settings: EvaluationSettings) {
@@ -48,6 +54,7 @@ export class StatisticsAccumulator {
 
   add(batch: PredictedBatch): void {
     this.#rows += batch.rows
+    if (batch.weights) this.#sampleWeights = (this.#sampleWeights ?? 0) + sum(batch.weights)
     if (batch.scores) this.#addScores(batch.scores)
     if (this.#target.kind === 'None') return
     const observed = observe(batch, this.#target)
@@ -55,9 +62,13 @@ export class StatisticsAccumulator {
       this.#isFinite = false
       return
     }
-    const counted = observed.labels.reduce((count, label) => count + Number(!Number.isNaN(label)), 0)
-    this.#weight += (counted * batch.rows) / observed.labels.length
-    this.#labeledRows += countLabeledRows(observed.labels, batch.rows)
+    const { labels, weights } = observed
+    const counted = labels.reduce(
+      (count, label, at) => count + (Number.isNaN(label) ? 0 : (weights?.[at] ?? 1)),
+      0,
+    )
+    this.#weight += (counted * batch.rows) / labels.length
+    this.#labeledRows += countLabeledRows(labels, batch.rows)
     for (const collector of this.#model) collector.add(observed)
     if (batch.lastKnown)
       this.#addNoChange(repeatLastKnown(observed, batch.lastKnown, batch.rows, this.#target), batch.rows)
@@ -68,7 +79,7 @@ export class StatisticsAccumulator {
     if (this.#rows === 0) return withhold('NoPredictions')
     if (!this.#isFinite) return withhold('NotFinite')
     // More samples would not help a model that has only a loss, and its target reveals nothing about the data.
-    if (this.#target.kind === 'None' && !this.#target.ignores && !this.#anomalies)
+    if (this.#target.kind === 'None' && !this.#hasSums)
       return { values: { target: encodeTarget(this.#target) }, withheld: '' }
     const minimum = Math.max(1, this.#settings.minimumSamples)
     const rows = this.#target.kind === 'None' ? this.#rows : this.#labeledRows
@@ -76,11 +87,25 @@ export class StatisticsAccumulator {
     const values = {
       target: encodeTarget(this.#target),
       ...(this.#target.ignores && { weight: toDense([weight]) }),
-      ...finishAll(this.#model, ''),
-      ...(this.#forecastRows >= minimum && finishAll(this.#noChange ?? [], NO_CHANGE)),
+      ...this.#finishCollectors(minimum),
       ...(this.#anomalies && { anomalyScores: this.#anomalies.finish() }),
     }
     return { values, withheld: '' }
+  }
+
+  /** Whether even a model that has only a loss reports sums over its rows. */
+  get #hasSums(): boolean {
+    return this.#target.ignores || this.#anomalies !== undefined || this.#sampleWeights !== undefined
+  }
+
+  #finishCollectors(minimum: number): Vectors {
+    const vectors = {
+      ...finishAll(this.#model, ''),
+      ...(this.#forecastRows >= minimum && finishAll(this.#noChange ?? [], NO_CHANGE)),
+    }
+    return this.#sampleWeights === undefined
+      ? vectors
+      : markWeighted(vectors, this.#sampleWeights / this.#rows)
   }
 
   #addScores(scores: Numbers): void {
@@ -115,7 +140,8 @@ function finishAll(collectors: readonly Collector[], prefix: string): Vectors {
 }
 
 /** Returns undefined if a prediction is not a number. */
-function observe({ labels, predictions }: PredictedBatch, target: Target): Observations | undefined {
+function observe(batch: PredictedBatch, target: Target): Observations | undefined {
+  const { rows, labels, predictions, weights: ofRows } = batch
   const width = predictions.length / labels.length
   if (width !== 1 && (target.kind !== 'Classes' || width !== target.size)) {
     throw new RangeError(`${predictions.length} predictions do not fit ${labels.length} label values`)
@@ -128,11 +154,14 @@ function observe({ labels, predictions }: PredictedBatch, target: Target): Obser
   )
   const isInvalid = target.kind === 'Numbers' ? (value: number) => !Number.isFinite(value) : Number.isNaN
   if (predicted.some((value, at) => isInvalid(value) && !Number.isNaN(known[at]))) return undefined
-  if (width > 1 || target.kind === 'Numbers') return { labels: known, predicted, logits: predictions }
+  const weights = ofRows && known.map((_, at) => ofRows[Math.floor((at * rows) / known.length)] as number)
+  if (width > 1 || target.kind === 'Numbers')
+    return { labels: known, predicted, logits: predictions, weights }
   return {
     labels: known.map(toYesNo),
     predicted: predicted.map((logit) => Number(logit > 0)),
     logits: predictions,
+    weights,
   }
 }
 
@@ -154,7 +183,7 @@ function findLargest(logits: Numbers, first: number, width: number): number {
 }
 
 function repeatLastKnown(
-  { labels }: Observations,
+  { labels, weights }: Observations,
   lastKnown: Numbers,
   rows: number,
   target: Target,
@@ -171,6 +200,7 @@ function repeatLastKnown(
     labels: labels.map((label, at) => (Number.isFinite(predicted[at]) ? label : NaN)),
     predicted,
     logits: [],
+    weights,
   }
 }
 

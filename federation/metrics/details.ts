@@ -9,9 +9,11 @@ const MAX_LISTED_CLASSES = 100
 /** The limit of the status. */
 const MAX_SPREADS = 32
 
+/** Sums of weights are shown in units of the mean weight, so that they add up to about the number of labels. */
 export function describeClasses(
   { target, classes }: Pooled,
   cells: ReadonlyMap<number, number>,
+  meanWeight: number,
 ): { classes: ClassMetrics[]; confusion: number[]; notes: string[] } {
   if (!classes) return { classes: [], confusion: [], notes: [] }
   const listed = classes
@@ -27,19 +29,20 @@ export function describeClasses(
   if (target.kind === 'Classes' && target.size > MAX_CONFUSION_CLASSES) {
     notes.push(`confusion matrix: left out for ${target.size} classes; the limit is ${MAX_CONFUSION_CLASSES}`)
   }
+  const toCount = (amount: number): number =>
+    Math.min(Math.round(amount / meanWeight), Number.MAX_SAFE_INTEGER)
   const toMetrics = (counts: (typeof classes)[number]): ClassMetrics => {
     const { index, truePositives, falsePositives } = counts
     const [support, predicted] = [countLabels(counts), truePositives + falsePositives]
     return {
       index,
-      support,
+      support: toCount(support),
       ...(predicted > 0 && { precision: truePositives / predicted }),
       ...(support > 0 && { recall: truePositives / support }),
     }
   }
-  const confusion = Array.from(
-    { length: cells.size === 0 ? 0 : target.size ** 2 },
-    (_, at) => cells.get(at) ?? 0,
+  const confusion = Array.from({ length: cells.size === 0 ? 0 : target.size ** 2 }, (_, at) =>
+    toCount(cells.get(at) ?? 0),
   )
   return { classes: listed.map(toMetrics), confusion, notes }
 }

@@ -2,11 +2,13 @@
 import { getLossActivation } from '#training/configuration.ts'
 import type { EvaluateRequest, LocalTrainer } from '#training/index.ts'
 import { elementCount, getScoring, type Scoring } from '#training/manifest.ts'
+import { withWeights } from '#training/runtime/sample-source.ts'
 
 import type { Statistics } from '../wire/generated/tributary.ts'
 import { StatisticsAccumulator, withhold } from './accumulator.ts'
 import type { Target } from './metric.ts'
 import type { EvaluationSettings } from './settings.ts'
+import { blurWeights } from './weights.ts'
 
 export interface StatisticsRequest extends Pick<EvaluateRequest, 'parameters' | 'signal'> {
   /** May be empty. Forecasts have `lastKnown`: each sample's last known value of each label column. */
@@ -38,12 +40,13 @@ export function describeTarget(
   return { kind: 'Classes', size: classes ?? 2, isMask: hasPositions, ignores }
 }
 
+/** A campaign with `privacy` has no settings. Its metrics count every sample once, whatever its weight. */
 export async function evaluateWithStatistics(
   trainer: Pick<LocalTrainer, 'manifest' | 'evaluate'>,
   request: StatisticsRequest,
   settings: EvaluationSettings | undefined,
 ): Promise<Evaluation> {
-  const { count, lastKnown } = request.samples
+  const { count, lastKnown, weights } = request.samples
   const nothing = { samples: 0, metrics: {}, ...(settings && { statistics: withhold('TooFewSamples') }) }
   if (count === 0) return nothing
   const { manifest } = trainer
@@ -57,7 +60,15 @@ export async function evaluateWithStatistics(
     const { first, rows } = batch
     accumulator?.add({ ...batch, lastKnown: lastKnown?.subarray(first * columns, (first + rows) * columns) })
   }
-  const { samples, sums, metrics } = await trainer.evaluate({ ...request, ...(accumulator && { onBatch }) })
+  const weighted = withWeights(
+    request.samples,
+    settings && weights && blurWeights(weights, settings.minimumSamples),
+  )
+  const { samples, sums, metrics } = await trainer.evaluate({
+    ...request,
+    samples: weighted,
+    ...(accumulator && { onBatch }),
+  })
   // Every label is ignored, so the means are 0 / 0.
   if (sums.weight === 0) return nothing
   return { samples, metrics, ...(accumulator && { statistics: accumulator.finish(sums.weight) }) }

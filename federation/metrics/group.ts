@@ -11,6 +11,9 @@ export class Group {
   readonly anomalyScores = new Map<number, number>()
   nodes = 0
   samples = 0
+  /** Whether a node has sample weights. The samples of the others have weight 1. */
+  isWeighted = false
+  #weight = 0
 
   constructor(target: Target) {
     this.target = target
@@ -18,7 +21,13 @@ export class Group {
     this.noChange = new StatisticsPool(target)
   }
 
-  add(vectors: Vectors, samples: number): void {
+  get meanWeight(): number {
+    return this.#weight > 0 ? this.#weight / this.samples : 1
+  }
+
+  add(vectors: Vectors, samples: number, meanWeight?: number): void {
+    this.isWeighted ||= meanWeight !== undefined
+    this.#weight += samples * (meanWeight ?? 1)
     this.nodes += 1
     this.samples += samples
     this.model.add(vectors)

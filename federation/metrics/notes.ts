@@ -46,8 +46,18 @@ export function explainMissingSenders({ name, needs }: Metric, { nodes, model }:
   return [`${name}: ${effect}, because ${causes.join(', or ')}`]
 }
 
+export function explainWeights({ isWeighted }: Group, minimumSamples: number): string[] {
+  if (!isWeighted) return []
+  const blurred = `, which each node averages over ${minimumSamples} or more rows of similar weight (survey.minSamples)`
+  return [`all metrics and class counts: use the sample weights${minimumSamples > 1 ? blurred : ''}`]
+}
+
 /** @param others nodes that have held-out samples but sent no statistics */
-export function explainIgnored({ target, errors, outputs }: Pooled, others: number): string[] {
+export function explainIgnored(
+  { target, errors, outputs }: Pooled,
+  others: number,
+  meanWeight: number,
+): string[] {
   if (!target.ignores) return []
   const notes: string[] = []
   if (others > 0) {
@@ -55,7 +65,8 @@ export function explainIgnored({ target, errors, outputs }: Pooled, others: numb
       `all metrics: leave out ${others} nodes without statistics, whose share of ignored labels is unknown`,
     )
   }
-  const suppressed = errors && outputs ? errors.count - sumBy(outputs, ({ count }) => count) : 0
+  const suppressed =
+    errors && outputs ? Math.round((errors.count - sumBy(outputs, ({ count }) => count)) / meanWeight) : 0
   if (suppressed > 0) {
     notes.push(
       `rootMeanSquaredError, r2: leave out ${suppressed} label values of outputs with too few labels on their node`,

@@ -1,5 +1,6 @@
 // Histograms of scores whose bins follow the data, so that their error is bounded in rank for any range of scores.
 import type { ClassScores, ScoreHistogram } from './metric.ts'
+import { increment } from './statistics/statistic.ts'
 
 const EMPTY_HISTOGRAM: ScoreHistogram = new Float64Array(0)
 
@@ -68,15 +69,17 @@ function mergeHistograms(histograms: readonly ScoreHistogram[]): ScoreHistogram 
   return merged.subarray(0, length)
 }
 
-/** One bin per distinct score. Scores must be finite. */
-export function toHistogram(scores: readonly number[]): ScoreHistogram {
+/** One bin per distinct score. Scores must be finite. Without `weights`, each counts once. */
+export function toHistogram(scores: readonly number[], weights: readonly number[] = []): ScoreHistogram {
+  const sums = new Map<number, number>()
+  for (const [at, weight] of weights.entries()) increment(sums, scores[at] as number, weight)
   const histogram = new Float64Array(2 * scores.length)
   let length = 0
   for (const score of Float64Array.from(scores).sort().reverse()) {
     if (length === 0 || histogram[length - 2] !== score) length += 2
     // Adding 0 turns -0 into 0, which JSON would do later.
     histogram[length - 2] = score + 0
-    histogram[length - 1] = (histogram[length - 1] as number) + 1
+    histogram[length - 1] = sums.get(score) ?? (histogram[length - 1] as number) + 1
   }
   return histogram.subarray(0, length)
 }

@@ -10,14 +10,14 @@ import { type Rows, summarizeRows } from './testing/nodes.ts'
 interface Case extends Rows {
   readonly metrics: Record<string, number>
   readonly baseline: Record<string, number>
+  readonly weighted: Pick<Case, 'metrics' | 'baseline'>
   readonly confusion?: number[]
   readonly classes?: ClassMetrics[]
 }
 
 const file = new URL('testdata/sklearn.json', import.meta.url)
-const CASES = Object.entries(
-  (JSON.parse(readFileSync(file, 'utf8')) as { cases: Record<string, Case> }).cases,
-)
+const RECORDED = JSON.parse(readFileSync(file, 'utf8')) as { weights: number[]; cases: Record<string, Case> }
+const CASES = Object.entries(RECORDED.cases)
 
 function closeTo(values: Record<string, number>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, expect.closeTo(value, 8)]))
@@ -36,4 +36,20 @@ describe('the pooled metrics', () => {
     const byLabel = Array.from({ length: data.rows }, (_, row) => Number((data.labels[row] ?? 0) > 0))
     fc.assert(property, { numRuns: 8, examples: [[byLabel], [byLabel.map(() => 0)], [[...byLabel.keys()]]] })
   })
+
+  it.each(CASES)(
+    "equal scikit-learn's with sample_weight for %s, at any scale of the weights",
+    (_name, data) => {
+      for (const [nodes, scale] of [
+        [1, 1],
+        [3, 2 ** -60],
+        [7, 2 ** 30],
+      ] as const) {
+        const weights = RECORDED.weights.map((weight) => weight * scale)
+        const { metrics, details } = summarizeRows({ ...data, weights }, (row) => row % nodes)
+        expect(metrics).toEqual(closeTo(data.weighted.metrics))
+        expect(details.baseline?.metrics).toEqual(closeTo(data.weighted.baseline))
+      }
+    },
+  )
 })

@@ -12,6 +12,7 @@ import {
   explainMissingSenders,
   explainNoStatistics,
   explainPartialBaseline,
+  explainWeights,
 } from './notes.ts'
 import { type EvaluationSettings, listRequested, selectMetrics, type TrainerMetric } from './settings.ts'
 import { decodeTarget, readWeight, StatisticsPool } from './statistics/index.ts'
@@ -23,6 +24,7 @@ import {
   explainUnreported,
   listFromStatistics,
 } from './trainer.ts'
+import { readWeighted } from './weights.ts'
 import { sortKeys } from '#lib/sorted-json.ts'
 
 type Values = Record<string, number>
@@ -49,6 +51,8 @@ interface NodeEntry extends Omit<NodeEvaluation, 'statistics'> {
   /** Applies if the node is not in the largest group. */
   readonly withheld: string
   readonly weight?: number | undefined
+  /** The mean weight of the node's samples, if it sent statistics. */
+  readonly meanWeight?: number
   /** The metrics of the node's own statistics. */
   readonly derived?: Values
 }
@@ -99,14 +103,14 @@ export class EvaluationAggregator {
       this.#nodes.push(entry)
       return
     }
-    const { values } = statistics
-    group.add(values, samples)
+    const { vectors: values, meanWeight } = readWeighted(statistics.values)
+    group.add(values, samples, meanWeight)
     const own = new StatisticsPool(group.target).add(values).finish()
     const derived = finalizeAll(
       select({ settings: this.#settings, declared: this.#declared }, group.target),
       own,
     ).values
-    this.#nodes.push({ ...entry, group, weight: readWeight(values), derived })
+    this.#nodes.push({ ...entry, group, weight: readWeight(values), meanWeight: meanWeight ?? 1, derived })
   }
 
   summarize(): Summary {
@@ -138,7 +142,8 @@ export class EvaluationAggregator {
     const { metrics, details } = summarizeGroup(group, pooled, { settings, declared }, means)
     const notes = [
       ...explainInapplicable(requested, group.target),
-      ...explainIgnored(pooled, others.filter(({ samples }) => samples > 0).length),
+      ...explainWeights(group, settings.minimumSamples),
+      ...explainIgnored(pooled, others.filter(({ samples }) => samples > 0).length, group.meanWeight),
       ...explainPartialBaseline(details.baseline, pooled, { group, others }),
       ...details.notes,
     ]
@@ -203,14 +208,14 @@ function countReasons(nodes: readonly NodeEntry[]): Values {
 }
 
 /**
- * Weights each node by its samples, or by the count of a ratio. If labels are ignored, only statistics tell how many
- * samples count.
+ * Weights each node by the total weight of its samples, or by the count of a ratio. A node without statistics gets the
+ * others' mean weight. If labels are ignored, only statistics tell how many samples count.
  */
 function averageMeans(nodes: readonly NodeEntry[], group: Group | undefined): Values {
   const sums = new Map<string, number>()
   const weights = new Map<string, number>()
   const weigh = (node: NodeEntry): number => {
-    if (!group?.target.ignores) return node.samples
+    if (!group?.target.ignores) return node.samples * (node.meanWeight ?? group?.meanWeight ?? 1)
     return node.group === group ? (node.weight ?? 0) : 0
   }
   for (const node of nodes) {
@@ -233,7 +238,7 @@ function summarizeGroup(group: Group, pooled: Pooled, { settings, declared }: Co
   const selected = select({ settings: { ...settings, also }, declared }, group.target)
   const derived = selected.filter(({ name }) => !(name in means))
   const computed = finalizeAll(derived, pooled)
-  const classes = describeClasses(pooled, group.confusion)
+  const classes = describeClasses(pooled, group.confusion, group.meanWeight)
   const anomalies = findAnomalyThreshold(group.anomalyScores, settings.anomalyQuantile)
   const explain = declared ? explainTrainerSenders : explainMissingSenders
   const missing = derived.flatMap((metric) => explain(metric, group))

@@ -4,7 +4,8 @@ import type { Target } from './metric.ts'
 import { isAnomalyHistogram } from './statistics/anomaly-scores.ts'
 import { isConfusionMatrix } from './statistics/classes.ts'
 import { decodeTarget, NO_CHANGE, readWeight, selectNoChange, STATISTICS } from './statistics/index.ts'
-import type { Vectors } from './statistics/statistic.ts'
+import { isCount, type IsAmount, type Vectors } from './statistics/statistic.ts'
+import { readWeighted } from './weights.ts'
 
 const MAX_VECTORS = 128
 const MAX_VALUES = 200_000
@@ -32,9 +33,14 @@ function checkVectors(vectors: Vectors): string | undefined {
   if (size > MAX_VALUES) return `they have ${size} values; the limit is ${MAX_VALUES}`
   const malformed = entries.find(([, vector]) => !isWellFormed(vector))
   if (malformed) return `${malformed[0]} is not a vector of finite numbers with ascending indices`
+  return checkMeaning(readWeighted(vectors))
+}
+
+function checkMeaning({ vectors, meanWeight }: ReturnType<typeof readWeighted>): string | undefined {
   const target = decodeTarget(vectors)
   if (!target) return 'target is missing or invalid'
-  const misfit = findMisfit(vectors, target)
+  if (!((meanWeight ?? 1) > 0)) return 'meanWeight is not a positive number'
+  const misfit = findMisfit(vectors, target, meanWeight === undefined ? isCount : (value) => value >= 0)
   return misfit === undefined ? undefined : `${misfit} has a length or values that do not fit the model`
 }
 
@@ -45,13 +51,15 @@ function isWellFormed({ length, indices, values }: Statistic): boolean {
   return isAscending && indices.length === values.length
 }
 
-function findMisfit(vectors: Vectors, target: Target): string | undefined {
+function findMisfit(vectors: Vectors, target: Target, isAmount: IsAmount): string | undefined {
   const { anomalyScores, confusion } = vectors
-  if (confusion && !isConfusionMatrix(confusion, target)) return 'confusion'
+  if (confusion && !isConfusionMatrix(confusion, target, isAmount)) return 'confusion'
   if (anomalyScores && !isAnomalyHistogram(anomalyScores)) return 'anomalyScores'
   if (target.ignores && !((readWeight(vectors) ?? -1) >= 0)) return 'weight'
   const find = (group: Vectors) =>
-    Object.entries(STATISTICS).find(([, kind]) => kind.marker in group && !kind.isValid(group, target))?.[0]
+    Object.entries(STATISTICS).find(
+      ([, kind]) => kind.marker in group && !kind.isValid(group, target, isAmount),
+    )?.[0]
   const noChange = find(selectNoChange(vectors))
   return noChange === undefined ? find(vectors) : NO_CHANGE + noChange
 }

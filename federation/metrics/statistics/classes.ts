@@ -6,6 +6,7 @@ import {
   addCounts,
   type Collector,
   increment,
+  type IsAmount,
   isCountVector,
   type Observations,
   type Pool,
@@ -16,6 +17,8 @@ import {
 
 export const MAX_CONFUSION_CLASSES = 32
 const MAX_COUNTS = 60_000
+/** Sums of weights depend on their order by up to this share. */
+const ROUNDING = 1e-9
 
 // Each class has four slots. With Classes, true negatives follow from the others and are not sent.
 const [TRUE_POSITIVE, FALSE_POSITIVE, FALSE_NEGATIVE, TRUE_NEGATIVE, SLOTS] = [0, 1, 2, 3, 4]
@@ -24,18 +27,23 @@ export const classes: StatisticKind<ClassCounts[]> = {
   marker: 'classes',
   limit: `a node has more than ${MAX_COUNTS} class counts`,
   collect: (target) => (target.kind === 'Labels' ? collectLabels(target) : collectClasses(target)),
-  isValid(vectors, target) {
-    if (!isCountVector(vectors['classes'], SLOTS * target.size)) return false
+  isValid(vectors, target, isAmount) {
+    if (!isCountVector(vectors['classes'], SLOTS * target.size, isAmount)) return false
     if (target.kind === 'Labels') return true
     const pool = createPool(target)
     pool.add(vectors)
-    return sumBy(pool.finish(), (each) => each.falsePositives - each.falseNegatives) === 0
+    const counts = pool.finish()
+    const [wrong, missed] = [
+      sumBy(counts, (each) => each.falsePositives),
+      sumBy(counts, (each) => each.falseNegatives),
+    ]
+    return Math.abs(wrong - missed) <= ROUNDING * missed
   },
   createPool,
 }
 
-export function isConfusionMatrix(vector: Statistic, target: Target): boolean {
-  return hasConfusion(target) && isCountVector(vector, target.size ** 2)
+export function isConfusionMatrix(vector: Statistic, target: Target, isAmount: IsAmount): boolean {
+  return hasConfusion(target) && isCountVector(vector, target.size ** 2, isAmount)
 }
 
 /** @param rows counts by label, then by prediction */
@@ -63,13 +71,14 @@ function collectClasses(target: Target): Collector {
   const counts = new Float64Array(SLOTS * size)
   const confusion = hasConfusion(target) ? new Float64Array(size * size) : undefined
   return {
-    add({ labels, predicted }: Observations) {
+    add({ labels, predicted, weights }: Observations) {
       for (let at = 0; at < labels.length; at++) {
         const [label, prediction] = [labels[at] as number, predicted[at] as number]
         if (Number.isNaN(label)) continue
-        if (confusion) count(confusion, label * size + prediction)
-        count(counts, SLOTS * label + (label === prediction ? TRUE_POSITIVE : FALSE_NEGATIVE))
-        if (label !== prediction) count(counts, SLOTS * prediction + FALSE_POSITIVE)
+        const weight = weights?.[at]
+        if (confusion) count(confusion, label * size + prediction, weight)
+        count(counts, SLOTS * label + (label === prediction ? TRUE_POSITIVE : FALSE_NEGATIVE), weight)
+        if (label !== prediction) count(counts, SLOTS * prediction + FALSE_POSITIVE, weight)
       }
     },
     finish: () => ({
@@ -82,21 +91,21 @@ function collectClasses(target: Target): Collector {
 function collectLabels({ size }: Target): Collector {
   const counts = new Float64Array(SLOTS * size)
   return {
-    add({ labels, predicted }: Observations) {
+    add({ labels, predicted, weights }: Observations) {
       for (let at = 0; at < labels.length; at++) {
         const [label, isPredicted] = [labels[at] as number, predicted[at] === 1]
-        const first = SLOTS * (at % size)
-        if (label === 1) count(counts, first + (isPredicted ? TRUE_POSITIVE : FALSE_NEGATIVE))
-        else if (label === 0) count(counts, first + (isPredicted ? FALSE_POSITIVE : TRUE_NEGATIVE))
+        const [first, weight] = [SLOTS * (at % size), weights?.[at]]
+        if (label === 1) count(counts, first + (isPredicted ? TRUE_POSITIVE : FALSE_NEGATIVE), weight)
+        else if (label === 0) count(counts, first + (isPredicted ? FALSE_POSITIVE : TRUE_NEGATIVE), weight)
       }
     },
     finish: () => toVectors(counts),
   }
 }
 
-function count(counts: Float64Array, at: number): void {
+function count(counts: Float64Array, at: number, weight = 1): void {
   const cells = counts
-  cells[at] = (counts[at] as number) + 1
+  cells[at] = (counts[at] as number) + weight
 }
 
 function toVectors(counts: Float64Array): Vectors {

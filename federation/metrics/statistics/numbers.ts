@@ -1,6 +1,6 @@
 // Sums of errors over all label values, and the moments of each output.
 import type { ErrorSums, OutputMoments } from '../metric.ts'
-import { type Collector, isCount, readDense, type StatisticKind, toDense } from './statistic.ts'
+import { type Collector, readDense, type StatisticKind, toDense } from './statistic.ts'
 
 const MAX_OUTPUTS = 1024
 const FIELDS = 4
@@ -11,21 +11,22 @@ export const errors: StatisticKind<ErrorSums> = {
   collect() {
     let [count, absolute, squared] = [0, 0, 0]
     return {
-      add({ labels, predicted }) {
+      add({ labels, predicted, weights }) {
         for (let at = 0; at < labels.length; at++) {
           const error = Math.abs((predicted[at] as number) - (labels[at] as number))
           if (Number.isNaN(error)) continue
-          count += 1
-          absolute += error
-          squared += error * error
+          const weight = weights?.[at] ?? 1
+          count += weight
+          absolute += weight * error
+          squared += weight * error * error
         }
       },
       finish: () => ({ errors: toDense([count, absolute, squared]) }),
     }
   },
-  isValid(vectors) {
+  isValid(vectors, _target, isAmount) {
     const values = readDense(vectors['errors'])
-    return values.length === 3 && isCount(values[0] ?? NaN) && values.every((value) => value >= 0)
+    return values.length === 3 && isAmount(values[0] ?? NaN) && values.every((value) => value >= 0)
   },
   createPool() {
     const sums = { count: 0, absolute: 0, squared: 0 }
@@ -45,10 +46,10 @@ export const outputs: StatisticKind<OutputMoments[]> = {
   marker: 'outputs',
   limit: `the model has more than ${MAX_OUTPUTS} outputs`,
   collect: ({ size }, minimum) => (size > MAX_OUTPUTS ? undefined : collectMoments(size, minimum)),
-  isValid(vectors, { size }) {
+  isValid(vectors, { size }, isAmount) {
     const values = readDense(vectors['outputs'])
     const isValid = ({ count, deviations, squaredError }: OutputMoments): boolean =>
-      isCount(count) && deviations >= 0 && squaredError >= 0
+      isAmount(count) && deviations >= 0 && squaredError >= 0
     return size <= MAX_OUTPUTS && values.length === FIELDS * size && readMoments(values).every(isValid)
   },
   createPool() {
@@ -65,19 +66,24 @@ export const outputs: StatisticKind<OutputMoments[]> = {
 
 function collectMoments(size: number, minimum: number): Collector {
   const moments = Array.from({ length: size }, () => NO_MOMENTS)
+  const heaviest = new Float64Array(size)
   return {
-    add({ labels, predicted }) {
+    add({ labels, predicted, weights }) {
       for (let at = 0; at < labels.length; at++) {
         const label = labels[at] as number
         if (Number.isNaN(label)) continue
-        const squaredError = ((predicted[at] as number) - label) ** 2
-        const one = { count: 1, mean: label, deviations: 0, squaredError }
+        const weight = weights?.[at] ?? 1
+        const squaredError = weight * ((predicted[at] as number) - label) ** 2
+        heaviest[at % size] = Math.max(heaviest[at % size] as number, weight)
+        const one = { count: weight, mean: label, deviations: 0, squaredError }
         moments[at % size] = combine(moments[at % size] as OutputMoments, one)
       }
     },
     finish() {
-      // If most of an output's labels are ignored, its mean would reveal the remaining cells.
-      const sent = moments.map((each) => (each.count < minimum ? NO_MOMENTS : each))
+      // If most of an output's labels are ignored, its mean would reveal the remaining cells, or the heaviest one.
+      const sent = moments.map((each, at) =>
+        each.count < minimum * (heaviest[at] as number) ? NO_MOMENTS : each,
+      )
       return {
         outputs: toDense(sent.flatMap((each) => [each.count, each.mean, each.deviations, each.squaredError])),
       }

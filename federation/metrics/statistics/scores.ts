@@ -3,7 +3,14 @@
 import { sumBy } from '#lib/sum.ts'
 import type { ClassScores, ScoreHistogram, Target } from '../metric.ts'
 import { coarsen, HistogramSum, RESOLUTION, toHistogram } from '../score-histogram.ts'
-import { type Collector, isCount, readDense, type StatisticKind, toDense, type Vectors } from './statistic.ts'
+import {
+  type Collector,
+  type IsAmount,
+  readDense,
+  type StatisticKind,
+  toDense,
+  type Vectors,
+} from './statistic.ts'
 
 const MAX_CLASSES = 32
 /** Infinite logits are clamped to this, which is beyond float32. */
@@ -17,9 +24,9 @@ export const scores: StatisticKind<ClassScores[]> = {
   marker: 'positives.0',
   limit: `the model has more than ${MAX_CLASSES} classes`,
   collect: (target) => (target.size > MAX_CLASSES ? undefined : collectScores(target)),
-  isValid: (vectors, target) =>
+  isValid: (vectors, target, isAmount) =>
     target.size <= MAX_CLASSES &&
-    listNames(target).every((name) => name in vectors && isHistogram(vectors, name)),
+    listNames(target).every((name) => name in vectors && isHistogram(vectors, name, isAmount)),
   createPool(target) {
     const sums = Array.from(
       { length: countRankings(target) },
@@ -52,19 +59,22 @@ function listNames(target: Target): string[] {
   ]).flat()
 }
 
-function isHistogram(vectors: Vectors, name: string): boolean {
+function isHistogram(vectors: Vectors, name: string, isAmount: IsAmount): boolean {
   const values = readDense(vectors[name])
   if (values.length % 2 !== 0 || values.length !== vectors[name]?.length) return false
   return values.every((value, at) =>
-    at % 2 === 0 ? value < (values[at - 2] ?? Infinity) : isCount(value) && value > 0,
+    at % 2 === 0 ? value < (values[at - 2] ?? Infinity) : isAmount(value) && value > 0,
   )
 }
 
 class ScoreList {
   readonly #sum = new HistogramSum()
   #pending: number[] = []
+  /** Empty without sample weights. */
+  #weights: number[] = []
 
-  add(score: number): void {
+  add(score: number, weight: number | undefined): void {
+    if (weight !== undefined) this.#weights.push(weight)
     if (this.#pending.push(score) < CHUNK_SCORES) return
     this.#flush()
   }
@@ -75,27 +85,31 @@ class ScoreList {
   }
 
   #flush(): void {
-    this.#sum.add(toHistogram(this.#pending))
+    this.#sum.add(toHistogram(this.#pending, this.#weights))
     this.#pending = []
+    this.#weights = []
   }
 }
 
 function collectScores(target: Target): Collector {
   const rankings = countRankings(target)
   const lists = listNames(target).map((name) => ({ name, list: new ScoreList() }))
-  const add = (ranking: number, isPositive: boolean, score: number): void => {
-    lists[2 * ranking + (isPositive ? 0 : 1)]?.list.add(score)
+  const add = (ranking: number, isPositive: boolean, score: number, weight: number | undefined): void => {
+    lists[2 * ranking + (isPositive ? 0 : 1)]?.list.add(score, weight)
   }
   return {
-    add({ labels, logits }) {
+    add({ labels, logits, weights }) {
       const width = logits.length / labels.length
       for (let at = 0; at < labels.length; at++) {
         const label = labels[at] as number
         if (Number.isNaN(label)) continue
         const read = (index: number): number =>
           Math.min(Math.max(logits[at * width + index] as number, -MAX_LOGIT), MAX_LOGIT)
-        if (width <= 2) add(at % rankings, label === 1, width === 1 ? read(0) : read(1) - read(0))
-        else for (const [index, score] of toLogOdds(width, read).entries()) add(index, label === index, score)
+        if (width <= 2)
+          add(at % rankings, label === 1, width === 1 ? read(0) : read(1) - read(0), weights?.[at])
+        else
+          for (const [index, score] of toLogOdds(width, read).entries())
+            add(index, label === index, score, weights?.[at])
       }
     },
     finish: () => fitToLimit(lists.map(({ name, list }) => [name, list.finish()])),

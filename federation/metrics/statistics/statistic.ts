@@ -13,7 +13,12 @@ export interface Observations {
   readonly predicted: Float64Array
   /** One logit per label value, or one per label value and class. */
   readonly logits: ArrayLike<number>
+  /** The weight of each label value's sample. Default: 1. */
+  readonly weights?: Float64Array | undefined
 }
+
+/** Validates a count, or for a node with sample weights a sum of weights. */
+export type IsAmount = (value: number) => boolean
 
 export interface Collector {
   add(batch: Observations): void
@@ -28,7 +33,7 @@ export interface StatisticKind<Sum> {
   /** @param minimum the fewest values that a mean may cover */
   collect(target: Target, minimum: number): Collector | undefined
   /** Called only with well-formed vectors that include the marker. */
-  isValid(vectors: Vectors, target: Target): boolean
+  isValid(vectors: Vectors, target: Target, isAmount: IsAmount): boolean
   createPool(target: Target): Pool<Sum>
 }
 
@@ -64,8 +69,8 @@ export function isCount(value: number): boolean {
   return Number.isInteger(value) && value >= 0 && value <= MAX_COUNT
 }
 
-export function isCountVector(vector: Statistic | undefined, length: number): boolean {
-  return vector?.length === length && vector.values.every(isCount)
+export function isCountVector(vector: Statistic | undefined, length: number, isAmount = isCount): boolean {
+  return vector?.length === length && vector.values.every(isAmount)
 }
 
 /** Returns the values of a vector that lists all its elements; otherwise none. */

@@ -2,12 +2,13 @@
 
     pip install scikit-learn && python make_sklearn.py
 
-All values are exact in float32. An ignored label is null.
+All values are exact in float32. An ignored label is null. Under `weighted`, each case has its results with `weights`.
 """
 
 import json
 import pathlib
 import warnings
+from collections.abc import Callable
 from typing import Any, TypeAlias
 
 import numpy as np
@@ -22,6 +23,7 @@ Json = dict[str, Any]
 
 ROWS = 40
 rng = np.random.default_rng(1)
+WEIGHTS = np.random.default_rng(2).lognormal(sigma=1.5, size=ROWS).astype(np.float32).astype(float)
 
 
 def coarse(values: Array) -> Array:
@@ -29,41 +31,49 @@ def coarse(values: Array) -> Array:
     return np.round(values * 16) / 16
 
 
-def score_classes(y: Array, predicted: Array, scores: Array) -> Json:
+def score_classes(y: Array, predicted: Array, scores: Array, w: Array | None) -> Json:
     """`scores` has one column per class."""
     size = scores.shape[1]
     ranked = [1] if size == 2 else sorted(set(y))
     return {
-        "accuracy": m.accuracy_score(y, predicted),
-        "balancedAccuracy": m.balanced_accuracy_score(y, predicted),
-        "macroF1": m.f1_score(y, predicted, average="macro"),
-        "meanIoU": m.jaccard_score(y, predicted, average="macro"),
-        "dice": m.f1_score(y, predicted, average="binary" if size == 2 else "macro"),
-        "auc": np.mean([m.roc_auc_score(y == c, scores[:, c]) for c in ranked]),
-        "averagePrecision": np.mean([m.average_precision_score(y == c, scores[:, c]) for c in ranked]),
+        "accuracy": m.accuracy_score(y, predicted, sample_weight=w),
+        "balancedAccuracy": m.balanced_accuracy_score(y, predicted, sample_weight=w),
+        "macroF1": m.f1_score(y, predicted, average="macro", sample_weight=w),
+        "meanIoU": m.jaccard_score(y, predicted, average="macro", sample_weight=w),
+        "dice": m.f1_score(y, predicted, average="binary" if size == 2 else "macro", sample_weight=w),
+        "auc": np.mean([m.roc_auc_score(y == c, scores[:, c], sample_weight=w) for c in ranked]),
+        "averagePrecision": np.mean(
+            [m.average_precision_score(y == c, scores[:, c], sample_weight=w) for c in ranked]
+        ),
     }
 
 
-def score_labels(y: Array, predicted: Array, scores: Array) -> Json:
+def score_labels(y: Array, predicted: Array, scores: Array, w: Array | None) -> Json:
     varying = y.min(0) < y.max(0)
     return {
-        "accuracy": 1 - m.hamming_loss(y, predicted),
-        "balancedAccuracy": np.mean([m.balanced_accuracy_score(a, b) for a, b in zip(y.T, predicted.T, strict=True)]),
-        "macroF1": m.f1_score(y, predicted, average="macro"),
-        "meanIoU": m.jaccard_score(y, predicted, average="macro"),
-        "dice": m.f1_score(y, predicted, average="macro"),
-        "auc": m.roc_auc_score(y[:, varying], scores[:, varying]),
-        "averagePrecision": m.average_precision_score(y, scores),
+        "accuracy": 1 - m.hamming_loss(y, predicted, sample_weight=w),
+        "balancedAccuracy": np.mean(
+            [m.balanced_accuracy_score(a, b, sample_weight=w) for a, b in zip(y.T, predicted.T, strict=True)]
+        ),
+        "macroF1": m.f1_score(y, predicted, average="macro", sample_weight=w),
+        "meanIoU": m.jaccard_score(y, predicted, average="macro", sample_weight=w),
+        "dice": m.f1_score(y, predicted, average="macro", sample_weight=w),
+        "auc": m.roc_auc_score(y[:, varying], scores[:, varying], sample_weight=w),
+        "averagePrecision": m.average_precision_score(y, scores, sample_weight=w),
     }
 
 
-def score_numbers(y: Array, predicted: Array) -> Json:
+def score_numbers(y: Array, predicted: Array, w: Array | None) -> Json:
     return {
-        "meanAbsoluteError": m.mean_absolute_error(y, predicted),
-        "meanSquaredError": m.mean_squared_error(y, predicted),
-        "rootMeanSquaredError": m.root_mean_squared_error(y, predicted),
-        "r2": m.r2_score(y, predicted),
+        "meanAbsoluteError": m.mean_absolute_error(y, predicted, sample_weight=w),
+        "meanSquaredError": m.mean_squared_error(y, predicted, sample_weight=w),
+        "rootMeanSquaredError": m.root_mean_squared_error(y, predicted, sample_weight=w),
+        "r2": m.r2_score(y, predicted, sample_weight=w),
     }
+
+
+def with_and_without_weights(score: Callable[[Array | None], Json]) -> Json:
+    return {**score(None), "weighted": score(WEIGHTS)}
 
 
 def record(kind: str, size: int, y: Array, predictions: Array, last: Array | None) -> Json:
@@ -84,16 +94,23 @@ def classes(y: Array, logits: Array, last: Array | None = None) -> Json:
     z = np.hstack([np.zeros_like(z), z]) if z.shape[1] == 1 else z
     predicted = z.argmax(1)
     scores = z - z[:, :1] if size == 2 else softmax(z, axis=1)
-    if last is None:
-        trivial = DummyClassifier(strategy="most_frequent").fit(z, labels).predict(z)
-    else:
-        trivial = np.repeat(last, y.shape[1])[counts]
+
+    def score(weights: Array | None) -> Json:
+        w = None if weights is None else np.repeat(weights, y.shape[1])[counts]
+        if last is None:
+            trivial = DummyClassifier(strategy="most_frequent").fit(z, labels, w).predict(z)
+        else:
+            trivial = np.repeat(last, y.shape[1])[counts]
+        return {
+            "metrics": score_classes(labels, predicted, scores, w),
+            "baseline": score_classes(labels, trivial, np.eye(size)[trivial], w),
+        }
+
     present = sorted({*labels, *predicted})
     precision, recall, _, support = m.precision_recall_fscore_support(labels, predicted, zero_division=np.nan)
     return {
         **record("Classes", size, y, logits, last),
-        "metrics": score_classes(labels, predicted, scores),
-        "baseline": score_classes(labels, trivial, np.eye(size)[trivial]),
+        **with_and_without_weights(score),
         "confusion": m.confusion_matrix(labels, predicted, labels=range(size)).ravel().tolist(),
         "classes": [
             {
@@ -127,12 +144,12 @@ def ignore(y: Array, logits: Array) -> tuple[Array, Array]:
 def labels() -> Json:
     y = (rng.random((ROWS, 4)) < [0.7, 0.3, 0.1, 0]).astype(int)
     z = coarse(2 * y - 1 + rng.normal(size=y.shape))
-    trivial = DummyClassifier(strategy="most_frequent").fit(z, y).predict(z)
-    return {
-        **record("Labels", 4, y, z, None),
-        "metrics": score_labels(y, z > 0, z),
-        "baseline": score_labels(y, trivial, trivial),
-    }
+
+    def score(w: Array | None) -> Json:
+        trivial = DummyClassifier(strategy="most_frequent").fit(z, y, w).predict(z)
+        return {"metrics": score_labels(y, z > 0, z, w), "baseline": score_labels(y, trivial, trivial, w)}
+
+    return {**record("Labels", 4, y, z, None), **with_and_without_weights(score)}
 
 
 def numbers(outputs: int, offset: float = 0, is_forecast: bool = False, constant: bool = False) -> Json:
@@ -141,15 +158,15 @@ def numbers(outputs: int, offset: float = 0, is_forecast: bool = False, constant
         y[:, 0] = 3
     predicted = y + coarse(rng.normal(size=y.shape) / 2)
     last = y[:, 0] + coarse(rng.normal(size=ROWS)) if is_forecast else None
-    trivial = DummyRegressor().fit(y, y).predict(y) if last is None else np.repeat(last[:, None], outputs, 1)
-    baseline = score_numbers(y, trivial)
-    if last is None:
-        del baseline["meanAbsoluteError"]
-    return {
-        **record("Numbers", outputs, y, predicted, last),
-        "metrics": score_numbers(y, predicted),
-        "baseline": baseline,
-    }
+
+    def score(w: Array | None) -> Json:
+        trivial = DummyRegressor().fit(y, y, w).predict(y) if last is None else np.repeat(last[:, None], outputs, 1)
+        baseline = score_numbers(y, trivial, w)
+        if last is None:
+            del baseline["meanAbsoluteError"]
+        return {"metrics": score_numbers(y, predicted, w), "baseline": baseline}
+
+    return {**record("Numbers", outputs, y, predicted, last), **with_and_without_weights(score)}
 
 
 def main() -> None:
@@ -178,7 +195,7 @@ def main() -> None:
         "a forecast of numbers": numbers(3, is_forecast=True),
     }
     lines = ",\n".join(f"{json.dumps(name)}:{json.dumps(case, separators=(',', ':'))}" for name, case in cases.items())
-    text = f'{{"scikitLearn":"{sklearn.__version__}","cases":{{\n{lines}\n}}}}\n'
+    text = f'{{"scikitLearn":"{sklearn.__version__}","weights":{WEIGHTS.tolist()},"cases":{{\n{lines}\n}}}}\n'
     pathlib.Path(__file__).with_name("sklearn.json").write_text(text)
 
 

@@ -14,6 +14,7 @@ export interface Rows {
   readonly predictions: readonly number[]
   readonly lastKnown?: readonly number[]
   readonly scores?: readonly number[]
+  readonly weights?: readonly number[]
 }
 
 export const ALL_METRICS: EvaluationSettings = { metrics: [...METRIC_NAMES], minimumSamples: 1 }
@@ -55,7 +56,7 @@ export function summarizeRows(
 }
 
 function selectBatch(
-  { rows, labels, predictions, lastKnown, scores }: Rows,
+  { rows, labels, predictions, lastKnown, scores, weights }: Rows,
   indices: number[],
 ): PredictedBatch {
   const select = (values: Rows['labels']): Float32Array => {
@@ -69,5 +70,6 @@ function selectBatch(
     predictions: select(predictions),
     lastKnown: lastKnown && select(lastKnown),
     scores: scores && select(scores),
+    weights: weights && select(weights),
   }
 }
