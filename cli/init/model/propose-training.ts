@@ -20,7 +20,7 @@ export function proposeTraining(
   const epochs = Math.max(1, Math.round(STEPS_PER_ROUND / Math.ceil(perNode / batchSize)))
   const weightDecay = Number(Math.min(MAX_WEIGHT_DECAY, PENALTY / total).toPrecision(1))
   const sgd = { momentum: 0.9, ...(isBuiltIn && { weightDecay }) }
-  const optimizer = { type: 'SGD' as const, learningRate: 0.03, sgd }
+  const optimizer = { type: 'SGD' as const, learningRate: isBuiltIn ? 0.05 : 0.03, sgd }
   return {
     fields: {
       rounds: ROUNDS,
