@@ -7,7 +7,7 @@ import { formatFilesInspection } from './media/format-files.ts'
 import { type FilesInspection, inspectFiles } from './media/inspect-files.ts'
 import { ContactSheet } from './media/sheet.ts'
 import { type Plan, planInspection, type Target } from './plan.ts'
-import { planWithoutManifests } from './media/bare-folder.ts'
+import { planWithoutManifests } from './without-manifests.ts'
 import { formatInspection } from './format.ts'
 
 export interface InspectFlags {

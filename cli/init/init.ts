@@ -8,6 +8,7 @@ import { formatCommand } from '#local/folder/trainers.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
 import type { InitFlags } from './command.ts'
+import { prepareMedia } from './media/prepare.ts'
 import { proposeTraining } from './model/propose-training.ts'
 import { extendCampaign, type Proposal } from './proposal.ts'
 import { type Ask, withAnswers } from './question.ts'
@@ -22,7 +23,12 @@ export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise
   checkEmpty(folder)
   const name = toName(basename(resolve(folder)), 'campaign')
   const supplied = flags.model === undefined ? undefined : await readBounded(flags.model, MAX_MODEL_BYTES)
-  const prepared = await withAnswers(flags, ask, (answered) => prepareTables(name, answered, supplied))
+  const prepared = await withAnswers(
+    flags,
+    ask,
+    async (answered) =>
+      (await prepareMedia(name, answered, supplied)) ?? (await prepareTables(name, answered, supplied)),
+  )
   const proposal = extendCampaign(
     prepared.proposal,
     proposeTraining(prepared.proposal, { isBuiltIn: !supplied }),

@@ -88,7 +88,9 @@ function render(kind: string, name: string, { fields, comments }: Commented<obje
     node.commentBefore = text.replaceAll(/^|(?<=\n)/g, ' ').replaceAll(/[^\n]+/g, sanitize)
   }
   // JSON leaves some characters unescaped that kubectl rejects or reads as line breaks.
-  const lines = document.toString({ lineWidth: 0, doubleQuotedAsJSON: true }).split('\n')
+  const lines = document
+    .toString({ lineWidth: 0, doubleQuotedAsJSON: true, flowCollectionPadding: false })
+    .split('\n')
   return lines.map(sanitize).join('\n')
 }
 

@@ -1,11 +1,24 @@
 // Writes a campaign folder completely or not at all. It never replaces a file.
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  constants,
+  copyFileSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
 
-/** A file of the folder, or a symbolic link to the user's data. `path` is relative to the folder. */
+/** A file of the folder, or a symbolic or hard link to the user's data. `path` is relative to the folder. */
 export type Entry = { readonly path: string } & (
   | { readonly content: string | Uint8Array }
   | { readonly target: string }
+  | { readonly original: string }
 )
 
 export function checkEmpty(folder: string): void {
@@ -26,6 +39,7 @@ export async function writeFolder(
       const path = join(folder, entry.path)
       created.push(mkdirSync(dirname(path), { recursive: true }))
       if ('target' in entry) symlinkSync(entry.target, path)
+      else if ('original' in entry) linkOrCopy(entry.original, path)
       else writeFileSync(path, entry.content, { flag: 'wx' })
       created.push(path)
     }
@@ -33,5 +47,14 @@ export async function writeFolder(
   } catch (error) {
     for (const path of created) if (path !== undefined) rmSync(path, { recursive: true, force: true })
     throw error
+  }
+}
+
+/** Nodes follow no symbolic link out of their directory, and a hard link cannot leave its file system. */
+function linkOrCopy(original: string, path: string): void {
+  try {
+    linkSync(realpathSync(original), path)
+  } catch {
+    copyFileSync(original, path, constants.COPYFILE_EXCL)
   }
 }

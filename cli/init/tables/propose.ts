@@ -43,7 +43,7 @@ const REASONS: Readonly<Record<Kind, string>> = {
   absent: 'not in all of the data',
 }
 
-const formatNames = (columns: readonly Profile[]): string =>
+export const formatNames = (columns: readonly Profile[]): string =>
   formatList(
     columns.map(({ name }) => JSON.stringify(name)),
     MAX_NAMES,
@@ -203,7 +203,7 @@ function describeModel(
   return { fields: { inputs: described, outputs: [target.output] }, comments }
 }
 
-function fitOutput(proposal: Proposal, { outputs, hasLoss }: Signature, target: Target): Proposal {
+export function fitOutput(proposal: Proposal, { outputs, hasLoss }: Signature, target: Target): Proposal {
   const port = matchOutput(outputs, target)
   const size = product(port.shape)
   const steps = target.task === 'forecast' && !target.classes && size > 1 && { steps: size }

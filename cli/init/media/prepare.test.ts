@@ -1,0 +1,97 @@
+// Tests `tributary init` on images and audio.
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { parse } from 'yaml'
+import { createFolder } from '#datasets/folders/testing/folder.ts'
+import {
+  AUDIO,
+  AUTOENCODER,
+  IMAGES,
+  MASKS,
+  REGRESSION,
+  TABLE,
+  writeFiles,
+} from '#simulation/testing/media-folder.ts'
+import { modelBytes } from '#training/testdata/models.ts'
+import { inspectFiles } from '../../data/media/inspect-files.ts'
+import { planInspection } from '../../data/plan.ts'
+import type { InitFlags } from '../command.ts'
+import { init } from '../init.ts'
+
+type Job = Pick<typeof IMAGES, 'model' | 'makeFiles'>
+
+function setUp({ model, makeFiles }: Job) {
+  const root = createFolder({ 'model.onnx': modelBytes(model) })
+  for (const [seed, name] of ['north', 'south', 'test'].entries())
+    writeFiles(join(root, 'all', name), makeFiles(seed))
+  const [folder, north] = [join(root, 'campaign'), join(root, 'all/north')]
+  const run = (flags: Partial<InitFlags> = {}): Promise<string[]> =>
+    init(folder, { data: [join(root, 'all')], model: join(root, 'model.onnx'), ...flags })
+  const readModelSpec = (): unknown =>
+    (parse(readFileSync(join(folder, 'manifests/edge-model.yaml'), 'utf8')) as { spec: unknown }).spec
+  return { folder, north, run, readModelSpec }
+}
+
+/** Reads the files as the nodes do, with the compiled model. */
+async function readNodes(folder: string): Promise<unknown[]> {
+  const { targets } = await planInspection(folder)
+  const all = await Promise.all(targets.map((target) => inspectFiles(target, 0)))
+  return all.map(({ inspection: { name, samples, error } }) => error ?? `${name} ${samples}`)
+}
+
+const classes = ['green', 'red']
+
+describe('init on images and audio', () => {
+  it.each([
+    { name: 'class directories', job: IMAGES, spec: { inputs: [{ image: {} }], outputs: [{ classes }] } },
+    { name: 'a table of classes', job: TABLE, spec: { outputs: [{ column: 'label', classes }] } },
+    {
+      name: 'a table of numbers',
+      job: REGRESSION,
+      flags: { task: 'regression' as const },
+      spec: { outputs: [{ scale: { type: 'Standard' } }] },
+    },
+    { name: 'masks', job: MASKS, spec: { inputs: [{ image: {} }] }, count: 6 },
+    {
+      name: 'anomalies',
+      job: AUTOENCODER,
+      flags: { task: 'anomalies' as const },
+      spec: { outputs: [{ reconstruct: true }] },
+    },
+    { name: 'recordings', job: AUDIO, spec: { inputs: [{ audio: { sampleRate: 8000 } }] } },
+  ])('writes a folder that the nodes can read for $name', async ({ job, flags, spec, count = 12 }) => {
+    const { folder, run, readModelSpec } = setUp(job)
+    await run(flags)
+    expect(readModelSpec()).toMatchObject(spec)
+    expect(await readNodes(folder)).toEqual([`north ${count}`, `south ${count}`, `test/ ${count}`])
+  })
+
+  it.each([
+    { name: 'class directories', job: IMAGES, count: 6 },
+    { name: 'a label table', job: TABLE, count: 6 },
+    { name: 'masks', job: MASKS, count: 3 },
+  ])('splits $name among nodes without copying a file', async ({ job, count }) => {
+    const { folder, north, run } = setUp(job)
+    await run({ data: [north], nodes: 2 })
+    expect(await readNodes(folder)).toEqual([`node-1 ${count}`, `node-2 ${count}`])
+    const images = readdirSync(north, { recursive: true, encoding: 'utf8' }).filter((name) =>
+      name.endsWith('.png'),
+    )
+    expect(new Set(images.map((name) => statSync(join(north, name)).nlink))).toEqual(new Set([2]))
+  })
+
+  it.each<[string, (north: string) => object]>([
+    ['--model is required', () => ({ model: undefined })],
+    ['Pass --nodes COUNT', (north) => ({ data: [north] })],
+    ['--nodes splits one directory, but --data has 2', () => ({ nodes: 2 })],
+    ['has only 12 samples', (north) => ({ data: [north], nodes: 7 })],
+    ['apply only to tables', () => ({ splitBy: 'site' })],
+    ['need a table of file names', () => ({ label: 'color' })],
+    ['add labels, or pass --task anomalies', (north) => ({ data: [join(north, 'red')], nodes: 2 })],
+    ['give all nodes one layout', (north) => ({ data: [north, join(north, '../south/red')] })],
+  ])('fails with "%s"', async (message, getFlags) => {
+    const { north, run } = setUp(IMAGES)
+    await expect(run(getFlags(north))).rejects.toThrow(message)
+  })
+})

@@ -1,0 +1,124 @@
+// Lists the user's images or recordings, and returns the proposal with the data files of its folder.
+import { basename, join, resolve } from 'node:path'
+import { sumBy } from '#lib/sum.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import { TEST_DIR } from '#simulation/test-set.ts'
+import type { InitFlags } from '../command.ts'
+import { Question } from '../question.ts'
+import { nameSources } from '../sources.ts'
+import { readSignature } from '../tables/match-model.ts'
+import type { Prepared } from '../tables/prepare.ts'
+import { formatCsv } from '../tables/split.ts'
+import { selectRows } from '../tables/table.ts'
+import type { Entry } from '../write-folder.ts'
+import { toStem } from './layout.ts'
+import { proposeForMedia } from './propose.ts'
+import { findSets, guessMedium, isDirectory, listSet, type MediaSet } from './sets.ts'
+
+/** Returns undefined unless the data is images or recordings. */
+export async function prepareMedia(
+  name: string,
+  flags: InitFlags,
+  model: Uint8Array | undefined,
+): Promise<Prepared | undefined> {
+  const { sets, test } = await listSets(flags)
+  const [first] = sets
+  // A directory of tables may have a plot or two.
+  const isMedia = sumBy(sets, ({ media, tables }) => media.length - tables.length) > 0
+  const medium = first && isMedia ? await guessMedium(first) : undefined
+  if (!first || !medium) return undefined
+  if (!model)
+    throw new Error('--model is required for images and audio, because the built-in model takes only tables')
+  checkFlags(flags, sets)
+  if (flags.task !== 'anomalies') checkLayouts(sets)
+  const names = [...nameSources(sets.map(({ dir }) => ({ path: dir, isDirectory: true }))).keys()]
+  const nodes = new Map(sets.map((set, at) => [names[at] ?? '', set]))
+  const proposal = proposeForMedia(name, { nodes, test, medium }, flags, readSignature(model))
+  const link = (path: string, { dir }: MediaSet): Entry => ({ path, target: resolve(dir) })
+  const tests = test ? [link(TEST_DIR, test)] : []
+  if ((flags.nodes ?? 1) === 1)
+    return {
+      proposal,
+      entries: [...[...nodes].map(([node, set]) => link(join('data', node), set)), ...tests],
+    }
+  const { rows, entries } = split(first, flags.nodes ?? 1)
+  const notes = [
+    ...proposal.notes,
+    'the nodes have hard links to the files, or copies on another file system',
+  ]
+  return { proposal: { ...proposal, rows, notes }, entries: [...entries, ...tests] }
+}
+
+/** A single directory may hold one directory per node, and the test set. */
+async function listSets({
+  data,
+  test,
+}: InitFlags): Promise<{ sets: MediaSet[]; test?: MediaSet | undefined }> {
+  const [only, ...others] = data
+  if (only === undefined || !data.every(isDirectory)) return { sets: [] }
+  const sets = others.length === 0 ? await findSets(only) : await Promise.all(data.map(listSet))
+  if (test !== undefined && sets.some(({ media }) => media.length > 0))
+    return { sets: sets.filter(({ dir }) => resolve(dir) !== resolve(test)), test: await listSet(test) }
+  const found =
+    others.length === 0 && sets.length > 1 ? sets.find(({ dir }) => basename(dir) === TEST_DIR) : undefined
+  return { sets: sets.filter((set) => set !== found), test: found }
+}
+
+function checkFlags({ splitBy, horizon, task, nodes }: InitFlags, sets: readonly MediaSet[]): void {
+  if (splitBy !== undefined || horizon !== undefined || task === 'forecast')
+    throw new Error(
+      '--split-by, --horizon and --task forecast apply only to tables; split images or audio with --nodes',
+    )
+  if (sets.length > 1 && nodes !== undefined)
+    throw new Error(
+      `--nodes splits one directory, but --data has ${sets.length}: ${formatList(
+        sets.map(({ dir }) => dir),
+        5,
+      )}`,
+    )
+  if (sets.length === 1 && nodes === undefined)
+    throw new Question(
+      'There is one directory. Into how many nodes should it be split?',
+      'nodes',
+      '--nodes COUNT, or one directory per node',
+    )
+}
+
+/** One data set describes all nodes. */
+function checkLayouts([first, ...others]: readonly MediaSet[]): void {
+  const describe = (set: MediaSet | undefined): string => JSON.stringify(set?.layout.labels)
+  if (first?.layout.labels.type === 'None')
+    throw new Error(
+      `${first.dir} has no directory per class, table of file names and labels, or masks; add labels, or pass --task anomalies`,
+    )
+  const odd = others.find((set) => describe(set) !== describe(first))
+  if (odd)
+    throw new Error(
+      `${odd.dir} has the labels ${describe(odd)}, but ${first?.dir} has ${describe(first)}; give all nodes one layout`,
+    )
+}
+
+/** Deals the files in turn. An image, its mask and its row of the label table have the same stem and stay together. */
+function split(
+  { dir, media, layout }: MediaSet,
+  count: number,
+): { rows: Map<string, number>; entries: Entry[] } {
+  const { labels, table } = layout
+  const { type, suffix = '', file = '', fileColumn = '' } = labels
+  const toKey = (name: string): string =>
+    type === 'Masks' || type === 'Table' ? toStem(name.replace(`${suffix}.png`, '.png')) : name
+  const keys = [...new Set(media.map(toKey))]
+  if (keys.length < 2 * count) throw new Error(`--nodes ${count}: ${dir} has only ${keys.length} samples`)
+  if (table?.isPartial) throw new Error(`${file} is too large to split; pass one directory per node`)
+  const owners = new Map(keys.map((key, at) => [key, `node-${(at % count) + 1}`]))
+  const getOwner = (name: string): string => owners.get(toKey(name)) ?? 'node-1'
+  const entries: Entry[] = media.map((name) => ({
+    path: join('data', getOwner(name), name),
+    original: join(dir, name),
+  }))
+  const cells = table?.columns.get(fileColumn)?.first ?? []
+  for (const [node, rows] of Map.groupBy(cells.keys(), (row) => getOwner(cells[row] ?? '')))
+    if (table) entries.push({ path: join('data', node, file), content: formatCsv(selectRows(table, rows)) })
+  const shares = Map.groupBy(owners.values(), (node) => node)
+  return { rows: new Map([...shares].map(([node, { length }]) => [node, length])), entries }
+}

@@ -1,0 +1,196 @@
+// Proposes manifests for images or recordings. It does no I/O.
+import { product } from '#lib/sum.ts'
+import type { MediaSettings } from '#training/data/media.ts'
+import type { Commented, ModelFields, Proposal } from '../proposal.ts'
+import { describeColumn } from '../tables/inputs.ts'
+import { matchInputs, type Port, type Signature } from '../tables/match-model.ts'
+import { type Profile, profileColumns } from '../tables/profile.ts'
+import { fitOutput, formatNames } from '../tables/propose.ts'
+import { toCells } from '../tables/table.ts'
+import { findColumn, proposeScoring, type Target, type TargetFlags } from '../tables/target.ts'
+import { guessLabel, type Layout, MAX_CLASSES } from './layout.ts'
+import { FILES, type MediaSet } from './sets.ts'
+
+export interface Media {
+  readonly nodes: ReadonlyMap<string, MediaSet>
+  readonly test?: MediaSet | undefined
+  readonly medium: MediaSettings
+}
+
+/** What is learned, and the columns of the label table that are left. */
+interface Goal {
+  readonly target: Target
+  readonly columns: readonly Profile[]
+  readonly notes: readonly string[]
+}
+
+/** For a model that takes any size. Most pretrained networks use it. */
+const SIDE = 224
+const NO_ORDER = { fields: {}, comments: {}, warnings: [], series: [] }
+const LAYOUTS = {
+  Folder: "A directory's name is the class of its files.",
+  Table: 'This table lists the files and their labels.',
+  Masks: 'Each image has a PNG with the class of each pixel.',
+  None: 'The files have no labels.',
+}
+
+/** `model` is the signature of the user's model. */
+export function proposeForMedia(name: string, data: Media, flags: TargetFlags, model?: Signature): Proposal {
+  const layouts = [...data.nodes.values(), ...(data.test ? [data.test] : [])].map(({ layout }) => layout)
+  const found = layouts.find(({ labels }) => labels.type !== 'None')
+  const layout: Layout = found && flags.task !== 'anomalies' ? found : { labels: { type: 'None' } }
+  const { labels, otherFileColumns = [] } = layout
+  const { target, columns, notes } = chooseGoal(layout, layouts, flags, model)
+  const { fields, comments } = describeInputs(data.medium, columns, model)
+  const used = new Set(fields.inputs?.flatMap((input) => input.columns?.map(({ name }) => name) ?? []))
+  const unused = columns.filter(({ name }) => !used.has(name))
+  const hasMasks = labels.type === 'Masks'
+  const proposal = {
+    task: target.task,
+    rows: new Map(
+      [...data.nodes].map(([node, { media }]) => [node, Math.ceil(media.length / (hasMasks ? 2 : 1))]),
+    ),
+    dataset: {
+      fields: { hostPath: `/srv/tributary/${name}`, files: FILES, labels },
+      comments: { labels: LAYOUTS[labels.type] },
+    },
+    model: hasMasks
+      ? { fields, comments }
+      : {
+          fields: { ...fields, outputs: [target.output] },
+          comments: { ...comments, outputs: target.reason },
+        },
+    campaign: hasMasks ? scoreMasks(model) : proposeScoring(target, NO_ORDER, false),
+    notes: [
+      ...notes,
+      ...otherFileColumns.map(
+        (column) => `check labels.fileColumn: the names of the files also fit ${JSON.stringify(column)}`,
+      ),
+      ...(unused.length > 0 ? [`left out ${formatNames(unused)}: the model has no input for it`] : []),
+      ...describeClassOrder(target.classes),
+    ],
+    warnings: [],
+  }
+  return model && !hasMasks ? fitOutput(proposal, model, target) : proposal
+}
+
+function chooseGoal(
+  { labels }: Layout,
+  layouts: readonly Layout[],
+  flags: TargetFlags,
+  model?: Signature,
+): Goal {
+  if (labels.type === 'Table') return chooseColumn(labels.fileColumn, layouts, flags, model)
+  if (flags.label !== undefined || flags.task === 'regression')
+    throw new Error(
+      '--label and --task regression need a table of file names and labels in each directory of --data',
+    )
+  if (labels.type === 'Folder') {
+    const { first, counts } = toCells(layouts.flatMap(({ parents = [] }) => parents))
+    const label = {
+      name: 'class',
+      kind: 'category' as const,
+      cells: [first],
+      values: counts,
+      missing: new Map(),
+    }
+    return { target: toClasses({ ...label, isNumeric: false, isInteger: false }), columns: [], notes: [] }
+  }
+  const reason = 'A file that the model cannot reproduce is an anomaly.'
+  const task = labels.type === 'Masks' ? 'classification' : 'anomalies'
+  return { target: { task, output: { reconstruct: true }, reason }, columns: [], notes: [] }
+}
+
+function chooseColumn(
+  fileColumn: string | undefined,
+  layouts: readonly Layout[],
+  flags: TargetFlags,
+  model?: Signature,
+): Goal {
+  const all = profileColumns(layouts.flatMap(({ table }) => table ?? [])).filter(
+    ({ name }) => name !== fileColumn,
+  )
+  const guess = guessLabel(all)
+  const label =
+    flags.label === undefined && guess.label
+      ? guess.label
+      : findColumn('--label', flags.label ?? 'label', all)
+  const columns = all.filter((column) => column !== label)
+  const isSure = flags.label !== undefined || guess.isNamed || columns.length === 0
+  const notes = isSure
+    ? []
+    : [`check the label: ${formatNames([label])} is guessed, and --label names another column`]
+  const hasScores = product(model?.outputs[0]?.shape ?? []) > 1
+  const isClass = flags.task ? flags.task === 'classification' : hasScores || label.values.size === 2
+  const numbers: Target = {
+    task: 'regression',
+    label,
+    output: { scale: { type: 'Standard' } },
+    reason: 'The label is a number. The model learns it scaled, and predicts it in its own unit.',
+  }
+  const target = isClass || !label.isNumeric ? toClasses(label) : numbers
+  return { target: { ...target, output: { column: label.name, ...target.output } }, columns, notes }
+}
+
+/** Names are sorted by code point, as torchvision's ImageFolder sorts them, to fit a model that was trained with it. */
+function toClasses(label: Profile): Target {
+  const names = [...label.values.keys()]
+  if (names.length > MAX_CLASSES) throw new Error(`the labels have more than ${MAX_CLASSES} classes`)
+  if (!label.isNumeric) names.sort((one, other) => Buffer.from(one).compare(Buffer.from(other)))
+  // A model has at least two classes, but a node may have only one.
+  const classes = names.length > 1 ? names : [...names, `not-${names.join()}`]
+  const reason = 'The model scores the classes in this order.'
+  return { task: 'classification', label, classes, output: { classes }, reason }
+}
+
+/** Only the user knows the order of a trained model's outputs. The note appears where the usual orders disagree. */
+function describeClassOrder(classes: readonly string[] = []): string[] {
+  const { compare } = new Intl.Collator('en', { numeric: true })
+  const at = classes.findIndex((name, index) => compare(name, classes[index + 1] ?? name) > 0)
+  if (at < 0) return []
+  const [first, second] = classes.slice(at, at + 2).map((name) => JSON.stringify(name))
+  return [
+    `check classes: they are sorted as in torchvision's ImageFolder, which puts ${first} before ${second}; a trained model needs the order of its outputs`,
+  ]
+}
+
+function scoreMasks(model: Signature | undefined): Proposal['campaign'] {
+  const { shape = [] } = model?.outputs[0] ?? {}
+  const type = shape.length === 2 || shape.includes(1) ? 'BinaryCrossEntropy' : 'SoftmaxCrossEntropy'
+  return {
+    fields: { training: { loss: { type } }, evaluation: { split: 'Random' } },
+    comments: { 'training.loss': 'The model predicts a class for each pixel.' },
+  }
+}
+
+/** The model's largest input takes the file, and its other inputs take columns of the label table. */
+function describeInputs(
+  medium: MediaSettings,
+  columns: readonly Profile[],
+  model?: Signature,
+): Commented<ModelFields> {
+  const getSize = ({ shape }: Port): number => product(shape) || Number.MAX_VALUE
+  const [port, ...others] = model?.inputs.toSorted((one, other) => getSize(other) - getSize(one)) ?? []
+  const comments = {
+    'inputs.0': medium.audio
+      ? "This is the files' sample rate. Recordings are cut or padded to one length."
+      : 'Pixels range from 0 to 1. For a pretrained model, set its resize, crop, mean and std.',
+  }
+  const file = fitMedium(medium, port)
+  if (!port || others.length === 0) return { fields: { inputs: [file] }, comments }
+  const usable = columns.filter(({ kind }) => kind === 'number' || kind === 'category')
+  const tables = matchInputs(others, [usable], false).map(
+    ({ name = others[0]?.name, columns, encoding }) => ({
+      name,
+      columns: columns.map((column) => describeColumn(column, encoding, false)),
+    }),
+  )
+  return { fields: { inputs: [{ name: port.name, ...file }, ...tables] }, comments }
+}
+
+/** Sets a size only if the model has none. */
+function fitMedium({ audio }: MediaSettings, port: Port | undefined): MediaSettings {
+  const takesAnySize = port?.shape.some(Number.isNaN)
+  if (audio) return { audio: takesAnySize === false ? { sampleRate: audio.sampleRate } : audio }
+  return { image: takesAnySize ? { height: SIDE, width: SIDE } : {} }
+}
