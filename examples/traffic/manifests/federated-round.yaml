@@ -21,6 +21,7 @@ spec:
       learningRate: 0.03
       sgd:
         momentum: 0.9
+    schedule: { type: Cosine } # at a constant rate, accuracy jumps from round to round
     classWeights: SquareRoot # jams are rare
     epochs: 3
     batchSize: 64
