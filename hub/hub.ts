@@ -175,13 +175,14 @@ class Hub {
     const baseVersion = (uid: string, wanted: number): BaseVersion | undefined =>
       this.#models.baseVersion(uid, wanted)
     const shared = { spares: this.#spares, clock, logger, metrics: this.#metrics }
-    const { kernels, threadEntry } = options
+    const { kernels, threadEntry, onMerge } = options
     const stages = new HubStages({
       ...shared,
       blobs: this.#blobs,
       compiler,
       kernels,
       threadEntry,
+      onMerge,
       baseVersion,
       published: ({ uid, plan }) => this.#models.get(plan.modelUid)?.findNewestVersion(uid),
     })

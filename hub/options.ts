@@ -13,6 +13,7 @@ import type { Exporter } from './export/exported-version.ts'
 import type { RoundTable } from './export/rounds/table.ts'
 import type { RetentionOptions } from './retention/retention.ts'
 import type { TwinsApiSettings } from './twins/server.ts'
+import type { HubStagesContext } from './campaigns/hub-stages.ts'
 
 /** Used as both the ping interval and the ping timeout, so a dead connection is detected within 28 s. */
 export const DEFAULT_KEEPALIVE_MS = 14_000
@@ -50,6 +51,8 @@ export interface HubOptions extends Pick<RetentionOptions, 'retentionIntervalMs'
   readonly memory?: Pick<HubMemory, 'setExpected' | 'maxConnections'>
   /** Numeric kernels for validating and merging updates. */
   readonly kernels: Kernels
+  /** A local run uses it to repeat each node's rounds alone. */
+  readonly onMerge?: HubStagesContext['onMerge']
   readonly clock: WallClock
   readonly logger: Logger
   readonly registry: Registry

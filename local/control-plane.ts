@@ -45,6 +45,7 @@ export interface ControlPlaneOptions {
   readonly allowedTrainers?: OperatorOptions['allowedTrainers']
   /** If set, the operator also writes the collectors' DaemonSets. */
   readonly twinsApi?: HubOptions['twinsApi']
+  readonly onMerge?: HubOptions['onMerge']
   readonly clock: Clock
   readonly random: Random
   readonly log: Logger
@@ -150,7 +151,7 @@ async function readRecord(
 }
 
 async function startHub(
-  { directory, compilerEntry, downloads, twinsApi, clock, log, registry }: ControlPlaneOptions,
+  { directory, compilerEntry, downloads, twinsApi, onMerge, clock, log, registry }: ControlPlaneOptions,
   client: KubeClient,
   { keys }: TokenIssuer,
 ): Promise<{ hub: RunningHub; authority: string; signingPublicKey: string }> {
@@ -178,6 +179,7 @@ async function startHub(
     logger: log,
     registry,
     twinsApi,
+    onMerge,
     port: 0,
     healthPort: 0,
     host: '127.0.0.1',

@@ -1,6 +1,6 @@
 // Rates an autoencoder's anomaly scores on a test set, whose samples may be marked as normal or anomalous.
 import { StatisticsAccumulator } from '#federation/metrics/accumulator.ts'
-import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
+import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
@@ -34,15 +34,7 @@ export function rateAnomalyScores(
     return chosen.filter((score) => score > threshold).length / chosen.length
   }
   if (!anomalies) return { alarmRate: getRate() }
-  // Both metrics depend only on the order of the scores, so the scores can stand in for logits.
-  const accumulator = new StatisticsAccumulator(TARGET, SETTINGS)
-  accumulator.add({ rows: scores.length, labels: anomalies, predictions: Float64Array.from(scores) })
-  const evaluation = {
-    participant: 'test',
-    samples: scores.length,
-    metrics: {},
-    statistics: accumulator.finish(),
-  }
+  const evaluation = evaluateAnomalyScores(Float64Array.from(scores), anomalies)
   const { auc, averagePrecision } = summarizeEvaluations([evaluation], SETTINGS).metrics
   return {
     auc,
@@ -51,6 +43,22 @@ export function rateAnomalyScores(
     falseAlarmRate: getRate(0),
     alarmRate: getRate(),
   }
+}
+
+/** Both metrics depend only on the order of the scores, so the scores can stand in for logits. */
+export function evaluateAnomalyScores(
+  scores: Float64Array,
+  anomalies: Float32Array,
+  weights?: Float32Array,
+): NodeEvaluation {
+  const accumulator = new StatisticsAccumulator(TARGET, SETTINGS)
+  accumulator.add({
+    rows: scores.length,
+    labels: anomalies,
+    predictions: scores,
+    ...(weights && { weights }),
+  })
+  return { participant: 'test', samples: scores.length, metrics: {}, statistics: accumulator.finish() }
 }
 
 /** Runs a published model on the samples. Repeats samples to fill the last batch, whose size may be fixed. */

@@ -1,3 +1,6 @@
 import type { Roles } from '#lib/process/role.ts'
 
-export const SIMULATION_ROLES: Roles = { devices: async () => import('./engine/thread.ts') }
+export const SIMULATION_ROLES: Roles = {
+  devices: async () => import('./engine/thread.ts'),
+  alone: async () => import('./verdict/alone-thread.ts'),
+}

@@ -9,6 +9,8 @@ import { rm } from '#lib/files/calls.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
+import { MergeLog } from '#local/merge-log.ts'
+import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { FinishedRound } from './engine/simulation-run.ts'
 import { TrainerPool, type TrainerPoolOptions } from './engine/trainer-pool.ts'
@@ -20,6 +22,7 @@ import { simulateCampaign, type RunResult, type RunPlan } from './engine/engine.
 import { createScratchDir, estimateModelCopies } from './scratch.ts'
 import { describeUndecoded, readTestSet, type TestSet } from './test-set.ts'
 import { type DeviceData, type SharedData, getReport } from './fleet/tables.ts'
+import { type CompletedCampaign, judgeCampaign, type JudgeOptions } from './verdict/judge.ts'
 
 export interface SimulationOptions {
   readonly pool: TrainerPoolOptions
@@ -36,6 +39,10 @@ export interface SimulationOptions {
   readonly onWarning?: (warning: string) => void
   /** Whether the results include the models that the campaigns would publish. */
   readonly buildsModel?: boolean
+  /** If set, each completed campaign is compared with training alone. */
+  readonly judge?: Omit<JudgeOptions, 'signal'> & {
+    readonly onVerdict: (campaign: RunResult['round'], verdict: ShownVerdict) => void
+  }
   readonly signal: AbortSignal
 }
 
@@ -57,6 +64,7 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
       const { name } = round.metadata
       const directory = join(scratch.path, name)
       const own = { round, ...getModelAndBytes(prepared, round), ...(await pools.acquire(round)) }
+      const merges = new MergeLog()
       const outcome = await simulateCampaign({
         ...shared,
         ...own,
@@ -65,10 +73,12 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
         onWarning,
         onObservation,
         onEnd,
+        onMerge: options.judge && merges.add,
         onRound: (finished) => onRound(name, finished),
       })
       outcomes.push(pools.dropKnownWarnings(outcome))
       pools.warnAboutTestFiles()
+      await judgeRun(outcome, { ...own, directory, merges }, options)
       await rm(directory, { recursive: true, force: true })
     }
     return outcomes
@@ -76,6 +86,33 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
     await pools.close()
     await compiler.close()
   }
+}
+
+async function judgeRun(
+  { round, final }: RunResult,
+  {
+    directory,
+    merges,
+    data,
+    test,
+    model,
+  }: Pick<RunPlan, 'directory' | 'model'> & LoadedPool & { merges: MergeLog },
+  { judge, signal, onWarning }: SimulationOptions,
+): Promise<void> {
+  if (!judge || !final) return
+  const completed: CompletedCampaign = {
+    round,
+    merges: merges.get(round.metadata.uid),
+    hubDir: join(directory, 'hub'),
+    nodes: [...data.keys()],
+    getData: (node) => data.get(node) ?? { reason: 'DatasetUnreadable', message: 'it has no data' },
+    // A test set that does not fit has been reported already.
+    test: final.testStatus && test,
+    isAutoencoder: model?.spec.outputs?.[0]?.reconstruct ?? false,
+  }
+  const { verdict, warnings } = await judgeCampaign(completed, { ...judge, signal })
+  for (const warning of warnings) onWarning?.(warning)
+  if (verdict) judge.onVerdict(round, verdict)
 }
 
 function getLargestModelBytes({ models }: SimulationInput): number {
@@ -116,7 +153,7 @@ class TrainerPoolCache {
     this.#options = options
   }
 
-  async acquire(round: Round): Promise<Pick<RunPlan, 'pool' | 'devices' | 'test'>> {
+  async acquire(round: Round): Promise<LoadedPool & Pick<RunPlan, 'devices'>> {
     const candidates = getCandidates(this.#prepared.campaign, round)
     const dataset = JSON.stringify([...candidates].map(([name, candidate]) => [name, candidate.dataset]))
     if (this.#last?.dataset !== dataset) {
@@ -130,7 +167,7 @@ class TrainerPoolCache {
       this.#last = { dataset, data, test, pool }
     }
     const { data, pool, test } = this.#last
-    return { pool, test, devices: buildDevices(this.#prepared, candidates, data) }
+    return { data, pool, test, devices: buildDevices(this.#prepared, candidates, data) }
   }
 
   #choosePool(data: LoadedPool['data']): ConstructorParameters<typeof TrainerPool>[0] {

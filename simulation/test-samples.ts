@@ -1,6 +1,7 @@
 // Opens a test set for a compiled model, for uses outside the training threads.
 import { toTableSource } from '#datasets/dataset.ts'
 import { FileSet } from '#datasets/folders/file-set.ts'
+import type { FileStore } from '#datasets/folders/file-store.ts'
 import type { LabeledSource } from '#datasets/sample-set.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
@@ -25,15 +26,20 @@ export async function openTestSamples(
   data: SharedData,
   manifest: TrainingManifest,
   anomalies: Float32Array | undefined,
+  store?: FileStore,
 ): Promise<TestSamples> {
   return 'folders' in data
-    ? await openFiles(data, manifest)
+    ? await openFiles(data, manifest, store)
     : { source: toTableSource(data, manifest), anomalies }
 }
 
-async function openFiles(listed: ListedFiles, manifest: TrainingManifest): Promise<TestSamples> {
+async function openFiles(
+  listed: ListedFiles,
+  manifest: TrainingManifest,
+  store?: FileStore,
+): Promise<TestSamples> {
   const files = await reopenFolders(listed)
-  const set = new FileSet(files, listed.folders[0])
+  const set = new FileSet(files, listed.folders[0], { store })
   await set.prepare({ manifest })
   const { usable, source } = set
   if (usable.length === 0) throw new Error(`none of the ${files.count} test files can be decoded`)

@@ -15,7 +15,11 @@ const PARTS: readonly (readonly string[])[] = [
   ['edge-agent/program.ts'],
   ['edge-agent/server/runtime/delta-process.ts'],
   ['edge-agent/server/runtime/smoke-test-process.ts', 'edge-agent/server/runtime/worker.ts'],
-  ['edge-agent/trainer/thread/worker.ts', 'simulation/engine/thread.ts'],
+  [
+    'edge-agent/trainer/thread/worker.ts',
+    'simulation/engine/thread.ts',
+    'simulation/verdict/alone-thread.ts',
+  ],
   ['hub/compiler/worker.ts'],
 ]
 

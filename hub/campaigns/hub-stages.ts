@@ -47,6 +47,8 @@ export interface HubStagesContext extends MergeContext, GroupRunnerContext {
   readonly baseVersion: (modelUid: string, wanted: number) => BaseVersion | undefined
   /** The newest version published by a campaign. */
   readonly published: (campaign: Campaign) => Published
+  /** Called once for each merged round. */
+  readonly onMerge?: ((campaign: Campaign, round: Round) => void) | undefined
 }
 
 export class HubStages implements Stages {
@@ -159,6 +161,7 @@ export class HubStages implements Stages {
       return true
     }
     stopTimer()
+    this.#context.onMerge?.(campaign, round)
     await dropNoiseKeys(campaign)
     await dropMergedBytes(campaign, round, spares)
     return true

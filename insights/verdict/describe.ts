@@ -37,6 +37,7 @@ const NOT_COMPARED: Readonly<Record<NotCompared, string>> = {
   NoTraining: 'the campaign only evaluates, so nothing was federated',
   ContainerTrainer: 'with a container trainer, no node trains alone for comparison',
   NoSamples: 'a comparison with training alone needs a test set or held-out samples',
+  Personal: 'personal models are not compared with training alone',
   Private: 'under privacy, a comparison with training alone is kept only if there is a test set',
   Failed: 'the comparison with training alone failed',
 }
@@ -153,7 +154,9 @@ function buildTable(verdict: ShownVerdict): Pick<VerdictText, 'header' | 'rows'>
 function listNotes(verdict: ShownVerdict): string[] {
   const { overall, nodes, baselineType, omittedNodes = 0 } = verdict
   const legend = [
-    baselineType !== undefined && `Baseline: ${formatBaselineType(baselineType)}.`,
+    baselineType === undefined
+      ? overall.overAlone && 'This metric has no baseline.'
+      : `Baseline: ${formatBaselineType(baselineType)}.`,
     overall.overAlone?.margin !== undefined && 'Noise: within the paired 95 % interval (±).',
   ]
   const skipped = Object.entries(SKIPPED).flatMap(([reason, text]) => {
@@ -167,6 +170,9 @@ function listNotes(verdict: ShownVerdict): string[] {
   return [
     legend.filter(Boolean).join(' '),
     verdict.isPersonal && "Federated is each node's personal model.",
+    verdict.isReconstruction &&
+      'This compares reconstruction. To compare detection, mark anomalies in a test set.',
+    verdict.hasGrown && 'The data grew during the campaign, and the nodes alone trained on all of it.',
     leftOut.length > 0 && `Nodes left out of overall: ${leftOut.join('; ')}.`,
     !verdict.isStorable && 'Privacy does not protect these scores, so they are not stored.',
   ].filter((note): note is string => typeof note === 'string' && note !== '')

@@ -47,6 +47,10 @@ export const Verdict = z.object({
   baselineType: z.string().max(63).optional(),
   /** With `personalization`, the federated score is that of each node's personal model. */
   isPersonal: z.boolean().optional(),
+  /** The metric is an autoencoder's reconstruction error. */
+  isReconstruction: z.boolean().optional(),
+  /** Collectors added samples during the campaign, and the nodes alone had them from their first round. */
+  hasGrown: z.boolean().optional(),
   /** The standard deviation of the noise that a guarantee has added to the federated score. */
   metricError: z.number().optional(),
   overall: Scores,
@@ -63,6 +67,7 @@ export const Verdict = z.object({
       'NoTraining',
       'ContainerTrainer',
       'NoSamples',
+      'Personal',
       'Private',
       'Failed',
     ])

@@ -31,7 +31,7 @@ import { DeviceReports, type DeviceWarning } from './device-reports.ts'
 import { buildModel, createTestEvaluator, rateModel, type TestEvaluator } from './merged-model.ts'
 import { Device, type DeviceParts, type DeviceContext } from './device.ts'
 import { EventList } from './kube-events.ts'
-import { openHub, type SimulatedHub } from './hub.ts'
+import { type HubParts, openHub, type SimulatedHub } from './hub.ts'
 import { getNodesAt } from './nodes.ts'
 import { createObserver, type Observation } from './observer.ts'
 import { SimulatedOperator } from './operator.ts'
@@ -61,6 +61,7 @@ export interface RunPlan {
   readonly onObservation?: ((observation: Observation) => void) | undefined
   /** Receives the last state, also if the campaign is interrupted. */
   readonly onEnd?: RunPlan['onObservation']
+  readonly onMerge?: HubParts['onMerge']
   readonly onWarning?: ((warning: string) => void) | undefined
   /** Whether the result includes the model that the campaign would publish. */
   readonly buildsModel?: boolean | undefined
@@ -110,7 +111,7 @@ export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
   const unlearnt = plan.model && getDataNeedingSurvey(serializeDataSpec(plan.model.spec))
   const secrets = new SimulatedSecrets(uid)
   const tools = { compiler, kernels, clock: eventQueue, logger, createNoiseKey: secrets.createNoiseKey }
-  const hub = await openHub({ directory, model, unlearnt, uid, ...tools })
+  const hub = await openHub({ directory, model, unlearnt, uid, onMerge: plan.onMerge, ...tools })
   try {
     const evaluate = createTestEvaluator(hub, plan.pool, getMismatchHandler(plan))
     const world = { eventQueue, store, hub, uid, evaluate, secrets }

@@ -12,7 +12,7 @@ import { Campaigns } from '#hub/campaigns/campaigns.ts'
 import { buildCampaignState, unknownCampaign } from '#hub/campaigns/campaign-state.ts'
 import { buildPlanningState } from '#hub/campaigns/planning/planning-state.ts'
 import { NodeLedger } from '#hub/fleet/node-ledger.ts'
-import { HubStages } from '#hub/campaigns/hub-stages.ts'
+import { HubStages, type HubStagesContext } from '#hub/campaigns/hub-stages.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { hubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
@@ -31,7 +31,7 @@ export interface SimulatedHub {
   close(): Promise<void>
 }
 
-export interface HubParts {
+export interface HubParts extends Pick<HubStagesContext, 'onMerge'> {
   /** Directory that stands in for the hub's volume. */
   readonly directory: string
   /** Undefined for a Statistics task. */
@@ -48,7 +48,7 @@ export interface HubParts {
 }
 
 export async function openHub(parts: HubParts): Promise<SimulatedHub> {
-  const { directory, model, uid, compiler, kernels, clock, logger, createNoiseKey } = parts
+  const { directory, model, uid, compiler, kernels, clock, logger, createNoiseKey, onMerge } = parts
   const blobs = new BlobStore(join(directory, 'hub'))
   const spares = new SpareFiles(join(directory, 'hub'))
   await blobs.open()
@@ -57,7 +57,7 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   const shared = { spares, clock, logger, metrics: hubMetrics(new Registry(), () => new Map()) }
   const gate = new Latch()
   const versions = { baseVersion: () => version, published: () => undefined }
-  const root = new HubStages({ ...shared, blobs, compiler, kernels, createNoiseKey, ...versions })
+  const root = new HubStages({ ...shared, blobs, compiler, kernels, createNoiseKey, onMerge, ...versions })
   const sweep = (): void => {
     const all = [
       ...(version ? [version.digest] : []),

@@ -1,0 +1,17 @@
+// A worker thread that trains one node alone at a time. Importing this file has no effect unless the thread has the
+// `alone` role.
+import { parentPort, workerData } from 'node:worker_threads'
+import { getErrorMessage } from '#lib/errors.ts'
+import { markScratch } from '#lib/files/scratch.ts'
+import { serveRequests } from '#lib/worker-requests.ts'
+import { type AloneJob, type AloneResult, type AloneSettings, AloneTrainer } from './alone-trainer.ts'
+
+const settings = workerData as (AloneSettings & { readonly role?: string }) | null
+if (parentPort && settings?.role === 'alone') {
+  markScratch(settings.caches.dir)
+  const trainer = new AloneTrainer(settings)
+  serveRequests<AloneJob, AloneResult>(parentPort, {
+    handle: (job, signal) => trainer.run(job, signal),
+    toFailure: (error) => ({ message: getErrorMessage(error) }),
+  })
+}

@@ -1,0 +1,152 @@
+// Opens the samples that the models are compared on, and evaluates a model on each of their blocks.
+import type { DatasetConfiguration } from '#datasets/configuration.ts'
+import { readDataset } from '#datasets/dataset.ts'
+import { FileSet } from '#datasets/folders/file-set.ts'
+import { FileStore } from '#datasets/folders/file-store.ts'
+import { isFileDataset, listFiles } from '#datasets/folders/open.ts'
+import type { Table } from '#datasets/read.ts'
+import { applySplit, type LabeledSource, type SampleSet, type SplitOptions } from '#datasets/sample-set.ts'
+import { toSampleSet } from '#datasets/table-set.ts'
+import { pickRows } from '#datasets/windows/select.ts'
+import { evaluateWithStatistics } from '#federation/metrics/evaluate.ts'
+import type { EvaluationSettings } from '#federation/metrics/settings.ts'
+import type { NodeEvaluation } from '#federation/metrics/summarize.ts'
+import type { RecordCache } from '#lib/cache/record-cache.ts'
+import type { LocalTrainer, SampleSource, TrainingManifest } from '#training/index.ts'
+import { selectRows } from '#training/runtime/sample-source.ts'
+import { getSampleWeight } from '#training/runtime/sample-weights.ts'
+import { sequentialIndices } from '#training/runtime/samples.ts'
+import { evaluateAnomalyScores } from '../anomalies.ts'
+import { DeviceReader } from '../engine/device-reader.ts'
+import type { DeviceData } from '../fleet/tables.ts'
+import { openTestSamples } from '../test-samples.ts'
+import type { TestSet } from '../test-set.ts'
+import { type Blocks, type Dependence, divideIntoBlocks } from './blocks.ts'
+
+/** A simulated node's samples, or the settings with which a pod has read its own. */
+export type NodeData = DeviceData | DatasetConfiguration
+
+export interface ScoredSamples extends Blocks {
+  readonly source: LabeledSource
+  /** For an autoencoder: 1 for each anomaly, 0 for each normal sample. */
+  readonly anomalies?: Float32Array | undefined
+}
+
+export interface NodeSamples extends AsyncDisposable {
+  readonly training: SampleSource
+  readonly heldOut: ScoredSamples
+}
+
+interface Reading {
+  readonly manifest: TrainingManifest
+  readonly cache: RecordCache
+  readonly signal: AbortSignal
+}
+
+/** The split depends only on the samples and the campaign's settings, so it is the one that the node had. */
+export async function openNodeSamples(
+  data: NodeData,
+  split: SplitOptions,
+  reading: Reading,
+): Promise<NodeSamples> {
+  const { manifest, signal } = reading
+  const read = await readNodeData(data, reading)
+  const set = toSampleSet(read)
+  await set.prepare?.({ manifest, signal })
+  const division = await set.divide(manifest, split)
+  const { training, heldOut } = applySplit(division.source, division)
+  // Without times, or if invalid labels were dropped, only the order tells which readings or frames are neighbors.
+  const isTable = !('divide' in read) && read.rows === division.source.count
+  const inOrder = set.grows ? { spans: new Float64Array(2 * heldOut.count).map((_, at) => at >> 1) } : {}
+  const dependence = { ...inOrder, ...(isTable && findDependence(read, division.heldOut)) }
+  return {
+    training,
+    heldOut: { source: heldOut, ...divideIntoBlocks(heldOut.count, dependence) },
+    [Symbol.asyncDispose]: async () => await set.close?.(),
+  }
+}
+
+/** A camera may still be adding frames, so a pod's files are listed only once. */
+async function readNodeData(data: NodeData, { cache, signal }: Reading): Promise<Table | SampleSet> {
+  if (!('path' in data)) return await new DeviceReader(new Map([['', data]]), cache).read('')
+  if (!isFileDataset(data)) return await readDataset(data)
+  return new FileSet(await listFiles(data, { signal }), data, {
+    store: new FileStore({ cache, sharesCache: true }),
+  })
+}
+
+/** Throws if the test set does not fit the model. */
+export async function openTestSet(
+  { table, anomalies: marks }: TestSet,
+  { manifest, cache }: Reading,
+): Promise<ScoredSamples | undefined> {
+  if (!table) return undefined
+  const store = new FileStore({ cache, sharesCache: true })
+  const { source, anomalies } = await openTestSamples(table, manifest, marks, store)
+  const dependence = 'folders' in table ? {} : findDependence(table, sequentialIndices(source.count))
+  const hasBothKinds = anomalies?.includes(0) && anomalies.includes(1)
+  return { source, ...(hasBothKinds && { anomalies }), ...divideIntoBlocks(source.count, dependence) }
+}
+
+function findDependence({ rows, groups, spans, splitsGroups }: Table, samples: Uint32Array): Dependence {
+  return {
+    ...(groups && { groups: pickRows(groups, rows, samples) }),
+    ...(spans && !splitsGroups && { spans: pickRows(spans, rows, samples) }),
+  }
+}
+
+export interface Evaluator {
+  readonly trainer: LocalTrainer
+  readonly settings: EvaluationSettings
+  readonly signal: AbortSignal
+}
+
+/** Returns no evaluations if the model's predictions are not finite, because a score must cover all samples. */
+export async function evaluateBlocks(
+  { source, blocks, anomalies }: ScoredSamples,
+  parameters: Float32Array,
+  evaluator: Evaluator,
+): Promise<NodeEvaluation[]> {
+  const evaluations: NodeEvaluation[] = []
+  for (const block of blocks) {
+    const samples = applySplit(source, { training: new Uint32Array(), heldOut: block }).heldOut
+    const evaluation = anomalies
+      ? await rateAnomalies(samples, selectRows(anomalies, source.count, block), parameters, evaluator)
+      : await evaluateSamples(samples, parameters, evaluator)
+    const { metrics, statistics } = evaluation
+    if (statistics?.withheld === 'NotFinite' || !Object.values(metrics).every(Number.isFinite)) return []
+    evaluations.push(evaluation)
+  }
+  return evaluations
+}
+
+export async function evaluateSamples(
+  samples: LabeledSource,
+  parameters: Float32Array,
+  { trainer, settings, signal }: Evaluator,
+): Promise<NodeEvaluation> {
+  const { labels: y, count } = samples
+  const counts =
+    !y || sequentialIndices(count).some((row) => getSampleWeight({ y, count }, row, trainer.manifest) > 0)
+  if (!counts) return { participant: '', samples: 0, metrics: {} }
+  return {
+    participant: '',
+    ...(await evaluateWithStatistics(trainer, { parameters, samples, signal }, settings)),
+  }
+}
+
+async function rateAnomalies(
+  samples: SampleSource,
+  anomalies: Float32Array,
+  parameters: Float32Array,
+  { trainer, signal }: Evaluator,
+): Promise<NodeEvaluation> {
+  const all = new Float64Array(samples.count)
+  await trainer.evaluate({
+    parameters,
+    samples,
+    signal,
+    onBatch: ({ first, scores = [] }) => all.set(scores, first),
+  })
+  return evaluateAnomalyScores(all, anomalies, samples.weights)
+}

@@ -1,0 +1,59 @@
+// Trains nodes of a completed campaign alone, in worker threads.
+import { mkdtempDisposable } from 'node:fs/promises'
+import { availableParallelism, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DEFAULT_CACHE_BYTES } from '#datasets/configuration.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import { expectReply, RequestWorker } from '#lib/worker-requests.ts'
+import '#training/onnx/no-telemetry.ts'
+import type { AloneJob, AloneResult, AloneSettings } from './alone-trainer.ts'
+
+/** Limits memory use: each thread holds a compiled model and a node's samples. */
+const MAX_THREADS = 4
+/** A further thread takes about this long to start, so it starts only if the first has not finished by then. */
+const THREAD_DELAY_MS = 3000
+
+export interface ThreadOptions {
+  /** Entry module of the threads. It must import alone-thread.ts. */
+  readonly entry: URL
+  readonly signal: AbortSignal
+  /** Receives a line of text. */
+  readonly onProgress?: ((text: string) => void) | undefined
+}
+
+/** Returns each node's result, or why it failed, in the order of `jobs`. Rejects if aborted. */
+export async function trainAlone(
+  jobs: readonly AloneJob[],
+  settings: Omit<AloneSettings, 'caches'>,
+  { entry, signal, onProgress }: ThreadOptions,
+): Promise<Map<string, AloneResult | string>> {
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'tributary-cache-'))
+  const threads = Math.min(MAX_THREADS, availableParallelism(), jobs.length)
+  const caches = { dir: scratch.path, maximumBytes: Math.ceil(DEFAULT_CACHE_BYTES / threads) }
+  const waiting = [...jobs]
+  const results = new Map<string, AloneResult | string>()
+  const report = (): void =>
+    onProgress?.(`training nodes alone: ${results.size}/${jobs.length} (--skip-alone skips this)`)
+  const work = async (): Promise<void> => {
+    if (waiting.length === 0) return
+    const worker = new RequestWorker<AloneJob, AloneResult>(entry, {
+      workerData: { ...settings, caches, role: 'alone' },
+      toCrashError: (error) => new Error(getErrorMessage(error)),
+      toExitError: (code) => new Error(`the training thread exited with code ${code}`),
+    })
+    for (let job = waiting.shift(); job && !signal.aborted; job = waiting.shift()) {
+      const trained = worker.request(job, { signal }).then((reply) => expectReply(reply, 'trained'))
+      results.set(job.node, await trained.catch(getErrorMessage))
+      report()
+    }
+    await worker.terminate()
+  }
+  report()
+  let others: Promise<void>[] = []
+  const timer = setTimeout(() => (others = Array.from({ length: threads - 1 }, work)), THREAD_DELAY_MS)
+  await work()
+  clearTimeout(timer)
+  await Promise.all(others)
+  signal.throwIfAborted()
+  return new Map(jobs.map(({ node }) => [node, results.get(node) ?? '']))
+}
