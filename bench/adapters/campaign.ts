@@ -25,7 +25,9 @@ export async function runCampaign(
 ): Promise<Outcome> {
   await writeManifests(folder, { ...TRAINING, optimizer: { ...TRAINING.optimizer, learningRate }, adapters })
   const out = join(folder, name)
-  const tool = startProcess(process.execPath, [TOOL, 'run', folder, `--out=${out}`], { env: {} })
+  const tool = startProcess(process.execPath, [TOOL, 'run', folder, `--out=${out}`, '--skip-alone'], {
+    env: {},
+  })
   let podMegabytes = 0
   const pollTimer = setInterval(() => {
     podMegabytes = Math.max(podMegabytes, readPeakMegabytes(tool.pid ?? NaN, 'train'))

@@ -114,7 +114,9 @@ async function measure(getArguments: (name: Package) => string[]): Promise<Recor
 }
 
 function toCommand(name: Package, args: readonly string[]): string[] {
-  return [process.execPath, installed[name], ...args]
+  // Without a test set, the releases train no node alone.
+  const skip = name === 'today' && args[0] !== 'check' ? ['--skip-alone'] : []
+  return [process.execPath, installed[name], ...args, ...skip]
 }
 
 async function forEachPackage<Value>(

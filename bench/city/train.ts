@@ -28,7 +28,7 @@ export function trainModels(folder: string): string {
   for (const node of NODES)
     storeMessages(messages, { node, folder: join(folder, 'data', node), nowMs: END_MS })
   const out = join(folder, 'out')
-  execFileSync(process.execPath, [CLI, 'run', folder, '--out', out], {
+  execFileSync(process.execPath, [CLI, 'run', folder, '--out', out, '--skip-alone'], {
     stdio: ['ignore', process.stderr, process.stderr],
     timeout: TIMEOUT_MS,
   })

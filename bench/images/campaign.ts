@@ -28,7 +28,7 @@ interface Usage {
 export async function runCampaign(folder: string, campaign: Campaign): Promise<Usage> {
   await writeManifests(folder, campaign)
   const start = performance.now()
-  const tool = startProcess(process.execPath, [TOOL, 'run', folder], { env: {} })
+  const tool = startProcess(process.execPath, [TOOL, 'run', folder, '--skip-alone'], { env: {} })
   let [podSeconds, podMegabytes] = [0, 0]
   const pollTimer = setInterval(() => {
     podSeconds = Math.max(podSeconds, readCpuSeconds(tool.pid ?? NaN, 'train'))

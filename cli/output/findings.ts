@@ -51,7 +51,7 @@ export function formatNextStep({ next, command }: Finding, view: View): string[]
   return [...formatField('Next', next, view), ...formatField('Run', command, { width: Infinity })]
 }
 
-function wrap(text: string, width: number): string[] {
+export function wrap(text: string, width: number): string[] {
   const lines: string[] = []
   for (const word of text.split(' ')) {
     const last = lines.at(-1)

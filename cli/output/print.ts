@@ -13,6 +13,16 @@ export function print(text: string): Promise<void> {
   return promise
 }
 
+/** For a command that writes as it works: it finishes its work after a reader such as `head` has closed the pipe. */
+export function ignoreClosedPipe(): void {
+  for (const stream of [process.stdout, process.stderr])
+    if (!stream.listeners('error').includes(throwUnlessClosed)) stream.on('error', throwUnlessClosed)
+}
+
+function throwUnlessClosed(error: NodeJS.ErrnoException): void {
+  if (error.code !== 'EPIPE') throw error
+}
+
 /** Notes go to stderr, so that they never mix with CSV or JSON. */
 export function printNote(note: string): void {
   process.stderr.write(`note: ${sanitize(note)}\n`)

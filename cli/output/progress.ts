@@ -49,7 +49,7 @@ export class ProgressPrinter {
   }
 }
 
-function listProblems(status: FederatedRoundStatus): string[] {
+export function listProblems(status: FederatedRoundStatus): string[] {
   const { participants = [], conditions = [], phase } = status
   const cause = conditions.find(
     ({ reason }) => reason === 'NotEnoughNodes' || reason === 'WindowInvalid' || isShortageReason(reason),

@@ -23,7 +23,7 @@ export function formatResults(campaign: Campaign, test?: EvaluationStatus): stri
     return [
       `\nStatistics of ${metadata.name}:`,
       ...formatStatistics(status.statistics),
-      ...formatWarnings(status, undefined),
+      ...formatWarnings(status),
     ]
   const { evaluation } = status
   const body = [
@@ -160,7 +160,7 @@ function formatNotes({ withheld = {}, notes = [], evaluations, nodes }: Evaluati
   return [...(missing > 0 && nodes > 0 ? [summary] : []), ...notes].map((note) => `note: ${note}`)
 }
 
-function formatWarnings(status: FederatedRoundStatus, test: EvaluationStatus | undefined): string[] {
+export function formatWarnings(status: FederatedRoundStatus, test?: EvaluationStatus): string[] {
   const { evaluation, outliers = [], rejections = [] } = status
   const warnings = [
     ...(evaluation ? formatMissedClasses(evaluation, 'held-out') : []),

@@ -26,7 +26,7 @@ function start(device: string, environment = {}, spec = {}): { run: ProcessGroup
     personalization: { type: 'Ditto', ditto: { lambda: 1 } },
     ...spec,
   })
-  const run = new ProcessGroup([CLI_PROGRAM, 'run', 'campaign', '--out=kept'], folder, {
+  const run = new ProcessGroup([CLI_PROGRAM, 'run', 'campaign', '--out=kept', '--skip-alone'], folder, {
     TMPDIR: folder,
     ...environment,
   })

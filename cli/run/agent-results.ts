@@ -9,39 +9,47 @@ import { formatScores } from '../output/scores.ts'
 import { scoreAgent, type AgentTest } from './evaluation.ts'
 import { fetchServedVersion } from './inference.ts'
 import type { LocalCampaign } from './local-campaign.ts'
+import { printDetail, type RunOutput } from './screen.ts'
 
 type Model = CampaignFolder['models'][number]
 
 /** An agent receives one request at a time, so scoring it alone leaves the CPUs mostly idle. */
 const CONCURRENT_AGENTS = 4
 
-export interface AgentResultsOptions {
+export interface AgentResultsOptions extends RunOutput {
   readonly folder: CampaignFolder
   readonly model: Model
   /** The campaign that published the served version. Set only if the folder has several. */
   readonly publisher: string | undefined
   readonly test: AgentTest | undefined
-  readonly print: (line: string) => void
 }
 
 /** Returns true if all agents serve the latest version. */
 export async function printAgentResults(
   campaign: LocalCampaign,
-  { folder, model, publisher, test, print }: AgentResultsOptions,
+  { folder, model, publisher, test, ...output }: AgentResultsOptions,
 ): Promise<boolean> {
   const agents = getServingAgents(campaign, folder, model)
   if (agents.length === 0) return true
   const latest = campaign.caches.models.get(model.metadata)?.status?.latestVersion
   const subject = test ? `on ${test.title} that no device trained on` : `for ${model.metadata.name}`
-  print(`\nAgent results ${subject}${publisher === undefined ? '' : `, with the version from ${publisher}`}:`)
+  printDetail(
+    output,
+    `\nAgent results ${subject}${publisher === undefined ? '' : `, with the version from ${publisher}`}:`,
+  )
   let allServeLatest = true
   const evaluations = new Map<string, EvaluationStatus>()
   for await (const { device, version, text, evaluation } of queryAgents(agents, model, test)) {
-    print(`  ${device}: version ${version}, ${text}`)
+    const isLatest = `v${version}` === latest
+    const stale = `error: ${device} serves version ${version} of ${model.metadata.name}, not the latest`
+    if (!isLatest) output.screen?.print(stale)
+    printDetail(output, `  ${device}: version ${version}, ${text}`)
     if (evaluation) evaluations.set(device, evaluation)
-    allServeLatest &&= `v${version}` === latest
+    allServeLatest &&= isLatest
   }
-  for (const line of formatDetails(evaluations)) print(`  ${line}`)
+  const { lines, warnings } = formatDetails(evaluations)
+  for (const line of lines) printDetail(output, `  ${line}`)
+  for (const warning of warnings) printDetail(output, `  ${warning}`, [warning])
   return allServeLatest
 }
 
@@ -57,19 +65,23 @@ async function* queryAgents(agents: readonly [string, string][], model: Model, t
 }
 
 /** Details only the first agent. The others differ from it only if they serve personal models. */
-function formatDetails(evaluations: ReadonlyMap<string, EvaluationStatus>): string[] {
+function formatDetails(
+  evaluations: ReadonlyMap<string, EvaluationStatus>,
+): Record<'lines' | 'warnings', string[]> {
   const [first] = evaluations
-  if (!first) return []
+  if (!first) return { lines: [], warnings: [] }
   const [device, evaluation] = first
   const { baseline } = evaluation
   const isShared = new Set([...evaluations.values()].map(({ metrics }) => JSON.stringify(metrics))).size === 1
-  return [
-    ...(baseline ? [`${formatBaselineType(baseline.type)}: ${formatScores(baseline.metrics)}`] : []),
-    ...formatClasses(evaluation, isShared ? 'class' : `class, on ${device}`),
-    ...formatMissedClasses(evaluation, 'test').map(
+  return {
+    lines: [
+      ...(baseline ? [`${formatBaselineType(baseline.type)}: ${formatScores(baseline.metrics)}`] : []),
+      ...formatClasses(evaluation, isShared ? 'class' : `class, on ${device}`),
+    ],
+    warnings: formatMissedClasses(evaluation, 'test').map(
       (line) => `warning: ${isShared ? '' : `${device}: `}${line}`,
     ),
-  ]
+  }
 }
 
 /** Returns [device, agent URL] for each device that serves the model. */

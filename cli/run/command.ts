@@ -11,6 +11,9 @@ import { addLiveOptions } from './live/options.ts'
 import type { RunFlags } from './run.ts'
 import type { Dependencies } from '../dependencies.ts'
 
+export const SKIP_ALONE =
+  'do not train nodes alone after the campaign, which saves time but leaves open whether federating helped'
+
 export function createRunCommand(dependencies: Dependencies): Command {
   const command = new Command('run')
     .description(
@@ -30,6 +33,8 @@ export function createRunCommand(dependencies: Dependencies): Command {
       'save the merged model, its signed manifest, each final status and all objects to this directory',
     )
     .option('--plot <file>', "write an SVG plot of each FederatedRound's metric per round")
+    .option('--skip-alone', SKIP_ALONE)
+    .option('--verbose', 'on a terminal, print every round, metric and warning, as in a pipe')
   return addDashboardOptions(addLiveOptions(command)).action((folder: string, flags: RunFlags) =>
     runAndReportErrors(() => start(folder, flags, dependencies)),
   )

@@ -23,7 +23,8 @@ export async function readDataReports(devices: string, campaigns: readonly KubeO
       podDir.startsWith(getPodName({ name, uid }, device)),
     )
     const suffix = owner && campaigns.length > 1 ? ` (campaign ${owner.metadata.name})` : ''
-    for (const line of await describeLog(join(devices, log)))
+    const { report, rejection } = await describeLog(join(devices, log))
+    for (const line of [...report, ...rejection])
       lines.add(`warning: ${device}: ${line.replaceAll(getDiskDir(devices, device), '')}${suffix}`)
   }
   return [...lines]
@@ -32,7 +33,7 @@ export async function readDataReports(devices: string, campaigns: readonly KubeO
 /**
  * Returns the last data report and data error. The status omits the error if the campaign completes without the device.
  */
-async function describeLog(log: string): Promise<string[]> {
+async function describeLog(log: string): Promise<Record<'report' | 'rejection', readonly string[]>> {
   let report: readonly string[] = []
   let rejection: readonly string[] = []
   for await (const line of createInterface({ input: createReadStream(log) })) {
@@ -41,5 +42,12 @@ async function describeLog(log: string): Promise<string[]> {
     if (data) report = describeData(data)
     else if (detail !== undefined) rejection = [`${reason}: ${detail}`]
   }
-  return [...report, ...rejection]
+  return { report, rejection }
+}
+
+/** Returns why the node's pod rejected its data, if it did. `pod` is the pod's name. */
+export async function readRejection(devices: string, node: string, pod: string): Promise<string | undefined> {
+  const logs = globSync(`${node}/pods/${pod}*/log`, { cwd: devices })
+  const described = await Promise.all(logs.map((log) => describeLog(join(devices, log))))
+  return described.flatMap(({ rejection }) => rejection)[0]
 }

@@ -61,17 +61,24 @@ describe('tributary run', () => {
   it('trains on labels in the millions', async () => {
     const row = (index: number) => ({ p: noise(index), q: noise(index, 1), label: 4e6 + 1e6 * noise(index) })
     const files = { 'test.csv': toCsv(generateRows(row, 2000)) }
-    const output = await runJob({
-      ...REGRESSION,
-      row,
-      rounds: { price: train('MeanSquaredError', 0.2) },
-      files,
-    })
+    const output = await runJob(
+      {
+        ...REGRESSION,
+        row,
+        rounds: { price: train('MeanSquaredError', 0.2) },
+        files,
+      },
+      '--skip-alone',
+    )
     expect(output).toMatch(/\n {2}a: version 2, meanAbsoluteError .*, r2 1\.000\n/)
   })
 
   it("rates an autoencoder's served anomaly scores", async () => {
-    expect(await runJob(ANOMALIES)).toMatch(
+    const output = await runJob(ANOMALIES)
+    expect(output).toMatch(
+      /\nauc \(higher is better\) on the test set:\n[^]*\noverall +\d+ +0\.50+ [^]*Baseline: chance/,
+    )
+    expect(output).toMatch(
       /\n {2}a: version 2, meanSquaredError \S+, auc 1\.000, anomalies found 100\.0 %, false alarms \d\.\d %\n/,
     )
   })
@@ -79,6 +86,7 @@ describe('tributary run', () => {
   it('evaluates a version without training', async () => {
     const output = await runJob({ ...REGRESSION, rounds: { evaluate: EVALUATION } })
     expect(output).toContain('\nResults of evaluate, version 1 on all samples of 2 nodes:\n')
+    expect(output).toContain('; the campaign only evaluates, so nothing was federated.\n')
   })
 
   it('computes statistics in a folder without a model, and saves the status', async () => {

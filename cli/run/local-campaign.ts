@@ -12,6 +12,7 @@ import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { DATA_DIR } from '#local/folder/manifests.ts'
 import { isServedBy } from '#local/folder/nodes.ts'
 import { findFreePorts } from '#local/free-ports.ts'
+import { MergeLog } from '#local/merge-log.ts'
 import { getDiskDir, LocalNodes } from '#local/pods/nodes.ts'
 import { LocalTrainers, type LocalTrainersOptions, type TrainerRecord } from '#local/pods/trainers.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
@@ -54,6 +55,7 @@ export interface LocalCampaign extends Pick<
   /** Public key (PEM) that verifies published models. */
   readonly signingPublicKey: string
   readonly power: Pick<LocalNodes, 'isOff' | 'switchOff' | 'switchOn'>
+  readonly merges: Pick<MergeLog, 'get'>
   listTrainers(): readonly TrainerRecord[]
   stop(): Promise<void>
 }
@@ -87,6 +89,7 @@ export async function startLocalCampaign(
   await live?.afterLinking()
   const { clock, random, log, entry, program, environment } = runtime
   const shared = { clock, random, log }
+  const merges = new MergeLog()
   const plane = await startControlPlane({
     ...shared,
     compilerEntry: entry,
@@ -95,6 +98,7 @@ export async function startLocalCampaign(
     downloads: folder.downloads,
     allowedTrainers: trainerOptions && 'All',
     twinsApi: live?.twinsApi,
+    onMerge: merges.add,
   })
   const { client, issuer, metrics, caches, details, twinsUrl } = plane
   const trainers = trainerOptions && new LocalTrainers(trainerOptions)
@@ -128,6 +132,7 @@ export async function startLocalCampaign(
       twinsUrl,
       readRecord: plane.readRecord,
       missing,
+      merges,
       power,
       stop,
       signingPublicKey: plane.agents.signingPublicKey,

@@ -10,8 +10,10 @@ import { createFetch } from '#federation/storage/http/client.ts'
 import { withRetries } from '#federation/storage/http/retry.ts'
 import { createClock } from '#lib/clock.ts'
 import type { Dependencies } from '../dependencies.ts'
+import { ignoreClosedPipe } from '../output/print.ts'
 import type { LocalRuntime } from './local-campaign.ts'
 import { type RunFlags, runFolder } from './run.ts'
+import { Screen } from './screen.ts'
 
 const EXIT = { completed: 0, failed: 1, refused: 2, interrupted: 130 }
 const STANDARD_ERROR = 2
@@ -35,10 +37,14 @@ export async function runAndExit(
     })
   }
   const { signal } = interrupted
-  const print = (text: string): void => void process.stdout.write(`${text}\n`)
+  ignoreClosedPipe()
+  const { stdout } = process
+  const isBrief = stdout.isTTY && !flags.verbose
+  const screen = isBrief ? new Screen(stdout) : undefined
+  const print = (text: string): void => (screen ? screen.print(text) : void stdout.write(`${text}\n`))
   try {
     const runtime = createLocalRuntime(dependencies)
-    const isCompleted = await runFolder({ ...flags, folder, root, runtime, signal, print })
+    const isCompleted = await runFolder({ ...flags, folder, root, runtime, signal, print, screen })
     if (signal.aborted) return exit(EXIT.interrupted)
     return exit(isCompleted ? EXIT.completed : EXIT.failed)
   } catch (error) {

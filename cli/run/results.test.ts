@@ -2,14 +2,9 @@ import { mkdir, mkdtempDisposable, readdir, readFile, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { validateOutDir } from '../output/files.ts'
-import { writeCampaign } from '../testing/campaign-folder.ts'
-import { printLocalBaselines } from './local-only-baselines.ts'
 import { MetricHistory } from './metric-history.ts'
 import { copyModels, keepEarlierKeys } from './results.ts'
-import { readTestSets } from './test-results.ts'
-import { CLI_ENTRY } from '../testing/entry.ts'
 
 it('rejects an --out that is a file or below a file, and creates nothing', async () => {
   await using dir = await mkdtempDisposable(join(tmpdir(), 'results-'))
@@ -28,26 +23,6 @@ it('saves no model from an agent that has received none', async () => {
   await mkdir(join(models, 'default', 'downloading'), { recursive: true })
   await copyModels(models, dir.path, saved)
   expect(saved).toEqual([])
-})
-
-it('reports that the baseline of a device without a data file is skipped', async () => {
-  await using dir = await mkdtempDisposable(join(tmpdir(), 'results-'))
-  const path = join(dir.path, 'campaign')
-  writeCampaign(path)
-  const folder = await readCampaignFolder(path)
-  const [round] = folder.rounds
-  const test = round && (await readTestSets(folder)).get(round)?.table
-  if (!test) throw new Error('the folder has no test set')
-  const lines: string[] = []
-  await printLocalBaselines(folder, round, {
-    model: new Uint8Array(),
-    test,
-    devices: join(dir.path, 'empty'),
-    entry: CLI_ENTRY,
-    signal: new AbortController().signal,
-    print: (line) => lines.push(line),
-  })
-  expect(lines.slice(1)).toEqual(['  a: skipped: no data file', '  b: skipped: no data file'])
 })
 
 it('plots every round, although a status keeps only the last ones', () => {

@@ -1,8 +1,12 @@
 // Runs `tributary run` as a process and checks its output, exit status and cleanup.
+import { execFile } from 'node:child_process'
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { formatCommand } from '#local/folder/trainers.ts'
 import { int } from '#training/graph/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 import { writeCampaign } from '../testing/campaign-folder.ts'
@@ -50,6 +54,7 @@ describe('tributary run', () => {
       '\nSaved to kept: objects.yaml, signing-key.pem, forecast.onnx, forecast.manifest.json, forecast.status.json\n',
     )
     expect(run?.output).toMatch(/same test rows:\n {2}a: meanAbsoluteError \d/)
+    expect(run?.output).toMatch(/\nVerdict of forecast:\n.*ederat.*\n.* on the test set:\nnode .*\na +30 /)
     const objects = readFileSync(join(folder, 'kept/objects.yaml'), 'utf8')
     expect(objects).toContain('kind: FederatedRound\n')
     expect(objects).toContain('\n  outcome: Completed\n')
@@ -58,6 +63,37 @@ describe('tributary run', () => {
     expect(run?.output).toContain('\nwarning: a: 2.4 % of the data is dropped: missingLabel 1\n')
     expect(run?.alive()).toEqual([])
     expect([...addresses]).toEqual([LOOPBACK])
+  })
+
+  it('shows one progress line on a terminal, then the verdict on the held-out rows and the next step', async () => {
+    writeCampaign(join(folder, 'campaign'), { evaluation: { holdoutFraction: 0.5, split: 'Random' } })
+    rmSync(join(folder, 'campaign/test.csv'))
+    appendFileSync(join(folder, 'campaign/data/a/rows.csv'), '\n0.1,0.2,0.3,0.4,,\n')
+    const command = `stty cols 80; ${formatCommand([process.execPath, CLI_PROGRAM])} run campaign --out=kept`
+    const { stdout } = await promisify(execFile)('script', ['-qec', command, '/dev/null'], { cwd: folder })
+    const rows = stdout
+      .trimEnd()
+      .split('\r\n')
+      .map((row) => row.split('\r\u001B[K'))
+    expect(rows.filter((row) => row.length > 1)).toEqual([rows[2]])
+    expect(rows[2]).toContainEqual(expect.stringMatching(/^forecast: \w+, round \d\/2/))
+    const lines = rows.slice(2).map((row) => row.at(-1) ?? '')
+    expect(lines.length).toBeLessThanOrEqual(25)
+    expect(lines.filter(({ length }) => length > 80)).toEqual([])
+    expect(lines[0]).toMatch(/^(Federating|The federated model) /)
+    expect(lines).toContain('warning: a: 2.4 % of the data is dropped: missingLabel 1')
+    expect(lines.at(-1)).toBe('Next: see the curves with: tributary dashboard --folder campaign')
+    const status = JSON.parse(
+      readFileSync(join(folder, 'kept/forecast.status.json'), 'utf8'),
+    ) as FederatedRoundStatus
+    const [, samples, ...scores] = lines.find((line) => line.startsWith('overall'))?.split(/ +/) ?? []
+    const [baseline, first, , federated] = scores.map(Number)
+    const read = (result?: { metrics: Record<string, number> }): unknown =>
+      expect.closeTo(result?.metrics['rootMeanSquaredError'] ?? NaN, 2)
+    expect([Number(samples), baseline, first, federated]).toEqual([
+      40,
+      ...[status.evaluation?.baseline, status.initial, status.evaluation].map(read),
+    ])
   })
 
   it('names TMPDIR if that directory is missing', async () => {
@@ -73,7 +109,7 @@ describe('tributary run', () => {
     rmSync(join(folder, 'campaign/test.csv'))
     const rows = ['1.125,0,0,0,0,0', ...Array<string>(9).fill('2,0,0,0,0,0')]
     writeFileSync(join(folder, 'campaign/data/a/rows.csv'), `a,b,c,d,target,other\n${rows.join('\n')}\n`)
-    const { ended } = start('--serve')
+    const { ended } = start('--serve', '--skip-alone')
     await expect.poll(() => run?.output).toMatch(/\n {2}b: http:\S+\n$/)
     expect(run?.output).toContain('  b: version 2, ready\n')
     expect(run?.output).toContain('\nwarning: a: line 2 has a number like 1.234')

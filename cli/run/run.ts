@@ -25,6 +25,7 @@ import { getServingAgents } from './agent-results.ts'
 import { formatClusterCommands, formatMemoryNote, formatMissingData, CLUSTER_DIFFERENCES } from './notes.ts'
 import { readDataReports } from './data-reports.ts'
 import { createRunKeeper, toNodePaths } from './ended-campaigns.ts'
+import { formatEnding, formatNextStep } from './ending.ts'
 import type { RunKeeper } from './keeper.ts'
 import type { LiveFlags } from './live/options.ts'
 import { describeConnections, planLive, validateLive } from './live/plan.ts'
@@ -32,7 +33,9 @@ import { startLocalCampaign, type LocalCampaign, type LocalRuntime } from './loc
 import { MetricHistory } from './metric-history.ts'
 import { followNodeSwitches } from './node-switches.ts'
 import { waitForOutcome, type Outcome } from './outcome.ts'
+import { ProgressLine } from './progress-line.ts'
 import { getLatestVersion, saveResults } from './results.ts'
+import { printDetail, type RunOutput } from './screen.ts'
 import { printTestResults, readTestSets, type TestSets } from './test-results.ts'
 import {
   cannotStart,
@@ -42,8 +45,9 @@ import {
   omitLogPointers,
 } from './trainer-failures.ts'
 import { TrainerIncidents } from './trainer-incidents.ts'
-import { formatLocalResults } from './trainer-results.ts'
+import { formatLocalResults, listLocalWarnings } from './trainer-results.ts'
 import { findMissingTrainers, prepareTrainers, validateTrainers } from './trainers.ts'
+import { judgeCampaigns } from './verdicts.ts'
 import { createWaitReporter } from './waits.ts'
 
 export interface RunFlags extends DashboardFlags, LiveFlags {
@@ -53,15 +57,16 @@ export interface RunFlags extends DashboardFlags, LiveFlags {
   /** Keep the agents serving until the signal aborts. */
   readonly serve?: boolean | undefined
   readonly allowTrainer?: boolean | undefined
+  readonly skipAlone?: boolean | undefined
+  readonly verbose?: boolean | undefined
 }
 
-export interface RunOptions extends RunFlags {
+export interface RunOptions extends RunFlags, RunOutput {
   readonly folder: string
   /** Empty directory for the campaign's state. */
   readonly root: string
   readonly runtime: LocalRuntime
   readonly signal: AbortSignal
-  readonly print: (text: string) => void
 }
 
 /** Returns true if all campaigns complete and all agents respond. An invalid folder throws before anything starts. */
@@ -103,6 +108,7 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
       keeper,
       incidents: new TrainerIncidents(),
       addresses: live?.addresses,
+      isLive: plan !== undefined,
     }
     const isCompleted = await monitorCampaign(campaign, context)
     await keeper.keep()
@@ -148,32 +154,80 @@ interface RunContext extends Omit<RunOptions, 'folder'> {
   readonly tests: TestSets
   readonly keeper: RunKeeper
   readonly incidents: TrainerIncidents
+  readonly isLive: boolean
   /** What the folder's programs have said about their pages. */
   readonly addresses: ReadonlyMap<string, string> | undefined
 }
 
-async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Promise<boolean> {
-  const { folder, root, out, plot, print, runtime: machine, serve } = options
+async function monitorCampaign(campaign: LocalCampaign, context: RunContext): Promise<boolean> {
+  const { folder, root, out, plot, print, runtime: machine } = context
   for (const [device, paths] of campaign.missing) print(formatMissingData(folder.path, device, paths))
   const history = new MetricHistory()
-  const outcome = await followCampaigns(campaign, history, options)
-  const devices = join(root, 'devices')
-  const printAsOnDevice = (lines: string): void => print(toNodePaths(lines, folder, root))
-  for (const line of await readDataReports(devices, campaign.caches.campaigns.list())) print(line)
-  for (const round of campaign.caches.campaigns.values())
-    for (const line of formatLocalResults(round, campaign.listTrainers())) printAsOnDevice(line)
-  if (out !== undefined)
-    print((await saveResults(campaign, { root, out, isCompleted: outcome === 'completed' })).join('\n'))
+  const outcome = await followCampaigns(campaign, history, context)
+  const isCompleted = outcome === 'completed'
+  await printResults(campaign, context)
+  const saved = out === undefined ? undefined : await saveResults(campaign, { root, out, isCompleted })
+  if (saved) printDetail(context, saved.join('\n'))
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, history.renderPlot()))
-  if (outcome !== 'completed') printAsOnDevice(await explainFailure(campaign, outcome, machine.clock.now()))
-  printTrainerFailures(campaign, options)
-  if (outcome !== 'completed') return false
-  if (folder.models.length > 0) print(`\n${formatTable(campaign.caches.models.list(), machine.clock.now())}`)
-  const allServeLatest = await printTestResults(campaign, { ...options, entry: machine.entry })
-  await options.keeper.keep()
-  print(`\n${CLUSTER_DIFFERENCES}\n${formatClusterCommands(folder)}`)
-  if (serve) await serveUntilStopped(campaign, options)
+  if (isCompleted) return await endCompleted(campaign, context, saved ?? listUnsaved(campaign))
+  await printVerdicts(campaign, context, saved ?? [])
+  print(toNodePaths(await explainFailure(campaign, outcome, machine.clock.now()), folder, root))
+  printTrainerFailures(campaign, context)
+  await context.keeper.keep()
+  context.screen?.print(formatNextStep('Failed', folder.path))
+  return false
+}
+
+/** Returns true if all agents serve the latest version. */
+async function endCompleted(
+  campaign: LocalCampaign,
+  context: RunContext,
+  saved: readonly string[],
+): Promise<boolean> {
+  const { folder, runtime, serve, signal } = context
+  printTrainerFailures(campaign, context)
+  if (folder.models.length > 0)
+    printDetail(context, `\n${formatTable(campaign.caches.models.list(), runtime.clock.now())}`)
+  const allServeLatest = await printTestResults(campaign, { ...context, entry: runtime.entry })
+  const serving = serve ? listAddresses(campaign, context) : []
+  await printVerdicts(campaign, context, [...serving, ...saved])
+  const isKept = await context.keeper.keep()
+  context.screen?.print(formatNextStep(serve ? 'Serving' : isKept ? 'Kept' : 'NotKept', folder.path))
+  printDetail(context, [`\n${CLUSTER_DIFFERENCES}`, formatClusterCommands(folder), ...serving].join('\n'))
+  if (serve && !signal.aborted) await once(signal, 'abort')
   return allServeLatest
+}
+
+/** A screen has omitted `facts` and the warnings so far, and shows them below the verdicts. */
+async function printVerdicts(
+  campaign: LocalCampaign,
+  context: RunContext,
+  facts: readonly string[],
+): Promise<void> {
+  const { screen, runtime } = context
+  const verdicts = await judgeCampaigns(campaign, { ...context, entry: runtime.entry })
+  if (!screen) return
+  for (const line of formatEnding({ verdicts, facts, warnings: [...screen.warnings] }, screen.width))
+    screen.print(line)
+}
+
+async function printResults(campaign: LocalCampaign, context: RunContext): Promise<void> {
+  const { folder, root, print } = context
+  const rounds = campaign.caches.campaigns.list()
+  for (const line of await readDataReports(join(root, 'devices'), rounds)) printDetail(context, line, [line])
+  for (const round of rounds) {
+    const asOnNode = (text: string): string => toNodePaths(text, folder, root)
+    const lines = formatLocalResults(round, campaign.listTrainers()).map(asOnNode)
+    // Statistics have no verdict, so they are the result.
+    if (round.status?.statistics) print(lines.join('\n'))
+    else if (lines.length > 0)
+      printDetail(context, lines.join('\n'), listLocalWarnings(round, campaign.listTrainers()).map(asOnNode))
+  }
+}
+
+function listUnsaved({ caches }: LocalCampaign): string[] {
+  const hasModel = caches.campaigns.list().some(({ status }) => status?.modelVersion !== undefined)
+  return hasModel ? ['The model was not saved; to save it, run again with --out DIR.'] : []
 }
 
 async function explainFailure(
@@ -202,13 +256,11 @@ async function followCampaigns(
   history: MetricHistory,
   context: RunContext,
 ): Promise<Outcome> {
-  const { folder, signal, print, runtime } = context
+  const { folder, signal, print, screen, runtime } = context
   const { caches } = campaign
   print('')
-  const progress = new ProgressPrinter(
-    print,
-    folder.rounds.map(({ metadata }) => metadata.name),
-  )
+  const names = folder.rounds.map(({ metadata }) => metadata.name)
+  const progress = screen ? new ProgressLine(screen) : new ProgressPrinter(print, names)
   const showCrashLoops = createCrashLoopReporter(print)
   const showWait = createWaitReporter(print)
   let lastOutageMs = -Infinity
@@ -240,6 +292,7 @@ async function followCampaigns(
     print(await saveInterrupted(campaign, context))
     throw error
   } finally {
+    screen?.showProgress('')
     unsubscribe()
   }
 }
@@ -267,15 +320,12 @@ function formatIntro({ data, nodes, ignored, warnings }: CampaignFolder): string
   ].join('\n')
 }
 
-async function serveUntilStopped(
-  campaign: LocalCampaign,
-  { folder, signal, print, addresses }: RunContext,
-): Promise<void> {
-  print('\nServing until Ctrl-C:')
-  for (const model of folder.models) {
-    for (const [device, address] of getServingAgents(campaign, folder, model))
-      print(`  ${device}: ${address}/v2/models/${qualifiedName(model.metadata)}`)
-  }
-  for (const [program, line] of addresses ?? []) print(`  ${program}: ${line}`)
-  if (!signal.aborted) await once(signal, 'abort')
+function listAddresses(campaign: LocalCampaign, { folder, addresses }: RunContext): string[] {
+  const agents = folder.models.flatMap((model) =>
+    getServingAgents(campaign, folder, model).map(
+      ([device, address]) => `  ${device}: ${address}/v2/models/${qualifiedName(model.metadata)}`,
+    ),
+  )
+  const programs = [...(addresses ?? [])].map(([program, line]) => `  ${program}: ${line}`)
+  return ['\nServing until Ctrl-C:', ...agents, ...programs]
 }

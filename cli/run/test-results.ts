@@ -1,6 +1,6 @@
-// After a completed run: scores the served models and the local-only baselines on the test sets.
+// After a completed run: scores the served models on the test sets.
 import { join } from 'node:path'
-import { getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { readCampaignStart } from '#local/campaign-start.ts'
@@ -17,7 +17,7 @@ import { selectSource } from '#training/runtime/sample-source.ts'
 import { printAgentResults } from './agent-results.ts'
 import type { AgentTest } from './evaluation.ts'
 import type { LocalCampaign } from './local-campaign.ts'
-import { printLocalBaselines } from './local-only-baselines.ts'
+import { printDetail, printWarning, type RunOutput } from './screen.ts'
 
 type Round = CampaignFolder['rounds'][number]
 export type TestSets = ReadonlyMap<Round, TestSet>
@@ -25,13 +25,12 @@ export type TestSets = ReadonlyMap<Round, TestSet>
 /** Limits the predicted values that are held for scoring. A mask has one for each pixel and class. */
 const MAX_MASK_VALUES = 2 ** 23
 
-export interface TestContext {
+export interface TestContext extends RunOutput {
   readonly folder: CampaignFolder
   readonly tests: TestSets
   readonly root: string
   readonly entry: URL
   readonly signal: AbortSignal
-  readonly print: (line: string) => void
 }
 
 /** Throws InvalidFolderError. Statistics tasks have no test set, and only a container trainer can read its data. */
@@ -49,7 +48,7 @@ export async function readTestSets(folder: CampaignFolder): Promise<TestSets> {
 
 /** Returns true if all agents serve the latest version. */
 export async function printTestResults(campaign: LocalCampaign, context: TestContext): Promise<boolean> {
-  const { folder, tests, root, print } = context
+  const { folder, print, screen } = context
   let allServeLatest = true
   for (const model of folder.models) {
     const round = chooseServedRound(campaign, folder, model)
@@ -58,19 +57,12 @@ export async function printTestResults(campaign: LocalCampaign, context: TestCon
     const test = await prepareAgentTest(round, resource, context)
     const publisher =
       folder.rounds.length > 1 && resource?.status?.modelVersion ? round.metadata.name : undefined
-    if (!(await printAgentResults(campaign, { folder, model, publisher, test, print })))
+    if (!(await printAgentResults(campaign, { folder, model, publisher, test, print, screen })))
       allServeLatest = false
   }
-  for (const [round, { table: test }] of tests) {
-    if (!test || !isTrainingSpec(round.spec)) continue
-    const { model } = await readCampaignStart(
-      join(root, 'hub'),
-      getResource(campaign, round)?.metadata.uid ?? '',
-    )
-    await printLocalBaselines(folder, round, { ...context, model, test, devices: join(root, 'devices') })
-  }
   if (folder.rounds.some(hasTrainer))
-    print(
+    printDetail(
+      context,
       '\nnote: with a container trainer, no test set is scored and no device is trained alone for comparison',
     )
   return allServeLatest
@@ -94,7 +86,7 @@ function chooseServedRound(
 async function prepareAgentTest(
   round: Round,
   resource: FederatedRoundResource | undefined,
-  { folder, tests, root, print }: TestContext,
+  { folder, tests, root, ...output }: TestContext,
 ): Promise<AgentTest | undefined> {
   const { table, anomalies } = tests.get(round) ?? {}
   if (!table || !resource) return undefined
@@ -102,7 +94,7 @@ async function prepareAgentTest(
   const { manifest } = await readCampaignStart(join(root, 'hub'), resource.metadata.uid ?? '')
   const { modelVersion, evaluation } = resource.status ?? {}
   const samples = await openTestSamples(table, manifest, anomalies).then((all) => {
-    for (const line of describeUndecoded(table, all.report)) print(`warning: ${line}`)
+    for (const line of describeUndecoded(table, all.report)) printWarning(output, line)
     return limitMasks(all, manifest)
   }, getErrorMessage)
   return {

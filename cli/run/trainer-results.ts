@@ -5,20 +5,30 @@ import { escapeControlChars } from '#local/folder/escape.ts'
 import type { TrainerRecord } from '#local/pods/trainers.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { formatNodeNotes } from '../output/data-status.ts'
-import { formatResults } from '../output/results.ts'
+import { formatResults, formatWarnings } from '../output/results.ts'
 
 type Campaign = Pick<FederatedRoundResource, 'metadata' | 'spec' | 'status'>
 
 export function formatLocalResults(campaign: Campaign, records: readonly TrainerRecord[]): string[] {
   const results = formatResults(campaign)
-  // The built-in engine's notes are read from its logs.
-  if (!getContainerTrainer(campaign.spec)) return results
-  const added = [...formatNodeNotes(campaign.status?.data), ...formatLogHint(campaign, records)]
+  const added = listTrainerNotes(campaign, records)
   if (added.length === 0) return results
   return [
     ...(results.length > 0 ? results : [`\nResults of ${campaign.metadata.name}:`]),
-    ...added.map((line) => `  ${escapeControlChars(line)}`),
+    ...added.map((line) => `  ${line}`),
   ]
+}
+
+/** The lines of `formatLocalResults` that warn. */
+export function listLocalWarnings(campaign: Campaign, records: readonly TrainerRecord[]): string[] {
+  return [...formatWarnings(campaign.status ?? {}), ...listTrainerNotes(campaign, records)]
+}
+
+function listTrainerNotes(campaign: Campaign, records: readonly TrainerRecord[]): string[] {
+  // The built-in engine's notes are read from its logs.
+  if (!getContainerTrainer(campaign.spec)) return []
+  const notes = [...formatNodeNotes(campaign.status?.data), ...formatLogHint(campaign, records)]
+  return notes.map((line) => escapeControlChars(line))
 }
 
 /** Only the log names the metrics that were dropped, or the error of an evaluate task. */

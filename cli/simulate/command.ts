@@ -1,5 +1,6 @@
 import { Command } from 'commander'
 import { addDashboardOptions } from '../dashboard/options.ts'
+import { SKIP_ALONE } from '../run/command.ts'
 import type { SimulateFlags } from './simulate.ts'
 import type { Dependencies } from '../dependencies.ts'
 
@@ -15,6 +16,7 @@ export function createSimulateCommand({ entry, environment, now }: Omit<Dependen
       '--out <folder>',
       "save each FederatedRound's final model, status and test set metrics to this directory",
     )
+    .option('--skip-alone', SKIP_ALONE)
   return addDashboardOptions(command).action(async (folder: string, flags: SimulateFlags) => {
     const { simulateFolder } = await import('./simulate.ts')
     process.exitCode = await simulateFolder(folder, { ...flags, entry, environment, now })

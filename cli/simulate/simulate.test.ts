@@ -1,4 +1,6 @@
 // Runs `tributary simulate` as a process and checks its output, files and exit status.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { appendFileSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -37,6 +39,7 @@ describe('tributary simulate', () => {
       `--csv=${join(folder, 'rounds.csv')}`,
       `--plot=${join(folder, 'rounds.svg')}`,
       '--out=out',
+      '--skip-alone',
     ).watchAddresses()
     expect(await tool?.ended, tool?.errors).toBe(0)
     expect(tool?.output).toMatch(/^Simulating average, noised, scaffold on 6 virtual devices\n/)
@@ -80,8 +83,18 @@ describe('tributary simulate', () => {
     appendFileSync(getDataFile('a'), '\n1\n')
     writeFileSync(getDataFile('b'), 'something,else\n1,2\n')
     expect(await start().ended, tool?.errors).toBe(0)
+    expect(tool?.output).toMatch(/\nVerdict of short:\n.*only one node trained/)
     expect(tool?.output).toMatch(/\nwarning: \S+: 30 samples; skipped: brokenLine 1\n/)
     expect(tool?.output).toContain('\n  warning: b: left out: DatasetMismatch: ')
+  })
+
+  it('finishes its work after a reader has closed the pipe', async () => {
+    writeTestFolder(folder, { rounds: { short: { rounds: 1 } }, data: { a: 9, b: 9 }, fleet: 'devices: 4' })
+    const args = [CLI_PROGRAM, 'simulate', '.', '--skip-alone', '--csv=rounds.out']
+    const child = spawn(process.execPath, args, { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] })
+    child.stdout.destroy()
+    expect(await once(child, 'exit')).toEqual([0, null])
+    expect(readFileSync(join(folder, 'rounds.out'), 'utf8')).toContain('\nshort,')
   })
 
   it('exits with 2 and starts nothing if fleet.yaml is invalid', async () => {

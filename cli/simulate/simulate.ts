@@ -26,6 +26,9 @@ import { keepOpen, openDashboard } from '../dashboard/open.ts'
 import type { DashboardFlags } from '../dashboard/options.ts'
 import { formatFailure } from '../output/failure.ts'
 import { toJson, validateOutDir } from '../output/files.ts'
+import { getOutputWidth } from '../output/findings.ts'
+import { ignoreClosedPipe } from '../output/print.ts'
+import { formatVerdictSection } from '../output/verdict.ts'
 import type { RunKeeper } from '../run/keeper.ts'
 import { createSimulationKeeper } from './keeper.ts'
 import { formatSummary } from './summary.ts'
@@ -34,6 +37,7 @@ export interface SimulateFlags extends DashboardFlags {
   readonly csv?: string
   readonly plot?: string
   readonly out?: string
+  readonly skipAlone?: boolean
 }
 
 interface Options extends SimulateFlags, Pick<Downloader, 'environment' | 'now'> {
@@ -50,6 +54,7 @@ export async function simulateFolder(folder: string, options: Options): Promise<
   const stop = new AbortController()
   const interrupt = (): void => stop.abort(new Error('interrupted'))
   for (const name of SIGNALS) process.once(name, interrupt)
+  ignoreClosedPipe()
   try {
     const prepared = addComparisons(await prepare(folder, options, stop.signal))
     if (options.out !== undefined) await validateOutDir(options.out)
@@ -58,8 +63,13 @@ export async function simulateFolder(folder: string, options: Options): Promise<
     const { keeper, onEnd } = createSimulationKeeper(folder, options.now(), stop.signal)
     await using _kept = keeper
     const onObservation = dashboard && (await showSimulation(dashboard, prepared, keeper))
-    const runs = await simulateWithProgress(prepared, { ...options, onObservation, onEnd }, stop.signal)
-    const status = await reportResults(runs, prepared.comparisons, options)
+    const { onVerdict, sections } = collectVerdicts(keeper, prepared.comparisons)
+    const runs = await simulateWithProgress(
+      prepared,
+      { ...options, onObservation, onEnd, onVerdict },
+      stop.signal,
+    )
+    const status = await reportResults(runs, prepared.comparisons, sections, options)
     await keeper.keep()
     if (!dashboard) return status
     await keepOpen(dashboard, stop.signal, print)
@@ -88,13 +98,31 @@ async function prepare(
   }
 }
 
+type OnVerdict = NonNullable<SimulationOptions['judge']>['onVerdict']
+
+function collectVerdicts(
+  keeper: RunKeeper,
+  comparisons: Comparisons,
+): { onVerdict: OnVerdict; sections: string[] } {
+  const sections: string[] = []
+  const onVerdict: OnVerdict = ({ metadata }, found) => {
+    // The campaign without the guarantee is scored on the samples that the guarantee protects.
+    const isProtected = [...comparisons.values()].includes(metadata.name) && found.scoredOn === 'HeldOut'
+    const verdict = isProtected && !found.notCompared ? { ...found, isStorable: false } : found
+    keeper.setVerdict(metadata, verdict)
+    sections.push(formatVerdictSection(verdict, metadata.name, getOutputWidth()))
+  }
+  return { onVerdict, sections }
+}
+
 /** Returns the exit status. */
 async function reportResults(
   runs: readonly RunResult[],
   comparisons: Comparisons,
+  verdicts: readonly string[],
   flags: SimulateFlags,
 ): Promise<number> {
-  for (const line of [...formatSummary(runs), ...formatPrivacy(runs, comparisons)]) print(line)
+  for (const line of [...formatSummary(runs), ...formatPrivacy(runs, comparisons), ...verdicts]) print(line)
   await writeFiles(runs, flags)
   const failed = runs.filter(({ round }) => round.status?.phase !== 'Completed')
   for (const { round, events, endedMs } of failed) print(formatFailure(round, events, endedMs))
@@ -138,7 +166,14 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
 
 async function simulateWithProgress(
   prepared: SimulationInput,
-  { entry, out, onObservation, onEnd }: Options & Pick<SimulationOptions, 'onObservation' | 'onEnd'>,
+  {
+    entry,
+    out,
+    skipAlone,
+    onObservation,
+    onEnd,
+    onVerdict,
+  }: Options & Pick<SimulationOptions, 'onObservation' | 'onEnd'> & { onVerdict: OnVerdict },
   signal: AbortSignal,
 ): Promise<RunResult[]> {
   const { isTTY } = process.stderr
@@ -158,7 +193,11 @@ async function simulateWithProgress(
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
       onObservation,
       onEnd,
-      onWarning: (warning) => print(`warning: ${warning}`),
+      onWarning: (warning) => {
+        replaceLine('')
+        print(`warning: ${warning}`)
+      },
+      judge: { entry, skipAlone, onVerdict, onProgress: replaceLine },
       buildsModel: out !== undefined,
       signal,
     })

@@ -34,7 +34,10 @@ export async function startSmallCity(nodeCount: number): Promise<SmallCity> {
   stack.defer(() => rmSync(tempDir, { recursive: true, maxRetries: 3 }))
   const folder = join(tempDir, 'city')
   writeFolder(folder, nodeCount)
-  const run = startTributary(['run', folder, '--allow-programs'], { TMPDIR: tempDir, PORT: '0' })
+  const run = startTributary(['run', folder, '--allow-programs', '--skip-alone'], {
+    TMPDIR: tempDir,
+    PORT: '0',
+  })
   stack.defer(async () => {
     run.kill('SIGINT')
     await run.ended

@@ -56,7 +56,7 @@ it('a simulation shows each campaign, and has the same results as without the da
   using command = await startDashboardCommand(['simulate', folder, '--dashboard-port=0', `--csv=${shown}`])
   const { process, client } = command
   await expect.poll(() => process.output).toContain(ENDED)
-  expect(await startTributary(['simulate', folder, `--csv=${plain}`]).ended).toBe(0)
+  expect(await startTributary(['simulate', folder, `--csv=${plain}`, '--skip-alone']).ended).toBe(0)
   expect(readFileSync(shown, 'utf8')).toBe(readFileSync(plain, 'utf8'))
 
   const { campaigns } = await client.get<Comparison>(ROUTES.compare([toRef('short'), toRef('long')]))

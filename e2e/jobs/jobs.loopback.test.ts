@@ -44,7 +44,7 @@ describe('recipes', () => {
 it('finds the faults of the machines example, with few false alarms', async () => {
   const [folder, out] = [join(root, 'machines'), join(root, 'machines-out')]
   await promisify(execFile)(process.execPath, [fileURLToPath(ENTRY), 'new', 'machines', folder])
-  await promisify(execFile)(process.execPath, [tool, 'simulate', folder, '--out', out])
+  await promisify(execFile)(process.execPath, [tool, 'simulate', folder, '--out', out, '--skip-alone'])
   const { anomalies } = JSON.parse(readFileSync(join(out, 'machines.test.json'), 'utf8')) as {
     anomalies: { auc: number; falseAlarmRate: number }
   }

@@ -27,7 +27,7 @@ export async function runJob(folder: string, job: Job, options: JobOptions): Pro
   }
   writeJobFolder(folder, job, limited, options)
   const out = join(folder, 'out')
-  const command = [tool, recipe.task ? 'run' : 'simulate', folder, '--out', out]
+  const command = [tool, recipe.task ? 'run' : 'simulate', folder, '--out', out, '--skip-alone']
   await promisify(execFile)(process.execPath, command, { timeout: TIMEOUT_MS })
   return FederatedRoundStatus.parse(JSON.parse(readFileSync(join(out, 'job.status.json'), 'utf8')))
 }

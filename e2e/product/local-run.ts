@@ -20,7 +20,9 @@ export async function runLocally(cluster: Cluster, spec: Record<string, unknown>
     const round = withSpec(await readManifest(EXAMPLE, 'federated-round'), spec)
     await writeFile(path.join(campaign, 'manifests/federated-round.yaml'), JSON.stringify(round))
     const out = path.join(folder, 'out')
-    await run(process.execPath, [CLI_PROGRAM, 'run', campaign, `--out=${out}`], { timeoutMs: 10 * 60_000 })
+    await run(process.execPath, [CLI_PROGRAM, 'run', campaign, `--out=${out}`, '--skip-alone'], {
+      timeoutMs: 10 * 60_000,
+    })
     return findPublishedDigest(await readFile(path.join(out, 'objects.yaml'), 'utf8'))
   } finally {
     await rm(folder, { recursive: true })

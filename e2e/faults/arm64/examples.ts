@@ -56,7 +56,7 @@ async function shorten(file: string): Promise<void> {
 async function train(node: string, cli: string, folder: string): Promise<number[]> {
   const out = `${folder}-out`
   await rm(out, { recursive: true, force: true })
-  await run(node, [cli, 'run', folder, `--out=${out}`], { timeoutMs: TIMEOUT_MS })
+  await run(node, [cli, 'run', folder, `--out=${out}`, '--skip-alone'], { timeoutMs: TIMEOUT_MS })
   const [file = ''] = globSync(path.join(out, '*.onnx'))
   const model = await readFile(file)
   return locateWeights(model).flatMap((weight) =>

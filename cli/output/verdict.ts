@@ -1,0 +1,50 @@
+// Formats a verdict for a terminal or a pipe.
+import { sanitize } from '#insights/sanitize.ts'
+import { describeVerdict } from '#insights/verdict/describe.ts'
+import type { ShownVerdict } from '#insights/verdict/verdict.ts'
+import { padColumns } from '#lib/text/columns.ts'
+import { truncateMiddle } from '#lib/text/shorten.ts'
+import { wrap } from './findings.ts'
+
+const MIN_NAME_LENGTH = 8
+
+export interface VerdictLines {
+  readonly sentence: readonly string[]
+  /** With its caption and notes. Empty if nothing was scored. */
+  readonly table: readonly string[]
+}
+
+/** `campaign` is set if there are several. */
+export function formatVerdict(
+  verdict: ShownVerdict,
+  campaign: string | undefined,
+  width: number,
+): VerdictLines {
+  const { sentence, caption, header, rows, notes } = describeVerdict(verdict)
+  const wrapAll = (texts: readonly string[]): string[] => texts.flatMap((text) => wrap(sanitize(text), width))
+  const table = fitTable([header, ...rows.map(({ cells }) => cells.map(sanitize))], width)
+  return {
+    sentence: wrapAll([campaign === undefined ? sentence : `${campaign}: ${sentence}`]),
+    table: header.length > 1 ? [...wrapAll([`${caption}:`]), ...table, ...wrapAll(notes)] : [],
+  }
+}
+
+/** For output that shows everything. */
+export function formatVerdictSection(verdict: ShownVerdict, campaign: string, width: number): string {
+  const { sentence, table } = formatVerdict(verdict, undefined, width)
+  return [`\nVerdict of ${campaign}:`, ...sentence, ...table].join('\n')
+}
+
+/** Narrows the gaps, and then shortens the names. */
+function fitTable(rows: readonly (readonly string[])[], width: number): string[] {
+  const align = (gap: number, nameLength = Infinity): string[] =>
+    padColumns(
+      rows.map(([name = '', ...others]) => [truncateMiddle(name, nameLength), ...others]),
+      gap,
+      (column) => column > 0,
+    )
+  const measureExcess = (gap: number): number => Math.max(...align(gap).map(({ length }) => length)) - width
+  if (measureExcess(2) <= 0) return align(2)
+  const longest = Math.max(...rows.map(([name = '']) => name.length))
+  return align(1, Math.max(MIN_NAME_LENGTH, longest - measureExcess(1)))
+}

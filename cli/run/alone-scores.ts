@@ -1,0 +1,63 @@
+// Lists all metrics of each node alone on the test set. Scripts may read these lines.
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { getErrorMessage } from '#lib/errors.ts'
+import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { getDiskDir } from '#local/pods/nodes.ts'
+import { getPodName } from '#operator/federated-round/participants/participants.ts'
+import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
+import { getCandidates } from '#simulation/candidates.ts'
+import { readSharedData } from '#simulation/fleet/tables.ts'
+import type { AloneResult } from '#simulation/verdict/alone-trainer.ts'
+import type { CompletedCampaign, Judgment } from '#simulation/verdict/judge.ts'
+import { formatScores } from '../output/scores.ts'
+import { readRejection } from './data-reports.ts'
+
+interface Place {
+  readonly folder: CampaignFolder
+  readonly round: CampaignFolder['rounds'][number]
+  readonly root: string
+}
+
+export async function formatTestScores(
+  { round: { metadata }, test, merges }: CompletedCampaign,
+  { alone }: Judgment,
+  { folder, round, root }: Place,
+): Promise<string[]> {
+  if (!test?.table || alone.size === 0) return []
+  const devices = join(root, 'devices')
+  const [skipped, trained]: [string[], string[]] = [[], []]
+  for (const [node, { dataset }] of getCandidates(folder, round)) {
+    const result = alone.get(node)
+    if (result !== undefined) trained.push(`  ${node}: ${describeResult(result)}`)
+    if (merges?.rounds.has(node)) continue
+    const problem = await findDataProblem(join(getDiskDir(devices, node), dataset.hostPath), dataset)
+    const rejection = await readRejection(
+      devices,
+      node,
+      getPodName({ name: metadata.name, uid: metadata.uid ?? '' }, node),
+    )
+    if (problem === undefined && rejection !== undefined) trained.push(`  ${node}: failed: ${rejection}`)
+    else skipped.push(`  ${node}: skipped: ${problem ?? 'it never trained in the campaign'}`)
+  }
+  const subject = folder.rounds.length > 1 ? `Baseline of ${metadata.name}` : 'Baseline'
+  const unit = 'folders' in test.table ? 'files' : 'rows'
+  return [
+    `\n${subject}, each device training only on its own ${unit}, scored on the same test ${unit}:`,
+    ...skipped,
+    ...trained,
+  ]
+}
+
+function describeResult(result: AloneResult | string): string {
+  if (typeof result === 'string') return `failed: ${result}`
+  return result.scoredOn === 'TestSet'
+    ? formatScores(result.metrics)
+    : 'failed: the test set does not fit the model'
+}
+
+async function findDataProblem(path: string, dataset: NodeDataset): Promise<string | undefined> {
+  if (!existsSync(path)) return 'no data file'
+  const reading = readSharedData([join(path, dataset.files ?? '')], dataset)
+  return await reading.then(({ rows }) => (rows === 0 ? 'no samples' : undefined), getErrorMessage)
+}

@@ -1,0 +1,36 @@
+// Shows the progress of all campaigns in one line of a terminal.
+import { sanitize } from '#insights/sanitize.ts'
+import { listProblems, type Round } from '../output/progress.ts'
+import type { Screen } from './screen.ts'
+
+export class ProgressLine {
+  readonly #screen: Screen
+  readonly #texts = new Map<string, string>()
+  readonly #announced = new Set<string>()
+
+  constructor(screen: Screen) {
+    this.#screen = screen
+  }
+
+  show({ metadata: { name }, status = {} }: Round): void {
+    const { phase = 'Pending', roundProgress, updatesProgress, metric, metricName } = status
+    const problems = listProblems(status)
+    const parts = [
+      `${name}: ${phase}`,
+      roundProgress && `round ${roundProgress}`,
+      updatesProgress && `${updatesProgress} updates`,
+      metric && `${metricName ?? 'metric'} ${metric}`,
+      ...problems,
+    ]
+    this.#texts.set(name, parts.filter(Boolean).join(', '))
+    // The line is cut off, so completed campaigns make room for the others.
+    if (phase === 'Completed') this.#texts.delete(name)
+    for (const problem of problems.map((text) => sanitize(`${name}: ${text}`))) {
+      // The line has no room for the remedy of a wait.
+      if (phase !== 'Waiting') this.#screen.warnings.add(`warning: ${problem}`)
+      else if (!this.#announced.has(problem)) this.#screen.print(problem)
+      this.#announced.add(problem)
+    }
+    this.#screen.showProgress([...this.#texts.values()].join(' | ') || 'waiting for the agents')
+  }
+}
