@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { runAndReportErrors } from '../errors.ts'
+import { print } from '../output/print.ts'
 import { TASKS, type Task } from './proposal.ts'
 
 export interface InitFlags {
@@ -38,9 +39,7 @@ export function createInitCommand(): Command {
           import('./question.ts'),
         ])
         const ask = process.stdin.isTTY && process.stderr.isTTY ? askOnTerminal : undefined
-        // Ignore EPIPE: `| head` closes the pipe early.
-        process.stdout.on('error', () => {})
-        process.stdout.write(`${(await init(folder, flags, ask)).join('\n')}\n`)
+        await print(`${(await init(folder, flags, ask)).join('\n')}\n`)
       }),
     )
 }

@@ -39,8 +39,8 @@ export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise
   }))
   const model = { path: MODEL_FILE, content: supplied ?? buildTableModel(proposal) }
   await writeFolder(folder, [...manifests, model, ...prepared.entries], async () => {
-    // Reading the data as a node would takes time and memory that grow with its size.
-    if (!prepared.isPartial) await verifyFolder(folder)
+    // Reading all the data as a node does would take unbounded time and memory.
+    await verifyFolder(folder, { readsData: !prepared.isPartial })
     writeEditorSchema(folder)
   })
   return summarize(folder, proposal, flags).map(sanitize)

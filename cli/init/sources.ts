@@ -1,6 +1,7 @@
 // Turns the paths of `--data` into nodes, and links them into the campaign folder.
 import { stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
+import { getErrorMessage } from '#lib/errors.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
 
 export interface Source {
@@ -55,4 +56,11 @@ export function toLink(
   hostPath: string,
 ): { path: string; target: string } {
   return { path: isDirectory ? dir : join(dir, basename(hostPath)), target: resolve(path) }
+}
+
+/** A reader's errors do not name the file. */
+export async function withPath<Result>(path: string, work: Promise<Result>): Promise<Result> {
+  return await work.catch((error: unknown) => {
+    throw new Error(`${path}: ${getErrorMessage(error)}`, { cause: error })
+  })
 }

@@ -76,7 +76,6 @@ function findShared(names: readonly string[], pattern: RegExp): string | undefin
 async function guessTable(dir: string, file: string, media: readonly string[]): Promise<Layout | undefined> {
   const source = { path: join(dir, file), isDirectory: false }
   const table = await readTable(source, {
-    files: undefined,
     label: undefined,
     budget: BUDGET,
     expandsArrays: false,

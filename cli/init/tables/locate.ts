@@ -2,33 +2,47 @@
 import { join } from 'node:path'
 import { TABLE_EXTENSIONS } from '#crds/device-profile/dataset.ts'
 import { listFiles } from '#datasets/files/list-files.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { EXTENSION, type Source } from '../sources.ts'
+import { EXTENSION, type Source, withPath } from '../sources.ts'
 
 export interface Location {
   readonly hostPath: string
   readonly files?: string
+  readonly sqlite?: { readonly table: string }
 }
 
 const TABLE = new RegExp(`^[.](${TABLE_EXTENSIONS.join('|')})([.](gz|zst))?$`)
 
 const getExtension = (name: string): string => EXTENSION.exec(name)?.[0] ?? ''
 
+/** Returns an extension that manifests accept. */
+export function getTableExtension(path: string): string {
+  const extension = getExtension(path).toLowerCase()
+  return TABLE.test(extension) ? extension : '.csv'
+}
+
+/** Notes often lie next to the data. */
+export const isTableFile = (name: string): boolean => TABLE.test(getExtension(name)) && !name.endsWith('.txt')
+
 /** Nodes detect a format from the content, so files of several formats can be linked under one name. */
-export async function locateTables(name: string, sources: readonly Source[]): Promise<Location> {
+export async function locateTables(
+  name: string,
+  sources: readonly Source[],
+  label: string | undefined,
+): Promise<Location> {
   const dir = `/srv/tributary/${name}`
   const dirs = sources.filter(({ isDirectory }) => isDirectory)
   if (dirs.length === 0) {
-    const extension = getExtension(sources[0]?.path ?? '').toLowerCase()
-    return { hostPath: `${dir}/samples${TABLE.test(extension) ? extension : '.csv'}` }
+    const path = sources[0]?.path ?? ''
+    const extension = getTableExtension(path)
+    const sqlite = /^\.(sqlite3?|db)$/.test(extension) && (await withPath(path, findSqliteTable(path, label)))
+    return { hostPath: `${dir}/samples${extension}`, ...sqlite }
   }
   if (dirs.length < sources.length)
     throw new Error(
       `--data mixes files and directories, such as ${dirs[0]?.path}; give each node a file, or each a directory`,
     )
   const extensions = new Set((await Promise.all(dirs.map(listNames))).flat().map(getExtension))
-  // Notes and metadata often lie next to the data.
-  const tables = [...extensions].filter((extension) => TABLE.test(extension) && extension !== '.txt')
+  const tables = [...extensions].filter(isTableFile)
   const [only, ...others] = tables.length > 0 ? tables : extensions
   return {
     hostPath: dir,
@@ -37,8 +51,20 @@ export async function locateTables(name: string, sources: readonly Source[]): Pr
 }
 
 async function listNames({ path }: Source): Promise<string[]> {
-  const listed = await listFiles(join(path, '**/*')).catch((error: unknown) => {
-    throw new Error(`${path}: ${getErrorMessage(error)}`, { cause: error })
-  })
+  const listed = await withPath(path, listFiles(join(path, '**/*')))
   return listed?.files.map(({ name }) => name) ?? []
+}
+
+/** In a database with several tables, takes the only one that has the label. */
+async function findSqliteTable(path: string, label = ''): Promise<Pick<Location, 'sqlite'>> {
+  const { queryDatabase } = await import('#datasets/formats/sqlite/sqlite.ts')
+  const sql = `SELECT t.name, max(c.name = ? COLLATE NOCASE) AS hasLabel FROM sqlite_schema t, pragma_table_info(t.name) c
+    WHERE t.type = 'table' AND t.name NOT GLOB 'sqlite_*' GROUP BY t.name`
+  const tables = await queryDatabase(path, (database) => database.prepare(sql).all(label))
+  if (tables.length < 2) return {}
+  const [found, ...others] = tables.filter(({ hasLabel }) => hasLabel === 1)
+  if (found && others.length === 0) return { sqlite: { table: String(found['name']) } }
+  throw new Error(
+    `it has ${tables.length} tables; pass a --label that only one of them has, or export that table`,
+  )
 }

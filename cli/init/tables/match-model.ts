@@ -4,8 +4,10 @@ import { product } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import type { ValueInfo } from '#training/graph/graph.ts'
 import { findBatchAxes } from '#training/onnx/batch-axis.ts'
+import { ActivationMatcher } from '#training/onnx/final-activation.ts'
 import { readModel } from '#training/onnx/read.ts'
 import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
+import { extendCampaign, type Proposal } from '../proposal.ts'
 import { countValues, type Encoding, hasCategories, type Input } from './inputs.ts'
 import type { Profile } from './profile.ts'
 import type { Target } from './target.ts'
@@ -19,13 +21,20 @@ export interface Port {
 
 export interface Signature {
   readonly inputs: readonly Port[]
-  readonly outputs: readonly Port[]
+  readonly outputs: readonly (Port & { readonly hasProbabilities: boolean })[]
   readonly hasLoss: boolean
 }
 
+const OWN_LOSS = { type: 'Model', reason: 'The model computes its own loss.' } as const
+const BINARY_LOSS = {
+  type: 'BinaryCrossEntropy',
+  reason: 'The model returns one score, for the second class.',
+} as const
+
 /** A model's own loss, and the labels that only it needs, are not part of the signature. */
 export function readSignature(bytes: Uint8Array): Signature {
-  const { inputs, outputs, storedLoss } = readModel(withDetachedLoss(bytes))
+  const { inputs, outputs, storedLoss, nodes, initializers } = readModel(withDetachedLoss(bytes))
+  const matcher = new ActivationMatcher(nodes, initializers)
   const toPort = ({ name, type, shape }: ValueInfo, batchAxis = 0): Port => ({
     name,
     shape: shape.toSpliced(batchAxis, 1).map((size) => (typeof size === 'number' ? size : NaN)),
@@ -35,7 +44,10 @@ export function readSignature(bytes: Uint8Array): Signature {
   return {
     hasLoss: storedLoss !== undefined,
     inputs: inputs.map((input, at) => toPort(input, axes[at])),
-    outputs: outputs.map((output) => toPort({ type: 'float32', shape: ['', ''], ...output })),
+    outputs: outputs.map((output) => ({
+      ...toPort({ type: 'float32', shape: ['', ''], ...output }),
+      hasProbabilities: matcher.findFinalActivation(output.name)?.form === 'probabilities',
+    })),
   }
 }
 
@@ -123,8 +135,47 @@ function takeFitting(port: Port, pool: readonly Profile[]): Input | undefined {
   return undefined
 }
 
+/** Adapts the label and the loss to the model's output. */
+export function fitOutput(proposal: Proposal, { outputs, hasLoss }: Signature, target: Target): Proposal {
+  const port = matchOutput(outputs, target)
+  const loss = hasLoss ? OWN_LOSS : target.classes && product(port.shape) === 1 && BINARY_LOSS
+  const training = {
+    ...(loss && { loss: { type: loss.type } }),
+    ...(outputs.length > 1 && { output: port.name }),
+  }
+  const comments = {
+    ...(loss && { 'training.loss': loss.reason }),
+    ...(outputs.length > 1 && { 'training.output': 'This is the first output that fits the label.' }),
+  }
+  const { output, reasons } = describeOutput(port, target)
+  const model = {
+    fields: { ...proposal.model.fields, outputs: [output] },
+    comments: { ...proposal.model.comments, ...reasons },
+  }
+  return extendCampaign({ ...proposal, model }, { fields: { training }, comments })
+}
+
+function describeOutput(
+  { shape, hasProbabilities }: Signature['outputs'][number],
+  { task, classes, output }: Target,
+) {
+  if (classes) {
+    const reasons = {
+      'outputs.0.holds': `The model ${hasProbabilities ? 'ends' : 'does not end'} in a Softmax or Sigmoid.`,
+    }
+    return { output: { ...output, holds: hasProbabilities ? 'Probabilities' : 'Logits' } as const, reasons }
+  }
+  const steps = product(shape)
+  if (task !== 'forecast' || !(steps > 1))
+    return { output: { ...output, holds: 'Values' } as const, reasons: {} }
+  return {
+    output: { ...output, holds: 'Values', steps } as const,
+    reasons: { 'outputs.0.steps': `The model returns ${steps} numbers.` },
+  }
+}
+
 /** Returns the first output that fits the label. Throws if none does. */
-export function matchOutput(ports: readonly Port[], { task, label, classes }: Target): Port {
+function matchOutput(ports: Signature['outputs'], { task, label, classes }: Target) {
   const fits = (size: number): boolean => {
     if (Number.isNaN(size) || task === 'anomalies') return true
     if (classes) return size === classes.length || (size === 1 && classes.length === 2)

@@ -1,5 +1,5 @@
 // Reads the user's tables, and returns the proposal with the data files of its folder.
-import { basename, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { sum } from '#lib/sum.ts'
 import type { InitFlags } from '../command.ts'
 import { buildModel } from '../model/build-model.ts'
@@ -7,7 +7,7 @@ import type { Proposal } from '../proposal.ts'
 import { Question } from '../question.ts'
 import { findSource, nameSources, type Source, toLink } from '../sources.ts'
 import type { Entry } from '../write-folder.ts'
-import { locateTables } from './locate.ts'
+import { getTableExtension, locateTables } from './locate.ts'
 import { readSignature } from './match-model.ts'
 import { proposeForTables, type Tables } from './propose.ts'
 import { readTable } from './read-table.ts'
@@ -43,9 +43,7 @@ export async function prepareTables(
     )
   const data = await readTables(name, { sources, test, label: flags.label, isSplit })
   const propose = (tables: Tables): Proposal => proposeForTables(tables, flags, model && readSignature(model))
-  const testLink = test
-    ? [{ path: test.isDirectory ? 'test' : nameTestFile(data, isSplit), target: resolve(test.path) }]
-    : []
+  const testLink = test ? [{ path: nameTestSet(test), target: resolve(test.path) }] : []
   const isPartial = [...data.nodes.values(), data.test].some((table) => table?.isPartial)
   if (!isSplit) {
     const links = [...sources].map(([node, source]) =>
@@ -65,8 +63,8 @@ export async function prepareTables(
   return { proposal, entries: [...files, ...testLink], isPartial }
 }
 
-function nameTestFile({ location }: Tables, isSplit: boolean): string {
-  return isSplit || location.files ? 'test.csv' : basename(location.hostPath).replace('samples', 'test')
+function nameTestSet({ path, isDirectory }: Source): string {
+  return isDirectory ? 'test' : `test${getTableExtension(path)}`
 }
 
 interface Request {
@@ -77,12 +75,12 @@ interface Request {
 }
 
 export async function readTables(name: string, { sources, test, label, isSplit }: Request): Promise<Tables> {
-  const location = await locateTables(name, [...sources.values()])
+  const location = await locateTables(name, [...sources.values()], label)
   if (test?.isDirectory && (isSplit === true || location.files === undefined))
     throw new Error(`--test ${test.path}: the nodes have one file each, so the test set must be a file too`)
   const shared = { kept: BUDGET.kept / sources.size, counted: BUDGET.counted / sources.size }
   const budget = isSplit ? { kept: MAX_SPLIT_CELLS, counted: MAX_SPLIT_CELLS } : shared
-  const options = { files: location.files, label, budget, expandsArrays: isSplit === true }
+  const options = { ...location, label, budget, expandsArrays: isSplit === true }
   const nodes = new Map<string, Table>()
   for (const [node, source] of sources) nodes.set(node, await readTable(source, options))
   return { location, nodes, test: test && (await readTable(test, { ...options, budget: shared })) }
@@ -100,7 +98,8 @@ function split(
     )
   if (splitBy !== undefined) {
     const nodes = splitByColumn(whole, splitBy)
-    return { nodes, proposal: propose({ ...data, nodes }) }
+    const proposal = propose({ ...data, nodes })
+    return { nodes, proposal: { ...proposal, notes: [...(whole.notes ?? []), ...proposal.notes] } }
   }
   // The groups and times of the whole table decide how it is split.
   const proposal = propose(data)

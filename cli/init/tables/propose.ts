@@ -2,17 +2,11 @@
 import { isMissing } from '#datasets/table/missing.ts'
 import { product, sum, sumBy } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
-import {
-  type Commented,
-  type DatasetFields,
-  extendCampaign,
-  type ModelFields,
-  type Proposal,
-} from '../proposal.ts'
+import { type Commented, type DatasetFields, type ModelFields, type Proposal } from '../proposal.ts'
 import { countValues, describeColumn, explainColumn, hasCategories, type Input } from './inputs.ts'
 import { findLeaks } from './leaks.ts'
 import type { Location } from './locate.ts'
-import { matchInputs, matchOutput, type Signature } from './match-model.ts'
+import { fitOutput, matchInputs, type Signature } from './match-model.ts'
 import { chooseWindow, findOrder, type Order } from './order.ts'
 import { type Kind, type Profile, profileColumns, RARE_ROWS } from './profile.ts'
 import type { Table } from './table.ts'
@@ -26,11 +20,6 @@ export interface Tables {
 
 const MAX_WINDOW_VALUES = 32_768
 const MAX_NAMES = 10
-const OWN_LOSS = { type: 'Model', reason: 'The model computes its own loss.' } as const
-const BINARY_LOSS = {
-  type: 'BinaryCrossEntropy',
-  reason: 'The model returns one score, for the second class.',
-} as const
 const REASONS: Readonly<Record<Kind, string>> = {
   number: 'the model has no input for it',
   category: 'the model takes only numbers',
@@ -72,7 +61,12 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
     },
     model: describeModel(inputs, target, { tables, dropped, leaks }),
     campaign: proposeScoring(target, order, isSeries),
-    notes: [...dropped, ...noteMissingLabels(label), ...noteListed(used, target)],
+    notes: [
+      ...tables.flatMap(({ notes = [] }) => notes),
+      ...dropped,
+      ...noteMissingLabels(label),
+      ...noteListed(used, target),
+    ],
     warnings: [
       ...warnOfPartialReads(data),
       ...order.warnings,
@@ -201,27 +195,6 @@ function describeModel(
     window,
   }))
   return { fields: { inputs: described, outputs: [target.output] }, comments }
-}
-
-export function fitOutput(proposal: Proposal, { outputs, hasLoss }: Signature, target: Target): Proposal {
-  const port = matchOutput(outputs, target)
-  const size = product(port.shape)
-  const steps = target.task === 'forecast' && !target.classes && size > 1 && { steps: size }
-  const model = {
-    ...proposal.model,
-    fields: { ...proposal.model.fields, outputs: [{ ...target.output, ...steps }] },
-  }
-  const isBinary = target.classes !== undefined && size === 1
-  const loss = hasLoss ? OWN_LOSS : isBinary && BINARY_LOSS
-  const training = {
-    ...(loss && { loss: { type: loss.type } }),
-    ...(outputs.length > 1 && { output: port.name }),
-  }
-  const comments = {
-    ...(loss && { 'training.loss': loss.reason }),
-    ...(outputs.length > 1 && { 'training.output': 'This is the first output that fits the label.' }),
-  }
-  return extendCampaign({ ...proposal, model }, { fields: { training }, comments })
 }
 
 function warnOfPartialReads({ nodes, test }: Tables): string[] {

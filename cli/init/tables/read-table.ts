@@ -7,19 +7,25 @@ import { KeyColumn } from '#datasets/table/key-column.ts'
 import { isMissing } from '#datasets/table/missing.ts'
 import { isNumber } from '#datasets/table/parse-cell.ts'
 import type { TableSettings } from '#datasets/table/settings.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import type { Source } from '../sources.ts'
+import { quote } from '#datasets/table/diagnosis.ts'
+import { SKIP_REASONS, type Skipped, type SkipReason, sumSkipped } from '#federation/wire/reports/skipped.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import { type Source, withPath } from '../sources.ts'
+import type { Location } from './locate.ts'
 import { type Cells, countValue, type Table } from './table.ts'
 
-export interface ReadOptions {
-  /** The glob of a directory's files. */
-  readonly files: string | undefined
+export interface ReadOptions extends Pick<Location, 'files' | 'sqlite'> {
   /** Tells the header from a title above it. */
   readonly label: string | undefined
   /** Makes each element of an array a column, as a CSV file needs. */
   readonly expandsArrays: boolean
   /** How many cells to keep, and how many to count. */
   readonly budget: { readonly kept: number; readonly counted: number }
+}
+
+interface FileReport {
+  readonly skipped: Skipped | undefined
+  readonly names: readonly string[]
 }
 
 const LIMITS = { maximumBytes: 4 * 1024 ** 3, maximumRows: 50_000_000 }
@@ -30,6 +36,9 @@ const MAX_ELEMENTS = 256
 const MAX_UNIT_LINES = 3
 const ELEMENT = /(?:\.\d+)+$/
 
+/** In rows. Columnar files fill one column after another, so reading stops when `all` taps are `full`. */
+type TapLimits = ReadOptions['budget'] & { readonly full: Set<Tap>; readonly all: number }
+
 /** Stops a reader. */
 class Enough extends Error {}
 
@@ -38,14 +47,9 @@ class Tap extends KeyColumn {
   override readonly nonScalar = ''
   cells: Cells = { first: [], counts: new Map() }
   #last = { row: -1, text: '' }
-  readonly #limits: {
-    readonly kept: number
-    readonly counted: number
-    readonly full: Set<Tap>
-    readonly all: number
-  }
+  readonly #limits: TapLimits
 
-  constructor(name: string, limits: { kept: number; counted: number; full: Set<Tap>; all: number }) {
+  constructor(name: string, limits: TapLimits) {
     super(
       name,
       () => 0,
@@ -83,28 +87,37 @@ class Tap extends KeyColumn {
 /** A directory's table has the columns that all its files have, and those of its key=value directories. */
 export async function readTable({ path, isDirectory }: Source, options: ReadOptions): Promise<Table> {
   const listed = isDirectory ? await withPath(path, listFiles(join(path, options.files ?? '*'))) : undefined
-  let whole: Table | undefined
+  const parts: FileReport[] = []
   let { kept, counted } = options.budget
+  let whole: Table | undefined
   for (const file of listed?.files ?? [{ path, values: new Map<string, string>() }]) {
-    if (whole && counted <= 0) return { ...whole, isPartial: true }
+    if (whole?.isPartial) break
     const table = await withPath(file.path, readFile(file.path, { ...options, budget: { kept, counted } }))
-    if (table.rows === 0) continue
+    if (table.rows === 0 && !table.isPartial) continue
     kept -= table.rows * table.columns.size
     counted -= table.rows * table.columns.size
+    parts.push({ skipped: table.skipped, names: table.names })
     whole = append(whole, withConstants(table, file.values))
   }
   if (!whole) throw new Error(`${path}: it has no rows`)
-  return whole
+  return { ...whole, notes: describeOmissions(parts, whole).map((text) => `${path}: ${text}`) }
 }
 
-async function withPath<Result>(path: string, work: Promise<Result>): Promise<Result> {
-  return await work.catch((error: unknown) => {
-    throw new Error(`${path}: ${getErrorMessage(error)}`, { cause: error })
-  })
+function describeOmissions(parts: readonly FileReport[], { columns }: Table): string[] {
+  const lost = [...new Set(parts.flatMap(({ names }) => names))].filter((name) => !columns.has(name))
+  const skipped = Object.entries(sumSkipped(parts.map((part) => part.skipped)))
+  return [
+    ...skipped.map(
+      ([reason, count]) => `skipped ${count} ${reason}: ${SKIP_REASONS[reason as SkipReason].meaning}`,
+    ),
+    ...(lost.length > 0 ? [`left out ${formatList(lost.map(quote), 10)}: unnamed, or not in all files`] : []),
+  ]
 }
 
-async function readFile(path: string, { label, budget, expandsArrays }: ReadOptions): Promise<Table> {
-  const named = await listColumns(path, label, expandsArrays)
+async function readFile(path: string, options: ReadOptions): Promise<Table & FileReport> {
+  const { budget, sqlite } = options
+  const all = await listColumns(path, options)
+  const named = all.filter(({ name }) => name !== '')
   if (named.length > MAX_COLUMNS)
     throw new Error(
       `it has ${named.length} columns, and a model can name ${MAX_COLUMNS}; store them as an array`,
@@ -120,9 +133,9 @@ async function readFile(path: string, { label, budget, expandsArrays }: ReadOpti
   const reset = (): void => {
     for (const tap of taps) tap.reset()
   }
-  const settings = { ...NO_COLUMNS, extraKeys: taps, onColumns: reset, onHeader: reset }
+  const settings = { ...NO_COLUMNS, sqlite, extraKeys: taps, onColumns: reset, onHeader: reset }
   const read = await readRows(path, settings, LIMITS).catch((error: unknown) => {
-    if (error instanceof NoRowsError) return { rows: 0, detected: [] }
+    if (error instanceof NoRowsError) return { rows: 0, detected: [], skipped: error.skipped }
     if (!(error instanceof Enough)) throw error
     return undefined
   })
@@ -130,7 +143,14 @@ async function readFile(path: string, { label, budget, expandsArrays }: ReadOpti
   for (const tap of taps) tap.flush(rows)
   const columns = new Map(named.map(({ name, size }, at) => [name, { ...(taps[at] as Tap).cells, size }]))
   const delimiter = read?.detected?.[0]?.delimiter
-  return { rows: rows - dropHeaderLines(columns), columns, isPartial: rows !== read?.rows, delimiter }
+  return {
+    rows: rows - dropHeaderLines(columns),
+    columns,
+    isPartial: rows !== read?.rows,
+    delimiter,
+    skipped: read?.skipped,
+    names: all.map(({ name }) => name),
+  }
 }
 
 interface Named {
@@ -142,18 +162,16 @@ interface Named {
 
 const toNamed = (element: string): Named => ({ name: element.trim(), element })
 
-async function listColumns(
-  path: string,
-  label: string | undefined,
-  expandsArrays: boolean,
-): Promise<Named[]> {
+async function listColumns(path: string, options: ReadOptions): Promise<Named[]> {
+  const { label, expandsArrays, sqlite } = options
   let found: Named[] = []
   const stop = (named: Named[]): never => {
-    found = named.filter(({ name }) => name !== '')
+    found = named
     throw new Enough()
   }
   const settings: TableSettings = {
     ...NO_COLUMNS,
+    sqlite,
     labelColumns: label === undefined ? [] : [label],
     onHeader: (names) => stop(names.map(toNamed)),
     onColumns: (names) => stop(expandsArrays ? names.map(toNamed) : groupArrays(names)),
@@ -162,7 +180,7 @@ async function listColumns(
     await readRows(path, settings, LIMITS)
   } catch (error) {
     if (error instanceof MismatchError && label !== undefined)
-      return await listColumns(path, undefined, expandsArrays)
+      return await listColumns(path, { ...options, label: undefined })
     if (error instanceof MismatchError)
       throw new Error('it has no header; add a first line that names the columns', { cause: error })
     if (!(error instanceof Enough)) throw error

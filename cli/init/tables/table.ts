@@ -12,6 +12,8 @@ export interface Table {
   /** The number of rows that were read. */
   readonly rows: number
   readonly columns: ReadonlyMap<string, Cells>
+  /** What the reader skipped or guessed. */
+  readonly notes?: readonly string[]
   /** Whether reading stopped before the end. */
   readonly isPartial?: boolean
   /** The delimiter of a CSV file, which decides how 1.234 is read. */
@@ -40,5 +42,5 @@ export function selectRows(table: Table, rows: readonly number[]): Table {
   const columns = [...table.columns].map(
     ([name, { first }]) => [name, toCells(rows.map((row) => first[row] ?? ''))] as const,
   )
-  return { ...table, rows: rows.length, columns: new Map(columns) }
+  return { rows: rows.length, columns: new Map(columns), delimiter: table.delimiter }
 }
