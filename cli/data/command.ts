@@ -11,10 +11,7 @@ export function createDataCommand(): Command {
     .description(
       "read each device's data as a training pod would and show the result (exit status 1 if any data is rejected)",
     )
-    .argument(
-      '<folder>',
-      'folder with manifests and data/<device>/; the model and a FederatedRound are optional, and so are manifests for images or audio',
-    )
+    .argument('<folder>', 'folder with manifests and data/<device>/; without manifests, it proposes some')
     .option('--device <name>', 'inspect only this device, or test/ for the test set of images or audio')
     .option('--samples <count>', 'number of samples to show', parseCount, DEFAULT_SAMPLES)
     .option('--sheet <file>', 'for images and audio: write a PNG contact sheet of what the model sees')

@@ -15,6 +15,7 @@ import { proposeForMedia } from '../init/media/propose.ts'
 import { findSets, guessMedium, isDirectory } from '../init/media/sets.ts'
 import type { Proposal } from '../init/proposal.ts'
 import { renderManifests } from '../init/render.ts'
+import { guessTables } from './guess-tables.ts'
 import type { Plan } from './plan.ts'
 
 interface Found {
@@ -25,15 +26,20 @@ interface Found {
 
 const NAME = 'samples'
 
-/** Returns undefined if the directory has manifests, or has no images or recordings. */
+/** Returns undefined if the directory has manifests, or has no data. */
 export async function planWithoutManifests(
   path: string,
   device: string | undefined,
 ): Promise<Plan | undefined> {
   if (!isDirectory(path) || (await hasManifests(path))) return undefined
-  const found = await findMedia(resolve(path)).catch((error: unknown) => {
-    throw new InvalidFolderError([getErrorMessage(error)])
-  })
+  const root = resolve(path)
+  const found = await findMedia(root)
+    .then(async (media) => media ?? (await guessTables(NAME, root)))
+    .catch((error: unknown) => {
+      throw new InvalidFolderError([
+        `${path}: no manifests found, and none can be proposed: ${getErrorMessage(error)}`,
+      ])
+    })
   return found && toPlan(found, device)
 }
 
@@ -73,6 +79,7 @@ function toPlan({ proposal, dirs }: Found, device: string | undefined): Plan {
     notes: [
       'there are no manifests, so the labels are guessed and the samples are not checked against a model',
       ...proposal.notes,
+      ...proposal.warnings,
     ],
     // A campaign needs a model.
     suggestion: [...renderManifests(NAME, proposal).values()].slice(0, 2).join('---\n'),

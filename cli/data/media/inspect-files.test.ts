@@ -185,8 +185,8 @@ describe('data inspect without manifests', () => {
     expect(stdout).not.toContain("the model's input")
   })
 
-  it('asks for manifests if the folder has no images or recordings', async () => {
-    writeFiles(folder, { 'data/a/rows.csv': 'a,label\n1,0\n' })
+  it('asks for manifests if the folder has no data', async () => {
+    writeFiles(folder, { 'data/a/notes.md': 'Nothing yet.' })
     expect(await inspect()).toMatchObject({
       status: 2,
       stderr: expect.stringContaining('no manifests found') as string,
