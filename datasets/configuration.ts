@@ -38,6 +38,15 @@ const ListPadding = z.strictObject({
   cut: z.literal(true).optional(),
 })
 
+const WindowShape = z.strictObject({ rows: z.int().min(1).max(10_000), order: z.enum(['RowsFirst', 'ColumnsFirst']) })
+
+/** An entry without columns takes the image or recording. */
+const NamedInput = z.strictObject({
+  name: z.string().min(1).max(256),
+  columns: z.array(ColumnName).min(1).max(4096).optional(),
+  window: WindowShape.optional(),
+})
+
 const Fields = z.strictObject({
   /** Path inside the pod. The file name may be a glob pattern, such as counts-*.csv. */
   path: z.string().regex(/^\/.*[^/]$/, 'expected the absolute path of a file'),
@@ -48,6 +57,8 @@ const Fields = z.strictObject({
   optionalLabels: z.literal(true).optional(),
   /** The columns in model input order. The default is every non-label column, in file order. */
   featureColumns: z.array(ColumnName).min(1).max(4096).optional(),
+  /** What each of several model inputs takes from `featureColumns` and `window`. Pods of 0.3.0 and older reject this key. */
+  inputs: z.array(NamedInput).max(16).optional(),
   /** Feature columns whose missing values the model imputes. */
   optionalColumns: z.array(ColumnName).max(4096).optional(),
   /** Category names of each categorical feature. The model receives a category's index, not its name. */
@@ -81,8 +92,7 @@ const Fields = z.strictObject({
   /** Builds each sample from several rows. Default: one row per sample. */
   window: z
     .strictObject({
-      rows: z.int().min(1).max(10_000),
-      order: z.enum(['RowsFirst', 'ColumnsFirst']),
+      ...WindowShape.shape,
       everySeconds: z.number().gt(0).optional(),
       maximumGapSeconds: z.number().gt(0).optional(),
     })

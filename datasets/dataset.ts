@@ -9,7 +9,8 @@ import { noteLabelScale } from './label-notes.ts'
 import { mayShareRows } from './row-protection.ts'
 import { type LocalReport, toReportedNotes } from './table/notes.ts'
 import { listIndices, selectSamples } from './windows/select.ts'
-import { findShapeProblems, formatShape } from './shapes.ts'
+import { arrangeInputs, type FeatureTable, type InputView } from './named-inputs.ts'
+import { findFeatureProblem, findLabelProblem, formatShape } from './shapes.ts'
 import type { Extent, LabeledSource } from './sample-set.ts'
 import { copyInputs, createInputReader, gatherInputs } from './windows/inputs.ts'
 import { inferArrayShape } from './table/arrays.ts'
@@ -59,9 +60,11 @@ export async function readDataset(
 /** Drops an unexpected pandas index column. Also drops sensor samples whose labels are invalid, and adds notes. */
 export function fitToModel(data: Dataset, manifest: TrainingManifest): Dataset {
   const fitted = dropInvalidLabels(dropUnusedValues(data, manifest), manifest)
-  const shapes = findShapeProblems(fitted, manifest).filter(({ isFatal }) => !isFatal)
+  const { views } = arrangeInputs(fitted, manifest.input)
+  const shapes = [...views.map(findFeatureProblem), findLabelProblem(fitted, manifest)]
+  const warnings = shapes.flatMap((problem) => (problem?.isFatal === false ? problem.message : []))
   return withReport(fitted, {
-    notes: [...shapes.map(({ message }) => message), ...noteLabelScale(fitted, manifest)],
+    notes: [...warnings, ...noteLabelScale(fitted, manifest)],
   })
 }
 
@@ -92,24 +95,38 @@ export function dropInvalidLabels(data: Dataset, manifest: TrainingManifest): Da
   return withReport(selectSamples(data, kept), { skipped: { unknownLabel: rows - kept.length } })
 }
 
+/** Returns the table with the values that the model takes, in its order. Throws if they do not fit. */
+export function fitFeatures<Features extends FeatureTable>(read: Features, input: TrainingManifest['input']): Features {
+  const { table, views } = arrangeInputs(read, input)
+  for (const view of views) {
+    checkOrder(view)
+    checkWidth({ ...view, columns: view.featureColumns }, 'feature', view.input.shape)
+    const problem = findFeatureProblem(view)
+    if (problem?.isFatal) throw mismatchError(table, problem.message)
+  }
+  const reader = { values: table.features, read: createInputReader(table) }
+  checkIntegers(table, { ...reader, kind: 'feature' }, input.integers)
+  return table
+}
+
 /** Throws if the table's shape or labels do not match the model. */
 export function toTableSource(read: Table, manifest: TrainingManifest): LabeledSource & { labels: Labels } {
-  const table = dropUnusedValues(read, manifest)
-  if (table.labelColumns.length === 0 && getSampleSize(manifest.label.shape) > 0)
-    throw mismatchError(table, NO_LABEL_COLUMN)
-  checkOrder(table, manifest.input.shape)
-  checkWidth(table, 'feature', manifest.input.shape)
-  checkWidth(table, 'label', manifest.label.shape, suggestLabelRemedy(table, manifest))
-  const problem = findShapeProblems(table, manifest).find(({ isFatal }) => isFatal)
-  if (problem) throw mismatchError(table, problem.message)
+  const used = dropUnusedValues(read, manifest)
+  if (used.labelColumns.length === 0 && getSampleSize(manifest.label.shape) > 0)
+    throw mismatchError(used, NO_LABEL_COLUMN)
+  const table = fitFeatures(used, manifest.input)
+  const { path, labelColumns: columns } = table
+  checkWidth({ path, columns }, 'label', manifest.label.shape, suggestLabelRemedy(table, manifest))
+  const problem = findLabelProblem(table, manifest)
+  if (problem?.isFatal) throw mismatchError(table, problem.message)
   if (table.rows === 0) throw mismatchError(table, 'it has no rows; expected at least one')
   checkLabels(table, manifest)
-  checkIntegers(table, 'feature', manifest.input.integers)
-  checkIntegers(table, 'label', manifest.label.integers, manifest.label.ignores)
-  const { features: x, rows: count, starts, lastKnown } = table
+  const reader = { values: table.labels, read: createLabelReader(table) }
+  checkIntegers(table, { ...reader, kind: 'label' }, manifest.label.integers, manifest.label.ignores)
+  const { features: x, rows: count, starts, picks, lastKnown } = table
   const labels = manifest.label.type === 'int32' ? toClassIndices(table.labels) : table.labels
   const extras = { labels, ...(lastKnown && { lastKnown }) }
-  if (!starts) return { ...toSource({ x, y: labels, count }), ...extras }
+  if (!starts && !picks) return { ...toSource({ x, y: labels, count }), ...extras }
   const fill: LabeledSource['fill'] = (indices, into) => {
     copyInputs(table, indices, into.x)
     copyRows(labels, count, indices, into.y)
@@ -123,7 +140,7 @@ export function toSamples(
   manifest: TrainingManifest,
 ): Samples & Pick<LabeledSource, 'lastKnown'> {
   const { count, labels: y, lastKnown, resident } = toTableSource(table, manifest)
-  return { x: resident?.samples.x ?? gatherInputs(table), y, count, ...(lastKnown && { lastKnown }) }
+  return { x: resident?.samples.x ?? gatherInputs(arrangeInputs(table, manifest.input).table), y, count, ...(lastKnown && { lastKnown }) }
 }
 
 export function toClassIndices(labels: Float32Array): Int32Array {
@@ -143,15 +160,15 @@ function checkLabels(table: Table, manifest: TrainingManifest): void {
   throw mismatchError(table, `${where} is not ${describeValidLabel(manifest)}${remedy}`)
 }
 
-function checkWidth(table: Table, kind: 'feature' | 'label', shape: readonly number[], remedy = ''): void {
-  const columns = kind === 'feature' ? table.featureColumns : table.labelColumns
+function checkWidth(table: { path: string; columns: readonly string[]; title?: string }, kind: 'feature' | 'label', shape: readonly number[], remedy = ''): void {
+  const { columns, title = '' } = table
   const expected = getSampleSize(shape)
   if (columns.length === expected) return
   const found = inferArrayShape(columns)
   const array = found && found.length > 1 ? ` of shape ${formatShape(found)}` : ''
   throw mismatchError(
     table,
-    `it has ${columns.length} ${kind} columns${array}; the model's ${kind} shape ${formatShape(shape.slice(1))} needs ${expected}${remedy}`,
+    `${title}it has ${columns.length} ${kind} columns${array}; the model's ${kind} shape ${formatShape(shape.slice(1))} needs ${expected}${remedy}`,
   )
 }
 
@@ -167,17 +184,17 @@ function suggestLabelRemedy(table: Table, { label }: TrainingManifest): string {
 }
 
 /** Detects transposed windows. The width check misses them, because they have the right number of values. */
-function checkOrder(table: Table, shape: readonly number[]): void {
-  const { window, featureColumns } = table
+function checkOrder(table: InputView): void {
+  const { window, featureColumns, input, title } = table
   if (!window) return
   const sizes = [window.rows, featureColumns.length / window.rows]
   const [first, second] = window.order === 'RowsFirst' ? sizes : sizes.toReversed()
-  const sample = shape.slice(1).filter((size) => size > 1)
+  const sample = input.shape.slice(1).filter((size) => size > 1)
   if (first === second || sample.length !== 2 || sample[0] !== second || sample[1] !== first) return
   const remedy = "set window.order in the EdgeModel's inputs to the other one"
   throw mismatchError(
     table,
-    `its windows are ${formatShape(sample.toReversed())}, the model takes ${formatShape(sample)}: ${remedy}`,
+    `${title}its windows are ${formatShape(sample.toReversed())}, the model takes ${formatShape(sample)}: ${remedy}`,
   )
 }
 
@@ -201,13 +218,11 @@ export function describeValidLabel({ label: { type, classes } }: TrainingManifes
 
 /** Validates values that the model treats as integers, such as tokens. */
 function checkIntegers(
-  table: Table,
-  kind: 'feature' | 'label',
+  table: FeatureTable,
+  { kind, values, read }: { kind: string; values: Float32Array; read: (row: number) => Float32Array },
   ranges: IntegerRanges = [],
   ignores = false,
 ): void {
-  const values = kind === 'feature' ? table.features : table.labels
-  const read = kind === 'feature' ? createInputReader(table) : createLabelReader(table)
   for (const { first, count, minimum, maximum } of ranges) {
     const isWrong = (value: number) =>
       Number.isInteger(value) ? value < minimum || value > maximum : !(ignores && Number.isNaN(value))
@@ -230,6 +245,6 @@ function createLabelReader({ labels, rows }: Table): (row: number) => Float32Arr
 }
 
 /** Time-ordered samples are numbered differently from the file's rows. */
-function getRowNoun({ spans }: Table): string {
+function getRowNoun({ spans }: FeatureTable): string {
   return spans ? 'sample' : 'row'
 }

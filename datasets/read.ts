@@ -4,6 +4,7 @@
 // number. They quote only names from the manifests, never file contents.
 import { redactError } from '#lib/redact-errors.ts'
 import { DatasetFailure } from './dataset-failure.ts'
+import { type LocatedInput, locateInputs, type NamedInputs } from './named-inputs.ts'
 import { expandArrays, inferArrayShape } from './table/arrays.ts'
 import { quote } from './table/diagnosis.ts'
 import type { Rows } from './table/table.ts'
@@ -34,6 +35,7 @@ export interface TableOptions
   readonly scaledLabels?: boolean | undefined
   /** Declared number of elements of named features. */
   readonly featureSizes?: Readonly<Record<string, number>> | undefined
+  readonly inputs?: NamedInputs | undefined
   /** The file that contains the label columns, if the labels are stored separately. */
   readonly labelsFrom?: LabelsFrom | undefined
   /** To reproduce an earlier read, pass its `ends`. Rows appended since then are ignored. */
@@ -54,6 +56,8 @@ export interface Table extends SampleRows {
   readonly scaledLabels?: boolean
   /** Number of values per row in each named feature. Absent unless one of them is an array. */
   readonly featureSizes?: readonly number[]
+  /** For a model with several named inputs. `window` is then the longest one, in the order RowsFirst. */
+  readonly inputs?: readonly LocatedInput[]
   /** Whether a random split holds out whole groups. */
   readonly splitsGroups?: true
   /** Number of declared classes; 0 for numeric labels. */
@@ -128,10 +132,10 @@ function describeLabels(
 }
 
 /** Throws if a feature's size differs from the declared one, because scales would then apply to the wrong values. */
-function measureFeatures(
+export function measureFeatures(
   { arrays }: Rows,
-  { featureColumns = [], featureSizes = {} }: Pick<TableOptions, 'featureColumns' | 'featureSizes'>,
-): Pick<Table, 'featureSizes'> {
+  { featureColumns = [], featureSizes = {}, inputs }: Pick<TableOptions, 'featureColumns' | 'featureSizes' | 'inputs'>,
+): Pick<Table, 'featureSizes' | 'inputs'> {
   const getSize = (name: string): number => arrays?.get(name)?.length ?? 1
   for (const [name, size] of Object.entries(featureSizes)) {
     if (getSize(name) === size) continue
@@ -139,7 +143,10 @@ function measureFeatures(
       `column ${quote(name)} has ${getSize(name)} values in each row, but its size in the EdgeModel's inputs is ${size}`,
     )
   }
-  return featureColumns.some((name) => arrays?.has(name)) ? { featureSizes: featureColumns.map(getSize) } : {}
+  return {
+    ...(featureColumns.some((name) => arrays?.has(name)) && { featureSizes: featureColumns.map(getSize) }),
+    ...(inputs && { inputs: locateInputs(inputs, featureColumns, getSize) }),
+  }
 }
 
 function countClasses({ labelClasses, labelLimits }: SampleSettings): number {

@@ -5,6 +5,7 @@ import { FLATTENED_INPUT } from '#training/flattened-name.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
 
 import { inferArrayShape } from './table/arrays.ts'
+import type { InputView } from './named-inputs.ts'
 import type { Table } from './read.ts'
 
 type Shape = readonly number[]
@@ -15,12 +16,14 @@ interface ShapeProblem {
   readonly message: string
 }
 
-export function findShapeProblems(table: Table, { input, label }: TrainingManifest): ShapeProblem[] {
+export function findFeatureProblem({ featureColumns, input, title }: InputView): ShapeProblem | undefined {
   const isFlattened = input.name.startsWith(FLATTENED_INPUT)
-  return [
-    compare('features', input.shape, () => inferArrayShape(table.featureColumns), isFlattened),
-    compare('labels', label.shape, () => table.labelShape ?? inferArrayShape(table.labelColumns)),
-  ].filter((problem) => problem !== undefined)
+  const problem = compare('features', input.shape, () => inferArrayShape(featureColumns), isFlattened)
+  return problem && { ...problem, message: title + problem.message }
+}
+
+export function findLabelProblem(table: Table, { label }: TrainingManifest): ShapeProblem | undefined {
+  return compare('labels', label.shape, () => table.labelShape ?? inferArrayShape(table.labelColumns))
 }
 
 export function formatShape(sample: Shape): string {

@@ -3,13 +3,14 @@ import { type Summary, summarize } from '#federation/survey/summary.ts'
 import { getColumnIndex } from '#training/data/windows.ts'
 import { selectRows } from '#training/runtime/sample-source.ts'
 
+import type { FeatureTable } from './named-inputs.ts'
 import type { Table } from './read.ts'
 import type { SurveyRequest } from './sample-set.ts'
 import { createInputReader } from './windows/inputs.ts'
 import { pickRows } from './windows/select.ts'
 
 /** All elements of an array, and all rows of a window, count toward the same column. */
-export function summarizeTable(table: Table, samples: Uint32Array, request: SurveyRequest): Summary {
+export function summarizeTable(table: FeatureTable & Pick<Table, 'labels' | 'classes' | 'labelShape'> & { readonly labelRows?: Float64Array | undefined }, samples: Uint32Array, request: SurveyRequest): Summary {
   const { featureSizes, window, classes } = table
   const owners = featureSizes?.flatMap((size, column) => new Array<number>(size).fill(column))
   const ownerOf = (place: number): number => owners?.[place] ?? place
@@ -33,7 +34,7 @@ export function summarizeTable(table: Table, samples: Uint32Array, request: Surv
 }
 
 /** Returns each row of the samples once. */
-function listRows({ window, starts }: Table, samples: Uint32Array): Uint32Array {
+function listRows({ window, starts }: FeatureTable, samples: Uint32Array): Uint32Array {
   if (!window || !starts) return samples
   const rows: number[] = []
   for (const start of samples.map((sample) => starts[sample] ?? 0).sort())

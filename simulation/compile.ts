@@ -4,6 +4,7 @@ import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { buildTrainingConfig, SPLITS } from '#operator/federated-round/plan.ts'
 import { BatchSizeError } from '#training/compiler/batch-size.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
+import { listInputs, mergeInputs } from '#training/data/inputs.ts'
 import {
   type CompiledModel,
   compileTraining,
@@ -32,7 +33,7 @@ export async function compileCampaign(
       ...(classWeights && { classWeights }),
       ...(evaluationBatchSize !== undefined && { evaluationBatchSize }),
     })
-  const { image, audio } = descriptionIn(model) ?? {}
+  const { image, audio } = mergeInputs(listInputs(descriptionIn(model)))
   // A large batch of images would need gigabytes.
   return await compile((image ?? audio) ? undefined : EVALUATION_BATCH).catch((error: unknown) => {
     if (error instanceof BatchSizeError) return compile(error.workingSize)

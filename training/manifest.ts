@@ -106,6 +106,8 @@ const Input = z.strictObject({
   shape,
   type: z.literal('float32'),
   integers: Integers.optional(),
+  /** The inputs in the row, with the shape of one sample. Only if the EdgeModel names them: older nodes reject the key. */
+  parts: z.array(z.strictObject({ name, shape })).optional(),
 })
 
 /** The frozen layers at the input, as a graph from `input` to `output`. See compiler/backbone/split.ts. */

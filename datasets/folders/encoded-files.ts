@@ -1,6 +1,7 @@
 // A list of encoded images or recordings with their labels. Folders and camera frames implement it.
 import type { SkipReason, Skipped } from '#federation/wire/reports/skipped.ts'
 
+import type { FeatureTable } from '../named-inputs.ts'
 import type { Note } from '../table/notes.ts'
 import { pickRows } from '../windows/select.ts'
 
@@ -25,6 +26,8 @@ export interface EncodedFiles {
   readonly labelColumns: readonly string[]
   /** `labelColumns.length` class indices or numbers per file. NaN is an ignored label. */
   readonly labels: Float32Array
+  /** The columns of the label table that the model takes besides the file, with one row per file. */
+  readonly columns?: FeatureTable | undefined
   /** For delayed labels: see MatchedLabels. */
   readonly labelRows?: Float64Array | undefined
   readonly hasMasks?: boolean
@@ -55,10 +58,15 @@ export function selectFiles(files: EncodedFiles, indices: Uint32Array): EncodedF
     skipped: {},
     notes: [],
     labels: pickRows(labels, count, indices),
+    columns: files.columns && selectColumns(files.columns, indices),
     labelRows: labelRows && pickRows(labelRows, count, indices),
     times: times && Float64Array.from(indices, (index) => times[index] as number),
     getName: (index) => files.getName(locate(index)),
     getStamp: (index) => files.getStamp(locate(index)),
     read: (index) => files.read(locate(index)),
   }
+}
+
+export function selectColumns(table: FeatureTable, rows: Uint32Array): FeatureTable {
+  return { ...table, rows: rows.length, features: pickRows(table.features, table.rows, rows) }
 }

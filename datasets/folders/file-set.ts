@@ -1,5 +1,5 @@
 // The SampleSet of a list of images or recordings: scans the files, splits them, and reports what was skipped.
-import { type Summary, summarize } from '#federation/survey/summary.ts'
+import type { Summary } from '#federation/survey/summary.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
@@ -21,6 +21,7 @@ import type {
   SurveyRequest,
 } from '../sample-set.ts'
 import { assertNoRowsChosen, assertRowsProtectable, mayShareRows } from '../row-protection.ts'
+import { summarizeTable } from '../survey.ts'
 import { type LocalReport, toReportedNotes } from '../table/notes.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
 import { type FileSplit, type SplitFiles, splitFiles } from './split-files.ts'
@@ -34,6 +35,7 @@ import {
   describeInput,
   describeMasks,
   dropInvalidFrames,
+  fitColumns,
   noteRawMasks,
   toModelLabels,
 } from './fit-model.ts'
@@ -161,7 +163,7 @@ export class FileSet implements SampleSet {
 
   /** No file can be decoded before the model is compiled, so broken ones and copies are counted as samples. */
   async summarize(split: SplitOptions, request: SurveyRequest): Promise<Summary> {
-    const { path, count, labels, times } = this.#files
+    const { path, count, labels, labelRows, columns, times } = this.#files
     const { labelClasses, labelLimits } = this.#configuration
     const { minimum, classes = labelLimits ? labelLimits.length + 1 : (labelClasses?.length ?? 0) } = request
     const names = new Float64Array(count).map((_, file) => hashText(this.#files.getName(file)))
@@ -170,9 +172,9 @@ export class FileSet implements SampleSet {
       count < Math.max(2, minimum)
         ? listIndices(count, () => true)
         : (await this.#split(hashed, split)).training
-    const samples = { x: new Float32Array(), y: pickRows(labels, count, training), count: training.length }
-    const labelRows = this.#files.labelRows && pickRows(this.#files.labelRows, count, training)
-    return summarize({ ...samples, labelRows }, { ...request, classes, columns: 0, columnOf: () => 0 })
+    const table = columns ?? { path, rows: count, featureColumns: [], features: new Float32Array() }
+    const surveyed = { ...request, columns: columns ? request.columns : 0 }
+    return summarizeTable({ ...table, labels, labelRows, classes }, training, surveyed)
   }
 
   getReport(): LocalReport {
@@ -208,7 +210,8 @@ export class FileSet implements SampleSet {
       this.#log.notes.push("the model takes no labels, so the files' labels are not used")
     this.#log.notes.push(...noteRawMasks(files, this.#configuration, manifest))
     const { samples, labels, typed } = this.#pickLabels(files, usable, manifest)
-    const source = new FileSource(records, samples, codec.maskValues > 0 ? undefined : typed)
+    const columns = fitColumns(files, this.#configuration, manifest)
+    const source = new FileSource(records, samples, codec.maskValues > 0 ? undefined : typed, columns)
     return { ...scan, samples, labels, source }
   }
 

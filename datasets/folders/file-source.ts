@@ -1,5 +1,7 @@
 // The SampleSource of a data set's files. If a file is neither cached nor readable any more, another sample from the
 // same side of the split takes its place, so that a deletion does not fail the round.
+import { createHash } from 'node:crypto'
+
 import { toTrainingFailure } from '#federation/wire/training-failures.ts'
 import { redactError } from '#lib/redact-errors.ts'
 import type { Labels, SampleContent, SampleRows, SampleSource } from '#training/runtime/sample-source.ts'
@@ -12,6 +14,17 @@ const NEIGHBORS = 256
 
 type Use = (record: Uint8Array, row: number, sample: number) => void
 
+/** The values of the model's other inputs. */
+export interface FileColumns {
+  /** One row for each file of the records. */
+  readonly values: Float32Array
+  readonly width: number
+  /** How many of them precede the image or recording in a sample. */
+  readonly before: number
+}
+
+const NO_COLUMNS: FileColumns = { values: new Float32Array(), width: 0, before: 0 }
+
 export class FileSource implements SampleSource {
   readonly count: number
   readonly labels: Labels | undefined
@@ -20,6 +33,7 @@ export class FileSource implements SampleSource {
   /** Each sample's file. */
   readonly #files: Uint32Array
   readonly #width: number
+  readonly #columns: FileColumns
   readonly #isHeldOut: Uint8Array
   readonly #isLost: Uint8Array
   readonly #substitutes = new Map<number, number>()
@@ -27,8 +41,10 @@ export class FileSource implements SampleSource {
   readonly #firstLeft = [0, 0]
 
   /** @param labels one row per sample; absent if the files have masks */
-  constructor(records: Records, files: Uint32Array, labels: Labels | undefined) {
-    const { index, codec } = records
+  constructor(records: Records, files: Uint32Array, labels: Labels | undefined, columns = NO_COLUMNS) {
+    const { codec } = records
+    const getDigest = (file: number): Uint8Array => this.#getDigest(file)
+    this.#columns = columns
     this.count = files.length
     this.labels = labels
     this.#records = records
@@ -38,10 +54,10 @@ export class FileSource implements SampleSource {
     this.#isLost = new Uint8Array(files.length)
     this.content = {
       preprocessing: codec.input.id,
-      getDigest: (sample) => index.getDigest(this.#getFile(this.#resolve(sample))),
+      getDigest: (sample) => getDigest(this.#getFile(this.#resolve(sample))),
       getVariant: (draw) => codec.input.getVariant(draw),
       *listDigests() {
-        for (const file of files) yield index.getDigest(file)
+        for (const file of files) yield getDigest(file)
       },
       fillLabels: (samples, into, draws) => this.#fillLabels(samples, into, draws),
     }
@@ -59,8 +75,12 @@ export class FileSource implements SampleSource {
 
   readonly fill = async (samples: Uint32Array, into: SampleRows, draws?: Uint32Array): Promise<void> => {
     const { codec } = this.#records
+    const { width, before } = this.#columns
     await this.#forEachRecord(samples, (record, row, sample) => {
-      codec.writeInput(record, into.x, row, draws?.[row])
+      const [start, columns] = [row * (codec.input.values + width), this.#getColumns(this.#getFile(sample))]
+      into.x.set(columns.subarray(0, before), start)
+      codec.writeInput(record, into.x, start + before, draws?.[row])
+      into.x.set(columns.subarray(before), start + before + codec.input.values)
       if (this.labels) into.y.set(this.#getLabels(sample), row * this.#width)
       else codec.writeMask(record, into.y, row, draws?.[row])
     })
@@ -149,6 +169,18 @@ export class FileSource implements SampleSource {
 
   #canReplace(lost: number, other: number): boolean {
     return other !== lost && !this.#isLost[other] && this.#isHeldOut[other] === this.#isHeldOut[lost]
+  }
+
+  /** Cached features depend on the columns too, so an edited row must not find those of its file. */
+  #getDigest(file: number): Uint8Array {
+    const digest = this.#records.index.getDigest(file)
+    if (this.#columns.width === 0) return digest
+    return createHash('sha256').update(digest).update(this.#getColumns(file)).digest()
+  }
+
+  #getColumns(file: number): Float32Array {
+    const { values, width } = this.#columns
+    return values.subarray(file * width, (file + 1) * width)
   }
 
   #getFile(sample: number): number {

@@ -7,9 +7,12 @@ import type { Labels } from '#training/runtime/sample-source.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
 import { mismatchError } from '../dataset-failure.ts'
-import { describeValidLabel, isLabel, toClassIndices } from '../dataset.ts'
+import { describeValidLabel, fitFeatures, isLabel, toClassIndices } from '../dataset.ts'
+import { splitOffMedia } from '../named-inputs.ts'
 import { formatShape } from '../shapes.ts'
+import { gatherInputs } from '../windows/inputs.ts'
 import type { EncodedFiles } from './encoded-files.ts'
+import type { FileColumns } from './file-source.ts'
 import type { MaskLabels } from './sample-codec.ts'
 import type { SkipLog } from './skip-log.ts'
 
@@ -23,10 +26,22 @@ export function describeInput(
       "it holds images or recordings; set image or audio in the EdgeModel's inputs",
     )
   try {
-    return resolveMedia(configuration, manifest.input.shape)
+    return resolveMedia(configuration, splitOffMedia(manifest.input, configuration.inputs).shape)
   } catch (error) {
     throw error instanceof ModelError ? mismatchError(configuration, error.message) : error
   }
+}
+
+/** Returns the values that the model takes besides each file. Throws if they do not fit. */
+export function fitColumns(
+  { columns }: EncodedFiles,
+  { inputs }: DatasetConfiguration,
+  manifest: TrainingManifest | undefined,
+): FileColumns | undefined {
+  if (!columns || !manifest) return undefined
+  const { first, others } = splitOffMedia(manifest.input, inputs)
+  const table = fitFeatures(columns, others)
+  return { values: gatherInputs(table), width: table.featureColumns.length, before: first }
 }
 
 export function countLabelValues({ label }: TrainingManifest): number {

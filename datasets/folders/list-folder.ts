@@ -12,7 +12,7 @@ import { getNoteTexts } from '../table/notes.ts'
 import { encodeLabels } from '../windows/encode-labels.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
 import { labelByDirectory, matchUndeclared } from './labels/directory-labels.ts'
-import type { EncodedFiles, OnSkip } from './encoded-files.ts'
+import { type EncodedFiles, type OnSkip, selectColumns } from './encoded-files.ts'
 import { hashText } from './hash.ts'
 import type { Folder, LabeledFiles } from './labels/labeled-files.ts'
 import { isMask, labelByMasks } from './labels/mask-labels.ts'
@@ -27,6 +27,7 @@ export interface ListOptions {
   readonly onEmpty?: (() => Promise<void>) | undefined
 }
 
+const NEEDS_LABEL_TABLE = "the EdgeModel's inputs have columns, which come from a label table; set labels.type to Table"
 const LABELERS = { Folder: labelByDirectory, Table: labelByTable, Masks: labelByMasks, None: labelNothing }
 
 /** Throws a TrainingFailure if no file has a label. */
@@ -61,7 +62,9 @@ function splitPath({ path, files }: DatasetConfiguration): { root: string; patte
 }
 
 async function label(folder: Folder, type: keyof typeof LABELERS): Promise<LabeledFiles> {
-  if (!folder.configuration.unlabeled || type === 'None') return await LABELERS[type](folder)
+  const { unlabeled, inputs } = folder.configuration
+  if (inputs && type !== 'Table') throw new MismatchError(NEEDS_LABEL_TABLE)
+  if (!unlabeled || inputs || type === 'None') return await LABELERS[type](folder)
   folder.log.notes.push(`the model takes no labels, so those of labels.type ${type} are not used`)
   return labelNothing(folder)
 }
@@ -86,17 +89,19 @@ function encode({ configuration, files, log }: Folder, labeled: LabeledFiles): L
     labelColumns,
     indices: kept.map((sample) => indices[sample] as number),
     labels: pickRows(labels, indices.length, kept),
+    columns: labeled.columns && selectColumns(labeled.columns, kept),
   }
 }
 
 function toEncodedFiles({ files, configuration, log }: Folder, labeled: LabeledFiles): EncodedFiles {
-  const { indices, labelColumns, labels, masks } = labeled
+  const { indices, labelColumns, labels, columns, masks } = labeled
   const locate = (sample: number): number => indices[sample] as number
   return {
     path: configuration.path,
     count: indices.length,
     labelColumns,
     labels,
+    columns,
     hasMasks: masks !== undefined,
     skipped: log.skipped,
     notes: log.notes,

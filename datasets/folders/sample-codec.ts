@@ -75,9 +75,10 @@ export class SampleCodec {
     return { detail: this.input.getAdjustment(record.subarray(0, this.input.recordBytes)) }
   }
 
-  writeInput(record: Uint8Array, into: Float32Array, row: number, draw?: number): void {
+  /** @param start the position of the first value in `into` */
+  writeInput(record: Uint8Array, into: Float32Array, start: number, draw?: number): void {
     const { values, recordBytes } = this.input
-    this.input.toInput(record.subarray(0, recordBytes), into.subarray(row * values, (row + 1) * values), draw)
+    this.input.toInput(record.subarray(0, recordBytes), into.subarray(start, start + values), draw)
   }
 
   writeMask(record: Uint8Array, into: Labels, row: number, draw?: number): void {

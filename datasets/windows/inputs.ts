@@ -13,6 +13,8 @@ export interface TableInputs {
   readonly window?: WindowShape
   /** For windows: each sample's first row in `features`. */
   readonly starts?: Uint32Array
+  /** For named inputs: the offset of each value from the sample's first row, and the length of a row of `features`. */
+  readonly picks?: { readonly offsets: Uint32Array; readonly width: number }
 }
 
 /** Below this many values, a loop is faster than creating a subarray to copy. */
@@ -20,7 +22,11 @@ const SHORT_WINDOW = 64
 
 /** Copies the inputs of the given samples into the first rows of `into`. */
 export function copyInputs(table: TableInputs, samples: Uint32Array, into: Float32Array): void {
-  const { features, featureColumns, window, starts } = table
+  const { features, featureColumns, window, starts, picks } = table
+  if (picks) {
+    pickValues(table, picks, samples, into)
+    return
+  }
   if (!window || !starts) {
     copyRows(features, table.rows, samples, into)
     return
@@ -34,6 +40,19 @@ export function copyInputs(table: TableInputs, samples: Uint32Array, into: Float
     if (isTransposed) transpose(features.subarray(from, from + size), columns, into, to)
     else if (size >= SHORT_WINDOW) into.set(features.subarray(from, from + size), to)
     else for (let at = 0; at < size; at++) into[to + at] = features[from + at] as number
+  }
+}
+
+function pickValues(
+  { features, starts }: TableInputs,
+  { offsets, width }: NonNullable<TableInputs['picks']>,
+  samples: Uint32Array,
+  into: Float32Array,
+): void {
+  let to = 0
+  for (const sample of samples) {
+    const from = (starts?.[sample] ?? sample) * width
+    for (const offset of offsets) into[to++] = features[from + offset] as number
   }
 }
 
@@ -55,7 +74,7 @@ export function createInputReader(table: TableInputs): (sample: number) => Float
 
 /** Returns the inputs of all samples as one matrix. For windows, it can be 1000 times larger than the table. */
 export function gatherInputs(table: TableInputs): Float32Array {
-  if (!table.starts) return table.features
+  if (!table.starts && !table.picks) return table.features
   const values = new Float32Array(table.rows * table.featureColumns.length)
   copyInputs(table, sequentialIndices(table.rows), values)
   return values

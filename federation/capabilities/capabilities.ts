@@ -153,6 +153,14 @@ export const CAPABILITIES = {
     operator: 'It cannot send the plan, so no round starts.',
     pod: 'The node fails with `DatasetUnreadable`.',
   },
+  namedInputs: {
+    since: '0.4.0',
+    feature: 'Named `inputs`. A single entry needs only the operator and the hub',
+    operator: 'It uses only the first entry, so the source or the data is rejected. Recreate the EdgeModel.',
+    hub: flag('ModelState', 'supportsNamedInputs', MODEL_WAITS),
+    pod: 'The node fails with `DatasetUnreadable` or `GraphsUnusable`.',
+    agent: 'One of 0.3.0 rejects the version. Older ones take tensors, but no columns or files.',
+  },
   outputKinds: {
     since: '0.4.0',
     feature: '`holds` in `outputs`',

@@ -3,7 +3,7 @@
 const START = 'the Rows guarantee does not cover'
 
 export const UNCOVERED = {
-  everySeconds: `${START} inputs[0].window.everySeconds, with which one row decides whether the next is used; create an EdgeModel without window`,
+  everySeconds: `${START} inputs[].window.everySeconds, with which one row decides whether the next is used; create an EdgeModel without window`,
   skipLines: `${START} csv.skipLines below the first row, where one more row changes which line is skipped; delete those lines, or mark them with csv.comment`,
   fieldSpelling: `${START} JSON lines that spell a field differently, because one line can decide which spelling is read; use one spelling in each file`,
   fieldOrder: `${START} JSON lines that order their fields differently, because one line can decide the order of the features; name the columns in the EdgeModel's inputs`,

@@ -4,7 +4,8 @@ import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
 import type { PlannedData } from '#training/data/data.ts'
-import { listNewerSettings } from '#training/data/newer-settings.ts'
+import { listNamedInputSettings, listNewerSettings } from '#training/data/newer-settings.ts'
+import type { PlannedInput, PlannedInputs } from '#training/data/planned-inputs.ts'
 import { listUnsupportedSourceFields } from './source.ts'
 import type { Observation } from './types.ts'
 import { sortKeys } from '#lib/sorted-json.ts'
@@ -15,10 +16,9 @@ type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 /** Returns an empty string if the spec has no inputs or outputs; the hub then stores the model file unchanged. */
 export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): string {
   if (!inputs && !outputs) return ''
-  const [input] = inputs ?? []
   const [output] = outputs ?? []
   const data: PlannedData = {
-    ...(input && toPlannedInput(input)),
+    ...(inputs && toPlannedInputs(inputs)),
     ...(output && toPlannedOutput(output)),
   }
   return JSON.stringify(data)
@@ -26,15 +26,17 @@ export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inpu
 
 /** Lists the fields that the hub would ignore. It admits a model only once, so an upgrade would not apply them either. */
 export function listUnsupportedSettings({ hub, model }: Pick<Observation, 'hub' | 'model'>): string[] {
-  const fields = [...listUnsupportedSourceFields({ hub, model }), ...listUnsupportedKind({ hub, model })]
-  if (hub.kind !== 'known' || CAPABILITIES.labelSettings.hub.has(hub.state)) return fields
-  const data = serializeDataSpec(model.spec)
-  return [...fields, ...(data === '' ? [] : listNewerSettings(JSON.parse(data) as PlannedData))]
-}
-
-function listUnsupportedKind({ hub, model }: Pick<Observation, 'hub' | 'model'>): string[] {
-  const isIgnored = hub.kind === 'known' && !CAPABILITIES.outputKinds.hub.has(hub.state)
-  return isIgnored && model.spec.outputs?.[0]?.holds ? ['spec.outputs[0].holds'] : []
+  const sourceFields = listUnsupportedSourceFields({ hub, model })
+  if (hub.kind !== 'known') return sourceFields
+  const { labelSettings, namedInputs, outputKinds } = CAPABILITIES
+  if ([labelSettings, namedInputs, outputKinds].every((row) => row.hub.has(hub.state))) return sourceFields
+  const planned = JSON.parse(serializeDataSpec(model.spec) || '{}') as PlannedData
+  return [
+    ...sourceFields,
+    ...(labelSettings.hub.has(hub.state) ? [] : listNewerSettings(planned)),
+    ...(namedInputs.hub.has(hub.state) ? [] : listNamedInputSettings(planned)),
+    ...(outputKinds.hub.has(hub.state) || !planned.holds ? [] : ['spec.outputs[0].holds']),
+  ]
 }
 
 function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct, holds }: Output): PlannedData {
@@ -50,7 +52,13 @@ function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct, holds
   }
 }
 
-function toPlannedInput({ columns = [], window, image, audio }: Input): PlannedData {
+function toPlannedInputs(inputs: readonly Input[]): PlannedInputs {
+  const [first] = inputs
+  if (first && first.name === undefined) return toPlannedInput(first)
+  return { inputs: inputs.map((input) => ({ name: input.name ?? '', ...toPlannedInput(input) })) }
+}
+
+function toPlannedInput({ columns = [], window, image, audio }: Input): PlannedInput {
   // The API server and a manifest file order keys differently.
   if (image) return { image: sortKeys(image) }
   if (audio) return { audio: sortKeys(audio) }

@@ -68,9 +68,10 @@ function checkIgnored({ ignoredLabels }: NonNullable<ModelView['data']>): string
   )
 }
 
-function checkSharedRows({ window, ahead, later }: NonNullable<ModelView['data']>): string | undefined {
+function checkSharedRows({ window, inputs, ahead, later }: NonNullable<ModelView['data']>): string | undefined {
+  const longest = inputs?.findIndex((input) => input.window?.rows === window?.rows) ?? 0
   const fields = {
-    'inputs[0].window': (window?.rows ?? 1) > 1,
+    [`inputs[${longest}].window`]: (window?.rows ?? 1) > 1,
     'outputs[0].ahead': ahead,
     'outputs[0].later': later,
   }

@@ -321,7 +321,7 @@ describe('warnings', () => {
   })
 
   it.each([
-    [Rows, /does not cover inputs\[0\].window.everySeconds/],
+    [Rows, /does not cover inputs\[\].window.everySeconds/],
     [Nodes, /^$/],
   ])('say when rows are thinned, and let the campaign start (%#)', (spec, message) => {
     const observed = observe(spec, { known: false })

@@ -49,6 +49,7 @@ export class ScriptedHub implements HubClient {
         known?.state ??
         ModelState.fromPartial({
           supportsLabelSettings: true,
+          supportsNamedInputs: true,
           supportsOutputKinds: true,
           uid: plan.uid,
           phase: Phase.READY,
@@ -67,6 +68,7 @@ export class ScriptedHub implements HubClient {
           uid,
           phase: Phase.UNKNOWN,
           supportsLabelSettings: true,
+          supportsNamedInputs: true,
           supportsOutputKinds: true,
         }),
     )

@@ -7,6 +7,7 @@ import { getNoteTexts, prefixNote } from '#datasets/table/notes.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { concat } from '#lib/typed-arrays.ts'
 
 /** Has the fields of a Table that are needed to share samples among devices. */
 export interface ListedFiles {
@@ -57,7 +58,7 @@ async function listAll([first, ...others]: ListedFiles['folders']): Promise<Enco
 }
 
 function concatenateFiles(parts: readonly [EncodedFiles, ...EncodedFiles[]]): EncodedFiles {
-  const [{ path, labelColumns, hasMasks = false, times }] = parts
+  const [{ path, labelColumns, hasMasks = false, times, columns }] = parts
   const owners = Uint32Array.from(parts.flatMap(({ count }, part) => new Array<number>(count).fill(part)))
   let total = 0
   const starts = parts.map(({ count }) => (total += count) - count)
@@ -75,6 +76,11 @@ function concatenateFiles(parts: readonly [EncodedFiles, ...EncodedFiles[]]): En
     hasMasks,
     count: owners.length,
     labels: Float32Array.from(parts.flatMap(({ labels }) => [...labels])),
+    columns: columns && {
+      ...columns,
+      rows: owners.length,
+      features: concat(parts.flatMap((part) => (part.columns ? [part.columns.features] : [])), (length) => new Float32Array(length)),
+    },
     times: times && Float64Array.from(parts.flatMap((part) => [...(part.times ?? [])])),
     skipped: sumSkipped(parts.map(({ skipped }) => skipped)),
     notes: parts.flatMap((part) =>

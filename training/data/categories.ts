@@ -5,36 +5,43 @@ import { ModelProtoSchema, TensorProto_DataType as DataType } from 'onnx-buf'
 import type { DescribedColumn } from './data-description.ts'
 import { ModelError } from '../errors.ts'
 import { int, int64Tensor, type Node, quote, type ValueInfo, operator } from '../graph/graph.ts'
+import { formatEntry, formatInputs, formatTarget, type InputTarget, LABEL_INPUTS, selectInputs } from './input-target.ts'
 import { constant, findInput, insertPreprocessing } from './preprocessing.ts'
 import { decodeModel, readModel } from '../onnx/read.ts'
 
 /** Returns the bytes unchanged if the model already takes an index, for example for an embedding. */
-export function withCategories(bytes: Uint8Array, columns: readonly DescribedColumn[]): Uint8Array {
+export function withCategories(bytes: Uint8Array, columns: readonly DescribedColumn[], target: InputTarget): Uint8Array {
   const categorical = columns.filter(({ categories }) => categories)
   if (categorical.length === 0) return bytes
-  assertUniqueCategories(categorical)
-  const { inputs } = readModel(bytes)
+  assertUniqueCategories(categorical, target)
+  const inputs = selectInputs(readModel(bytes).inputs, target)
   const width = inputs.map(getSampleWidth).reduce((sum, size) => sum + size, 0)
-  if (width === columns.length) return withIndices(bytes, categorical)
+  if (width === columns.length) return withIndices(bytes, categorical, target)
+  const [input] = inputs
   if (inputs.length > 1)
     throw new ModelError(
-      `the model has ${inputs.length} inputs; categorical columns need either a single input tensor or one index value per column. ` +
-        `Label inputs do not count if only the output "loss" needs them, and it has one value per sample (reduction='none')`,
+      `the model has ${inputs.length} inputs, ${formatInputs(inputs)}; categorical columns need either one index value per column, ` +
+        `or an entry with its name in spec.inputs for each input. ${LABEL_INPUTS}`,
     )
   const elements = columns.flatMap(toEncodedElements)
-  if (width !== elements.length || inputs[0]?.shape.at(-1) !== width) throw widthMismatchError(columns, width)
-  return addOneHotEncoding(bytes, elements, columns.length)
+  if (width !== elements.length || input?.shape.at(-1) !== width) throw widthMismatchError(columns, width, target)
+  if (input.type !== 'float32')
+    throw new ModelError(
+      `${formatEntry(target)}: cannot one-hot encode input ${quote(input.name)} of type ${input.type}; export it as float32, or as one index per column`,
+    )
+  return addOneHotEncoding(bytes, input.name, elements, columns.length)
 }
 
 /** @param columns the new width of the input */
 function addOneHotEncoding(
   bytes: Uint8Array,
+  name: string,
   elements: readonly EncodedElement[],
   columns: number,
 ): Uint8Array {
   const model = decodeModel(bytes)
   const { graph } = model
-  const input = graph && findInput(graph)
+  const input = graph && findInput(graph, name)
   const type = input?.type?.value
   const size = type?.case === 'tensorType' ? type.value.shape?.dim.at(-1) : undefined
   if (!graph || !input || !size) throw new ModelError('the model has no input to one-hot encode')
@@ -43,11 +50,11 @@ function addOneHotEncoding(
   return toBinary(ModelProtoSchema, model)
 }
 
-function assertUniqueCategories(categorical: readonly DescribedColumn[]): void {
+function assertUniqueCategories(categorical: readonly DescribedColumn[], target: InputTarget): void {
   for (const { name, categories = [] } of categorical) {
     const duplicate = categories.find((category, index) => categories.indexOf(category) !== index)
     if (duplicate !== undefined)
-      throw new ModelError(`column ${quote(name)} has the category ${quote(duplicate)} twice`)
+      throw new ModelError(`${formatEntry(target)}: column ${quote(name)} has the category ${quote(duplicate)} twice`)
   }
 }
 
@@ -88,21 +95,21 @@ function getSampleWidth({ shape }: ValueInfo): number {
 }
 
 /** Rejects optional categorical columns, because an index cannot represent a missing value. */
-function withIndices(bytes: Uint8Array, categorical: readonly DescribedColumn[]): Uint8Array {
+function withIndices(bytes: Uint8Array, categorical: readonly DescribedColumn[], target: InputTarget): Uint8Array {
   const column = categorical.find(({ optional }) => optional)
   if (!column) return bytes
   throw new ModelError(
-    `column ${quote(column.name)}: missing NoCategory needs an input for each category, and the model takes an index: ` +
+    `${formatEntry(target)}: column ${quote(column.name)}: missing NoCategory needs an input for each category, and the model takes an index: ` +
       'give missing values a category of their own',
   )
 }
 
-function widthMismatchError(columns: readonly DescribedColumn[], width: number): ModelError {
+function widthMismatchError(columns: readonly DescribedColumn[], width: number, target: InputTarget): ModelError {
   const categories = columns.flatMap((column) => column.categories ?? []).length
   const numbers = columns.filter((column) => !column.categories).length
   const takes = Number.isNaN(width) ? 'a variable number' : width
   return new ModelError(
-    `spec.inputs has ${numbers} numeric columns and ${categories} categories, which is ${numbers + categories} inputs ` +
-      `one-hot encoded, or ${columns.length} as indices; the model takes ${takes}`,
+    `${formatEntry(target)} has ${numbers} numeric columns and ${categories} categories, which is ${numbers + categories} inputs ` +
+      `one-hot encoded, or ${columns.length} as indices; ${formatTarget(target)} takes ${takes}`,
   )
 }

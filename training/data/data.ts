@@ -1,43 +1,38 @@
 /* Embeds an EdgeModel's data settings in the ONNX file, as preprocessing nodes and as metadata for serving. */
-import { sumBy } from '#lib/sum.ts'
 import { withAnomalyScore } from './anomaly-score.ts'
 import { listNewerSettings } from './newer-settings.ts'
 import { withCategories } from './categories.ts'
-import { type WindowShape, listWindowValues } from './windows.ts'
-import {
-  type DataDescription,
-  type DescribedColumn,
-  descriptionIn,
-  withDescription,
-} from './data-description.ts'
+import { formatEntry } from './input-target.ts'
+import { listInputs, mergeInputs } from './inputs.ts'
+import { type DataDescription, descriptionIn, withDescription } from './data-description.ts'
 import { findClassThreshold } from './declared-output.ts'
-import { type ColumnStatistics, type LearnedFields, withStatistics } from './learned-scales.ts'
-import type { MediaSettings } from './media.ts'
+import { type ColumnStatistics, withStatistics } from './learned-scales.ts'
 import { withMediaInput } from './media-input.ts'
 import { readModel } from '../onnx/read.ts'
-import { type Scale, replaceScales, withScaledInput } from './scaled-input.ts'
+import {
+  expandArrays,
+  expandScales,
+  hasScale,
+  type InputEntry,
+  type PlannedColumn,
+  type PlannedInputs,
+  readEntries,
+  type ValueScale,
+} from './planned-inputs.ts'
+import { assertValueCount, type Scale, replaceScales, withScaledInput } from './scaled-input.ts'
 import { replaceLabelScale, withScaledOutput } from './scaled-output.ts'
 import { awaitsSurvey, hasSameLayout, readStoredScales, satisfies } from './stored-scales.ts'
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
-import { elementCount } from '../manifest.ts'
-import { withBatchSize } from '../onnx/batch-axis.ts'
 import { withDetachedLoss } from '../onnx/transforms/detached-loss.ts'
 
 /** The data settings that the operator writes into a model's plan as JSON. */
-export interface PlannedData extends Omit<DataDescription, 'anomaly' | 'image' | 'audio'>, MediaSettings {
-  readonly columns?: (DescribedColumn & Partial<Scale> & { readonly learnt?: LearnedFields })[]
+export interface PlannedData extends Omit<DataDescription, 'anomaly' | keyof PlannedInputs>, PlannedInputs {
   /** Scales the labels. With `learnt`, center and width are placeholders until the survey completes. */
   readonly labelScale?: { readonly center?: number; readonly width?: number; readonly learnt?: boolean }
   /** The model's preprocessed input is its target. */
   readonly reconstruct?: boolean
 }
-
-type PlannedColumn = NonNullable<PlannedData['columns']>[number]
-type ValueScale = PlannedColumn & Scale
-
-/** Limits the constants that one scale per input value adds to the file. */
-const MAX_SAMPLE_VALUES = 2 ** 22
 
 /**
  * Turns the user's file into version 1. Its own loss is detached only if the data settings require that: otherwise
@@ -46,7 +41,8 @@ const MAX_SAMPLE_VALUES = 2 ** 22
 export function prepareForServing(model: Uint8Array, data: string): Uint8Array {
   if (data === '') return model
   const planned = JSON.parse(data) as PlannedData
-  if (planned.holds !== undefined || listNewerSettings(planned).length > 0)
+  // Scales are spread over all inputs, so they must never see a label input.
+  if (planned.holds !== undefined || planned.columns?.some(hasScale) || listNewerSettings(planned).length > 0)
     return applyDataSettings(withDetachedLoss(model), data)
   try {
     return applyDataSettings(model, data)
@@ -58,49 +54,73 @@ export function prepareForServing(model: Uint8Array, data: string): Uint8Array {
 }
 
 /** @param data a PlannedData as JSON */
-export function applyDataSettings(model: Uint8Array, data: string): Uint8Array {
-  const { image, audio, ...planned } = readPlannedData(model, data)
-  if (image ?? audio) return applyMediaSettings(model, { image, audio }, planned)
-  const { columns = [], window, reconstruct } = planned
-  if (isPreparedFor(model, planned))
-    return withDescription(model, { ...planned, ...describeThresholds(model, planned) })
-  const isScaled = columns.some(hasScale)
-  const extended = withOutputSettings(model, planned)
-  const encoded = withCategories(extended, expandArrays(columns))
-  if (reconstruct) assertNoIndices(columns, encoded !== extended)
-  return withDescription(isScaled ? withScaledInput(encoded, expandScales(columns, window)) : encoded, {
-    ...planned,
-    ...describeThresholds(model, planned),
+export function applyDataSettings(source: Uint8Array, data: string): Uint8Array {
+  const planned = JSON.parse(data) as PlannedData
+  const entries = readEntries(source, planned)
+  const extend = (sized: Uint8Array): Uint8Array =>
+    isPreparedFor(sized, entries, planned)
+      ? sized
+      : entries.reduce(
+          (model, entry) => withColumns(model, entry, planned),
+          withOutputSettings(sized, planned),
+        )
+  const file = entries.find(({ image, audio }) => image ?? audio)
+  const { model, media } = file
+    ? withMediaInput(source, { ...planned, ...file }, extend)
+    : { model: extend(source) }
+  const inputs = entries.map(({ name = '', columns, window }) => ({
+    name,
+    ...(columns ? { columns, window } : media),
+  }))
+  const { inputs: _inputs, image: _image, audio: _audio, ...others } = planned
+  return withDescription(model, {
+    ...others,
+    ...(inputs.length > 1 ? { inputs } : inputs[0]),
+    ...describeThresholds(source, planned),
   })
 }
 
-function applyMediaSettings(
-  source: Uint8Array,
-  settings: MediaSettings,
-  planned: Omit<PlannedData, keyof MediaSettings>,
+/** Adds the one-hot encoding, and before it the imputation and scaling. */
+function withColumns(
+  model: Uint8Array,
+  entry: InputEntry,
+  { inputs = [], reconstruct }: PlannedData,
 ): Uint8Array {
-  const { model, media } = withMediaInput(source, { ...planned, ...settings }, (sized) =>
-    isPreparedFor(sized, planned) ? sized : withOutputSettings(sized, planned),
-  )
-  return withDescription(model, { ...planned, ...media, ...describeThresholds(source, planned) })
+  const { columns } = entry
+  if (!columns) return model
+  const encoded = withCategories(model, expandArrays(columns), entry)
+  if (reconstruct) assertNoIndices(columns, encoded !== model)
+  if (columns.some(hasScale)) return withScaledInput(encoded, expandScales(entry), entry)
+  // A single entry may leave the sizes of its arrays to the data.
+  if (inputs.length > 1) assertValueCount(readModel(encoded).inputs, expandScales(entry).length, entry)
+  return encoded
 }
 
 /** Whether the file is a published version that has all the nodes that the settings would add. */
-function isPreparedFor(model: Uint8Array, planned: PlannedData): boolean {
-  const { columns = [], window, labelScale, reconstruct } = planned
-  if (!hasSameLayout(model, planned, reconstruct)) return false
-  const isScaled = columns.some(hasScale)
-  if (!isScaled && !labelScale) return true
-  const stored = readStoredScales(model)
-  const scales = isScaled ? expandScales(columns, window) : []
-  const other = scales.find((scale, index) => !satisfies(stored.input(index), scale))
+function isPreparedFor(
+  model: Uint8Array,
+  entries: readonly InputEntry[],
+  { labelScale, reconstruct }: PlannedData,
+): boolean {
+  if (!hasSameLayout(model, entries, reconstruct)) return false
+  const lacking = entries.filter((entry) => entry.columns?.some(hasScale) && !hasScales(model, entry))
+  return (
+    lacking.length === 0 &&
+    (!labelScale || satisfies(readStoredScales(model).label, toLabelScale(labelScale)))
+  )
+}
+
+/** Throws if the file has other scales for the entry. */
+function hasScales(model: Uint8Array, entry: InputEntry): boolean {
+  const stored = readStoredScales(model, entry)
+  const other = expandScales(entry).find((scale, index) => !satisfies(stored.input(index), scale))
   if (other && stored.input(0)) {
     throw new ModelError(
-      `the model's input is already scaled, and column ${quote(other.name)} declares another scale or missing; ` +
+      `${formatEntry(entry)}: the model's input is already scaled, and column ${quote(other.name)} declares another scale or missing; ` +
         'declare those that the model was trained with',
     )
   }
-  return !other && (!labelScale || satisfies(stored.label, toLabelScale(labelScale)))
+  return !other
 }
 
 function toLabelScale({ center = 0, width = 1, learnt }: NonNullable<PlannedData['labelScale']>) {
@@ -109,13 +129,17 @@ function toLabelScale({ center = 0, width = 1, learnt }: NonNullable<PlannedData
 
 /** Names the columns and the label whose scale or mean no survey has written into the file yet. */
 export function listUnlearnedScales(model: Uint8Array, data: string): string[] {
-  const { columns = [], window, labelScale } = readPlannedData(model, data)
-  const stored = readStoredScales(model)
-  const waiting = expandScales(columns, window).filter(({ learnt }, index) =>
-    awaitsSurvey(stored.input(index), learnt),
-  )
+  const planned = JSON.parse(data) as PlannedData
+  const waiting = readEntries(model, planned).flatMap((entry) => {
+    const stored = readStoredScales(model, entry)
+    return expandScales(entry).filter(({ learnt }, index) => awaitsSurvey(stored.input(index), learnt))
+  })
   const names = [...new Set(waiting.map(({ name }) => name))].map((name) => `column ${quote(name)}`)
-  return labelScale?.learnt && awaitsSurvey(stored.label, { scale: true }) ? [...names, 'the label'] : names
+  return awaitsLabelSurvey(model, planned) ? [...names, 'the label'] : names
+}
+
+function awaitsLabelSurvey(model: Uint8Array, { labelScale }: PlannedData): boolean {
+  return labelScale?.learnt === true && awaitsSurvey(readStoredScales(model).label, { scale: true })
 }
 
 /**
@@ -128,20 +152,14 @@ export function withLearnedScales(
   statistics: readonly ColumnStatistics[],
   [labels]: readonly ColumnStatistics[] = [],
 ): Uint8Array {
-  const { columns = [], window, labelScale } = readPlannedData(model, data)
-  const learnt = columns.map((column, index) => {
-    const found = statistics[index]
-    return found ? withStatistics(column, found) : column
-  })
-  const stored = readStoredScales(model)
-  const keepLearned = (scale: ValueScale, index: number): Scale => {
-    const known = stored.input(index)
-    return known && !awaitsSurvey(known, scale.learnt) ? known : scale
-  }
-  const scaled = columns.some((column) => column.learnt)
-    ? replaceScales(model, expandScales(learnt, window).map(keepLearned))
-    : model
-  if (!labelScale?.learnt || !awaitsSurvey(stored.label, { scale: true })) return scaled
+  const planned = JSON.parse(data) as PlannedData
+  const { columns: surveyed = [] } = mergeInputs(listInputs(planned))
+  const byName = new Map(surveyed.map(({ name }, index) => [name, statistics[index]]))
+  const scaled = readEntries(model, planned).reduce(
+    (bytes, entry) => withLearnedColumns(bytes, entry, byName),
+    model,
+  )
+  if (!awaitsLabelSurvey(model, planned)) return scaled
   if (!labels?.count) {
     throw new ModelError(
       'outputs[0].scale is Standard, but the survey found no labels: upgrade the nodes, or declare a Fixed scale',
@@ -150,39 +168,29 @@ export function withLearnedScales(
   return replaceLabelScale(scaled, withStatistics({ center: 0, width: 1, learnt: { scale: true } }, labels))
 }
 
+function withLearnedColumns(
+  model: Uint8Array,
+  entry: InputEntry,
+  statistics: ReadonlyMap<string, ColumnStatistics | undefined>,
+): Uint8Array {
+  if (!entry.columns?.some(({ learnt }) => learnt)) return model
+  const columns = entry.columns.map((column) => {
+    const found = statistics.get(column.name)
+    return found ? withStatistics(column, found) : column
+  })
+  const stored = readStoredScales(model, entry)
+  const keepLearned = (scale: ValueScale, index: number): Scale => {
+    const known = stored.input(index)
+    return known && !awaitsSurvey(known, scale.learnt) ? known : scale
+  }
+  return replaceScales(model, expandScales({ ...entry, columns }).map(keepLearned), entry)
+}
+
 /** A version of a campaign with loss Model has lost its loss output, so it may now end in a probability. */
 export function withClassThreshold(published: Uint8Array): Uint8Array {
   const description = descriptionIn(published)
   if (description?.classes === undefined) return published
   return withDescription(published, { ...description, ...describeClassThreshold(published, description) })
-}
-
-function hasScale({ width, substitute, learnt }: PlannedColumn): boolean {
-  return (width ?? substitute ?? learnt) !== undefined
-}
-
-/**
- * A single scaled column without a size is an array if the model takes more than one value per row. Without a scale,
- * the agent infers the size, and the file keeps the digest that earlier releases gave it.
- */
-function readPlannedData(model: Uint8Array, data: string): PlannedData {
-  const planned = JSON.parse(data) as PlannedData
-  const { columns: [only, ...others] = [], window = { rows: 1 } } = planned
-  if (!only || others.length > 0 || only.size !== undefined || only.categories) return planned
-  if (!hasScale(only)) return planned
-  const size = countSampleValues(model) / window.rows
-  return Number.isInteger(size) && size > 1 ? { ...planned, columns: [{ ...only, size }] } : planned
-}
-
-/** Returns NaN if the size varies, or if only a runtime can read the model. */
-function countSampleValues(model: Uint8Array): number {
-  try {
-    const { inputs } = readModel(model)
-    return sumBy(withBatchSize(inputs, 1), ({ shape }) => elementCount(shape))
-  } catch (error) {
-    if (error instanceof ModelError) return NaN
-    throw error
-  }
 }
 
 function withOutputSettings(model: Uint8Array, { reconstruct, labelScale }: PlannedData): Uint8Array {
@@ -209,22 +217,3 @@ function describeClassThreshold(model: Uint8Array, settings: PlannedData | DataD
   return threshold === undefined ? {} : { threshold }
 }
 
-function expandArrays<Column extends PlannedColumn>(columns: readonly Column[]): Column[] {
-  assertWithinLimit(sumBy(columns, ({ size = 1 }) => size))
-  return columns.flatMap((column) => Array<Column>(column.size ?? 1).fill(column))
-}
-
-/** Returns one scale per value of a sample. */
-function expandScales(columns: readonly PlannedColumn[], window: WindowShape | undefined): ValueScale[] {
-  const scales = expandArrays(columns.map((column) => ({ center: 0, width: 1, ...column })))
-  if (!window) return scales
-  assertWithinLimit(scales.length * window.rows)
-  return listWindowValues(scales, window).map(({ column }) => column)
-}
-
-function assertWithinLimit(values: number): void {
-  if (values > MAX_SAMPLE_VALUES)
-    throw new ModelError(
-      `spec.inputs describes ${values} values per sample; the limit is ${MAX_SAMPLE_VALUES}`,
-    )
-}

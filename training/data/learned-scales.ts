@@ -1,4 +1,6 @@
 // The first campaign computes scales and imputation values from a node survey. Later campaigns reuse them.
+import { listInputs, mergeInputs } from './inputs.ts'
+import type { PlannedInputs } from './planned-inputs.ts'
 
 export interface ColumnStatistics {
   /** Number of non-missing values. */
@@ -38,11 +40,13 @@ export function needsLabelSurvey(data: string): boolean {
   )
 }
 
-/** Returns the columns that need a survey, with their indices. */
+/** Returns the columns that need a survey, with their indices among all distinct columns, which nodes survey. */
 export function listSurveyedColumns(data: string): { readonly name: string; readonly place: number }[] {
   if (data === '') return []
-  const { columns = [] } = JSON.parse(data) as { columns?: readonly (Scaled & { name: string })[] }
-  return columns.flatMap(({ name, learnt }, place) => (learnt ? [{ name, place }] : []))
+  const inputs = listInputs(JSON.parse(data) as PlannedInputs)
+  const learnt = new Set(inputs.flatMap(({ columns = [] }) => columns.flatMap((column) => (column.learnt ? column.name : []))))
+  const { columns = [] } = mergeInputs(inputs)
+  return columns.flatMap(({ name }, place) => (learnt.has(name) ? [{ name, place }] : []))
 }
 
 /** Fills in a column's placeholders. A constant column gets width 1 to avoid dividing by zero. */

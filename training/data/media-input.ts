@@ -11,9 +11,12 @@ import { findBatchAxes } from '../onnx/batch-axis.ts'
 import { PIXEL_DIVISOR, PIXEL_MEANS, PIXEL_STDS } from '../onnx/proto/scale-names.ts'
 import { decodeModel, type Model, readModel } from '../onnx/read.ts'
 import { parseDescription } from './data-description.ts'
+import { formatEntry, formatInputs, type InputTarget, selectInputs } from './input-target.ts'
+import { listInputs, mergeInputs } from './inputs.ts'
 import {
   type ImageDescription,
   type ImageSettings,
+  type Located,
   type MediaDescription,
   type MediaSettings,
   resolveMedia,
@@ -21,7 +24,6 @@ import {
 import { constant, findInput, insertPreprocessing } from './preprocessing.ts'
 import { readConstant } from './stored-scales.ts'
 
-const FIELD = 'spec.inputs[0].image'
 const NORMALIZATION = ['divideBy', 'mean', 'std'] as const
 export type Normalization = Record<(typeof NORMALIZATION)[number], readonly number[]>
 
@@ -30,52 +32,54 @@ export type Normalization = Record<(typeof NORMALIZATION)[number], readonly numb
  */
 export function withMediaInput(
   bytes: Uint8Array,
-  settings: MediaSettings & { readonly reconstruct?: boolean },
+  settings: MediaSettings & InputTarget & { readonly reconstruct?: boolean },
   extend: (sized: Uint8Array) => Uint8Array,
 ): { model: Uint8Array; media: MediaDescription } {
-  const { input, stored, description } = inspect(bytes, settings.image ? 'image' : 'audio')
+  const path = `${formatEntry(settings)}.${settings.image ? 'image' : 'audio'}`
+  const { input, stored, description } = inspect(bytes, { ...settings, path })
   const media = resolveMedia(settings, input.shape)
-  checkType(input, settings)
+  checkType(input, { ...settings, path })
   if (stored && settings.reconstruct && !description?.anomaly)
     throw new ModelError("reconstruct: the model's input is already normalized; start from the exported file")
   const shape = getSampleShape(media, input)
   const sized = shape.every((size, axis) => size === input.shape[axis + 1])
     ? bytes
     : editModel(bytes, (model) => {
-        setSampleShape(model, shape)
+        setSampleShape(model, input.name, shape)
       })
   const model = extend(sized)
   const { image } = media
   if (!image || !settings.image || input.type !== 'float32') return { model, media }
-  const declared = toNormalization(settings.image, image)
+  const located = { ...settings.image, path }
+  const declared = toNormalization(located, image)
   if (!stored) return { model: withNormalization(model, input, image, declared), media }
-  assertSameBitDepth(image, description?.image)
-  assertSameNormalization(settings.image, declared, stored)
+  assertSameBitDepth({ ...image, path }, mergeInputs(listInputs(description)).image)
+  assertSameNormalization(located, declared, stored)
   return { model, media }
 }
 
 /** Returns no weights, so that they can be freed. */
-function inspect(bytes: Uint8Array, medium: string) {
+function inspect(bytes: Uint8Array, target: Located<InputTarget>) {
   const model = readModel(bytes)
   const { inputs } = model
-  const [input] = inputs
-  if (!input || inputs.length > 1)
+  const [input, other] = selectInputs(inputs, target)
+  if (!input || other)
     throw new ModelError(
-      `the model has ${inputs.length} inputs; spec.inputs[0].${medium} requires exactly one`,
+      `the model has ${inputs.length} inputs; ${target.path} requires exactly one, or an entry with its name for each of ${formatInputs(inputs)}`,
     )
-  if (findBatchAxes(inputs)[0] !== 0)
-    throw new ModelError(`spec.inputs[0].${medium}: export input ${quote(input.name)} with the batch first`)
+  if (findBatchAxes(inputs)[inputs.indexOf(input)] !== 0)
+    throw new ModelError(`${target.path}: export input ${quote(input.name)} with the batch first`)
   return { input, stored: readNormalization(model), description: parseDescription(model.dataDescription) }
 }
 
-function checkType({ name, type }: ValueInfo, { image }: MediaSettings): void {
+function checkType({ name, type }: ValueInfo, { image, path }: Located<MediaSettings>): void {
   if (type === 'float32') return
   const has = `input ${quote(name)} has type ${type}`
-  if (!image) throw new ModelError(`spec.inputs[0].audio: ${has}; expected float32`)
-  if (type !== 'uint8') throw new ModelError(`${FIELD}: ${has}; expected float32 or uint8`)
+  if (!image) throw new ModelError(`${path}: ${has}; expected float32`)
+  if (type !== 'uint8') throw new ModelError(`${path}: ${has}; expected float32 or uint8`)
   const field = image.bitDepth === 16 ? 'bitDepth' : NORMALIZATION.find((key) => image[key] !== undefined)
   if (field)
-    throw new ModelError(`${FIELD}.${field}: ${has} and takes 8-bit pixels as they are; remove ${field}`)
+    throw new ModelError(`${path}.${field}: ${has} and takes 8-bit pixels as they are; remove ${field}`)
 }
 
 function getSampleShape({ image, audio }: MediaDescription, { shape }: ValueInfo): number[] {
@@ -85,8 +89,8 @@ function getSampleShape({ image, audio }: MediaDescription, { shape }: ValueInfo
   return layout === 'ChannelsFirst' ? [channels, height, width] : [height, width, channels]
 }
 
-function setSampleShape({ graph }: ModelProto, shape: readonly number[]): void {
-  const type = graph && findInput(graph)?.type?.value
+function setSampleShape({ graph }: ModelProto, input: string, shape: readonly number[]): void {
+  const type = graph && findInput(graph, input)?.type?.value
   if (type?.case !== 'tensorType') throw new Error('unreachable: the input was read as a tensor')
   type.value.shape?.dim.slice(1).forEach((dim, axis) => {
     dim.value = { case: 'dimValue', value: BigInt(shape[axis] ?? 0) }
@@ -99,12 +103,12 @@ function editModel(bytes: Uint8Array, edit: (model: ModelProto) => void): Uint8A
   return toBinary(ModelProtoSchema, model)
 }
 
-function toNormalization(settings: ImageSettings, { channels, bitDepth }: ImageDescription): Normalization {
-  const { divideBy = 2 ** bitDepth - 1, mean = [0], std = [1] } = settings
+function toNormalization(settings: Located<ImageSettings>, { channels, bitDepth }: ImageDescription): Normalization {
+  const { divideBy = 2 ** bitDepth - 1, mean = [0], std = [1], path } = settings
   for (const [field, { length }] of Object.entries({ mean, std })) {
     if (length !== 1 && length !== channels) {
       const takes = channels === 1 ? 'grayscale; give one' : '3 channels; give 1 or 3'
-      throw new ModelError(`${FIELD}.${field} has ${length} values, but the model takes ${takes}`)
+      throw new ModelError(`${path}.${field} has ${length} values, but the model takes ${takes}`)
     }
   }
   return { divideBy: [divideBy], mean, std }
@@ -147,16 +151,16 @@ export function readNormalization(model: Model): Normalization | undefined {
     : undefined
 }
 
-function assertSameBitDepth({ bitDepth }: ImageDescription, stored: ImageDescription | undefined): void {
+function assertSameBitDepth({ bitDepth, path }: Located<ImageDescription>, stored: ImageDescription | undefined): void {
   if (stored && stored.bitDepth !== bitDepth)
     throw new ModelError(
-      `${FIELD}.bitDepth is ${bitDepth}, but the model was trained with ${stored.bitDepth}; set that`,
+      `${path}.bitDepth is ${bitDepth}, but the model was trained with ${stored.bitDepth}; set that`,
     )
 }
 
 /** A field that is not declared keeps the model's value. */
 function assertSameNormalization(
-  settings: ImageSettings,
+  settings: Located<ImageSettings>,
   declared: Normalization,
   stored: Normalization,
 ): void {
@@ -168,7 +172,7 @@ function assertSameNormalization(
   if (!field) return
   const values = stored[field].map((value) => Number(value.toPrecision(7))).join(', ')
   throw new ModelError(
-    `${FIELD}.${field} is ${declared[field].join(', ')}, but the model's input is already normalized with ${values}; ` +
+    `${settings.path}.${field} is ${declared[field].join(', ')}, but the model's input is already normalized with ${values}; ` +
       `declare that, or remove ${field}`,
   )
 }

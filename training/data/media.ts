@@ -5,6 +5,7 @@
 import * as z from 'zod'
 
 import { ModelError } from '../errors.ts'
+import { formatEntry, type InputTarget } from './input-target.ts'
 
 const MAX_IMAGE_SIDE = 4096
 const MAX_AUDIO_SAMPLES = 2 ** 22
@@ -85,26 +86,27 @@ type InputShape = readonly (number | string | undefined)[]
 type Axis = number | undefined
 
 /** Throws a ModelError that names the field if the settings do not fit the shape. */
-export function resolveMedia({ image, audio }: MediaSettings, shape: InputShape): MediaDescription {
+export function resolveMedia(settings: MediaSettings & InputTarget, shape: InputShape): MediaDescription {
+  const { image, audio } = settings
   const axes = shape.slice(1).map((size) => (typeof size === 'number' && size > 0 ? size : undefined))
-  if (image) return { image: resolveImage(image, axes) }
-  return audio ? { audio: resolveAudio(audio, axes) } : {}
+  if (image) return { image: resolveImage({ ...image, path: `${formatEntry(settings)}.image` }, axes) }
+  return audio ? { audio: resolveAudio({ ...audio, path: `${formatEntry(settings)}.audio` }, axes) } : {}
 }
 
-const IMAGE = 'spec.inputs[0].image'
-const AUDIO = 'spec.inputs[0].audio'
+/** `path` names the settings in errors. */
+export type Located<Settings> = Settings & { readonly path: string }
 
 const formatShape = (axes: readonly Axis[]): string =>
   `[${['batch', ...axes.map((size) => size ?? '?')].join(', ')}]`
 
-function resolveImage(settings: ImageSettings, axes: readonly Axis[]): ImageDescription {
+function resolveImage(settings: Located<ImageSettings>, axes: readonly Axis[]): ImageDescription {
   const { resize, interpolation = 'Bilinear' } = settings
   const { layout, channels, sides } = findImageAxes(settings, axes)
   const height = resolveSide(settings, 'height', sides[0])
   const width = resolveSide(settings, 'width', sides[1])
   if (resize !== undefined && resize < Math.max(height, width)) {
     throw new ModelError(
-      `${IMAGE}.resize is ${resize}, too small for a crop of ${height} × ${width}; ` +
+      `${settings.path}.resize is ${resize}, too small for a crop of ${height} × ${width}; ` +
         `set at least ${Math.max(height, width)}, or remove it to stretch the whole image`,
     )
   }
@@ -114,7 +116,7 @@ function resolveImage(settings: ImageSettings, axes: readonly Axis[]): ImageDesc
 
 /** A shape with two axes is a grayscale image without a channel axis. */
 function findImageAxes(
-  settings: ImageSettings,
+  settings: Located<ImageSettings>,
   axes: readonly Axis[],
 ): Pick<ImageDescription, 'layout' | 'channels'> & { sides: readonly Axis[] } {
   if (axes.length === 2) return { layout: settings.layout ?? 'ChannelsFirst', channels: 1, sides: axes }
@@ -127,47 +129,47 @@ function findImageAxes(
     .filter(({ channels }) => channels === 1 || channels === 3)
   if (found && !other) return { ...found, channels: found.channels === 1 ? 1 : 3 }
   const takes = `the model's input has shape ${formatShape(axes)}`
-  if (other) throw new ModelError(`${IMAGE}: ${takes}; set layout to ChannelsFirst or ChannelsLast`)
+  if (other) throw new ModelError(`${settings.path}: ${takes}; set layout to ChannelsFirst or ChannelsLast`)
   const expected = {
     ChannelsFirst: '[batch, channels, height, width]',
     ChannelsLast: '[batch, height, width, channels]',
   }
   const shapes = settings.layout ? expected[settings.layout] : Object.values(expected).join(' or ')
-  throw new ModelError(`${IMAGE}: ${takes}; expected ${shapes} with 1 or 3 channels`)
+  throw new ModelError(`${settings.path}: ${takes}; expected ${shapes} with 1 or 3 channels`)
 }
 
-function resolveSide(settings: ImageSettings, side: 'height' | 'width', fixed: Axis): number {
+function resolveSide(settings: Located<ImageSettings>, side: 'height' | 'width', fixed: Axis): number {
   const field = settings.crop === undefined ? side : 'crop'
   const size = settings[field] ?? fixed
   if (size === undefined)
-    throw new ModelError(`${IMAGE}: the model takes any ${side}; set height and width, or resize and crop`)
+    throw new ModelError(`${settings.path}: the model takes any ${side}; set height and width, or resize and crop`)
   if (fixed !== undefined && size !== fixed)
     throw new ModelError(
-      `${IMAGE}.${field} is ${size}, but the model's input has ${side} ${fixed}; remove it`,
+      `${settings.path}.${field} is ${size}, but the model's input has ${side} ${fixed}; remove it`,
     )
   if (size > MAX_IMAGE_SIDE)
-    throw new ModelError(`${IMAGE}: the model's input has ${side} ${size}; the limit is ${MAX_IMAGE_SIDE}`)
+    throw new ModelError(`${settings.path}: the model's input has ${side} ${size}; the limit is ${MAX_IMAGE_SIDE}`)
   return size
 }
 
-function resolveAudio({ sampleRate, seconds }: AudioSettings, axes: readonly Axis[]): AudioDescription {
+function resolveAudio({ sampleRate, seconds, path }: Located<AudioSettings>, axes: readonly Axis[]): AudioDescription {
   const long = axes.filter((size) => size !== 1)
   if (long.length !== 1) {
     throw new ModelError(
-      `${AUDIO}: the model's input has shape ${formatShape(axes)}; expected [batch, samples] or ` +
+      `${path}: the model's input has shape ${formatShape(axes)}; expected [batch, samples] or ` +
         '[batch, 1, samples]. Compute spectrograms inside the model',
     )
   }
   const [fixed] = long
   const samples = seconds === undefined ? fixed : Math.round(seconds * sampleRate)
-  if (samples === undefined) throw new ModelError(`${AUDIO}: the model takes any length; set seconds`)
+  if (samples === undefined) throw new ModelError(`${path}: the model takes any length; set seconds`)
   if (fixed !== undefined && samples !== fixed) {
     throw new ModelError(
-      `${AUDIO}.seconds is ${seconds}, which makes ${samples} samples at ${sampleRate} Hz, but the model takes ` +
+      `${path}.seconds is ${seconds}, which makes ${samples} samples at ${sampleRate} Hz, but the model takes ` +
         `${fixed}; correct sampleRate, or remove seconds`,
     )
   }
   if (samples < 2 || samples > MAX_AUDIO_SAMPLES)
-    throw new ModelError(`${AUDIO} describes ${samples} samples; expected 2 to ${MAX_AUDIO_SAMPLES}`)
+    throw new ModelError(`${path} describes ${samples} samples; expected 2 to ${MAX_AUDIO_SAMPLES}`)
   return { sampleRate, samples }
 }

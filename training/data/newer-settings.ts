@@ -1,4 +1,5 @@
-/* Recognizes the data settings that 0.2.0 and older releases lack. */
+/* Recognizes the data settings that older releases lack. */
+import type { PlannedInputs } from './planned-inputs.ts'
 
 interface Settings {
   readonly columns?: readonly { readonly size?: number | undefined }[] | undefined
@@ -6,7 +7,7 @@ interface Settings {
 
 const OUTPUT_FIELDS = { steps: 'steps', labelScale: 'scale', ignore: 'ignore', reconstruct: 'reconstruct' }
 
-/** Returns the EdgeModel's fields behind such settings of a PlannedData. */
+/** Returns the EdgeModel's fields behind the settings of a PlannedData that 0.2.0 and older lack. */
 export function listNewerSettings(planned: Settings): string[] {
   const outputs = Object.entries(OUTPUT_FIELDS).filter(([key]) => key in planned)
   const hasArrays = planned.columns?.some(({ size }) => size !== undefined) === true
@@ -15,4 +16,9 @@ export function listNewerSettings(planned: Settings): string[] {
     ...(hasArrays ? ['spec.inputs[0].columns[].size'] : []),
     ...outputs.map(([, field]) => `spec.outputs[0].${field}`),
   ]
+}
+
+/** Like `listNewerSettings`, for the input settings that 0.3.0 lacks. */
+export function listNamedInputSettings({ inputs }: PlannedInputs): string[] {
+  return inputs ? ['spec.inputs[].name'] : []
 }

@@ -1,4 +1,4 @@
-/* Helpers for inserting nodes after a model's single input or before its output. */
+/* Helpers for inserting nodes after a model's input or before its output. */
 import { toBinary } from '@bufbuild/protobuf'
 import {
   type GraphProto,
@@ -18,10 +18,8 @@ import { decodeModel } from '../onnx/read.ts'
 
 const FLOAT: number = TensorProto_DataType.FLOAT
 
-/** Returns the first real input. Old files also list initializers as inputs. */
-export function findInput({ input, initializer }: GraphProto): GraphProto['input'][number] | undefined {
-  const initialized = new Set(initializer.map(({ name }) => name))
-  return input.find(({ name }) => !initialized.has(name))
+export function findInput({ input }: GraphProto, name: string): ValueInfoProto | undefined {
+  return input.find((each) => each.name === name)
 }
 
 /** Returns the outputs that may be float32, except a model's own loss. */

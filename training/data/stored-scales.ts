@@ -1,8 +1,11 @@
 /* Reads the scales that a file already has, so that a published version can be the source of an EdgeModel. */
 import { tryCall } from '#lib/attempt.ts'
-import { CENTERS, LABEL_CENTERS, LABEL_WIDTHS, SUBSTITUTES, WIDTHS } from '../onnx/proto/scale-names.ts'
+import { CENTERS, getScaleName, LABEL_CENTERS, LABEL_WIDTHS, SUBSTITUTES, WIDTHS } from '../onnx/proto/scale-names.ts'
+import { elementCount } from '../manifest.ts'
 import { type Model, readModel } from '../onnx/read.ts'
-import { type DataDescription, descriptionIn } from './data-description.ts'
+import { type DataDescription, type DescribedInput, descriptionIn } from './data-description.ts'
+import { type InputTarget, selectSampleInputs } from './input-target.ts'
+import { listInputs } from './inputs.ts'
 import type { LearnedFields } from './learned-scales.ts'
 import type { Scale } from './scaled-input.ts'
 
@@ -10,7 +13,7 @@ import type { Scale } from './scaled-input.ts'
 type PlannedScale = Scale & { readonly learnt?: LearnedFields | undefined }
 
 export interface StoredScales {
-  /** Returns the scale of a sample's value, or undefined if the input is not scaled. */
+  /** Returns the scale of one of the target's values, or undefined if none of them is scaled. */
   input(index: number): Scale | undefined
   readonly label: Scale | undefined
 }
@@ -21,12 +24,24 @@ export function readConstant({ nodes, initializers }: Model, name: string): Arra
   return (value?.kind === 'tensor' ? value.value : initializers.get(name))?.data ?? []
 }
 
-export function readStoredScales(bytes: Uint8Array): StoredScales {
+export function readStoredScales(bytes: Uint8Array, target: InputTarget = {}): StoredScales {
   const model = readModel(bytes)
   const read = (name: string) => readConstant(model, name)
-  const [centers, widths, substitutes] = [read(CENTERS), read(WIDTHS), read(SUBSTITUTES)]
+  let end = 0
+  const parts = selectSampleInputs(model.inputs, target).map(({ name, shape }) => {
+    const readOwn = (base: string) => read(getScaleName(base, name, model.inputs.length))
+    const [start, centers] = [end, readOwn(CENTERS)]
+    end += centers.length || elementCount(shape)
+    return { start, end, centers, widths: readOwn(WIDTHS), substitutes: readOwn(SUBSTITUTES) }
+  })
+  const isScaled = parts.some(({ centers }) => centers.length > 0)
   return {
-    input: (index) => toScale(centers[index], widths[index], substitutes[index]),
+    input(index) {
+      const part = parts.find((each) => index < each.end)
+      if (!part || !isScaled) return undefined
+      const at = index - part.start
+      return toScale(part.centers[at] ?? 0, part.widths[at] ?? 1, part.substitutes[at])
+    },
     label: toScale(read(LABEL_CENTERS)[0], read(LABEL_WIDTHS)[0], undefined),
   }
 }
@@ -58,18 +73,27 @@ export function awaitsSurvey(stored: Scale | undefined, learnt: LearnedFields | 
   return (!learnt.scale || isIdentity) && (!learnt.substitute || stored.substitute === 0)
 }
 
-type Layout = Pick<DataDescription, 'columns' | 'window'>
+type Layout = Pick<DescribedInput, 'columns' | 'window'> & InputTarget
 
-/** Whether the file describes the same columns, categories and window, and has an anomaly score if one is wanted. */
-export function hasSameLayout(model: Uint8Array, planned: Layout, wantsScore = false): boolean {
+/** Whether the file describes the same columns, categories and windows, and has an anomaly score if one is wanted. */
+export function hasSameLayout(model: Uint8Array, planned: readonly Layout[], wantsScore = false): boolean {
   const stored = findDescription(model)
   if (!stored || (wantsScore && !stored.anomaly)) return false
-  return describeLayout(stored) === describeLayout(planned)
+  return describeLayouts(listInputs(stored)) === describeLayouts(planned)
 }
 
 /** Later steps explain why a file cannot be read. */
 function findDescription(model: Uint8Array): DataDescription | undefined {
   return tryCall(() => descriptionIn(model))
+}
+
+/** The order of entries does not matter, and a single one is stored without its name. */
+function describeLayouts(entries: readonly Layout[]): string {
+  return entries
+    .filter(({ columns }) => columns)
+    .map((entry) => `${entries.length > 1 ? JSON.stringify(entry.name) : ''}${describeLayout(entry)}`)
+    .sort()
+    .join()
 }
 
 function describeLayout({ columns = [], window }: Layout): string {

@@ -1,5 +1,6 @@
 // What each type of labels gets and gives. All throw an UnreadableError or a MismatchError that quotes no name.
 import type { DatasetConfiguration } from '../../configuration.ts'
+import type { FeatureTable } from '../../named-inputs.ts'
 import type { FileList } from '../file-list.ts'
 import type { SkipLog } from '../skip-log.ts'
 
@@ -19,6 +20,8 @@ export interface LabeledFiles {
   readonly labelColumns: readonly string[]
   /** One row per sample, before `encodeLabels`. */
   readonly labels: Float32Array
+  /** See EncodedFiles. */
+  readonly columns?: FeatureTable | undefined
   /** `indices` has each sample's mask in `files`. */
   readonly masks?: { readonly files: FileList; readonly indices: Uint32Array }
 }

@@ -7,13 +7,17 @@ import { type SkipReason, countSkipped, sumSkipped } from '#federation/wire/repo
 import { redactError } from '#lib/redact-errors.ts'
 
 import { readRows } from '../../formats/read.ts'
+import type { FeatureTable } from '../../named-inputs.ts'
+import { measureFeatures } from '../../read.ts'
 import { IGNORED_CLASS } from '../../table/classes.ts'
 import { quote } from '../../table/diagnosis.ts'
 import { MismatchError, UnreadableError } from '../../table/errors.ts'
 import { KeyColumn } from '../../table/key-column.ts'
+import { withReport } from '../../table/report.ts'
 import type { ModelColumns } from '../../table/settings.ts'
 import type { Rows } from '../../table/table.ts'
 import { listIndices, pickRows } from '../../windows/select.ts'
+import { selectColumns } from '../encoded-files.ts'
 import type { Folder, LabeledFiles } from './labeled-files.ts'
 import { NO_FILE, NameMatcher, SEVERAL_FILES } from './name-matcher.ts'
 import { formatCount, noteCount } from '../skip-log.ts'
@@ -49,6 +53,8 @@ interface Columns {
 interface LabelTable extends Rows {
   /** For each row: the index of its file, NO_FILE, SEVERAL_FILES, or NO_NAME if the row is blank. */
   readonly matches: Float64Array
+  /** The columns that the model takes. */
+  readonly columns?: FeatureTable
 }
 
 export async function labelByTable(folder: Folder): Promise<LabeledFiles> {
@@ -74,6 +80,7 @@ export async function labelByTable(folder: Folder): Promise<LabeledFiles> {
   return {
     indices,
     labelColumns: table.featureColumns,
+    columns: table.columns && selectColumns(table.columns, kept),
     labels: classes === undefined ? labels : labels.map((label) => (label < classes ? label : IGNORED_CLASS)),
   }
 }
@@ -104,7 +111,8 @@ async function readMatches(
   match: (cell: string) => number,
 ): Promise<LabelTable> {
   const { labelClasses, ignoredLabels = [] } = folder.configuration
-  const key = createKeyColumn(file, (cell) => (cell === '' ? NO_NAME : match(cell)))
+  const createKey = (): KeyColumn => createKeyColumn(file, (cell) => (cell === '' ? NO_NAME : match(cell)))
+  const key = createKey()
   const categories = labelClasses && [...labelClasses, ...ignoredLabels.map(String)]
   const rows = await readColumns(folder, {
     featureColumns: labels,
@@ -114,10 +122,26 @@ async function readMatches(
     featureCategories: categories && Object.fromEntries(labels.map((name) => [name, categories])),
   })
   const hasLabel = (row: number): boolean => !getRow(rows, row).every(Number.isNaN)
-  const matches = key
-    .values(rows.rows)
-    .map((found, row) => (found === NO_NAME && hasLabel(row) ? NO_FILE : found))
-  return { ...rows, matches }
+  const named = key.values(rows.rows)
+  const matches = named.map((found, row) => (found === NO_NAME && hasLabel(row) ? NO_FILE : found))
+  if (!folder.configuration.inputs) return { ...rows, matches }
+  const columns = await readInputColumns(folder, createKey(), named)
+  return { ...withReport(rows, { notes: columns.notes ?? [] }), matches, columns }
+}
+
+/**
+ * Reads the table again, because the model's columns follow the rules of any table: a bad cell fails the data set.
+ * @param named the file of each row in the first read
+ */
+async function readInputColumns(folder: Folder, key: KeyColumn, named: Float64Array): Promise<Rows & FeatureTable> {
+  const { configuration } = folder
+  const { path, featureColumns, optionalColumns, featureCategories, independentRows } = configuration
+  const settings = { featureColumns, optionalColumns, featureCategories, independentRows, extraKeys: [key] }
+  const rows = await readColumns(folder, settings)
+  const again = key.values(rows.rows)
+  if (named.some((file, row) => file !== again[row]))
+    throw new UnreadableError('it changed while it was read; replace it by renaming a complete file')
+  return { ...rows, path, ...measureFeatures(rows, configuration) }
 }
 
 async function readColumns({ root, configuration }: Folder, columns: Partial<ModelColumns>): Promise<Rows> {
@@ -143,6 +167,7 @@ async function findColumns(folder: Folder): Promise<Columns> {
     folder.log.notes.push(
       'the label table\'s column "id" is taken for the file names; set labels.fileColumn to confirm or change this',
     )
+  if (folder.configuration.unlabeled) return { file, labels: [] }
   if (labelColumns.length > 0) return { file, labels: labelColumns }
   const label = await findColumn(folder, LABEL_COLUMNS, [file])
   if (label === undefined)
@@ -187,13 +212,16 @@ function assignRows({ files, log }: Folder, table: LabelTable): Int32Array {
   return rows
 }
 
-function mergeRows(table: Rows, one: number, other: number): number {
+function mergeRows(table: LabelTable, one: number, other: number): number {
   const [first, second] = [getRow(table, one), getRow(table, other)]
   if (first.some(Number.isNaN)) return other
-  return second.some(Number.isNaN) || first.every((label, at) => label === second[at]) ? one : CONFLICT
+  if (second.some(Number.isNaN)) return one
+  const isSame = (rows: Pick<Rows, 'features' | 'rows'>): boolean =>
+    getRow(rows, one).join() === getRow(rows, other).join()
+  return isSame(table) && (!table.columns || isSame(table.columns)) ? one : CONFLICT
 }
 
-function getRow({ features, rows }: Rows, row: number): Float32Array {
+function getRow({ features, rows }: Pick<Rows, 'features' | 'rows'>, row: number): Float32Array {
   const width = features.length / rows
   return features.subarray(row * width, (row + 1) * width)
 }

@@ -105,6 +105,7 @@ const serving = { nodeSelector: {} }
 const MODELS: Record<string, object> = {
   plain: {},
   labels: { inputs: [{ columns: [{ name: 'a', size: 2 }] }], outputs: [{ steps: 2 }] },
+  'named inputs': { inputs: [{ name: 'x', columns: [{ name: 'a' }] }] },
   source: {
     source: { storageUri: 's3://models/a.onnx', revision: 2 },
     promotion: { allowedNamespaces: ['a'] },

@@ -1824,6 +1824,10 @@ export interface ModelState {
   retention?:
     | RetentionState
     | undefined;
+  /** absent from hubs of 0.3.0 and older, which ignore `inputs` in ModelPlan.data */
+  supportsNamedInputs?:
+    | boolean
+    | undefined;
   /** absent from hubs of 0.3.0 and older, which ignore `holds` in ModelPlan.data */
   supportsOutputKinds?: boolean | undefined;
 }
@@ -17113,6 +17117,7 @@ function createBaseModelState(): ModelState {
     supportsImports: undefined,
     source: undefined,
     retention: undefined,
+    supportsNamedInputs: undefined,
     supportsOutputKinds: undefined,
   };
 }
@@ -17169,6 +17174,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.retention !== undefined) {
       RetentionState.encode(message.retention, writer.uint32(138).fork()).join();
+    }
+    if (message.supportsNamedInputs !== undefined) {
+      writer.uint32(144).bool(message.supportsNamedInputs);
     }
     if (message.supportsOutputKinds !== undefined) {
       writer.uint32(160).bool(message.supportsOutputKinds);
@@ -17325,6 +17333,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.retention = RetentionState.decode(reader, reader.uint32());
             continue;
           }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.supportsNamedInputs = reader.bool();
+            continue;
+          }
           case 20: {
             if (tag !== 160) {
               break;
@@ -17377,6 +17393,7 @@ export const ModelState: MessageFns<ModelState> = {
     message.retention = (object.retention !== undefined && object.retention !== null)
       ? RetentionState.fromPartial(object.retention)
       : undefined;
+    message.supportsNamedInputs = object.supportsNamedInputs ?? undefined;
     message.supportsOutputKinds = object.supportsOutputKinds ?? undefined;
     return message;
   },

@@ -6,7 +6,7 @@ import type { Signature, TensorSignature } from './signature.ts'
 type Role = 'input' | 'output' | 'tensor'
 
 /** The parts of the description that requests and responses depend on. Thresholds belong to the weights. */
-const DESCRIBED = ['columns', 'window', 'image', 'audio', 'classes', 'steps'] as const
+const DESCRIBED = ['inputs', 'columns', 'window', 'image', 'audio', 'classes', 'steps'] as const
 const MAX_VALUE_LENGTH = 120
 
 export function listDifferences(current: Signature, next: Signature): string[] {

@@ -108,7 +108,7 @@ describe('a campaign on files', () => {
   })
 
   it.each<[FileDataset, Model, Augmentation, string]>([
-    [folder(), image(), { gainDecibels: 3 }, 'gainDecibels requires an EdgeModel with inputs[0].audio'],
+    [folder(), image(), { gainDecibels: 3 }, 'gainDecibels requires an EdgeModel with audio in its inputs'],
     [folder(), AUDIO, { horizontalFlip: true }, 'and this one takes audio'],
     [TABLE, {}, { brightness: 0.1 }, 'and this one takes columns'],
     [folder(), AUDIO, { shiftSeconds: 100 }, 'shiftSeconds is 100, but a sample lasts 1 s'],

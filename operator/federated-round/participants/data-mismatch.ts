@@ -21,7 +21,7 @@ export function findAugmentationMismatch(config: ModelDataConfig): string | unde
   for (const medium of ['image', 'audio'] as const) {
     const field = AUGMENTATIONS[medium].find((name) => augmentation[name] !== undefined)
     if (field && !config[medium])
-      return `training.augmentation.${field} requires an EdgeModel with inputs[0].${medium}, and this one takes ${describeInput(config)}: remove it`
+      return `training.augmentation.${field} requires an EdgeModel with ${medium} in its inputs, and this one takes ${describeInput(config)}: remove it`
   }
   const { shiftSeconds = 0 } = augmentation
   if (audio?.seconds === undefined || shiftSeconds < audio.seconds) return undefined
@@ -36,6 +36,7 @@ export function findDataMismatch(
 ): string | undefined {
   const problem =
     checkMedium(dataset, config) ??
+    checkFileColumns(dataset, config) ??
     checkGroups(dataset, config) ??
     checkDelayedLabels(config, datasets) ??
     (dataset.frames ? checkFrameLabels(config) : checkFolderLabels(dataset, config))
@@ -64,6 +65,16 @@ function checkTable({ collected, cacheSize }: FileDataset, config: ModelDataConf
     return `is a table, but the EdgeModel takes ${describeInput(config)}: ${remedy}`
   }
   return cacheSize === undefined ? undefined : 'is a table, which is not cached: remove cacheSize'
+}
+
+/** The columns that a model takes besides a file are in the file's row of the label table. */
+function checkFileColumns({ labels, frames }: FileDataset, { inputs = [] }: ModelDataConfig): string | undefined {
+  const index = inputs.findIndex(({ columns }) => columns)
+  if (index < 0 || (labels ? labels.type === 'Table' : !frames)) return undefined
+  const [has, remedy] = labels
+    ? [`labels.type ${labels.type}`, 'set labels.type to Table, with one row per file']
+    : ['camera frames', 'store the images in a folder with labels.type Table']
+  return `has ${has}, but the columns of the EdgeModel's spec.inputs[${index}] come from a label table: ${remedy}`
 }
 
 function checkGroups(

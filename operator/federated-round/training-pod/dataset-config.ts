@@ -6,8 +6,11 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
 import type { SurveyPlan } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#lib/memoize.ts'
+import { mergeInputs } from '#training/data/inputs.ts'
+import type { WindowShape } from '#training/data/windows.ts'
 import type { Augmentation, MediaSettings } from '#training/data/media.ts'
 
+type Input = NonNullable<EdgeModelSpec['inputs']>[number]
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
 export interface ModelDataConfig extends MediaSettings {
@@ -15,6 +18,8 @@ export interface ModelDataConfig extends MediaSettings {
   augmentation?: Augmentation
   /** Input columns in order. If absent, all columns except the labels are used, in file order. */
   featureColumns?: readonly string[]
+  /** What each entry of spec.inputs takes, if there are several. The other fields then describe all of them together. */
+  inputs?: { name: string; columns?: string[]; window?: WindowShape }[]
   /** Input columns that may have missing values, which the model imputes. */
   optionalColumns?: readonly string[]
   /** Category names of each categorical column; the model receives a category's index. */
@@ -50,28 +55,47 @@ export interface ModelDataConfig extends MediaSettings {
   /** The label arrives later, in another data set for the same device. */
   later?: NonNullable<Output['later']>
   /** Combines several rows into a sample. If absent, each row is a sample. */
-  window?: NonNullable<EdgeModelSpec['inputs']>[number]['window']
+  window?: Input['window']
 }
 
 export const getModelDataConfig = memoize(
-  ({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): ModelDataConfig => {
-    const [{ columns, window, ...media } = {}] = inputs ?? []
-    const optional = columns?.filter(({ missing }) => missing && missing.type !== 'Refuse') ?? []
-    const [output] = outputs ?? []
-    const categorical =
-      columns?.flatMap(({ name, categories }) => (categories ? [[name, categories] as const] : [])) ?? []
-    const sizes = columns?.flatMap(({ name, size }) => (size ? [[name, size] as const] : [])) ?? []
-    return {
-      ...(columns && { featureColumns: columns.map(({ name }) => name) }),
-      ...(optional.length > 0 && { optionalColumns: optional.map(({ name }) => name) }),
-      ...(categorical.length > 0 && { featureCategories: Object.fromEntries(categorical) }),
-      ...(sizes.length > 0 && { featureSizes: Object.fromEntries(sizes) }),
-      ...(window && { window }),
-      ...media,
-      ...(output && toLabelConfig(output)),
-    }
-  },
+  ({ inputs = [], outputs: [output] = [] }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): ModelDataConfig => ({
+    ...toInputConfig(inputs),
+    ...(inputs.length > 1 && toNamedConfig(inputs)),
+    ...(output && toLabelConfig(output)),
+  }),
 )
+
+function toInputConfig(inputs: readonly Input[]): ModelDataConfig {
+  const { columns = [], window, ...media } = mergeInputs(inputs)
+  const all = inputs.flatMap((input) => input.columns ?? [])
+  // A column may be missing only if every input that takes it imputes it.
+  const required = new Set(all.flatMap(({ name, missing }) => (missing && missing.type !== 'Refuse' ? [] : name)))
+  const optional = columns.filter(({ name }) => !required.has(name))
+  const categorical = columns.flatMap(({ name, categories }) => (categories ? [[name, categories] as const] : []))
+  const sizes = all.flatMap(({ name, size }) => (size ? [[name, size] as const] : []))
+  return {
+    ...(columns.length > 0 && { featureColumns: columns.map(({ name }) => name) }),
+    ...(optional.length > 0 && { optionalColumns: optional.map(({ name }) => name) }),
+    ...(categorical.length > 0 && { featureCategories: Object.fromEntries(categorical) }),
+    ...(sizes.length > 0 && { featureSizes: Object.fromEntries(sizes) }),
+    ...(window && { window }),
+    ...media,
+  }
+}
+
+function toNamedConfig(inputs: readonly Input[]): ModelDataConfig {
+  const { window: longest } = mergeInputs(inputs)
+  return {
+    // Each input picks its values from these rows in its own order.
+    ...(longest && { window: { ...longest, order: 'RowsFirst' } }),
+    inputs: inputs.map(({ name = '', columns, window }) => ({
+      name,
+      ...(columns && { columns: columns.map((column) => column.name) }),
+      ...(window && { window: { rows: window.rows, order: window.order } }),
+    })),
+  }
+}
 
 interface CampaignSettings {
   readonly training?:
@@ -204,7 +228,7 @@ export function getSurveyShape({
   const columns = inputs.flatMap((input) => input.columns ?? [])
   const [{ classes, below, scale } = {}] = outputs
   return {
-    columns: columns.some(needsSurvey) ? columns.length : 0,
+    columns: columns.some(needsSurvey) ? new Set(columns.map(({ name }) => name)).size : 0,
     classes: below ? below.length + 1 : (classes?.length ?? 0),
     ...(needsSurvey({ scale }) && { labels: 1 }),
   }

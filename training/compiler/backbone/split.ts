@@ -4,6 +4,7 @@
  */
 import type { TrainingConfiguration } from '../../configuration.ts'
 import { parseDescription } from '../../data/data-description.ts'
+import { listInputs, mergeInputs } from '../../data/inputs.ts'
 import { ModelError } from '../../errors.ts'
 import type { Model } from '../../onnx/read.ts'
 import { discover, type Discovered } from '../frontend/discover.ts'
@@ -28,7 +29,7 @@ export interface SplitModel {
 const GPU_BATCH_SIZE = 8
 
 export function hasMediaInput({ dataDescription }: Pick<Model, 'dataDescription'>): boolean {
-  const { image, audio } = parseDescription(dataDescription) ?? {}
+  const { image, audio } = mergeInputs(listInputs(parseDescription(dataDescription)))
   return image !== undefined || audio !== undefined
 }
 

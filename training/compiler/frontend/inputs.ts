@@ -2,6 +2,7 @@
  * Maps samples to the model's inputs. A sample is always one float32 row: several inputs are concatenated in graph
  * order, and the compiled graph casts integers and booleans back from floats.
  */
+import { parseDescription } from '../../data/data-description.ts'
 import { findBatchAxes, batchFirst } from '../../onnx/batch-axis.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { int, ints, NARROW_RANGES, type Node, quote, type ValueInfo } from '../../graph/graph.ts'
@@ -86,6 +87,7 @@ export function emitInputs(
   builder: GraphBuilder,
   inputs: readonly ValueInfo[],
   nodes: readonly Node[],
+  { dataDescription }: Pick<Model, 'dataDescription'>,
 ): InputDescription {
   const [only] = inputs
   const axes = findBatchAxes(inputs)
@@ -107,7 +109,9 @@ export function emitInputs(
     if (input.type !== 'float32') integers.push({ first, count, ...getIntegerRange(input, nodes, builder) })
     first += count
   }
-  return { name, shape, type: 'float32', ...(integers.length > 0 && { integers }) }
+  const parts = inputs.map((input, index) => ({ name: input.name, shape: shapes[index]?.slice(1) ?? [] }))
+  const isNamed = parseDescription(dataDescription)?.inputs !== undefined
+  return { name, shape, type: 'float32', ...(integers.length > 0 && { integers }), ...(isNamed && { parts }) }
 }
 
 /** A single input keeps its shape. Several inputs become [batch, total elements]. */

@@ -2,6 +2,9 @@
 export const CENTERS = 'tributary.centers'
 export const WIDTHS = 'tributary.widths'
 export const SUBSTITUTES = 'tributary.substitutes'
+/** With several inputs, each has its own constants. */
+export const getScaleName = (constant: string, input: string, inputs: number): string =>
+  inputs === 1 ? constant : `${constant}.${input}`
 // Names of the constants that return a model's output to the label's units.
 export const LABEL_CENTERS = 'tributary.label_centers'
 export const LABEL_WIDTHS = 'tributary.label_widths'
@@ -21,4 +24,4 @@ export const isScale = (name: string): boolean =>
     PIXEL_DIVISOR,
     PIXEL_MEANS,
     PIXEL_STDS,
-  ].includes(name)
+  ].some((constant) => name === constant || name.startsWith(`${constant}.`))

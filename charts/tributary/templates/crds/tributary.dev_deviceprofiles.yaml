@@ -174,7 +174,7 @@ spec:
                             maximum: 86400
                         required:
                           - model
-                        description: Sends each device's name, latest prediction and actuator state to the hub, which serves them as twins. Readings stay on the node. Requires sensor. Scores that do not sum to 1 pass through a softmax. Payloads are cut to 256 characters.
+                        description: Sends each device's name, latest prediction and actuator state to the hub, which serves them as twins. Readings stay on the node. Requires sensor. Logits pass through a softmax. Payloads are cut to 256 characters.
                       hostPath:
                         description: "Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the format is auto-detected."
                         type: string

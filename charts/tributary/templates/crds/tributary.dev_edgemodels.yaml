@@ -137,11 +137,16 @@ spec:
                   description: Who may name a version of this model as an edgemodel:// source. If unset, only EdgeModels in the same namespace.
                 inputs:
                   minItems: 1
-                  maxItems: 1
+                  maxItems: 16
                   type: array
                   items:
                     type: object
                     properties:
+                      name:
+                        description: Name of the input in the model file. Required if there are several entries. Without it, the columns fill all of the model's inputs in order.
+                        type: string
+                        minLength: 1
+                        maxLength: 256
                       columns:
                         description: Columns of the data set, in input order. Other columns are not read.
                         minItems: 1
@@ -401,9 +406,24 @@ spec:
                       - rule: "!has(self.window) || !has(self.columns) || !self.columns.exists(column, has(column.categories))"
                         message: "windows must be numeric: remove columns with categories"
                         fieldPath: .window
-                    description: Composition of the model input.
+                    description: Composition of one model input.
                   x-kubernetes-list-type: atomic
-                  description: "The model input: columns, matched by name in any order, or an image or a recording. Immutable. Defaults to all columns except the labels, in file order."
+                  x-kubernetes-validations:
+                    - rule: self.size() == 1 || self.all(i, has(i.name))
+                      message: with several entries, each needs the name of its model input
+                    - rule: self.all(i, !has(i.name) || self.exists_one(other, has(other.name) && other.name == i.name))
+                      message: "two entries have the same name: list each model input once"
+                    - rule: "self.map(i, has(i.columns) ? i.columns.size() : 0).sum() <= 4096"
+                      message: "all entries together may have at most 4096 columns: store them as arrays"
+                    - rule: self.filter(i, has(i.image) || has(i.audio)).size() <= 1
+                      message: a sample is one file, so only one entry may have image or audio
+                    - rule: self.size() == 1 || !self.exists(i, has(i.window)) || self.all(i, has(i.columns))
+                      message: "a file has one row in the label table, so image and audio cannot be combined with a window: store the series as an array column"
+                    - rule: "self.all(i, self.all(other, !has(i.window) || !has(other.window) || (has(i.window.everySeconds) ? has(other.window.everySeconds) && i.window.everySeconds == other.window.everySeconds : true)))"
+                      message: all windows end at the same row, so they must have the same everySeconds
+                    - rule: "self.all(i, self.all(other, !has(i.window) || !has(other.window) || (has(i.window.maximumGapSeconds) ? has(other.window.maximumGapSeconds) && i.window.maximumGapSeconds == other.window.maximumGapSeconds : true)))"
+                      message: all windows end at the same row, so they must have the same maximumGapSeconds
+                  description: "One entry per model input: columns, matched by name in any order, or an image or a recording. Next to an image or a recording, columns come from the label table. Immutable. Defaults to all columns except the labels, in file order."
                 outputs:
                   minItems: 1
                   maxItems: 1
@@ -416,6 +436,13 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 256
+                      holds:
+                        description: "What the model's prediction holds, for losses, metrics, predict and rollout gates. Logits and Probabilities score classes or yes/no labels; Values are numbers. Default: inferred from the model's last operators, its loss and the range of its output."
+                        type: string
+                        enum:
+                          - Logits
+                          - Probabilities
+                          - Values
                       ahead:
                         description: "Forecast horizon: the label is taken this many rows after the last input row. If unset, from that row itself."
                         type: integer
@@ -575,6 +602,14 @@ spec:
                       - rule: "!has(self.anomalyQuantile) || (has(self.reconstruct) && self.reconstruct)"
                         message: "requires reconstruct: true"
                         fieldPath: .anomalyQuantile
+                      - rule: "!has(self.holds) || self.holds != 'Values' || !(has(self.classes) || has(self.below))"
+                        message: must be Logits or Probabilities with classes or below
+                        messageExpression: "'\"' + self.holds + '\": must be Logits or Probabilities with classes or below'"
+                        fieldPath: .holds
+                      - rule: "!has(self.holds) || self.holds == 'Values' || !((has(self.reconstruct) && self.reconstruct) || (has(self.scale) && has(self.scale.type) && self.scale.type != 'None'))"
+                        message: must be Values with scale or reconstruct
+                        messageExpression: "'\"' + self.holds + '\": must be Values with scale or reconstruct'"
+                        fieldPath: .holds
                     description: Meaning of the model output.
                   x-kubernetes-list-type: atomic
                   description: How labels are derived from the data. Immutable. Defaults to the numbers in the label columns, with classes from 0.
