@@ -15,8 +15,8 @@ const FROZEN_RUNNING_STATE =
   "under a Nodes guarantee, the model's running state (such as BatchNorm statistics) keeps its initial values: keep those layers in evaluation mode, or use GroupNorm"
 
 export function getCompileSettings(
-  campaign: Campaign,
-  { unlearnt: data }: BaseVersion,
+  campaign: Pick<Campaign, 'plan'>,
+  { unlearnt: data }: Pick<BaseVersion, 'unlearnt'>,
   surveyed: Statistics | undefined,
 ): CompileSettings {
   const { task, training, podLimitBytes } = campaign.plan

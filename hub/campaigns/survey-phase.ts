@@ -32,12 +32,15 @@ export function awaitsSurvey(
   return !survey.isOver(current, campaign.getDeadline(current), clock.now())
 }
 
-function getWeightScheme({ plan }: Campaign): 'Balanced' | 'SquareRoot' | undefined {
+function getWeightScheme({ plan }: Pick<Campaign, 'plan'>): 'Balanced' | 'SquareRoot' | undefined {
   const { classWeights } = parseTraining(plan.training)
   return typeof classWeights === 'string' ? classWeights : undefined
 }
 
-export function resolveConfiguration({ plan }: Campaign, survey: Statistics | undefined): string {
+export function resolveConfiguration(
+  { plan }: Pick<Campaign, 'plan'>,
+  survey: Statistics | undefined,
+): string {
   const { training } = plan.training
   const configuration = parseTraining(plan.training)
   const { classWeights: scheme } = configuration
@@ -46,9 +49,9 @@ export function resolveConfiguration({ plan }: Campaign, survey: Statistics | un
 }
 
 export function validateSurvey(
-  campaign: Campaign,
+  campaign: Pick<Campaign, 'plan'>,
   statistics: Statistics,
-  { unlearnt = '' }: BaseVersion,
+  { unlearnt = '' }: Pick<BaseVersion, 'unlearnt'>,
 ): CampaignFailureRecord | undefined {
   const scheme = getWeightScheme(campaign)
   if (scheme && statistics.classes.length === 0) {

@@ -6,7 +6,10 @@ import type { CampaignFailureRecord } from '#federation/coordinator/store/record
 import type { BaseVersion } from './survey-phase.ts'
 
 /** @param found the version that the plan names, or the served version if the hub lacks it */
-export function validateVersion({ plan }: Campaign, found: BaseVersion): CampaignFailureRecord | undefined {
+export function validateVersion(
+  { plan }: Pick<Campaign, 'plan'>,
+  found: Pick<BaseVersion, 'version'>,
+): CampaignFailureRecord | undefined {
   const wanted = getEvaluatedVersion(plan)
   if (wanted === 0 || wanted === found.version) return undefined
   const message =

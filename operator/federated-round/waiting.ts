@@ -12,6 +12,8 @@ export interface Waiting extends StartClock, Problem {
   /** When the wait ends or times out; Infinity if unknown. */
   until: number
   nextStart?: number | undefined
+  /** The message without the deadline, if it has one. */
+  cause?: string
 }
 
 interface TimedOut extends Problem {
@@ -31,6 +33,7 @@ export function waitOrTimeOut(observed: Observation, shortage: Shortage): Waitin
   if (observed.now < until)
     return {
       ...waiting,
+      cause: shortage.message,
       message: `${shortage.message}; waiting until ${formatTimestamp(until)}, then failing (startDeadlineSeconds)`,
       until,
     }

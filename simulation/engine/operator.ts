@@ -7,7 +7,6 @@ import { federatedRoundReconciler } from '#operator/federated-round/reconciler.t
 import type { PodSettings } from '#operator/federated-round/training-pod/training-pod.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
-import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import type { Clock } from '#lib/clock.ts'
 import type { EventDraft } from '#operator/kube/events.ts'
 import { pods } from '#operator/kube/resources.ts'
@@ -19,6 +18,7 @@ import type { FederatedRoundResource } from '#operator/runtime/custom-resources.
 import { createLocalKubeClient } from '#local/kube/client.ts'
 import type { ObjectStore } from '#local/kube/store.ts'
 import { PREPARE_CONTAINER } from '#operator/pods/edge-pod.ts'
+import { createLiveCache } from './live-cache.ts'
 import type { SimulatedSecrets } from './secrets.ts'
 
 export interface OperatorParts {
@@ -113,22 +113,4 @@ export class SimulatedOperator {
 
 function listObjects<T extends KubeObject>(store: ObjectStore, type: ResourceType<T>): T[] {
   return store.listEntries(type).map(([, object]) => object as T)
-}
-
-/** A cache that reads the store directly and is therefore never stale. */
-function createLiveCache<T extends KubeObject>(list: () => T[]): ReadonlyCache<T> {
-  return {
-    synced: true,
-    get size() {
-      return list().length
-    },
-    get: (ref) => {
-      const key = typeof ref === 'string' ? ref : toKey(ref)
-      return list().find(({ metadata }) => toKey(metadata) === key)
-    },
-    values: () => list().values(),
-    list: (filter) => (filter ? list().filter(filter) : list()),
-    subscribe: () => () => undefined,
-    whenSynced: () => Promise.resolve(),
-  }
 }

@@ -28,7 +28,8 @@ interface CachedSamples {
   readonly samples: DividedSamples
 }
 
-type LoadJob = GraphJob & { readonly round?: number }
+type SplitJob = DataJob & Pick<GraphJob, 'rows'>
+type LoadJob = SplitJob & { readonly graphs: { readonly manifest: string }; readonly round?: number }
 
 /** `device` selects a simulated node, if the thread trains for several. For `extentToRead`, see readDataset. */
 export type ReadData = (
@@ -96,7 +97,7 @@ export class CampaignSamples {
 
   async #divide(
     data: SampleSet,
-    job: GraphJob & { readonly round: number | undefined },
+    job: SplitJob & { readonly round: number | undefined },
     manifest: TrainingManifest,
     record: SampleRecord,
   ): Promise<DividedSamples> {
@@ -130,7 +131,7 @@ export class CampaignSamples {
   }
 
   async #read(
-    { device, rows }: GraphJob,
+    { device, rows }: SplitJob,
     extentToRead: Extent | undefined,
     signal?: AbortSignal,
   ): Promise<SampleSet> {
