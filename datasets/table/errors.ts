@@ -6,6 +6,8 @@ export interface Place {
   readonly file?: string
   readonly line?: number | undefined
   readonly column?: number | undefined
+  /** Named columns that the file lacks. Its own names are data, so they are behind a function, which no log can copy. */
+  readonly absent?: { readonly names: readonly string[]; readonly listColumns: () => readonly string[] }
 }
 
 abstract class ReadError extends Error {

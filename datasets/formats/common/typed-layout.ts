@@ -83,6 +83,7 @@ function findNamedColumns(columns: readonly string[], settings: TableSettings, k
   if (absent.length > 0)
     throw new MismatchError(
       `${describeMissing(absent, settings)} not in the file, which has ${columns.length} columns`,
+      [{ absent: { names: absent, listColumns: () => columns } }],
     )
   return { positions, arrays: found.arrays, notes: [...notes, ...found.notes] }
 }

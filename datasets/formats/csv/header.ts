@@ -145,7 +145,7 @@ export class HeaderSearch {
     if (delimiter === undefined) return this.#lines.length > MAX_LINES ? this.end() : undefined
     const header = this.#candidate(names, delimiter, line.line)
     if (this.#hasAllNames(header)) return { header, above: 0, below: this.#lines }
-    throw mismatchError(header.missing, this.#settings, `in ${HEADER_SETTING}`)
+    throw mismatchError(header, this.#settings, `in ${HEADER_SETTING}`)
   }
 
   #cellCounts({ text }: Line): number[] {
@@ -211,7 +211,7 @@ export class HeaderSearch {
         `it has no header with several column names; name the columns in ${HEADER_SETTING}, or set csv.delimiter`,
       )
     if (!this.#hasAllNames(best))
-      return mismatchError(best.missing, this.#settings, `in the header: ${describe(best)}`, best.line)
+      return mismatchError(best, this.#settings, `in the header: ${describe(best)}`, best.line)
     return new MismatchError(
       `line ${best.line} has the expected column names, but also numbers; if it is the header, list the lines above it in the data set's csv.skipLines`,
       [{ line: best.line }],
@@ -220,13 +220,14 @@ export class HeaderSearch {
 }
 
 function mismatchError(
-  missing: readonly string[],
+  { missing, columns }: Candidate,
   settings: TableSettings,
   where: string,
   line?: number,
 ): Error {
   if (missing.length === 0) return new UnreadableError('every column is a label; expected features too')
-  return new MismatchError(`${describeMissing(missing, settings)} not ${where}`, [{ line }])
+  const absent = { names: missing, listColumns: () => columns }
+  return new MismatchError(`${describeMissing(missing, settings)} not ${where}`, [{ line, absent }])
 }
 
 function countNonEmpty(columns: readonly string[]): number {
