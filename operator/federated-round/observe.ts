@@ -156,10 +156,20 @@ function describeModel({ spec, status }: EdgeModelResource): Partial<ModelView> 
   return {
     data: getModelDataConfig(spec),
     survey: getSurveyShape(spec),
+    unscaledColumns: listUnscaledColumns(spec),
     ...(status?.history && { signedUid: status.history.uid }),
     ...(classes && { classNames: classes }),
     ...(reconstruct && { anomalyQuantile }),
   }
+}
+
+/** Skips arrays, which often hold tokens. */
+function listUnscaledColumns({ inputs }: EdgeModelResource['spec']): string[] | undefined {
+  const names = (inputs ?? [])
+    .flatMap(({ columns = [] }) => columns)
+    .filter(({ scale, categories, size }) => (scale?.type ?? 'None') === 'None' && !categories && !size)
+    .map(({ name }) => name)
+  return inputs && names.length === 0 ? undefined : names
 }
 
 /** Explains why the model's history is unverified. Campaigns need a verified history to start or publish. */

@@ -101,7 +101,9 @@ describe('round retry', () => {
     })
     const failed = decide(anObservation({ hub })).status?.conditions?.find(({ type }) => type === 'Failed')
     expect(failed).toMatchObject({ status: 'True', reason: 'QuorumNotReached' })
-    expect(failed?.message).toMatch(/after 3 attempts; b TrainingDiverged: the loss is not finite$/)
+    expect(failed?.message).toMatch(
+      /after 3 attempts; b TrainingDiverged: the loss is not finite; \S+learningRate is [\d.]+: /,
+    )
   })
 
   it.each(['Ready', 'Progressing'])("includes a node's reported failure in %s between attempts", (type) => {

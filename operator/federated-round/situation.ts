@@ -27,6 +27,7 @@ import { getCampaignDataConfig } from './participants/participants.ts'
 import { findProfileError } from './participants/profile-errors.ts'
 import { findChartDenial, findDatasetDenial } from './participants/trainer-access.ts'
 import { formatNodeFailure, formatSuspect } from './status/node-failure.ts'
+import { adviseOnDivergence } from './status/remedies.ts'
 import { listPlannedFields } from './planner/facts.ts'
 import { isHubTooOld, listUnsupported } from './hub-support.ts'
 import { findModelConflict, findSettingsConflict } from './privacy-conflicts.ts'
@@ -190,7 +191,10 @@ function checkHubFailure({ hub }: Observation): Situation | undefined {
           : 'TrainingNotPossible',
       message: failureMessage,
     })
-  return toFailed({ reason: failureReason, message: failureMessage + formatSuspect(hub.state) })
+  return toFailed({
+    reason: failureReason,
+    message: failureMessage + formatSuspect(hub.state),
+  })
 }
 
 function checkRoundOpen(observed: Observation): Situation | undefined {
@@ -223,7 +227,8 @@ function checkRoundsDone(observed: Observation): Situation | undefined {
   const done = findLastDoneRound(observed)
   const completion = done && findCompletion(observed, done)
   const missing = completion && describeMissingResult(observed, done)
-  if (missing !== undefined) return toFailed({ reason: 'ModelNotFinite', message: missing })
+  if (missing !== undefined)
+    return toFailed({ reason: 'ModelNotFinite', message: missing + adviseOnDivergence(observed) })
   return completion && toComplete(completion.reason, completion.message + formatPublishedRound(observed))
 }
 

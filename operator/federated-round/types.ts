@@ -26,6 +26,8 @@ export interface ModelView {
   /** The UID that versions are signed for, if the EdgeModel's status has one. It differs after an adoption. */
   signedUid?: string | undefined
   data?: ModelDataConfig
+  /** The numeric columns without a scale; empty if the model names no columns. Absent if there is nothing to scale. */
+  unscaledColumns?: readonly string[] | undefined
   classNames?: readonly string[] | undefined
   /** The file size of the newest version. Absent if no agent serves the model. */
   servedBytes?: number | undefined

@@ -1,7 +1,23 @@
 // The reasons that warn about a campaign's results. Their conditions exist only while they are False.
+import { formatList } from '#lib/text/shorten.ts'
 import { critical, info, warning } from '../advice.ts'
 import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN, LIST_VERSIONS } from '../commands.ts'
 import type { Rows } from '../row.ts'
+
+export const lowerLearningRate = (rate: number): string =>
+  `spec.training.optimizer.learningRate is ${rate}: try a tenth of it`
+
+/** `columns` is empty if the EdgeModel names none. */
+export function scaleColumns(columns: readonly string[], type: 'Standard' | 'Fixed'): string {
+  const names =
+    columns.length === 0
+      ? 'any column'
+      : formatList(
+          columns.map((name) => JSON.stringify(name)),
+          3,
+        )
+  return `the EdgeModel does not scale ${names}: if the values are far from unit scale, set scale type ${type} in its spec.inputs`
+}
 
 export const WARNINGS = {
   NoiseDrownsLearning: {
@@ -61,11 +77,11 @@ export const WARNINGS = {
   },
   NoBetterThanBaseline: {
     conditions: { BetterThanBaseline: 'Warning' },
-    message: (model: string, baseline: string, values: string) =>
-      `${model} is no better than the baseline ${baseline}: ${values}`,
+    message: (model: string, baseline: string, values: string, remedy: string) =>
+      `${model} is no better than the baseline ${baseline}: ${values}${remedy}`,
     advice: warning(
       'The model does not beat a trivial predictor.',
-      'Check the labels and their scale. For rare classes, set spec.training.classWeights. To change spec.training, create another FederatedRound.',
+      'Check the labels, the scale of labels and columns, and the learning rate. For rare classes, set spec.training.classWeights. To change spec.training, create another FederatedRound.',
     ),
   },
   GlobalModelServed: {

@@ -6,12 +6,14 @@ import { getParticipantStates } from '../progress.ts'
 import { getReportedRejection } from '../training-pod/rejected-pods.ts'
 import type { Observation } from '../types.ts'
 import { listParticipantIssues } from './participant-issues.ts'
+import { adviseOnDivergence } from './remedies.ts'
 
 /** Formats the first node failure, or else a trainer's problem or the pod rejection, as a message suffix. */
 export function formatNodeFailure(observed: Observation): string {
   const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
+  const remedy = failing?.failureReason === 'TrainingDiverged' ? adviseOnDivergence(observed) : ''
   const cause = failing
-    ? `${failing.node} ${failing.failureReason}: ${failing.failureMessage}`
+    ? `${failing.node} ${failing.failureReason}: ${failing.failureMessage}${remedy}`
     : (describeTrainerProblem(observed) ?? getReportedRejection(observed) ?? describeSilentTrainer(observed))
   return cause === undefined ? '' : `; ${cause}`
 }

@@ -43,6 +43,7 @@ import { checkPrivateGroups } from './divided-groups.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
 import { checkHeldOut } from './held-out.ts'
 import { checkCoverage, checkGroups, checkNoiseLevel } from './privacy.ts'
+import { adviseOnLearning } from './remedies.ts'
 import { listFlaws } from './statistics.ts'
 import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
 
@@ -221,7 +222,8 @@ function isComparable(name: string, { withheld = {}, nodes }: EvaluationStatus):
   return 9 * lacking <= nodes || !MEAN_METRICS.some((mean) => mean === name)
 }
 
-function checkBaseline({ campaign }: Observation, evaluation: EvaluationStatus): Warning {
+function checkBaseline(observed: Observation, evaluation: EvaluationStatus): Warning {
+  const { campaign } = observed
   const { round, metrics, baseline } = evaluation
   if (!baseline) return undefined
   const pairs = Object.entries(baseline.metrics).flatMap(([name, trivial]) => {
@@ -243,7 +245,13 @@ function checkBaseline({ campaign }: Observation, evaluation: EvaluationStatus):
   if (!failed) return undefined
   const values = failed.map(({ name, value, trivial }) => `${name} ${value} against ${trivial}`).join(', ')
   const subject = isTrainingSpec(campaign.spec) ? `the model of round ${round}` : 'the model'
-  return campaignProblem('NoBetterThanBaseline', subject, baseline.type, values)
+  return campaignProblem(
+    'NoBetterThanBaseline',
+    subject,
+    baseline.type,
+    values,
+    adviseOnLearning(observed, metrics['loss']),
+  )
 }
 
 function checkPersonalization({ campaign: { spec } }: Observation): Warning {
