@@ -275,9 +275,9 @@ describe('tributary check', () => {
     expect(status).toBe(0)
   })
 
-  it('states in its help that references are not checked', async () => {
+  it('states in its help where references are checked', async () => {
     const { stdout } = await tributary('check', '--help')
-    expect(stdout.replaceAll(/\s+/g, ' ')).toContain('references between objects are not checked')
+    expect(stdout.replaceAll(/\s+/g, ' ')).toContain('with manifests/ or data/, also follow references')
   })
 
   it('checks a campaign folder, and warns if its model is too large for a ConfigMap', async () => {
@@ -291,7 +291,7 @@ describe('tributary check', () => {
     )
     await writeFile(path.join(campaign, 'model.onnx'), Buffer.alloc(2 ** 20 + 1))
     const { status, stdout } = await tributary('check', campaign)
-    expect(stdout).toMatch(/EdgeModel "digits": warning: .* at most 1 MiB.*sha256:[0-9a-f]{64}.*\n3 valid/)
+    expect(stdout).toMatch(/EdgeModel "digits": warning: .* at most 1 MiB.*sha256:[0-9a-f]{64}.*\n3 valid/s)
     expect(status).toBe(0)
   })
 

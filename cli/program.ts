@@ -52,7 +52,7 @@ export function createProgram(dependencies: Dependencies): Command {
     createVersionsCommand(),
     createExportCommand(dependencies),
     createServeCommand(dependencies),
-    createCheckCommand(),
+    createCheckCommand(dependencies),
     createModelCommand(),
     createDataCommand(),
     createCompletionCommand(),

@@ -35,8 +35,8 @@ it.each([
   {
     name: 'a check that compiles the model',
     args: ['check', 'manifests'],
-    files: 42,
-    kilobytes: 1900,
+    files: 55,
+    kilobytes: 3200,
     runsModels: true,
   },
   {

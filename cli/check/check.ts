@@ -5,11 +5,10 @@ import { API_VERSION } from '#crds/common/names.ts'
 import { KINDS } from '#crds/definition.ts'
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { Fields } from '#crds/validation/schema.ts'
 import { detectFormat, isWeightsOnly } from '#federation/artifact/model-format.ts'
-import { escapeControlChars } from '#local/folder/escape.ts'
-import { formatKindAndName } from '#local/folder/finding.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import { formatFinding } from '#local/folder/finding.ts'
 import {
   DATA_DIR,
   findManifests,
@@ -17,47 +16,111 @@ import {
   MANIFESTS_DIR,
   readAndValidate,
 } from '#local/folder/manifests.ts'
+import { formatCommand } from '#local/folder/trainers.ts'
 import { checkAgentMemory } from '#operator/runtime/agent-memory.ts'
+import { isBlocker, type StartFinding, toBlocker } from '#simulation/start/finding.ts'
 import { type Checked, listOfKind } from './checked.ts'
-import { checkPrivacy } from './privacy.ts'
+import type { FolderReport } from './folder.ts'
+import { checkPrivacy, findPrivacyBlockers } from './privacy.ts'
 import { checkRanking } from './ranking.ts'
-import { checkTrainers } from './trainers.ts'
+import { findTrainerBlockers, getChartValues } from './trainers.ts'
 
-const SKIPPED_WARNING = `warning: skipped because of its API group; did you mean apiVersion: ${API_VERSION}?`
+const SKIPPED_WARNING = `skipped because of its API group; did you mean apiVersion: ${API_VERSION}?`
+const FILES_NOTE =
+  'note: references, nodes and data are checked only in a campaign folder, which has manifests/ or data/'
+
+export interface CheckFlags {
+  readonly json?: boolean
+  readonly strict?: boolean
+}
 
 /** Each path is a manifest file or a campaign folder. */
-export async function checkFiles(paths: string[], { json = false }: { json?: boolean }): Promise<void> {
-  const result = { valid: 0, skipped: 0, errors: [] as string[], warnings: [] as string[] }
-  const objects: { valid: Checked[]; others: Fields[] } = { valid: [], others: [] }
-  for (const file of (await Promise.all(paths.map(listFiles))).flat()) {
-    const { valid, others, errors, ...checked } = await readAndValidate(file)
-    const warnings = others
-      .filter((object) => KINDS.some(({ kind }) => kind === object['kind']))
-      .map((object) => escapeControlChars(`${file}: ${formatKindAndName(object)}: ${SKIPPED_WARNING}`))
-      .concat(checked.warnings, ...(await Promise.all(valid.map((object) => checkModelSize(file, object)))))
-    objects.valid = objects.valid.concat(valid.map((object) => ({ file, object })))
-    objects.others = objects.others.concat(others)
-    result.valid += valid.length
-    result.skipped += others.length
+export async function checkFiles(paths: string[], flags: CheckFlags, now: number): Promise<void> {
+  const { json = false, strict = false } = flags
+  const result = { errors: [] as string[], warnings: [] as string[] }
+  const report = (errors: readonly string[], warnings: readonly string[]): void => {
     result.errors = result.errors.concat(errors)
     result.warnings = result.warnings.concat(warnings)
     if (errors.length > 0) process.exitCode = 2
     if (!json) for (const line of [...errors, ...warnings]) process.stdout.write(`${line}\n`)
   }
-  const { warnings, chartValues } = checkTrainers(objects.valid)
-  const references = result.errors.length === 0 ? await checkFolders(paths) : []
-  for (const line of [
-    ...references,
-    ...warnings,
-    ...checkPrivacy(objects.valid),
-    ...checkRanking(objects.valid),
-    ...(await checkCampaigns(objects.valid, objects.others)),
-  ]) {
-    result.warnings.push(line)
-    if (!json) process.stdout.write(`${line}\n`)
+  const inputs: Input[] = []
+  for (const path of paths) inputs.push(await readInput(path, report))
+  const valid = inputs.flatMap((input) => input.valid)
+  const others = inputs.flatMap((input) => input.others)
+  const { folders, findings } = await checkStarts(inputs, others, now)
+  const isError = (finding: StartFinding): boolean => strict && isBlocker(finding)
+  const warnings = findings.filter((finding) => !isError(finding) && finding.kind !== 'Unchecked')
+  report(
+    findings.filter(isError).map((finding) => formatFinding(finding)),
+    [
+      ...warnings.map((finding) => formatFinding(finding, 'warning')),
+      ...checkPrivacy(valid),
+      ...checkRanking(valid),
+    ],
+  )
+  const chartValues = getChartValues(valid)
+  const notes = findings.filter(({ kind }) => kind === 'Unchecked').map((each) => formatFinding(each, 'note'))
+  if (strict && folders.length < paths.length) notes.push(FILES_NOTE)
+  const counts = { valid: valid.length, skipped: others.length }
+  const details = { chartValues, ...(notes.length > 0 && { notes }), ...(folders.length > 0 && { folders }) }
+  const summary = `${formatChartValues(chartValues)}${counts.valid} valid, ${counts.skipped} skipped (other API groups)`
+  const text = [summary, ...notes, ...folders.map(formatVerdict)].join('\n')
+  process.stdout.write(`${json ? JSON.stringify({ ...counts, ...result, ...details }) : text}\n`)
+}
+
+interface Input {
+  readonly path: string
+  readonly valid: readonly Checked[]
+  readonly others: readonly Fields[]
+  readonly hasErrors: boolean
+}
+
+async function readInput(
+  path: string,
+  report: (errors: readonly string[], warnings: readonly string[]) => void,
+): Promise<Input> {
+  const files: Omit<Input, 'path'>[] = []
+  for (const file of await listFiles(path)) {
+    const { valid, others, errors, ...checked } = await readAndValidate(file)
+    const warnings = others
+      .filter((object) => KINDS.some(({ kind }) => kind === object['kind']))
+      .map((object) => formatWarning({ file, object }, SKIPPED_WARNING))
+      .concat(checked.warnings, ...(await Promise.all(valid.map((object) => checkModelSize(file, object)))))
+    report(errors, warnings)
+    files.push({ valid: valid.map((object) => ({ file, object })), others, hasErrors: errors.length > 0 })
   }
-  const summary = `${formatChartValues(chartValues)}${result.valid} valid, ${result.skipped} skipped (other API groups)`
-  process.stdout.write(`${json ? JSON.stringify({ ...result, chartValues }) : summary}\n`)
+  const [valid, others] = [files.flatMap((file) => file.valid), files.flatMap((file) => file.others)]
+  return { path, valid, others, hasErrors: files.some(({ hasErrors }) => hasErrors) }
+}
+
+/** Files and plain directories of manifests may refer to objects that are already on a cluster, so they get fewer checks. */
+async function checkStarts(inputs: readonly Input[], others: readonly Fields[], now: number) {
+  const folders: FolderReport[] = []
+  const checked = new Set<string>()
+  for (const { path, hasErrors } of inputs) {
+    if (![MANIFESTS_DIR, DATA_DIR].some((dir) => existsSync(join(path, dir)))) continue
+    const invalid = { path, wouldStart: false, command: ['tributary', 'run', path], findings: [] }
+    const folder: FolderReport = hasErrors
+      ? invalid
+      : await (await import('./folder.ts')).checkFolder(path, now)
+    folders.push(folder)
+    if (folder.starting) checked.add(path)
+  }
+  const rest = inputs.filter(({ path }) => !checked.has(path)).flatMap(({ valid }) => valid)
+  const findings = [
+    ...folders.flatMap((folder) => folder.findings),
+    ...[...findTrainerBlockers(rest), ...findPrivacyBlockers(rest)].map(toBlocker),
+    ...(await checkCampaigns(rest, others, now)),
+  ]
+  return { folders, findings: [...new Map(findings.map((each) => [formatFinding(each), each])).values()] }
+}
+
+function formatVerdict({ wouldStart, command, starting = [], findings }: FolderReport): string {
+  const subject = `\`${formatCommand(command)}\` would`
+  if (!wouldStart)
+    return starting.length > 0 ? `${subject} start only ${formatList(starting, 8)}` : `${subject} not start`
+  return `${subject} start${findings.some(({ kind }) => kind === 'Unchecked') ? ', as far as that could be checked' : ''}`
 }
 
 function formatChartValues(values: string | undefined): string {
@@ -70,26 +133,22 @@ async function listFiles(path: string): Promise<readonly string[]> {
   return existsSync(path) && statSync(path).isDirectory() ? (await findManifests(path)).files : [path]
 }
 
-/** Skips files and plain directories of manifests, which may refer to objects that are already on a cluster. */
-async function checkFolders(paths: readonly string[]): Promise<string[]> {
-  const folders = paths.filter((path) => [MANIFESTS_DIR, DATA_DIR].some((dir) => existsSync(join(path, dir))))
-  if (folders.length === 0) return []
-  const { checkReferences } = await import('./references.ts')
-  return (await Promise.all(folders.map(checkReferences))).flat()
-}
-
 function listModelDirs(file: string): string[] {
   const dir = dirname(file)
   return basename(dir) === MANIFESTS_DIR ? [dir, dirname(dir)] : [dir]
 }
 
 /** Warns about the model and memory of each campaign whose EdgeModel is among the objects. Prefers one in the same directory. */
-async function checkCampaigns(valid: readonly Checked[], others: readonly Fields[]): Promise<string[]> {
+async function checkCampaigns(
+  valid: readonly Checked[],
+  others: readonly Fields[],
+  now: number,
+): Promise<StartFinding[]> {
   const models = Map.groupBy(
     listOfKind<EdgeModelSpec>(valid, 'EdgeModel'),
     ({ metadata }) => `${metadata.namespace}/${metadata.name}`,
   )
-  const warnings: string[] = []
+  const findings: StartFinding[] = []
   for (const round of listOfKind<FederatedRoundSpec>(valid, 'FederatedRound')) {
     const { file, metadata, spec } = round
     const named = models.get(`${metadata.namespace}/${spec.modelRef?.name}`) ?? []
@@ -98,12 +157,13 @@ async function checkCampaigns(valid: readonly Checked[], others: readonly Fields
     const { findLocalModel } = await import('./local-model.ts')
     const local = await findLocalModel(model, others, listModelDirs(model.file))
     if (!local) continue
-    const { listModelWarnings } = await (getContainerTrainer(spec)
-      ? import('./tensors.ts')
-      : import('./memory.ts'))
-    for (const message of await listModelWarnings(spec, local)) warnings.push(formatWarning(round, message))
+    const { checkModel } = await import('#simulation/start/check-model.ts')
+    // No plan exists for privacy settings that conflict, which have their own warning.
+    findings.push(
+      ...((await checkModel(local, model, { round, now }).catch(() => undefined))?.findings ?? []),
+    )
   }
-  return warnings
+  return findings
 }
 
 /** Warns if the model file that a local run would use is too large for the EdgeModel's ConfigMap or for the agents. */

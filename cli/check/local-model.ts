@@ -4,11 +4,6 @@ import type { Fields } from '#crds/validation/schema.ts'
 import { type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
 import type { ModelFiles } from '#local/folder/model-files.ts'
 
-export interface LocalModel {
-  readonly manifest: Manifest<EdgeModelSpec>
-  readonly sources: ModelFiles
-}
-
 /**
  * Returns undefined if the file is missing. `run` explains that case.
  * @param others objects of other API groups, among which may be the model's ConfigMap
@@ -17,8 +12,8 @@ export async function findLocalModel(
   manifest: Manifest<EdgeModelSpec>,
   others: readonly Fields[],
   dirs: readonly string[],
-): Promise<LocalModel | undefined> {
+): Promise<ModelFiles | undefined> {
   const sources = await readModelSources([manifest], others, dirs).catch(() => undefined)
   const isFound = sources && (sources.configMaps.length > 0 || sources.downloads.size > 0)
-  return isFound ? { manifest, sources } : undefined
+  return isFound ? sources : undefined
 }

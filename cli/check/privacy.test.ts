@@ -3,7 +3,8 @@ import { PROTECTIONS } from '#crds/testing/invalid-privacy.ts'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import { validate } from '#crds/validation/validate.ts'
 import { UNCOVERED } from '#federation/privacy/uncovered.ts'
-import { checkPrivacy } from './privacy.ts'
+import { formatFinding } from '#local/folder/finding.ts'
+import { checkPrivacy, findPrivacyBlockers } from './privacy.ts'
 
 it("reports the conflicts of a campaign's privacy with its model and its data set", () => {
   const manifests = [
@@ -13,7 +14,10 @@ it("reports the conflicts of a campaign's privacy with its model and its data se
     minimalRound({ ...PROTECTIONS.Rows, training: { loss: { type: 'Huber' } } }, 'rows'),
   ]
   const checked = manifests.map((manifest) => ({ file: 'a.yaml', object: validate({ ...manifest }).object }))
-  expect(checkPrivacy(checked)).toEqual(
+  expect([
+    ...findPrivacyBlockers(checked).map((each) => formatFinding({ ...each, file: 'a.yaml' }, 'warning')),
+    ...checkPrivacy(checked),
+  ]).toEqual(
     [
       /would not start: EdgeModel digits has an input column/,
       /DeviceProfile gateway: .* remove reread/,
@@ -41,7 +45,9 @@ it.each([
   const spec = { dataset: 'digits', protects: 'Rows', epsilon: 100, delta: 1e-6, ...changes }
   const manifests = [round, { ...round, kind: 'PrivacyBudget', metadata: { name: 'limit' }, spec }]
   const checked = manifests.map((manifest) => ({ file: 'a.yaml', object: validate({ ...manifest }).object }))
-  expect(checkPrivacy(checked)).toEqual(want === undefined ? [] : [expect.stringContaining(want)])
+  expect(findPrivacyBlockers(checked).map(({ message }) => message)).toEqual(
+    want === undefined ? [] : [expect.stringContaining(want)],
+  )
 })
 
 it('warns that perRound may change the groups of secure aggregation', () => {

@@ -6,6 +6,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import type { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import { findUnreachableEpsilon } from '#federation/privacy/settings-from-spec.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
+import { type Finding, locate } from '#local/folder/finding.ts'
 import { formatWarning } from '#local/folder/manifests.ts'
 import { findDatasetConflict, findModelConflict } from '#operator/federated-round/privacy-conflicts.ts'
 import {
@@ -23,17 +24,10 @@ interface Neighbors {
 }
 
 export function checkPrivacy(valid: readonly Checked[]): string[] {
-  const neighbors = {
-    models: listOfKind<EdgeModelSpec>(valid, 'EdgeModel'),
-    profiles: listOfKind<DeviceProfileSpec>(valid, 'DeviceProfile'),
-  }
-  const budgets = listOfKind<PrivacyBudgetSpec>(valid, 'PrivacyBudget')
+  const neighbors = listNeighbors(valid)
   return listOfKind<FederatedRoundSpec>(valid, 'FederatedRound').flatMap((campaign) => {
     const { model, datasets } = findInputs(campaign, neighbors)
     return [
-      ...[...listPrivacyConflicts(campaign, neighbors), ...listBudgetConflicts(campaign, budgets)].map(
-        (conflict) => `the campaign would not start: ${conflict}`,
-      ),
       checkReleasedMetric(campaign.spec) ?? [],
       checkChangingGroups(campaign.spec) ?? [],
       checkRowsCovered(campaign.spec, model?.data, datasets) ?? [],
@@ -42,6 +36,21 @@ export function checkPrivacy(valid: readonly Checked[]): string[] {
       .map((message) => formatWarning(campaign, message))
   })
 }
+
+/** For objects outside a complete campaign folder, where the operator's decision cannot be asked. */
+export function findPrivacyBlockers(valid: readonly Checked[]): Finding[] {
+  const [neighbors, budgets] = [listNeighbors(valid), listOfKind<PrivacyBudgetSpec>(valid, 'PrivacyBudget')]
+  return listOfKind<FederatedRoundSpec>(valid, 'FederatedRound').flatMap((campaign) =>
+    [...listPrivacyConflicts(campaign, neighbors), ...listBudgetConflicts(campaign, budgets)].map(
+      (conflict) => locate(campaign, 'spec.privacy', `the campaign would not start: ${conflict}`),
+    ),
+  )
+}
+
+const listNeighbors = (valid: readonly Checked[]): Neighbors => ({
+  models: listOfKind<EdgeModelSpec>(valid, 'EdgeModel'),
+  profiles: listOfKind<DeviceProfileSpec>(valid, 'DeviceProfile'),
+})
 
 export function listPrivacyConflicts(campaign: Manifest<FederatedRoundSpec>, neighbors: Neighbors): string[] {
   const { spec } = campaign

@@ -34,9 +34,7 @@ it('prints chart values that allow the trainer, and warns of a closed data set',
 it('warns of a model that the hub would reject', async () => {
   writeTrainerCampaign(folder)
   writeFileSync(join(folder, 'model.safetensors'), Buffer.from([0x80, 0x04, 0x95]))
-  expect((await check()).warnings).toEqual([
-    expect.stringMatching(/hub will reject EdgeModel mean: .*pickle/),
-  ])
+  expect((await check()).warnings).toEqual([expect.stringMatching(/EdgeModel "mean": warning: .*pickle/)])
 })
 
 it('warns of an unknown data set, a missing model file and an invalid program, and still exits with 0', async () => {
@@ -44,8 +42,8 @@ it('warns of an unknown data set, a missing model file and an invalid program, a
   rmSync(join(folder, 'model.safetensors'))
   writeFileSync(join(folder, 'tributary-run.yaml'), 'programs: [{ name: app }]')
   expect((await check()).warnings).toEqual([
+    expect.stringMatching(/tributary-run.yaml: .*command/),
     expect.stringContaining('none of its profiles has data set "typo"'),
     expect.stringContaining('model file not found'),
-    expect.stringMatching(/tributary-run.yaml: .*command/),
   ])
 })

@@ -16,10 +16,11 @@ import { InvalidFolderError } from '#local/folder/errors.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
 import { checkNoise, estimateNoise, type NoiseEstimate } from '#operator/federated-round/privacy-warnings.ts'
 import { loadSourceBytes } from '#simulation/model-bytes.ts'
+import { compileLocally, planCampaign as planForHub } from '#simulation/start/model.ts'
+import { observeStart } from '#simulation/start/observe.ts'
 import { ModelError } from '#training/errors.ts'
 import { listPrivacyConflicts } from '../check/privacy.ts'
 import { planProfile, type ProfilePlan } from './estimates.ts'
-import { measureModel } from './model-size.ts'
 
 export interface CampaignPlan {
   readonly namespace: string
@@ -115,5 +116,7 @@ async function findModelSize(
   // The source of a model with a local stand-in is replaced.
   const [local = model] = sources.models
   const bytes = await loadSourceBytes(sources, local)
-  return { model: await measureModel(bytes, model.spec, campaign.spec), warnings: sources.warnings }
+  // The time does not affect the plan.
+  const plan = planForHub(await observeStart({ models: [model] }, campaign, 0))
+  return { model: (await compileLocally(bytes, model, plan)).size, warnings: sources.warnings }
 }

@@ -138,19 +138,14 @@ describe('tributary run', () => {
   })
 
   it("ends the output of a failed campaign with each node's failure reason", async () => {
-    writeCampaign(join(folder, 'campaign'), {
-      completion: { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 },
-    })
-    rmSync(join(folder, 'campaign/data/b/rows.csv'))
+    const training = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD', learningRate: 1000 } }
+    writeCampaign(join(folder, 'campaign'), { training: { ...training, batchSize: 1 } })
     const { ended } = start('--out=kept')
     expect(await ended, run?.errors).toBe(1)
     expect(run?.output).toContain('\nNo model was saved for EdgeModel forecast: ')
     expect(readdirSync(join(folder, 'kept'))).not.toContain('forecast.onnx')
-    expect(run?.output).toContain('QuorumNotReached')
-    expect(run?.output).toContain('\nwarning: b: DatasetUnreadable: data set /srv/tributary/rows.csv: ')
-    expect(run?.output.trimEnd().split('\n').at(-1)).toMatch(
-      /^b: DatasetUnreadable: data set \/srv\/tributary\/rows.csv: /,
-    )
+    expect(run?.output).toMatch(/QuorumNotReached.* after 1 attempt.*learningRate is 1000: try a tenth/)
+    expect(run?.output.trimEnd().split('\n').at(-1)).toMatch(/^[ab]: TrainingDiverged: /)
     expect(run?.alive()).toEqual([])
   })
 

@@ -10,11 +10,9 @@ import { qualifiedName } from '#federation/model-name.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { readCampaignFolder, type CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { downloadModels } from '#local/folder/download-models.ts'
-import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
-import { readPrograms, type Program } from '#local/folder/programs.ts'
+import { readPrograms } from '#local/folder/programs.ts'
 import { events } from '#operator/kube/resources.ts'
-import { validateCandidates } from '#simulation/candidates.ts'
 import { keepOpen, openDashboard } from '../dashboard/open.ts'
 import type { DashboardFlags } from '../dashboard/options.ts'
 import { formatFailure } from '../output/failure.ts'
@@ -26,6 +24,7 @@ import { formatClusterCommands, formatMemoryNote, formatMissingData, CLUSTER_DIF
 import { readDataReports } from './data-reports.ts'
 import { createRunKeeper, toNodePaths } from './ended-campaigns.ts'
 import { formatEnding, formatNextStep } from './ending.ts'
+import { endHopelessWaits } from './hopeless-waits.ts'
 import type { RunKeeper } from './keeper.ts'
 import type { LiveFlags } from './live/options.ts'
 import { describeConnections, planLive, validateLive } from './live/plan.ts'
@@ -46,7 +45,8 @@ import {
 } from './trainer-failures.ts'
 import { TrainerIncidents } from './trainer-incidents.ts'
 import { formatLocalResults, listLocalWarnings } from './trainer-results.ts'
-import { findMissingTrainers, prepareTrainers, validateTrainers } from './trainers.ts'
+import { prepareTrainers } from './trainers.ts'
+import { requireStart, validateCampaigns } from './validate.ts'
 import { judgeCampaigns } from './verdicts.ts'
 import { createWaitReporter } from './waits.ts'
 
@@ -83,21 +83,31 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
     environment: machine.userEnvironment,
     now: () => machine.clock.now(),
   })
-  await validateRun(folder, programs, options)
+  const errors = [
+    ...(await validateCampaigns(folder, options.allowTrainer ?? false)),
+    ...validateLive(folder, programs, options),
+  ]
+  if (errors.length > 0) throw new InvalidFolderError(errors)
   if (out !== undefined) await validateOutDir(out)
   const tests = await raceAbort(readTestSets(folder), options.signal)
   const plan = planLive(folder, programs, options)
+  const failures = await raceAbort(
+    requireStart(folder, machine.clock.now(), plan !== undefined),
+    options.signal,
+  )
   await using live = plan && (await (await import('./live/live.ts')).openLive(folder, plan, options))
   print([formatIntro(folder), ...describeConnections(folder, plan)].join('\n'))
   if (programs.length > 0 && !options.allowPrograms)
     print('note: the programs are skipped; --allow-programs runs them')
   for (const line of new Set([...tests.values()].flatMap(({ warnings }) => warnings)))
     print(`warning: ${line}`)
+  for (const line of failures) print(line)
   await using dashboard = await openDashboard(options, print)
   const trainers = await prepareTrainers(folder, { out, print, environment: machine.userEnvironment })
   const campaign = await startLocalCampaign(folder, options.root, machine, { trainers, live: live?.setup })
   try {
     await using _switches = followNodeSwitches(campaign, folder, options)
+    using _hopeless = endHopelessWaits(campaign, folder, print)
     await using _attached = live?.attach(campaign)
     await using keeper = createRunKeeper(campaign, folder, options)
     await using _shown = dashboard && (await showRun(dashboard, campaign, keeper, options))
@@ -117,24 +127,6 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
   } finally {
     await campaign.stop()
   }
-}
-
-async function validateRun(
-  folder: CampaignFolder,
-  programs: readonly Program[],
-  options: RunOptions,
-): Promise<void> {
-  const errors = [
-    // It comes first because it causes the built-in engine's complaints about the data set.
-    ...(await findMissingTrainers(folder)),
-    ...folder.rounds.flatMap((round) => [
-      ...validateNotSuspended(round),
-      ...validateCandidates(folder, round),
-    ]),
-    ...validateTrainers(folder, options.allowTrainer ?? false),
-    ...validateLive(folder, programs, options),
-  ]
-  if (errors.length > 0) throw new InvalidFolderError(errors)
 }
 
 async function showRun(

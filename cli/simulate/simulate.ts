@@ -30,6 +30,7 @@ import { getOutputWidth } from '../output/findings.ts'
 import { ignoreClosedPipe } from '../output/print.ts'
 import { formatVerdictSection } from '../output/verdict.ts'
 import type { RunKeeper } from '../run/keeper.ts'
+import { explainFailedStarts } from './explain-start.ts'
 import { createSimulationKeeper } from './keeper.ts'
 import { formatSummary } from './summary.ts'
 
@@ -70,6 +71,7 @@ export async function simulateFolder(folder: string, options: Options): Promise<
       stop.signal,
     )
     const status = await reportResults(runs, prepared.comparisons, sections, options)
+    for (const line of await explainFailedStarts(prepared, runs, options.now())) print(line)
     await keeper.keep()
     if (!dashboard) return status
     await keepOpen(dashboard, stop.signal, print)

@@ -9,7 +9,7 @@ import { SourceError } from '#federation/storage/sources/source.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
 import { InvalidFolderError } from './errors.ts'
-import { formatFinding, inField } from './finding.ts'
+import { type Finding, formatFinding, inField } from './finding.ts'
 import { describeMissingStandIn } from './stand-ins.ts'
 
 export interface Downloader {
@@ -27,16 +27,24 @@ export async function downloadModels(
   folder: CampaignFolder,
   downloader: Downloader,
 ): Promise<CampaignFolder> {
+  const missing = listMissingStandIns(folder)
+  if (missing.length > 0) throw new InvalidFolderError(missing)
   const downloads = new Map(folder.downloads)
   for (const [index, model] of folder.models.entries()) {
     const storageUri = model.spec.source?.storageUri ?? ''
     if (downloads.has(storageUri) || parseConfigMapUri(storageUri)) continue
-    if (!isRemoteSource(storageUri)) throw new InvalidFolderError([describeMissingStandIn(model)])
     const path = join(downloader.dir, `model-${index}`)
     await download(model, path, downloader)
     downloads.set(storageUri, path)
   }
   return { ...folder, downloads }
+}
+
+/** Finds the models that have neither a local file nor a source to download. */
+export function listMissingStandIns({ models, downloads }: CampaignFolder): Finding[] {
+  const hasSource = (uri = ''): boolean =>
+    downloads.has(uri) || !!parseConfigMapUri(uri) || isRemoteSource(uri)
+  return models.filter(({ spec }) => !hasSource(spec.source?.storageUri)).map(describeMissingStandIn)
 }
 
 async function download(

@@ -1,5 +1,5 @@
 // A problem in a campaign folder, with its place in the manifests.
-import type { Fields } from '#crds/validation/schema.ts'
+import { type Fields, isFields } from '#crds/validation/schema.ts'
 import { escapeControlChars } from './escape.ts'
 
 export interface Finding {
@@ -41,4 +41,11 @@ export function formatFinding({ file, line, object, message }: Finding, label?: 
 export function formatKindAndName({ kind, metadata }: Fields): string {
   const { name } = (metadata ?? {}) as Fields
   return `${String(kind)}${typeof name === 'string' ? ` ${JSON.stringify(name)}` : ''}`
+}
+
+/** Returns the paths of the fields below `path` that have the value. */
+export function findField(part: unknown, value: string | undefined, path: string): string[] {
+  if (Array.isArray(part)) return part.flatMap((item, index) => findField(item, value, `${path}[${index}]`))
+  if (!isFields(part)) return value !== undefined && part === value ? [path] : []
+  return Object.entries(part).flatMap(([name, field]) => findField(field, value, `${path}.${name}`))
 }

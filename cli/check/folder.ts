@@ -1,0 +1,96 @@
+// Takes a campaign folder through the steps that precede the first round of `tributary run`.
+import { getErrorMessage } from '#lib/errors.ts'
+import {
+  type CampaignFolder,
+  readCampaignFolder,
+  readFolderManifests,
+  readModelSources,
+} from '#local/folder/campaign-folder.ts'
+import { findCampaignModel } from '#local/folder/campaign-model.ts'
+import { listMissingStandIns } from '#local/folder/download-models.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
+import { readPrograms } from '#local/folder/programs.ts'
+import { validateReferences } from '#local/folder/references.ts'
+import { hasTrainer } from '#local/folder/trainers.ts'
+import { isBlocker, type StartFinding, toBlocker } from '#simulation/start/finding.ts'
+import { describeOutdatedSchema } from '../new/editor-schema.ts'
+
+export interface FolderReport {
+  readonly path: string
+  /** Whether every campaign would start, as far as that was checked. */
+  readonly wouldStart: boolean
+  /** The command that starts the run. */
+  readonly command: readonly string[]
+  /** The names of the campaigns that would start. Absent if an error kept the check from reaching them. */
+  readonly starting?: readonly string[]
+  readonly findings: readonly StartFinding[]
+}
+
+/** The folder's manifests must be valid. Never throws, because findings must not change the exit status. */
+export async function checkFolder(path: string, now: number): Promise<FolderReport> {
+  const findings: StartFinding[] = []
+  const attempt = async <Result>(step: () => Promise<Result>): Promise<Result | undefined> =>
+    await step().catch((error: unknown) => {
+      const found =
+        error instanceof InvalidFolderError ? error.findings : [{ message: getErrorMessage(error) }]
+      findings.push(...found.map((finding) => toBlocker({ file: path, ...finding })))
+      return undefined
+    })
+  const { place, found, others, duplicates } = await readFolderManifests(path)
+  const hasPrograms = ((await attempt(() => readPrograms(path))) ?? []).length > 0
+  findings.push(...[...duplicates, ...validateReferences(path, found, hasPrograms)].map(toBlocker))
+  for (const model of found.models) await attempt(() => readModelSources([model], others, [place, path]))
+  const folder =
+    findings.length > 0 ? undefined : await attempt(() => readCampaignFolder(path, { serve: hasPrograms }))
+  const starting = folder && (await attempt(() => checkCampaigns(folder, { now, hasPrograms }, findings)))
+  const outdated = await attempt(() => Promise.resolve().then(() => describeOutdatedSchema(path)))
+  if (outdated !== undefined) findings.push({ kind: 'Advice', file: path, message: outdated })
+  const flags = [
+    ...(found.rounds.some(hasTrainer) ? ['--allow-trainer'] : []),
+    ...(hasPrograms ? ['--allow-programs'] : []),
+  ]
+  // Campaigns that share a model or data have the same findings.
+  const unique = [...new Map(findings.map((each) => [JSON.stringify(each), each])).values()]
+  const command = ['tributary', 'run', path, ...flags]
+  return {
+    path,
+    wouldStart: !findings.some(isBlocker),
+    command,
+    ...(starting && { starting }),
+    findings: unique,
+  }
+}
+
+/** Adds to `findings`, and returns the names of the campaigns that would start. */
+async function checkCampaigns(
+  folder: CampaignFolder,
+  { now, hasPrograms }: { now: number; hasPrograms: boolean },
+  findings: StartFinding[],
+): Promise<string[]> {
+  // A repository without data never gets here, and loads neither the readers nor the operator's rules.
+  const [{ validateCampaigns }, { readTestSets }, { checkStart }, { checkModel }] = await Promise.all([
+    import('../run/validate.ts'),
+    import('../run/test-results.ts'),
+    import('#simulation/start/start.ts'),
+    import('#simulation/start/check-model.ts'),
+  ])
+  const errors = [...listMissingStandIns(folder), ...(await validateCampaigns(folder, true))]
+  if (errors.length > 0) throw new InvalidFolderError(errors)
+  const options = {
+    now,
+    isQuick: false,
+    withoutData: hasPrograms ? "the folder's programs may provide it" : undefined,
+  }
+  const starting: string[] = []
+  for (const round of folder.rounds) {
+    const own = await checkStart(folder, round, options)
+    if (!own.some(isBlocker)) starting.push(round.metadata.name)
+    findings.push(...own)
+  }
+  const used = new Set(folder.rounds.map((round) => findCampaignModel(folder, round)))
+  for (const model of folder.models.filter((each) => !used.has(each)))
+    findings.push(...(await checkModel(folder, model, { now })).findings)
+  // A misspelled column is missing from the test set too, and is reported once.
+  if (starting.length > 0) await readTestSets(folder)
+  return findings.some(({ reason }) => reason === 'ModelRefused') ? [] : starting
+}

@@ -1,0 +1,41 @@
+// The checks that precede a run. `tributary check` makes them too.
+import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { type Finding, formatFinding } from '#local/folder/finding.ts'
+import { validateNotSuspended } from '#local/folder/references.ts'
+import { validateCandidates } from '#simulation/candidates.ts'
+import { isBlocker, type StartFinding } from '#simulation/start/finding.ts'
+import { checkStart } from '#simulation/start/start.ts'
+import { findMissingTrainers, validateTrainers } from './trainers.ts'
+
+/** Returns the errors that make the folder invalid. */
+export async function validateCampaigns(
+  folder: CampaignFolder,
+  allowsTrainer: boolean,
+): Promise<(string | Finding)[]> {
+  return [
+    // It comes first because it causes the built-in engine's complaints about the data set.
+    ...(await findMissingTrainers(folder)),
+    ...folder.rounds.flatMap((round) => [
+      ...validateNotSuspended(round),
+      ...validateCandidates(folder, round),
+    ]),
+    ...validateTrainers(folder, allowsTrainer),
+  ]
+}
+
+/**
+ * Returns a warning for each campaign and node that will fail. Throws if no campaign can start. The error is not an
+ * InvalidFolderError, because the exit status is that of a failed campaign.
+ */
+export async function requireStart(folder: CampaignFolder, now: number, isLive: boolean): Promise<string[]> {
+  const options = { now, isQuick: true, withoutData: isLive ? 'the run collects it' : undefined }
+  const byRound: StartFinding[][] = []
+  // The run itself reports whatever makes a check throw.
+  for (const round of folder.rounds) byRound.push(await checkStart(folder, round, options).catch(() => []))
+  const failures = byRound.flat().filter((finding) => isBlocker(finding) || finding.nodes)
+  const format = (label?: 'warning'): string[] => [
+    ...new Set(failures.map((each) => formatFinding(each, label))),
+  ]
+  if (byRound.length === 0 || byRound.some((findings) => !findings.some(isBlocker))) return format('warning')
+  throw new Error([...format(), 'Nothing was started.'].join('\n'))
+}

@@ -1,0 +1,18 @@
+import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import type { Finding } from '#local/folder/finding.ts'
+
+export type Round = CampaignFolder['rounds'][number]
+
+export interface StartFinding extends Finding {
+  /** Blocker: a campaign cannot start. Advice: it starts anyway. Unchecked: a run may still fail for this cause. */
+  readonly kind: 'Blocker' | 'Advice' | 'Unchecked'
+  /** The reason that the status would show. */
+  readonly reason?: string
+  /** The nodes that cannot use their data. */
+  readonly nodes?: readonly string[]
+}
+
+export const toBlocker = (finding: Finding): StartFinding => ({ kind: 'Blocker', ...finding })
+export const toAdvice = (finding: Finding): StartFinding => ({ kind: 'Advice', ...finding })
+export const toUnchecked = (finding: Finding): StartFinding => ({ kind: 'Unchecked', ...finding })
+export const isBlocker = ({ kind }: StartFinding): boolean => kind === 'Blocker'

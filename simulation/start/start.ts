@@ -1,0 +1,71 @@
+// Decides whether a folder's campaigns would start, without starting anything. Every rule comes from the operator, the
+// hub or the training pod, so a Blocker is a failure that a run would report later.
+import { isPauseReason } from '#crds/federated-round/participants.ts'
+import type { Reason } from '#crds/problems/problems.ts'
+import { validateVersion } from '#hub/campaigns/tasks.ts'
+import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { findCampaignModel } from '#local/folder/campaign-model.ts'
+import { locate } from '#local/folder/finding.ts'
+import { hasTrainer } from '#local/folder/trainers.ts'
+import { assessSituation } from '#operator/federated-round/situation.ts'
+import type { Observation } from '#operator/federated-round/types.ts'
+import { checkData } from './data.ts'
+import { isBlocker, type Round, type StartFinding, toAdvice, toBlocker, toUnchecked } from './finding.ts'
+import { checkModel } from './check-model.ts'
+import { planCampaign } from './model.ts'
+import { observeStart } from './observe.ts'
+
+export interface StartOptions {
+  readonly now: number
+  /** Skips what a run would soon repeat at a high cost: large models, large tables, and decoding. */
+  readonly isQuick: boolean
+  /** Why the data in data/ is not what the nodes will train on, if so. */
+  readonly withoutData?: string | undefined
+}
+
+const FIELDS: Partial<Record<Reason, string>> = {
+  NotEnoughNodes: 'spec.completion.minUpdates',
+  TooSlow: 'spec.completion.deadlineSeconds',
+  WindowInvalid: 'spec.participants.windows',
+  OutsideWindow: 'spec.participants.windows',
+  LinkUnknown: 'spec.transfer.linkFraction',
+  PrivacyConflict: 'spec.privacy',
+}
+
+export async function checkStart(
+  folder: CampaignFolder,
+  round: Round,
+  options: StartOptions,
+): Promise<StartFinding[]> {
+  const { now, isQuick } = options
+  const before = await observeStart(folder, round, now)
+  // The operator sends the hub no plan for a campaign that has failed.
+  if (assessSituation(before).kind === 'ended') return checkSituation(round, before)
+  const model = findCampaignModel(folder, round)
+  const { findings = [], compiled } = model ? await checkModel(folder, model, { round, now, isQuick }) : {}
+  const observed = await observeStart(folder, round, now, compiled)
+  const situation = checkSituation(round, observed)
+  const version = validateVersion({ plan: planCampaign(observed) }, { version: 1 })
+  if (version)
+    situation.push(
+      toBlocker({ ...locate(round, 'spec.task.evaluation.version', version.message), ...version }),
+    )
+  const cause = hasTrainer(round) ? 'the trainer reads it, and no trainer was run' : options.withoutData
+  if (situation.some(isBlocker)) return [...findings, ...situation]
+  const data =
+    cause === undefined
+      ? await checkData({ folder, round, observed, manifest: compiled?.manifest }, isQuick)
+      : [toUnchecked(locate(round, 'spec.dataset', `the data was not checked, because ${cause}`))]
+  return [...findings, ...situation, ...data]
+}
+
+function checkSituation(round: Round, observed: Observation): StartFinding[] {
+  const situation = assessSituation(observed)
+  if (!('reason' in situation) || situation.reason === 'ModelCompiling') return []
+  const { reason } = situation
+  const cause = ('cause' in situation ? situation.cause : undefined) ?? situation.message
+  const at = (message: string) => ({ ...locate(round, FIELDS[reason] ?? 'spec', message), reason })
+  if (isPauseReason(reason)) return [toAdvice(at(`the campaign would wait: ${cause}`))]
+  const remedy = reason === 'NotEnoughNodes' ? '; lower completion.minUpdates or add nodes' : ''
+  return [toBlocker(at(`the campaign would not start: ${cause}${remedy}`))]
+}
