@@ -34,9 +34,22 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Topic>>>> = {
   'Follow campaigns:': {
     status: topic('show what needs attention on a cluster', 'status -A'),
     watch: topic('follow a campaign until it finishes', 'watch churn -n plant'),
-    why: topic('explain a problem and the next step', 'why churn', 'why edgemodel/churn -o json'),
-    dashboard: topic('show campaigns and models in a browser', 'dashboard -n plant'),
-    compare: topic('compare the results of campaigns', 'compare churn churn-2 -o csv'),
+    why: topic(
+      'explain a problem and the next step',
+      'why churn',
+      'why --folder churn',
+      'why edgemodel/churn -o json',
+    ),
+    dashboard: topic(
+      'show campaigns and models in a browser',
+      'dashboard -n plant',
+      'dashboard --folder churn',
+    ),
+    compare: topic(
+      'compare the results of campaigns',
+      'compare churn churn-2 -o csv',
+      'compare --folder churn churn@1 churn@3',
+    ),
     export: topic('write campaigns to MLflow', 'export churn --mlflow http://localhost:5000'),
   },
   'Release and serve models:': {

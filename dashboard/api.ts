@@ -80,7 +80,7 @@ export interface Notice {
 }
 
 export interface Session {
-  mode: 'cluster' | 'run' | 'simulation'
+  mode: 'cluster' | 'run' | 'simulation' | 'folder'
   /** The kubeconfig's context, or the campaign folder. */
   title: string
   /** Absent if all namespaces are shown. */
@@ -94,7 +94,9 @@ export interface Session {
 export interface CampaignRow {
   /** The name of its CampaignRecord, once it has ended. */
   record?: string | undefined
-  /** `records` if the FederatedRound was deleted. */
+  /** The number of a kept run. */
+  run?: number | undefined
+  /** `records` if the FederatedRound was deleted, or is of a kept run. */
   ref: CampaignRef
   /** The FederatedRound's name. That of a record has a suffix. */
   name: string

@@ -1,6 +1,6 @@
 // A campaign is known from its FederatedRound, from its CampaignRecord, or from both.
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
-import { getRecordName } from '#crds/campaign-record/identity.ts'
+import { getRecordName, shortenUid } from '#crds/campaign-record/identity.ts'
 import type { Finding } from './finding.ts'
 import type { Campaign, Metadata } from './snapshot.ts'
 import type { Verdict } from './verdict/verdict.ts'
@@ -60,4 +60,17 @@ export function identifyCampaign({ campaign, record }: CampaignSource): Campaign
   }
   const { namespace = '', name = '', uid = '', creationTimestamp = '' } = campaign?.metadata ?? {}
   return { namespace, name, uid, createdAt: creationTimestamp }
+}
+
+/** Tells campaigns of one name apart: NAME@UID, with a short UID, or NAME@RUN. */
+export function formatReference(source: CampaignSource): string {
+  const { name, uid } = identifyCampaign(source)
+  return `${name}@${source.run?.number ?? shortenUid(uid)}`
+}
+
+/** The phase of a campaign that has only its record. The operator may not have closed that yet. */
+export function getFinalPhase({ record, run }: CampaignSource): string {
+  const outcome = record?.spec.outcome
+  if (outcome === 'Completed' || outcome === 'Failed') return outcome
+  return run ? 'Interrupted' : 'Deleted'
 }

@@ -25,6 +25,13 @@ export function addReaderOptions(command: Command): Command {
   )
 }
 
+/** The option of `FolderFlags`. */
+export function addFolderOption(command: Command): Command {
+  const description = 'read the kept runs of this campaign folder instead of a cluster'
+  const ofCluster = ['namespace', 'allNamespaces', 'context', 'kubeconfig', 'as', 'asGroup', 'requestTimeout']
+  return command.addOption(new Option('--folder <dir>', description).conflicts(ofCluster))
+}
+
 export function addOutputOption(command: Command, formats: readonly string[], description: string): Command {
   return command.addOption(createOutputOption('-o, --output <format>', formats, description))
 }

@@ -1,25 +1,37 @@
 // Prints a comparison of campaigns in one of four formats.
 import { renderComparisonHtml } from '#dashboard/report/html.ts'
+import type { CampaignSource } from '#insights/campaign-source.ts'
 import { compareCampaigns } from '#insights/comparison/compare.ts'
 import { type Comparison, MAX_COMPARED } from '#insights/comparison/comparison.ts'
 import { comparisonToCsv } from '#insights/comparison/csv.ts'
 import { toSafeJson } from '#insights/sanitize.ts'
-import { findCampaigns } from '../cluster/campaigns.ts'
-import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
+import { findCampaigns, formatRuns } from '../cluster/campaigns.ts'
+import { type FolderFlags, readKeptCampaigns, selectLastRuns } from '../cluster/folder.ts'
+import type { ReaderFlags } from '../cluster/reader.ts'
 import { print, printNote } from '../output/print.ts'
 import { type CurveChoice, formatComparison } from './format.ts'
 
-export interface CompareFlags extends ReaderFlags, CurveChoice {
+export interface CompareFlags extends ReaderFlags, FolderFlags, CurveChoice {
   output?: 'table' | 'csv' | 'json' | 'html'
 }
 
 export async function showComparison(names: readonly string[], flags: CompareFlags): Promise<void> {
   validate(names, flags)
-  using reader = new ClusterReader(flags)
-  const comparison = compareCampaigns(await findCampaigns(reader, names))
+  const comparison = compareCampaigns(
+    await (names.length > 0 ? findCampaigns(names, flags) : findLastRuns(flags)),
+  )
   // The other formats contain the notes.
   if (flags.output === 'csv') for (const note of comparison.notes) printNote(note)
   await print(await render(comparison, flags))
+}
+
+async function findLastRuns({ folder }: FolderFlags): Promise<CampaignSource[]> {
+  if (folder === undefined) throw new Error('name the campaigns to compare, or use --folder')
+  const kept = await readKeptCampaigns(folder)
+  const chosen = selectLastRuns(kept, 2).slice(-MAX_COMPARED)
+  const others = kept.filter((source) => !chosen.includes(source))
+  if (others.length > 0) printNote(`to compare other runs, name them: ${formatRuns(others)}`)
+  return chosen
 }
 
 function validate(names: readonly string[], { output = 'table', metric, by }: CompareFlags): void {

@@ -1,6 +1,6 @@
 // Defines the arguments of `tributary export`, which also runs as the plugin `kubectl tributary export`.
 import { Command, Option } from 'commander'
-import { addReaderOptions, parseDuration } from '../cluster/options.ts'
+import { addFolderOption, addReaderOptions, parseDuration } from '../cluster/options.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { runAndReportErrors } from '../errors.ts'
 import type { ExportFlags } from './export.ts'
@@ -8,15 +8,18 @@ import type { ExportFlags } from './export.ts'
 export function createExportCommand(dependencies: Dependencies): Command {
   const timeout = 'how long to wait for each response of MLflow; 0 waits forever'
   const command = new Command('export')
-    .description('write campaigns on a cluster to MLflow as runs; repeating it adds only what is new')
-    .argument('[names...]', 'campaigns or CampaignRecords, as [NAMESPACE/]NAME[@UID] (default: all)')
+    .description('write campaigns to MLflow as runs; repeating it adds only what is new')
+    .argument(
+      '[names...]',
+      'campaigns or CampaignRecords, as [NAMESPACE/]NAME[@UID]; with --folder as NAME[@RUN] (default: all)',
+    )
     .requiredOption('--mlflow <url>', "the tracking server; MLflow's variables supply the credentials")
     .option('--experiment <name>', 'experiment of the runs, created if needed (default: tributary/NAMESPACE)')
     .addOption(
       new Option('-A, --all-namespaces', 'export the campaigns of all namespaces').conflicts('namespace'),
     )
     .addOption(new Option('-t, --timeout <duration>', timeout).argParser(parseDuration).default(60, '60s'))
-  return addReaderOptions(command).action((names: string[], flags: ExportFlags) =>
+  return addReaderOptions(addFolderOption(command)).action((names: string[], flags: ExportFlags) =>
     runAndReportErrors(async () => (await import('./export.ts')).runExport(names, flags, dependencies)),
   )
 }

@@ -1,4 +1,4 @@
-// Reads CampaignRecords with the user's kubeconfig and writes them to MLflow. The cluster never contacts MLflow.
+// Reads CampaignRecords with the user's kubeconfig or from a folder, and writes them to MLflow. The cluster never contacts MLflow.
 import { setTimeout } from 'node:timers/promises'
 import { createSend } from '#federation/storage/http/client.ts'
 import { type CampaignSource, identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
@@ -6,6 +6,7 @@ import { countOf } from '#insights/diagnosis/symptom.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { campaignRecords, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { findCampaigns } from '../cluster/campaigns.ts'
+import { type FolderFlags, readKeptCampaigns } from '../cluster/folder.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { print, printNote } from '../output/print.ts'
@@ -17,7 +18,7 @@ import { createCall } from './mlflow/transport.ts'
 /** A record has up to 128 KiB, and each page must arrive within the request timeout. */
 const RECORD_PAGE_SIZE = 20
 
-export interface ExportFlags extends ReaderFlags {
+export interface ExportFlags extends ReaderFlags, FolderFlags {
   mlflow: string
   experiment?: string
   allNamespaces?: boolean
@@ -44,7 +45,7 @@ export async function runExport(
   for (const warning of connection.warnings) printNote(warning)
   const sources = await readCampaigns(names, flags)
   const unwritten = reportUnrecorded(sources, names.length > 0)
-  const records = sources.flatMap(({ record }) => record ?? [])
+  const records = sources.flatMap(({ record, run }) => (record ? { ...record, run } : []))
   if (records.length === 0) {
     if (unwritten) throw unwritten
     printNote(`nothing to export${flags.allNamespaces ? '' : '; check --namespace, or use --all-namespaces'}`)
@@ -91,8 +92,9 @@ function reportUnrecorded(sources: readonly CampaignSource[], areNamed: boolean)
 const printLine = async (line: string): Promise<void> => print(`${sanitize(line)}\n`)
 
 async function readCampaigns(names: readonly string[], flags: ExportFlags): Promise<CampaignSource[]> {
+  if (names.length > 0) return await findCampaigns(names, flags)
+  if (flags.folder !== undefined) return await readKeptCampaigns(flags.folder)
   using reader = new ClusterReader(flags)
-  if (names.length > 0) return await findCampaigns(reader, names)
   const namespace = flags.allNamespaces ? undefined : reader.namespace
   const records = await reader.list(campaignRecords, { namespace, limit: RECORD_PAGE_SIZE })
   // Campaigns only tell which records are still to come.

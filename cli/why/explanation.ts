@@ -1,6 +1,6 @@
 // The document that `why -o json` prints. The text is made from it too.
 import { findCondition } from '#crds/common/find-condition.ts'
-import { type CampaignSource, identifyCampaign } from '#insights/campaign-source.ts'
+import { type CampaignSource, getFinalPhase, identifyCampaign } from '#insights/campaign-source.ts'
 import { indexFindings } from '#insights/diagnosis/diagnose.ts'
 import { diagnoseRecord } from '#insights/diagnosis/record.ts'
 import { countOf } from '#insights/diagnosis/symptom.ts'
@@ -8,6 +8,7 @@ import { getSystemHealth } from '#insights/diagnosis/system.ts'
 import { type Finding, type ObjectKind, type Subject, toSubjectKey } from '#insights/finding.ts'
 import { describeParticipation } from '#insights/participation.ts'
 import { describeProtection } from '#insights/protection.ts'
+import { describeVerdict } from '#insights/verdict/describe.ts'
 import type { Fleet } from '../cluster/fleet.ts'
 import type { Target } from '../cluster/target.ts'
 
@@ -107,4 +108,18 @@ export function explainDeleted(source: CampaignSource): Explanation {
   const state = `deleted. CampaignRecord ${record?.metadata.name ?? ''} says: ${outcome} after ${rounds}${endedAt ? `, at ${endedAt}` : ''}`
   const objects = [{ kind: 'FederatedRound', namespace, name, uid, state } as const]
   return { formatVersion: 1, objects, findings: record ? diagnoseRecord(record) : [], events: [] }
+}
+
+/** Explains campaigns of one kept run. They may share a finding, such as one about their model. */
+export function explainKept(sources: readonly CampaignSource[]): Explanation {
+  const objects = sources.map((source): ExplainedObject => {
+    const { namespace, name, uid, createdAt } = identifyCampaign(source)
+    const { record, run, verdict } = source
+    const rounds = countOf(record?.spec.roundCounts.finished ?? 0, 'round')
+    const result = verdict ? ` ${describeVerdict(verdict).sentence}` : ''
+    const state = `${getFinalPhase(source)} after ${rounds} in run ${run?.number ?? 0} (${createdAt}).${result}`
+    return { kind: 'FederatedRound', namespace, name, uid, state }
+  })
+  const findings = new Map(sources.flatMap(({ run }) => run?.findings ?? []).map((each) => [each.id, each]))
+  return { formatVersion: 1, objects, findings: [...findings.values()], events: [] }
 }

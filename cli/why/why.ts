@@ -8,18 +8,20 @@ import { formatList } from '#lib/text/shorten.ts'
 import { nodes } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
-import { listNamed } from '../cluster/campaigns.ts'
+import { findCampaigns, listNamed } from '../cluster/campaigns.ts'
 import { suggestNames } from '#lib/text/close-matches.ts'
 import { type Fleet, readFleet } from '../cluster/fleet.ts'
+import { type FolderFlags, readKeptCampaigns, selectLastRuns } from '../cluster/folder.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
 import { type NamedRecords, readRecords } from '../cluster/records.ts'
 import { parseTarget, type Target } from '../cluster/target.ts'
 import type { Dependencies } from '../dependencies.ts'
-import { type FailOn, formatSubject, getOutputWidth, setExitStatus } from '../output/findings.ts'
+import { type FailOn, formatSubject, getOutputWidth, setExitStatus, type View } from '../output/findings.ts'
 import { print, printNote } from '../output/print.ts'
 import { readWarnings } from './events.ts'
 import {
   explainDeleted,
+  explainKept,
   explainObjects,
   explainProgram,
   type Explanation,
@@ -27,12 +29,47 @@ import {
 } from './explanation.ts'
 import { formatExplanation } from './format.ts'
 
-export interface WhyFlags extends ReaderFlags {
+export interface WhyFlags extends ReaderFlags, FolderFlags {
   output?: 'json'
   failOn?: FailOn
 }
 
-export async function explain(text: string, flags: WhyFlags, { now }: Dependencies): Promise<void> {
+type Explained = Omit<View, 'width'> & { explanation: Explanation }
+
+export async function explain(
+  text: string | undefined,
+  flags: WhyFlags,
+  { now }: Dependencies,
+): Promise<void> {
+  const { folder } = flags
+  const { explanation, ...rest } = await (folder === undefined
+    ? explainOnCluster(text, flags, now)
+    : explainInFolder(text, folder, now))
+  const view = { ...rest, width: getOutputWidth() }
+  setExitStatus(explanation.findings, flags.failOn)
+  await print(flags.output === 'json' ? toSafeJson(explanation) : formatExplanation(explanation, view))
+}
+
+async function explainInFolder(
+  text: string | undefined,
+  folder: string,
+  now: Dependencies['now'],
+): Promise<Explained> {
+  // The explanation itself calls a campaign fr/NAME.
+  const sources =
+    text === undefined
+      ? selectLastRuns(await readKeptCampaigns(folder), 1)
+      : await findCampaigns([text.replace(/^fr\//, '')], { folder })
+  const explanation = explainKept(sources)
+  return { explanation, now: now(), namespace: explanation.objects[0]?.namespace }
+}
+
+async function explainOnCluster(
+  text: string | undefined,
+  flags: WhyFlags,
+  now: Dependencies['now'],
+): Promise<Explained> {
+  if (text === undefined) throw new Error('name the object to explain, or use --folder')
   const target = parseTarget(text)
   if (target.kind === 'PrivacyBudget')
     throw new Error(
@@ -44,9 +81,7 @@ export async function explain(text: string, flags: WhyFlags, { now }: Dependenci
   const live = await widenForHub(reader, explainObjects(fleet, findings, target), now)
   const found = live.objects.length > 0 ? live : await explainRecord(reader, fleet, findings, target)
   const explanation = { ...found, events: await readWarnings(reader, found) }
-  const view = { now: fleet.now, namespace: reader.namespace, width: getOutputWidth() }
-  setExitStatus(explanation.findings, flags.failOn)
-  await print(flags.output === 'json' ? toSafeJson(explanation) : formatExplanation(explanation, view))
+  return { explanation, now: fleet.now, namespace: reader.namespace }
 }
 
 /** Some problems of the hub show only in the objects that they affect, which may be in any namespace. */

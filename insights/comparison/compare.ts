@@ -3,8 +3,15 @@ import { shortenUid } from '#crds/campaign-record/identity.ts'
 import { RECORD_FORMAT_VERSION } from '#crds/campaign-record/limits.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
-import { type CampaignIdentity, type CampaignSource, identifyCampaign } from '../campaign-source.ts'
+import {
+  type CampaignIdentity,
+  type CampaignSource,
+  formatReference,
+  getFinalPhase,
+  identifyCampaign,
+} from '../campaign-source.ts'
 import { buildCurve, type Curve, getMetric, getStartTime } from '../curve.ts'
+import { summarizeCampaign } from '../verdict/from-campaign.ts'
 import type { ComparedCampaign, ComparedMetric, Comparison, MetricSummary } from './comparison.ts'
 import { listNotes } from './notes.ts'
 import { type ComparableSpec, getComparableSpec, listDifferingSettings } from './settings.ts'
@@ -36,11 +43,12 @@ function describeCampaign(
   const { namespace, name, uid } = identity
   const curve = buildCurve(source)
   return {
-    label: toLabel(identity, all),
+    label: toLabel(source, all),
     namespace,
     name,
     uid,
-    deleted: !source.campaign,
+    deleted: !source.campaign && !source.run,
+    command: source.run?.command,
     task: getTaskType(spec),
     ...describeState(source),
     model: spec.modelRef?.name,
@@ -49,29 +57,27 @@ function describeCampaign(
     seconds: curve.points.at(-1)?.seconds,
     bytes: curve.points.findLast(({ totalBytes }) => totalBytes !== undefined)?.totalBytes,
     curve,
+    verdict: source.verdict ?? summarizeCampaign(source),
   }
 }
 
-function describeState({
-  campaign,
-  record,
-}: CampaignSource): Pick<ComparedCampaign, 'phase' | 'baseVersion' | 'modelVersion' | 'baseline'> {
+function describeState(
+  source: CampaignSource,
+): Pick<ComparedCampaign, 'phase' | 'baseVersion' | 'modelVersion' | 'baseline'> {
+  const { campaign, record } = source
   const { phase, baseVersion, modelVersion, evaluation } = campaign?.status ?? {}
   return {
-    phase: campaign ? (phase ?? 'Pending') : getFinalPhase(record),
+    phase: campaign ? (phase ?? 'Pending') : getFinalPhase(source),
     baseVersion: baseVersion ?? record?.spec.baseVersion,
     modelVersion: modelVersion ?? record?.spec.modelVersion,
     baseline: evaluation?.baseline ?? record?.spec.baseline,
   }
 }
 
-/** The operator may not have closed the record of a deleted campaign yet. */
-function getFinalPhase(record: CampaignSource['record']): string {
-  return !record || record.spec.outcome === 'Running' ? 'Deleted' : record.spec.outcome
-}
-
-function toLabel({ namespace, name, uid }: CampaignIdentity, all: readonly CampaignIdentity[]): string {
+function toLabel(source: CampaignSource, all: readonly CampaignIdentity[]): string {
+  const { namespace, name, uid } = identifyCampaign(source)
   const prefix = all.some((other) => other.namespace !== namespace) ? `${namespace}/` : ''
+  if (source.run) return prefix + formatReference(source)
   const namesakes = all.filter((other) => other.namespace === namespace && other.name === name)
   const isShortUnique = namesakes.filter((other) => shortenUid(other.uid) === shortenUid(uid)).length === 1
   return `${prefix}${name}${namesakes.length > 1 ? `@${isShortUnique ? shortenUid(uid) : uid}` : ''}`

@@ -1,16 +1,19 @@
 // A comparison of campaigns, as plain JSON. Lists named `values` are in the order of `campaigns`.
 import type { Curve } from '../curve.ts'
+import type { Verdict } from '../verdict/verdict.ts'
 
 export const MAX_COMPARED = 10
 
 export interface ComparedCampaign {
-  /** Unique in the comparison: [NAMESPACE/]NAME[@UID], as short as possible. `compare` accepts it. */
+  /** Unique in the comparison: [NAMESPACE/]NAME[@UID], as short as possible, or NAME@RUN. `compare` accepts it. */
   label: string
   namespace: string
   name: string
   uid: string
   /** True if only the CampaignRecord remains. */
   deleted: boolean
+  /** Set for a kept run. The times of a simulation are virtual. */
+  command?: 'run' | 'simulate' | undefined
   task: string
   phase: string
   model?: string | undefined
@@ -27,6 +30,8 @@ export interface ComparedCampaign {
   curve: Curve
   /** The metrics of a trivial predictor. */
   baseline?: { type: string; metrics: Record<string, number> } | undefined
+  /** Absent until a round has been evaluated. */
+  verdict?: Verdict | undefined
 }
 
 export interface MetricSummary {

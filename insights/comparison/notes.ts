@@ -17,12 +17,14 @@ export function listNotes(
     specs.map(({ spec }) => `${spec.dataset ?? ''} ${spec.training?.loss?.type ?? ''}`),
   )
   const omitted = [...new Set(specs.flatMap(({ omittedFields = [] }) => omittedFields))].sort()
+  const simulated = campaigns.filter(({ command }) => command === 'simulate').map(({ label }) => label)
   return [
     differ(tasks) ? `The tasks differ: ${[...new Set(tasks)].join(', ')}.` : [],
     isMeasuredAlike
       ? []
       : 'The data sets or losses differ, so equal metric names may not measure the same thing.',
     describeStarts(campaigns),
+    simulated.length > 0 ? `Simulated, with virtual times: ${simulated.join(', ')}.` : [],
     campaigns.flatMap((campaign, index) => describeGaps(campaign, metrics, index)),
     omitted.length > 0 ? `Not compared, because records omit them: ${omitted.join(', ')}.` : [],
   ].flat()

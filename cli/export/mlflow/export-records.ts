@@ -1,7 +1,6 @@
 // Exports records one after the other and reports each. A record that MLflow rejects does not stop the others.
-import { shortenUid } from '#crds/campaign-record/identity.ts'
 import { RECORD_FORMAT_VERSION } from '#crds/campaign-record/limits.ts'
-import type { CampaignRecord } from '#insights/campaign-source.ts'
+import { type CampaignRecord, type CampaignSource, formatReference } from '#insights/campaign-source.ts'
 import { describeNewerFormat } from '#lib/files/format-version.ts'
 import { MlflowApi } from './api.ts'
 import { describeExport, listNotes } from './format.ts'
@@ -25,7 +24,7 @@ export interface ExportSummary {
 }
 
 export async function exportRecords(
-  records: readonly CampaignRecord[],
+  records: readonly (CampaignRecord & Pick<CampaignSource, 'run'>)[],
   options: ExportOptions,
 ): Promise<ExportSummary> {
   const api = new MlflowApi(withRetries(options.call, options))
@@ -35,9 +34,10 @@ export async function exportRecords(
     summary.experiments.set(name, id)
     return id
   }
-  for (const { metadata, spec } of records) {
+  for (const record of records) {
+    const { metadata, spec } = record
     const { namespace = '' } = metadata
-    const label = `${namespace}/${spec.campaign.name}@${shortenUid(spec.campaign.uid)}`
+    const label = `${namespace}/${formatReference({ record, run: record.run })}`
     try {
       if (spec.formatVersion > RECORD_FORMAT_VERSION)
         throw new MlflowError('Rejected', describeNewerFormat(spec.formatVersion, RECORD_FORMAT_VERSION))

@@ -5,6 +5,7 @@ import { buildCurve } from '#insights/curve.ts'
 import { findingsFor } from '#insights/diagnosis/diagnose.ts'
 import type { ObjectKind } from '#insights/finding.ts'
 import type { Metadata, Model } from '#insights/snapshot.ts'
+import { summarizeCampaign } from '#insights/verdict/from-campaign.ts'
 import type {
   CampaignPage,
   CampaignRef,
@@ -48,7 +49,8 @@ export function buildCampaignPage(fleet: Fleet, ref: CampaignRef): CampaignPage 
     ...source,
     ...(campaign
       ? describeObject(fleet, 'FederatedRound', campaign.metadata)
-      : { findings: [], events: [], omittedEvents: 0 }),
+      : { findings: source.run?.findings ?? [], events: [], omittedEvents: 0 }),
+    verdict: source.verdict ?? summarizeCampaign(source),
     row: toCampaignRow(source),
     curve: buildCurve(source),
     budgets: listBudgets({ ...fleet, budgets }, privacy?.guarantee !== undefined),

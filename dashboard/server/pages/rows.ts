@@ -2,7 +2,7 @@
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
 import type { RoundSummary } from '#crds/round-summary/summary.ts'
-import type { CampaignSource } from '#insights/campaign-source.ts'
+import { type CampaignSource, getFinalPhase } from '#insights/campaign-source.ts'
 import { getMetric } from '#insights/curve.ts'
 import type { Campaign, Metadata, Model, Profile } from '#insights/snapshot.ts'
 import type { CampaignRow, ModelRow, ProfileRow, Ref } from '../../api.ts'
@@ -22,7 +22,8 @@ export function compareRefs(a: Ref, b: Ref): number {
   return a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)
 }
 
-export function toCampaignRow({ campaign, record }: CampaignSource): CampaignRow {
+export function toCampaignRow(source: CampaignSource): CampaignRow {
+  const { campaign, record, run } = source
   if (campaign) return toLiveRow(campaign)
   if (!record) throw new Error('unreachable: a campaign has a FederatedRound or a record')
   const { spec, metadata } = record
@@ -31,8 +32,8 @@ export function toCampaignRow({ campaign, record }: CampaignSource): CampaignRow
     name: spec.campaign.name,
     record: metadata.name,
     task: spec.campaign.task,
-    // The operator has not closed the record yet.
-    phase: spec.outcome === 'Running' ? 'Deleted' : spec.outcome,
+    run: run?.number,
+    phase: getFinalPhase(source),
     model: spec.campaign.model,
     round: spec.roundCounts.finished,
     rounds: spec.campaign.spec.rounds ?? 1,
