@@ -17,6 +17,8 @@ export interface KeptRunInfo {
   command: 'run' | 'simulate'
   /** The diagnosis of the campaign when the run ended. */
   findings: Finding[]
+  /** Warns that a simulated guarantee protects nothing. Show it wherever the results go. */
+  notice?: string | undefined
 }
 
 /** At least one of `campaign` and `record` is set. */

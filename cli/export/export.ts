@@ -45,7 +45,7 @@ export async function runExport(
   for (const warning of connection.warnings) printNote(warning)
   const sources = await readCampaigns(names, flags)
   const unwritten = reportUnrecorded(sources, names.length > 0)
-  const records = sources.flatMap(({ record, run }) => (record ? { ...record, run } : []))
+  const records = sources.flatMap(({ record, run, verdict }) => (record ? { ...record, run, verdict } : []))
   if (records.length === 0) {
     if (unwritten) throw unwritten
     printNote(`nothing to export${flags.allNamespaces ? '' : '; check --namespace, or use --all-namespaces'}`)

@@ -10,7 +10,7 @@ import { closeCampaign } from '#local/runs/kept-campaign.ts'
 import { getRunsDir, MAX_KEPT_RUNS, saveRun } from '#local/runs/store.ts'
 import { printNote } from '../output/print.ts'
 
-export interface EndedCampaign extends Pick<KeptCampaign, 'record' | 'findings'> {
+export interface EndedCampaign extends Pick<KeptCampaign, 'record' | 'findings' | 'notice'> {
   readonly campaign: NonNullable<CampaignSource['campaign']>
 }
 
@@ -57,12 +57,9 @@ export class RunKeeper implements AsyncDisposable {
 
   async #save(): Promise<boolean> {
     const { folder, command, signal, listCampaigns } = this.#options
-    const campaigns = (await listCampaigns()).map(({ campaign, record, findings }) => {
+    const campaigns = (await listCampaigns()).map(({ campaign, ...ended }) => {
       const { namespace = '' } = campaign.metadata
-      return closeCampaign(
-        { namespace, record, findings, verdict: this.findVerdict({ campaign }) },
-        signal.aborted,
-      )
+      return closeCampaign({ namespace, ...ended, verdict: this.findVerdict({ campaign }) }, signal.aborted)
     })
     if (campaigns.length === 0) return false
     const { number, pruned } = await saveRun(folder, { command, campaigns })

@@ -4,6 +4,7 @@ import { buildRecord } from '#crds/campaign-record/build.ts'
 import { diagnose } from '#insights/diagnosis/diagnose.ts'
 import { placeInRealTime } from '#local/runs/kept-campaign.ts'
 import type { Observation } from '#simulation/engine/observer.ts'
+import { getNotice } from '#simulation/report/notice.ts'
 import { type EndedCampaign, RunKeeper } from '../run/keeper.ts'
 
 export function createSimulationKeeper(
@@ -23,6 +24,7 @@ export function createSimulationKeeper(
       const spec = record?.spec ?? buildRecord(campaign, { nowMs: now(), rounds: [] })
       ended.push({
         campaign,
+        notice: getNotice({ round: campaign }),
         record: placeInRealTime(spec, randomUUID(), startMs),
         findings: diagnose({ now: now(), campaigns: [campaign], models: [], profiles: [], isLocal: true }),
       })

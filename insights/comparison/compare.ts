@@ -30,7 +30,10 @@ export function compareCampaigns(sources: readonly CampaignSource[]): Comparison
       ({ label }) =>
         `A newer release wrote the record of ${label}, which may be misread: upgrade the command.`,
     )
-  const notes = [...newer, ...listNotes(campaigns, metrics, specs)]
+  const notices = sources.flatMap((source) =>
+    source.run?.notice ? `${formatReference(source)}: ${source.run.notice}.` : [],
+  )
+  const notes = [...newer, ...notices, ...listNotes(campaigns, metrics, specs)]
   return { formatVersion: 1, campaigns, metrics, settings, notes }
 }
 

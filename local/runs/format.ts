@@ -38,6 +38,7 @@ const KeptCampaign = z.object({
   namespace: text,
   record: StoredRecord,
   verdict: Verdict.optional(),
+  notice: text.optional(),
   findings: z.array(StoredFinding),
 })
 export type KeptCampaign = z.output<typeof KeptCampaign>

@@ -86,9 +86,9 @@ export async function readRuns(folder: string): Promise<KeptRuns> {
 }
 
 function toSources({ command, campaigns }: KeptRun, number: number): CampaignSource[] {
-  return campaigns.map(({ namespace, record, verdict, findings }) => ({
+  return campaigns.map(({ namespace, record, verdict, ...details }) => ({
     record: { metadata: { namespace, name: `${record.campaign.name}-${number}` }, spec: record },
     verdict,
-    run: { number, command, findings },
+    run: { number, command, ...details },
   }))
 }

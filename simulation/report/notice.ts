@@ -6,7 +6,7 @@ import type { RunResult } from '../engine/engine.ts'
 /** It needs no escaping in CSV or XML. */
 const NOTICE = 'Simulated with noise from a known seed: no privacy guarantee'
 
-export function getNotice({ round }: RunResult): string | undefined {
+export function getNotice({ round }: Pick<RunResult, 'round'>): string | undefined {
   return round.spec.privacy?.guarantee && NOTICE
 }
 

@@ -1,11 +1,11 @@
 // Exports records one after the other and reports each. A record that MLflow rejects does not stop the others.
 import { RECORD_FORMAT_VERSION } from '#crds/campaign-record/limits.ts'
-import { type CampaignRecord, type CampaignSource, formatReference } from '#insights/campaign-source.ts'
+import { type CampaignRecord, formatReference } from '#insights/campaign-source.ts'
 import { describeNewerFormat } from '#lib/files/format-version.ts'
 import { MlflowApi } from './api.ts'
 import { describeExport, listNotes } from './format.ts'
 import { type RetryOptions, retryTransient, withRetries } from './retry.ts'
-import { planRun } from './run.ts'
+import { type LocalDetails, planRun } from './run.ts'
 import { SyncReport, syncRun } from './sync.ts'
 import { type Call, MlflowError } from './transport.ts'
 
@@ -24,7 +24,7 @@ export interface ExportSummary {
 }
 
 export async function exportRecords(
-  records: readonly (CampaignRecord & Pick<CampaignSource, 'run'>)[],
+  records: readonly (CampaignRecord & LocalDetails)[],
   options: ExportOptions,
 ): Promise<ExportSummary> {
   const api = new MlflowApi(withRetries(options.call, options))
@@ -42,7 +42,7 @@ export async function exportRecords(
       if (spec.formatVersion > RECORD_FORMAT_VERSION)
         throw new MlflowError('Rejected', describeNewerFormat(spec.formatVersion, RECORD_FORMAT_VERSION))
       const experimentId = await findExperiment(options.experiment ?? `tributary/${namespace}`)
-      const { run, limits } = planRun(namespace, spec)
+      const { run, limits } = planRun(namespace, spec, record)
       const report = new SyncReport()
       await retryTransient(options, async () => syncRun({ api, experimentId, report }, run))
       await options.print(`${label}: ${describeExport(report, spec)}`)

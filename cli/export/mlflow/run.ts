@@ -5,6 +5,7 @@ import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.t
 import { omit, toColumns } from '#crds/round-summary/rules.ts'
 import type { RecordedRound } from '#crds/round-summary/stored.ts'
 import { getKnownSamples } from '#crds/round-summary/summary.ts'
+import type { CampaignSource } from '#insights/campaign-source.ts'
 import type { Entry, Point, RunStatus } from './api.ts'
 import { Limits } from './limits.ts'
 
@@ -30,7 +31,14 @@ export interface PlannedRun {
   readonly rounds: number
 }
 
-export function planRun(namespace: string, record: CampaignRecordSpec): { run: PlannedRun; limits: Limits } {
+/** What a kept run has beside its record. */
+export type LocalDetails = Pick<CampaignSource, 'run' | 'verdict'>
+
+export function planRun(
+  namespace: string,
+  record: CampaignRecordSpec,
+  local: LocalDetails = {},
+): { run: PlannedRun; limits: Limits } {
   const { campaign, outcome, startedAt, endedAt, roundCounts } = record
   const { suspend: _state, ...settings } = campaign.spec
   const limits = new Limits()
@@ -39,7 +47,7 @@ export function planRun(namespace: string, record: CampaignRecordSpec): { run: P
     value: limits.fitValue(key, value),
   })
   const params = flatten(settings, '').map(toEntry)
-  const points = listPoints(record).map((point) => ({ ...point, key: limits.fitKey(point.key) }))
+  const points = listPoints(record, local).map((point) => ({ ...point, key: limits.fitKey(point.key) }))
   const renamed = limits.renamed.size > 0 ? JSON.stringify(Object.fromEntries(limits.renamed)) : undefined
   const truncated = limits.truncated.length > 0 ? limits.truncated : undefined
   const run = {
@@ -49,7 +57,10 @@ export function planRun(namespace: string, record: CampaignRecordSpec): { run: P
     endMs: endedAt === undefined ? undefined : toMs(endedAt),
     status: STATUSES[outcome],
     params,
-    tags: flatten({ tributary: { ...describeTags(namespace, record), renamed, truncated } }, '').map(toEntry),
+    tags: flatten(
+      { tributary: { ...describeTags(namespace, record), ...describeLocal(local), renamed, truncated } },
+      '',
+    ).map(toEntry),
     points,
     rounds: roundCounts.finished,
   }
@@ -93,13 +104,29 @@ function describeTags(namespace: string, record: CampaignRecordSpec): object {
   }
 }
 
-function listPoints(record: CampaignRecordSpec): Point[] {
+function describeLocal({ run, verdict }: LocalDetails): object {
+  return {
+    run: run && { number: run.number, command: run.command, notice: run.notice },
+    verdict: verdict && { metric: verdict.metric, scoredOn: verdict.scoredOn },
+  }
+}
+
+/** Only the overall scores, because an export names no node. */
+function listVerdict({ verdict }: LocalDetails): Values {
+  const { baseline, start, alone, federated, overAlone } = verdict?.overall ?? {}
+  const scores = { baseline, start, alone, federated, margin: overAlone?.margin }
+  return Object.fromEntries(Object.entries(scores).map(([name, value]) => [`${OWN}verdict/${name}`, value]))
+}
+
+function listPoints(record: CampaignRecordSpec, local: LocalDetails): Point[] {
   const { initial, rounds, startedAt, endedAt = startedAt, roundCounts } = record
   return [
     ...toPoints(initial?.metrics ?? {}, 0, startedAt),
     ...rounds.flatMap((round) => toPoints(listRoundValues(round), round.round, round.completedAt)),
     // These change until the campaign ends.
-    ...(record.outcome === 'Running' ? [] : toPoints(listResults(record), roundCounts.finished, endedAt)),
+    ...(record.outcome === 'Running'
+      ? []
+      : toPoints({ ...listResults(record), ...listVerdict(local) }, roundCounts.finished, endedAt)),
   ]
 }
 
