@@ -31,8 +31,14 @@ export async function listBundledPackages(): Promise<BundledPackage[]> {
 async function bundlePages(): Promise<{ outputFiles: OutputFile[]; metafile: Metafile }> {
   return build({
     absWorkingDir: checkoutFolder,
-    entryPoints: ['dashboard/web/main.tsx', 'dashboard/web/report.ts', 'dashboard/web/charts.ts'],
+    entryPoints: [
+      'dashboard/web/main.tsx',
+      'dashboard/web/report.ts',
+      'dashboard/web/charts.ts',
+      'dashboard/web/styles/verdict.css',
+    ],
     outdir: 'assets',
+    entryNames: '[name]',
     write: false,
     metafile: true,
     bundle: true,

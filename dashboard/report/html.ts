@@ -4,20 +4,26 @@ import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Comparison } from '#insights/comparison/comparison.ts'
-import { sanitize } from '#insights/sanitize.ts'
 import { ASSET_DIRECTORY } from '../asset-directory.ts'
 import { getMarker } from '../display/chart.ts'
 import { type ComparisonRow, type ComparisonTable, createComparisonTables } from '../display/comparison.ts'
 import { X_AXES } from '../display/curves.ts'
 import { pluralize } from '../display/format.ts'
+import { escape } from './escape.ts'
 import { STYLE } from './style.ts'
+import { renderVerdict } from './verdict.ts'
 
 export async function renderComparisonHtml(
   comparison: Comparison,
   assetDirectory = ASSET_DIRECTORY,
 ): Promise<string> {
-  const script = comparison.metrics.length > 0 ? await readScript(assetDirectory) : ''
-  const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(STYLE)}; base-uri 'none'; form-action 'none'`
+  const verdicts = comparison.campaigns.map(renderVerdict).join('')
+  const script = await readAssets(
+    assetDirectory,
+    comparison.metrics.length > 0 ? ['charts.js', 'report.js'] : [],
+  )
+  const style = STYLE + (await readAssets(assetDirectory, verdicts ? ['verdict.css'] : []))
+  const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}; base-uri 'none'; form-action 'none'`
   const title = `Comparison of ${pluralize(comparison.campaigns.length, 'campaign')}`
   return `<!doctype html>
 <html lang="en">
@@ -26,11 +32,12 @@ export async function renderComparisonHtml(
 <meta http-equiv="Content-Security-Policy" content="${policy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${title} · Tributary</title>
-<style>${STYLE}</style>
+<style>${style}</style>
 </head>
 <body>
 <main>
 <h1>${title}</h1>
+${verdicts}
 ${script && renderCurves(comparison)}
 ${renderNotes(comparison)}
 ${createComparisonTables(comparison)
@@ -44,21 +51,17 @@ ${createComparisonTables(comparison)
 `
 }
 
-async function readScript(directory: string): Promise<string> {
+async function readAssets(directory: string, names: readonly string[]): Promise<string> {
   const read = (name: string): Promise<string> =>
     readFile(join(directory, name), 'utf8').catch((cause: unknown) => {
       const remedy = 'install the npm package of a release or, in a checkout, run `make deps`'
       throw new Error(`the report's script is not built (${directory} has no ${name}); ${remedy}`, { cause })
     })
-  return `${await read('charts.js')}\n${await read('report.js')}`
+  return (await Promise.all(names.map(read))).join('\n')
 }
 
 function hash(text: string): string {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`
-}
-
-function escape(text: string): string {
-  return sanitize(text).replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
 }
 
 function renderNotes({ notes }: Comparison): string {

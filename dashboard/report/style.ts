@@ -4,13 +4,13 @@ import { PALETTES, type Scheme } from '../display/palette.ts'
 function listVariables(scheme: Scheme): string {
   const { series, text, grid, surface } = PALETTES[scheme]
   const colors = series.map((color, index) => `--series-${index}: ${color};`).join(' ')
-  return `color-scheme: ${scheme}; --muted: ${text}; --border: ${grid}; --surface: ${surface}; ${colors}`
+  return `color-scheme: ${scheme}; --muted: ${text}; --border: ${grid}; --surface: ${surface}; ${colors} --busy: var(--series-0); --alone: var(--series-1); --control-border: ${text};`
 }
 
 export const STYLE = `
-:root { ${listVariables('light')} --page: #f5f7fa; --text: #182130; --best: #0a6b47; }
+:root { ${listVariables('light')} --page: #f5f7fa; --text: #182130; --best: #0a6b47; --bad: #b42318; --busy-tint: #e8effe; }
 @media screen and (prefers-color-scheme: dark) {
-  :root { ${listVariables('dark')} --page: #0e131b; --text: #e5e9f0; --best: #63d9a6; }
+  :root { ${listVariables('dark')} --page: #0e131b; --text: #e5e9f0; --best: #63d9a6; --bad: #ff9c94; --busy-tint: #182a4a; }
 }
 ${PALETTES.light.series.map((_, index) => `.series-${index} { color: var(--series-${index}); }`).join('\n')}
 body { margin: 0; background: var(--page); color: var(--text); overflow-wrap: anywhere;
@@ -34,7 +34,13 @@ td { width: 12rem; }
 tbody tr { border-top: 1px solid var(--border); }
 thead th, small { color: var(--muted); font-size: 13px; }
 small { display: block; }
-strong { color: var(--best); }
+strong, [data-tone='good'] { color: var(--best); }
+[data-tone='bad'] { color: var(--bad); }
+dd { margin: 0; }
+.stat-value { font-size: 24px; font-weight: 600; }
+.verdict-table tr > * { width: auto; white-space: nowrap; }
+.verdict-table th > div { white-space: normal; }
+[data-numeric] { text-align: right; }
 summary { padding: 4px 0; cursor: pointer; }
 @media print { section { break-inside: avoid; } th > div, td > div { width: auto; } }
 `

@@ -1,14 +1,15 @@
-// A campaign, live or deleted.
+// A campaign, live, deleted or from a kept run.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link } from 'wouter'
 import { type CampaignPage, type CampaignRef, ROUTES } from '#dashboard/api.ts'
 import { Details, Events } from '../components/activity.tsx'
+import { ModelLink } from '../components/campaign-table.tsx'
 import { Findings } from '../components/findings.tsx'
 import { Columns } from '../components/layout.tsx'
 import { State } from '../components/state.tsx'
 import { Age } from '../components/time.tsx'
-import { toCampaignKey, toComparePath, toPath } from '../data/paths.ts'
+import { toCampaignKey, toComparePath } from '../data/paths.ts'
 import { useDocument } from '../data/use-document.ts'
 import { Banner, Page, PageHeader } from '../shell/page.tsx'
 import { Curves, Traffic } from './curves.tsx'
@@ -19,6 +20,7 @@ import { Clipping, Privacy } from './privacy.tsx'
 import { Statistics } from './statistics.tsx'
 import { Totals } from './totals.tsx'
 import { Tree } from './tree.tsx'
+import { VerdictCard } from './verdict.tsx'
 
 export function Campaign({ target }: { target: CampaignRef }): ReactNode {
   return (
@@ -32,6 +34,7 @@ function Content({ page }: { page: CampaignPage }): ReactNode {
     <>
       <Header page={page} />
       <Circumstances page={page} />
+      {page.verdict && <VerdictCard verdict={page.verdict} />}
       <Totals page={page} />
       <Findings findings={page.findings} about={{ ...row.ref, kind: 'FederatedRound' }} />
       <Privacy page={page} />
@@ -58,21 +61,22 @@ function Content({ page }: { page: CampaignPage }): ReactNode {
   )
 }
 
-function Header({ page: { row, campaign, record } }: { page: CampaignPage }): ReactNode {
+function Header({ page: { row, campaign, record, run } }: { page: CampaignPage }): ReactNode {
   const { namespace } = row.ref
   const spec = campaign?.spec ?? record?.spec.campaign.spec ?? {}
   const strategy = row.task === 'Training' && spec.aggregation?.strategy.type
   return (
     <PageHeader
-      context={`${row.task} campaign in ${namespace}`}
+      context={`${row.task} campaign in ${run ? `run ${run.number}` : namespace}`}
       title={row.name}
       state={<State state={row.phase} />}
       facts={[
         row.model && (
           <>
-            Model <Link href={toPath('models', { namespace, name: row.model })}>{row.model}</Link>
+            Model <ModelLink row={row} />
           </>
         ),
+        run?.command === 'simulate' && 'Simulated, with virtual times',
         spec.dataset && `Data set ${spec.dataset}`,
         strategy && `Strategy ${strategy}`,
         spec.trainer?.container && `Trainer ${spec.trainer.container.image}`,
@@ -91,7 +95,8 @@ function Header({ page: { row, campaign, record } }: { page: CampaignPage }): Re
   )
 }
 
-function Circumstances({ page: { campaign, record } }: { page: CampaignPage }): ReactNode {
+function Circumstances({ page: { campaign, record, run } }: { page: CampaignPage }): ReactNode {
+  if (run) return run.notice && <Banner tone="warn">{run.notice}.</Banner>
   if (!campaign) {
     const reason = record?.spec.reason
     return (

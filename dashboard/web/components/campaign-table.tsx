@@ -104,16 +104,21 @@ function createTrend({ metric, trend }: CampaignRow): ChartSpec {
   }
 }
 
+export function ModelLink({ row: { ref, model, run } }: { row: CampaignRow }): ReactNode {
+  if (!model || run) return model ?? NONE
+  return <Link href={toPath('models', { namespace: ref.namespace, name: model })}>{model}</Link>
+}
+
 const COLUMNS: Column<CampaignRow>[] = [
   {
     title: 'Name',
-    cell: ({ ref, name, task }) => (
+    cell: ({ ref, name, task, run }) => (
       <Lines
-        note={[ref.namespace, task !== 'Training' && task, ref.kind === 'records' && 'deleted']
+        note={[ref.namespace, task !== 'Training' && task, ref.kind === 'records' && !run && 'deleted']
           .filter(Boolean)
           .join(' · ')}
       >
-        <Link href={toPath(ref.kind, ref)}>{name}</Link>
+        <Link href={toPath(ref.kind, ref)}>{run ? `${name}@${run}` : name}</Link>
       </Lines>
     ),
   },
@@ -142,9 +147,9 @@ const COLUMNS: Column<CampaignRow>[] = [
   },
   {
     title: 'Model',
-    cell: ({ ref: { namespace }, model, modelVersion }) => (
-      <Lines note={modelVersion && `published ${modelVersion}`}>
-        {model ? <Link href={toPath('models', { namespace, name: model })}>{model}</Link> : NONE}
+    cell: (row) => (
+      <Lines note={row.modelVersion && `published ${row.modelVersion}`}>
+        <ModelLink row={row} />
       </Lines>
     ),
   },

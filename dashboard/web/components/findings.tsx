@@ -1,10 +1,11 @@
 // What needs attention: each root cause with its evidence and the next step.
 import { Button } from '@mantine/core'
 import { useClipboard } from '@mantine/hooks'
-import type { ReactNode } from 'react'
+import { type ReactNode, use } from 'react'
 import { Link } from 'wouter'
 import { formatCount, toWords } from '#dashboard/display/format.ts'
 import type { Finding, NodeGroup, Subject } from '#insights/finding.ts'
+import { IsFolder } from '../data/is-folder.ts'
 import { findSubjectPath } from '../data/paths.ts'
 import { Paged } from './data-table.tsx'
 import { Card } from './layout.tsx'
@@ -133,6 +134,7 @@ function Affected({ subjects }: { subjects: readonly Subject[] }): ReactNode {
 function SubjectLink({ subject }: { subject: Subject }): ReactNode {
   const path = findSubjectPath(subject)
   if (path === undefined) return KINDS[subject.kind]
+  if (use(IsFolder)) return `${KINDS[subject.kind]} ${subject.name}`
   return (
     <>
       {KINDS[subject.kind]} <Link href={path}>{`${subject.namespace}/${subject.name}`}</Link>

@@ -1,5 +1,5 @@
 // The overview: what needs attention, then the campaigns, models and profiles.
-import type { ReactNode } from 'react'
+import { type ReactNode, use } from 'react'
 import { Link } from 'wouter'
 import { type ModelRow, type OverviewPage, type ProfileRow, ROUTES } from '#dashboard/api.ts'
 import { formatCount, NONE } from '#dashboard/display/format.ts'
@@ -13,13 +13,30 @@ import { Filter, matchesSearch, Search } from '../components/filters.tsx'
 import { Findings } from '../components/findings.tsx'
 import { Card, Columns, Lines, OutOf, Stat, Stats } from '../components/layout.tsx'
 import { Alarm, getTone, State } from '../components/state.tsx'
+import { IsFolder } from '../data/is-folder.ts'
 import { toPath } from '../data/paths.ts'
 import { useDocument } from '../data/use-document.ts'
 import { useQuery } from '../data/use-query.ts'
 import { Banner, Page, PageHeader } from '../shell/page.tsx'
 
 export function Overview(): ReactNode {
-  return <Page live={useDocument<OverviewPage>(ROUTES.overview)}>{(page) => <Content all={page} />}</Page>
+  const View = use(IsFolder) ? KeptRuns : Content
+  return <Page live={useDocument<OverviewPage>(ROUTES.overview)}>{(page) => <View all={page} />}</Page>
+}
+
+function KeptRuns({ all: { findings, campaigns } }: { all: OverviewPage }): ReactNode {
+  return (
+    <>
+      <PageHeader title="Kept runs" />
+      <Findings findings={findings} />
+      <CampaignTable
+        title="Campaigns"
+        campaigns={campaigns}
+        empty="The folder has no kept run."
+        controls={<CompareButton />}
+      />
+    </>
+  )
 }
 
 /** A finding stays if its cause is elsewhere, such as in the hub, but may affect the namespace. */

@@ -6,6 +6,7 @@ import { Campaign } from '../campaign/campaign.tsx'
 import { Compare } from '../compare/compare.tsx'
 import type { Tone } from '../components/state.tsx'
 import { NowProvider } from '../components/time.tsx'
+import { IsFolder } from '../data/is-folder.ts'
 import { useDocument } from '../data/use-document.ts'
 import { Devices } from '../devices/devices.tsx'
 import { Profile } from '../devices/profile.tsx'
@@ -47,7 +48,9 @@ export function App({ clock }: { clock: () => number }): ReactNode {
           </Banner>
         ))}
         <ErrorBoundary key={path}>
-          <Routes />
+          <IsFolder value={document?.mode === 'folder'}>
+            <Routes />
+          </IsFolder>
         </ErrorBoundary>
       </main>
       <footer className="muted small">{document && `Tributary ${document.version}`}</footer>

@@ -16,6 +16,7 @@ const MODES: Record<Session['mode'], string> = {
   cluster: 'Cluster',
   run: 'Local run',
   simulation: 'Simulation',
+  folder: 'Kept runs',
 }
 
 export function Header({ session }: { session: Live<Session> }): ReactNode {
@@ -32,11 +33,13 @@ export function Header({ session }: { session: Live<Session> }): ReactNode {
           Tributary
         </span>
         <nav aria-label="Main">
-          {LINKS.map(([href, title]) => (
-            <Link key={href} href={href} aria-current={path === href ? 'page' : undefined}>
-              {title}
-            </Link>
-          ))}
+          {LINKS.filter(([href]) => href !== '/devices' || document?.mode !== 'folder').map(
+            ([href, title]) => (
+              <Link key={href} href={href} aria-current={path === href ? 'page' : undefined}>
+                {title}
+              </Link>
+            ),
+          )}
         </nav>
         {document && (
           <span className="source" title={source}>
