@@ -59,7 +59,17 @@ export class RunKeeper implements AsyncDisposable {
     const { folder, command, signal, listCampaigns } = this.#options
     const campaigns = (await listCampaigns()).map(({ campaign, ...ended }) => {
       const { namespace = '' } = campaign.metadata
-      return closeCampaign({ namespace, ...ended, verdict: this.findVerdict({ campaign }) }, signal.aborted)
+      return closeCampaign(
+        {
+          namespace,
+          ...ended,
+          verdict: this.findVerdict({
+            campaign,
+            record: { metadata: campaign.metadata, spec: ended.record },
+          }),
+        },
+        signal.aborted,
+      )
     })
     if (campaigns.length === 0) return false
     const { number, pruned } = await saveRun(folder, { command, campaigns })

@@ -1,20 +1,22 @@
 // Lays out a verdict for the campaign page and the report: the overall scores, and a table with a plot in each row.
-import { describeVerdict, type Effect, formatBaselineType } from '#insights/verdict/describe.ts'
+import { describeVerdict, formatBaselineType } from '#insights/verdict/describe.ts'
 import type { Scores, Verdict } from '#insights/verdict/verdict.ts'
 
 /** In drawing order. The start is often so bad that it would squeeze the others together. */
 const PLOTTED = ['baseline', 'alone', 'federated'] as const
 type Mark = (typeof PLOTTED)[number]
 
-const MARKERS: Record<Mark, string> = { baseline: '│', alone: '○', federated: '●' }
+/** A narrow screen shows only the first ones without scrolling. */
+const COLUMNS = ['alone', 'federated', 'difference', 'baseline', 'start', 'samples']
 
 const BADGES = {
   Helped: { text: 'Helped', tone: 'good' },
   Hurt: { text: 'Hurt', tone: 'bad' },
   Noise: { text: 'Noise', tone: 'neutral' },
   Unknown: { text: 'Too few samples', tone: 'neutral' },
-} as const satisfies Record<Effect, object>
-export type Badge = (typeof BADGES)[Effect]
+  Skipped: { text: 'Left out', tone: 'neutral' },
+} as const
+type Badge = (typeof BADGES)[keyof typeof BADGES]
 
 /** An SVG element. Its attributes are percentages, because the pages' security policy forbids inline styles. */
 export interface Shape {
@@ -27,7 +29,7 @@ export interface VerdictView {
   title: string
   sentence: string
   caption: string
-  scores: { kind: string; marker: string | undefined; label: string; value: string; note: string }[]
+  scores: { kind: string; label: string; value: string; note: string }[]
   /** Of `cells`. */
   header: string[]
   /** The nodes, then the overall scores. Empty if no node is listed. */
@@ -39,23 +41,22 @@ export function createVerdictView(verdict: Verdict): VerdictView {
   const { sentence, caption, header, rows, notes } = describeVerdict(verdict)
   const { nodes, overall, notCompared } = verdict
   const lines = [...nodes, overall]
-  const isShown = (_: string, column: number): boolean => column > 0 && header[column] !== 'effect'
-  const hasTable = nodes.length > 0
+  const columns = COLUMNS.map((title) => header.indexOf(title)).filter((column) => column >= 0)
+  const select = (cells: readonly string[]): string[] => columns.map((column) => cells[column] ?? '')
   const scores = listScoreLabels(verdict).flatMap(([kind, label, note]) => {
     const value = rows.at(-1)?.cells[header.indexOf(kind)]
-    const mark = PLOTTED.find((each) => hasTable && each === kind)
-    return value ? { kind, marker: mark && MARKERS[mark], label, value, note } : []
+    return value ? { kind, label, value, note } : []
   })
   return {
     title: notCompared ? 'Result' : 'Did federating help?',
     sentence,
     caption,
     scores,
-    header: header.filter(isShown).map(capitalize),
-    rows: (hasTable ? rows : []).map(({ cells, effect }, index) => ({
+    header: select(header).map(capitalize),
+    rows: (nodes.length > 0 ? rows : []).map(({ cells, effect }, index) => ({
       name: index === nodes.length ? 'Overall' : (cells[0] ?? ''),
-      cells: cells.filter(isShown),
-      badge: effect && BADGES[effect],
+      cells: select(cells),
+      badge: nodes[index]?.skipped ? BADGES.Skipped : effect && BADGES[effect],
       shapes: plotScores(lines[index] ?? {}, lines, verdict.better),
     })),
     notes,

@@ -7,8 +7,8 @@ export function renderVerdict({ label, verdict }: ComparedCampaign): string {
   if (!verdict) return ''
   const view = createVerdictView(verdict)
   const scores = view.scores.map(
-    ({ kind, marker, label: name, value, note }) =>
-      `<div data-kind="${kind}"><dt>${marker ? `<span aria-hidden="true">${marker}</span>` : ''}${name}</dt><dd class="stat-value">${escape(value)}</dd><dd><small>${escape(note)}</small></dd></div>`,
+    ({ kind, label: name, value, note }) =>
+      `<div data-kind="${kind}"><dt>${name}</dt><dd class="stat-value">${escape(value)}</dd><dd><small>${escape(note)}</small></dd></div>`,
   )
   return `<section>
 <h2>${escape(label)}: ${view.title}</h2><p>${escape(view.caption)}</p>

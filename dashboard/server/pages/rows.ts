@@ -16,6 +16,7 @@ export function listCampaignRows(sources: readonly CampaignSource[]): CampaignRo
   return sources
     .map(toCampaignRow)
     .sort((a, b) => (b.createdAt ?? '').localeCompare(a.createdAt ?? '') || compareRefs(a.ref, b.ref))
+    .sort((a, b) => (b.run ?? 0) - (a.run ?? 0))
 }
 
 export function compareRefs(a: Ref, b: Ref): number {

@@ -10,15 +10,12 @@ import { State } from '../components/state.tsx'
 export function VerdictCard({ verdict }: { verdict: Verdict }): ReactNode {
   const view = createVerdictView(verdict)
   return (
-    <Card title={view.title} controls={<span className="muted small">{view.caption}</span>}>
+    <Card title={view.title} description={view.caption}>
       <p className="verdict-sentence">{view.sentence}</p>
       <dl className="verdict-scores">
-        {view.scores.map(({ kind, marker, label, value, note }) => (
+        {view.scores.map(({ kind, label, value, note }) => (
           <div key={kind} data-kind={kind}>
-            <dt>
-              {marker && <span aria-hidden>{marker}</span>}
-              {label}
-            </dt>
+            <dt>{label}</dt>
             <dd className="stat-value">{value}</dd>
             <dd className="muted">{note}</dd>
           </div>
