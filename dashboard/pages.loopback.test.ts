@@ -9,12 +9,16 @@ import { buildAssets } from '#build/dashboard/assets.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
 import { findAxeViolations, measureOverflow } from '#e2e/browser/checks.ts'
 import { launchChromium, openTab, type Tab } from '#e2e/browser/chromium.ts'
+import { compareCampaigns } from '#insights/comparison/compare.ts'
 import type { Comparison } from '#insights/comparison/comparison.ts'
+import { readRuns, saveRun } from '#local/runs/store.ts'
+import { keptRun, VERDICT } from '#local/testing/kept-runs.ts'
 import { edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { type OverviewPage, ROUTES } from './api.ts'
 import { renderComparisonHtml } from './report/html.ts'
 import { RequestError } from './server/failure.ts'
 import { startDashboard } from './server/http/server.ts'
+import { createFolderSource } from './server/sources/folder.ts'
 import { DashboardClient } from './server/testing/client.ts'
 import { createLiveCampaign } from './testing/campaigns.ts'
 import { LONG_NAME, MARKUP, NAMESPACE } from './testing/common.ts'
@@ -90,6 +94,7 @@ describe('a page is accessible in both themes and at 360 pixels, and has its con
       'campaign',
       LIVE,
       [
+        'on a cluster, no node trains alone for comparison. Baseline',
         'Baseline (most frequent class)',
         'Worst node',
         'Nodes not asked 123 120 TooSlow, 3 LowCharge Next round in ',
@@ -222,6 +227,67 @@ describe('the campaign page', () => {
       .poll(() => readText(card(page, 'Versions and lineage')))
       .toMatch(/v4 Rolling out \w+ v3 Trained.*from the status/)
     await expect.poll(() => readText(card(page, 'Serving nodes'))).toContain('gateway-00040 Cut off')
+  })
+})
+
+describe('kept runs', () => {
+  const SCORES =
+    'Federating helped overall, but hurt west: accuracy is 88.0 % federated and 82.0 % alone. Baseline 60.0 % Most frequent class Starting version 45.0 % Before round 1 Each node alone 82.0 % Same number of steps Federated 88.0 %'
+  const CUT_OFF = 'churn@1 is cut off at the arrows. It reaches 4,000,000.'
+  let runs: Awaited<ReturnType<typeof readRuns>>
+
+  beforeAll(async () => {
+    const nodes = [...VERDICT.nodes, { name: MARKUP, skipped: 'Failed' as const }]
+    await saveRun(folder, keptRun([2, 900, 4e6]))
+    await saveRun(folder, keptRun([2, 1, 0], { verdict: { ...VERDICT, nodes } }))
+    runs = await readRuns(folder)
+  })
+
+  async function expectVerdict(tab: Tab): Promise<void> {
+    const first = tab.page.locator('main section').first()
+    expect(await readText(first)).toContain(SCORES)
+    const north = first.getByRole('row', { name: /^north/ })
+    expect(await readText(north)).toBe('north Helped 68.0 % 90.0 % +22.0 ± 3.0 60.0 % 45.0 % 400')
+    const places = await Promise.all(
+      ['baseline', 'alone', 'federated'].map(
+        async (kind) => (await north.locator(`[data-kind=${kind}]`).boundingBox())!.x,
+      ),
+    )
+    expect([...new Set(places)].sort((a, b) => a - b)).toEqual(places)
+    expect(await readText(first)).toContain(`east (never trained in the campaign); ${MARKUP}`)
+    expect(await tab.page.locator('#injected, img').count()).toBe(0)
+    await expectAccessible(tab)
+  }
+
+  async function expectScales(page: Page): Promise<void> {
+    await page.getByText(CUT_OFF).waitFor()
+    await page.getByRole('checkbox', { name: 'Logarithmic scale' }).check()
+    await page.getByText('A logarithmic scale cannot show 1 value of 0 or less.').waitFor()
+    expect(await page.getByText(CUT_OFF).count()).toBe(0)
+    expect(await page.getByRole('img', { name: /^loss by round, on a logarithmic scale/ }).count()).toBe(1)
+  }
+
+  it('are listed and compared, and a page starts with the verdict', async () => {
+    using _ = fleet.override(createFolderSource('churn', runs))
+    await using tab = await open('/')
+    const { page } = tab
+    await page.getByRole('heading', { name: 'Kept runs' }).waitFor()
+    for (const name of [/churn-1/, /churn-2/]) await page.getByRole('checkbox', { name }).check()
+    await page.getByRole('link', { name: 'Compare 2 selected' }).click()
+    await expectScales(page)
+    await page.goBack()
+    await page.getByRole('link', { name: 'churn@2' }).click()
+    await card(page, 'Did federating help?').waitFor()
+    expect(await readText(page.getByRole('main'))).not.toMatch(/deleted|kubectl/)
+    await expectVerdict(tab)
+  })
+
+  it('have their verdicts at the start of the HTML file', async () => {
+    const file = join(folder, 'kept.html')
+    await writeFile(file, await renderComparisonHtml(compareCampaigns(runs.sources), folder))
+    await using tab = await openTab(browser, pathToFileURL(file).href)
+    await expectScales(tab.page)
+    await expectVerdict(tab)
   })
 })
 

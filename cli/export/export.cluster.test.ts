@@ -1,4 +1,7 @@
 // Exports to a real MLflow server: first with the command and a real API server, then in this process, with faults.
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { buildRecord } from '#crds/campaign-record/build.ts'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
@@ -10,6 +13,8 @@ import { shareApiServer } from '#crds/testing/shared-api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { startMlflowServer, type TestMlflowServer } from '#e2e/mlflow/server.ts'
 import { createSend, type Send } from '#federation/storage/http/client.ts'
+import { saveRun } from '#local/runs/store.ts'
+import { keptRun, VERDICT } from '#local/testing/kept-runs.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
 import { readConnection } from './mlflow/connection.ts'
 import { exportRecords } from './mlflow/export-records.ts'
@@ -51,6 +56,18 @@ async function readHistory(experiment: string, key: string): Promise<{ step: num
   const route = `metrics/get-history?run_id=${run?.run_id ?? ''}&metric_key=${key}`
   return (await mlflow.call<{ metrics: { step: number }[] }>(route)).metrics
 }
+
+it("exports a folder's kept run without a cluster", async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'tributary-test-'))
+  await saveRun(folder.path, keptRun([2, 1], { verdict: VERDICT }))
+  const tool = new ProcessGroup(
+    [CLI_PROGRAM, 'export', `--mlflow=${mlflow.url}`, '--folder=.', '--experiment=kept'],
+    folder.path,
+  )
+  expect(await tool.ended, tool.errors).toBe(0)
+  expect(tool.output).toMatch(/^default\/churn@1: created run/)
+  expect(await listRuns('kept')).toMatchObject([{ metrics: { loss: 1, '_verdict/alone': 0.82 } }])
+})
 
 describe('the command', () => {
   let server: ApiServer

@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
+import { getRunsDir, readRuns } from '#local/runs/store.ts'
 import { int } from '#training/graph/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 import { writeCampaign } from '../testing/campaign-folder.ts'
@@ -32,6 +33,8 @@ const start = (...flags: string[]): ProcessGroup =>
     // A relative path must work too, although pods start in other directories.
     TMPDIR: '.',
   }))
+
+const readKept = async () => (await readRuns(join(folder, 'campaign'))).sources
 
 describe('tributary run', () => {
   it('trains a campaign, queries every agent and saves the results to --out', async () => {
@@ -63,6 +66,16 @@ describe('tributary run', () => {
     expect(run?.output).toContain('\nwarning: a: 2.4 % of the data is dropped: missingLabel 1\n')
     expect(run?.alive()).toEqual([])
     expect([...addresses]).toEqual([LOOPBACK])
+    expect(await readKept()).toMatchObject([
+      { record: { spec: { outcome: 'Completed', roundCounts: { kept: 2 } } }, verdict: { isStorable: true } },
+    ])
+    const stored = readFileSync(join(getRunsDir(join(folder, 'campaign')), '1/campaigns.json'), 'utf8')
+    // Keys, tokens, certificates and weights would be long words. Monday is a cell of node b.
+    expect(stored).not.toMatch(/[\w+/]{40}|Monday/)
+    const cells = readFileSync(join(folder, 'campaign/data/a/rows.csv'), 'utf8').match(/\d\.\d{4,}/g) ?? []
+    expect(cells.length).toBeGreaterThan(0)
+    const numbers = new Set(stored.match(/\d+\.\d+/g))
+    expect(cells.filter((cell) => numbers.has(cell))).toEqual([])
   })
 
   it('shows one progress line on a terminal, then the verdict on the held-out rows and the next step', async () => {
@@ -146,6 +159,12 @@ describe('tributary run', () => {
     expect(readdirSync(join(folder, 'kept'))).not.toContain('forecast.onnx')
     expect(run?.output).toMatch(/QuorumNotReached.* after 1 attempt.*learningRate is 1000: try a tenth/)
     expect(run?.output.trimEnd().split('\n').at(-1)).toMatch(/^[ab]: TrainingDiverged: /)
+    const why = new ProcessGroup([CLI_PROGRAM, 'why', '--folder=campaign', '--fail-on=critical'], folder)
+    expect(await why.ended, why.errors).toBe(3)
+    expect(why.output).toMatch(
+      /^fr\/forecast: Failed .*TrainingDiverged on .*run the folder again/s,
+    )
+    expect(why.output).not.toContain('kubectl')
     expect(run?.alive()).toEqual([])
   })
 
@@ -170,6 +189,9 @@ describe('tributary run', () => {
     run?.kill(signal)
     expect(await ended).toBe(status)
     expect(run?.output.includes('Nothing was saved')).toBe(signal === 'SIGINT')
+    expect((await readKept()).map(({ record }) => record?.spec.reason)).toEqual(
+      signal === 'SIGINT' ? ['Interrupted'] : [],
+    )
     await expect.poll(() => run?.alive()).toEqual([])
   })
 })

@@ -5,6 +5,7 @@ import { appendFileSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileS
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { readRuns } from '#local/runs/store.ts'
 import { writeTestFolder } from '#simulation/testing/folder.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
@@ -59,6 +60,12 @@ describe('tributary simulate', () => {
       readFileSync(join(folder, 'out', name)).includes('no privacy guarantee')
     expect(saved.filter(hasNotice)).toEqual(listFiles('noised'))
     expect([...addresses]).toEqual([])
+    const { sources } = await readRuns(folder)
+    expect(sources.map(({ run }) => run?.notice !== undefined)).toEqual([false, true, false])
+    const released = sources[1]?.record?.spec.rounds ?? []
+    expect(released.map(({ metrics, spread }) => [Object.keys(metrics), spread])).toEqual(
+      [1, 2, 3].map(() => [['accuracy'], undefined]),
+    )
   })
 
   it('exits with 1 when a campaign fails, and ends its output with the reason', async () => {

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { buildRecord } from '#crds/campaign-record/build.ts'
 import { statisticsRound } from '#crds/testing/manifests.ts'
 import { endedWith, FIRST_ROUND_MS, loggedRound, recordedCampaign } from '#crds/testing/records.ts'
+import { keptRun, VERDICT } from '#local/testing/kept-runs.ts'
 import { planRun } from './run.ts'
 
 const COMPLETED = endedWith('Complete', 'RoundsDone')
@@ -51,4 +52,12 @@ it('marks totals that are lower bounds', () => {
   const rounds = [loggedRound(1, { partialTotals: true })]
   const { run } = planRun('city', buildRecord(recordedCampaign(), { nowMs: FIRST_ROUND_MS, rounds }))
   expect(run.tags).toContainEqual({ key: 'tributary.partialTotals', value: 'true' })
+})
+
+it("exports a kept run's notice and overall scores, and names no node", () => {
+  const kept = { number: 3, command: 'simulate' as const, findings: [], notice: 'No guarantee' }
+  const { run } = planRun('city', keptRun([1]).campaigns[0]!.record, { run: kept, verdict: VERDICT })
+  expect(run.tags).toContainEqual({ key: 'tributary.run.notice', value: 'No guarantee' })
+  expect(run.points).toContainEqual(expect.objectContaining({ key: '_verdict/alone', value: 0.82 }))
+  expect(JSON.stringify(run)).not.toContain('north')
 })

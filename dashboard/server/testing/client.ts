@@ -62,7 +62,7 @@ export class DashboardClient {
 }
 
 export function findUrl(output: string): string | undefined {
-  return /http:\/\/127\.0\.0\.1:\d+\/#token=[\w-]{43}/.exec(output)?.[0]
+  return /http:\/\/127\.0\.0\.1:\d+\/[\w/-]*#token=[\w-]{43}/.exec(output)?.[0]
 }
 
 /** For tests of the server alone, which then need no build of the pages. */
