@@ -38,7 +38,10 @@ const ListPadding = z.strictObject({
   cut: z.literal(true).optional(),
 })
 
-const WindowShape = z.strictObject({ rows: z.int().min(1).max(10_000), order: z.enum(['RowsFirst', 'ColumnsFirst']) })
+const WindowShape = z.strictObject({
+  rows: z.int().min(1).max(10_000),
+  order: z.enum(['RowsFirst', 'ColumnsFirst']),
+})
 
 /** An entry without columns takes the image or recording. */
 const NamedInput = z.strictObject({
@@ -51,6 +54,8 @@ const Fields = z.strictObject({
   /** Path inside the pod. The file name may be a glob pattern, such as counts-*.csv. */
   path: z.string().regex(/^\/.*[^/]$/, 'expected the absolute path of a file'),
   labelColumns: z.array(ColumnName).max(1024),
+  /** The column of sample weights. Pods of 0.3.0 and older reject this key. */
+  weightColumn: ColumnName.optional(),
   /** The model takes no labels. `labelColumns` are then neither read nor used as default features. */
   unlabeled: z.literal(true).optional(),
   /** The model computes its own loss and may take no labels, so `labelColumns` may be empty. */

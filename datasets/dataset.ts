@@ -5,7 +5,7 @@ import { copyRows, type Labels, toSource } from '#training/runtime/sample-source
 import { mismatchError } from './dataset-failure.ts'
 import { type Table, type TableOptions, readTable } from './read.ts'
 import { type DatasetConfiguration, NO_LABEL_COLUMN } from './configuration.ts'
-import { noteLabelScale } from './label-notes.ts'
+import { noteLabelScale, noteUnusedWeights } from './label-notes.ts'
 import { mayShareRows } from './row-protection.ts'
 import { type LocalReport, toReportedNotes } from './table/notes.ts'
 import { listIndices, selectSamples } from './windows/select.ts'
@@ -64,7 +64,7 @@ export function fitToModel(data: Dataset, manifest: TrainingManifest): Dataset {
   const shapes = [...views.map(findFeatureProblem), findLabelProblem(fitted, manifest)]
   const warnings = shapes.flatMap((problem) => (problem?.isFatal === false ? problem.message : []))
   return withReport(fitted, {
-    notes: [...warnings, ...noteLabelScale(fitted, manifest)],
+    notes: [...warnings, ...noteLabelScale(fitted, manifest), ...noteUnusedWeights(fitted, manifest)],
   })
 }
 
@@ -96,7 +96,10 @@ export function dropInvalidLabels(data: Dataset, manifest: TrainingManifest): Da
 }
 
 /** Returns the table with the values that the model takes, in its order. Throws if they do not fit. */
-export function fitFeatures<Features extends FeatureTable>(read: Features, input: TrainingManifest['input']): Features {
+export function fitFeatures<Features extends FeatureTable>(
+  read: Features,
+  input: TrainingManifest['input'],
+): Features {
   const { table, views } = arrangeInputs(read, input)
   for (const view of views) {
     checkOrder(view)
@@ -123,10 +126,10 @@ export function toTableSource(read: Table, manifest: TrainingManifest): LabeledS
   checkLabels(table, manifest)
   const reader = { values: table.labels, read: createLabelReader(table) }
   checkIntegers(table, { ...reader, kind: 'label' }, manifest.label.integers, manifest.label.ignores)
-  const { features: x, rows: count, starts, picks, lastKnown } = table
+  const { features: x, rows: count, starts, picks, lastKnown, weights } = table
   const labels = manifest.label.type === 'int32' ? toClassIndices(table.labels) : table.labels
-  const extras = { labels, ...(lastKnown && { lastKnown }) }
-  if (!starts && !picks) return { ...toSource({ x, y: labels, count }), ...extras }
+  const extras = { labels, weights, ...(lastKnown && { lastKnown }) }
+  if (!starts && !picks) return { ...toSource({ x, y: labels, count, weights }), ...extras }
   const fill: LabeledSource['fill'] = (indices, into) => {
     copyInputs(table, indices, into.x)
     copyRows(labels, count, indices, into.y)
@@ -139,8 +142,14 @@ export function toSamples(
   table: Table,
   manifest: TrainingManifest,
 ): Samples & Pick<LabeledSource, 'lastKnown'> {
-  const { count, labels: y, lastKnown, resident } = toTableSource(table, manifest)
-  return { x: resident?.samples.x ?? gatherInputs(arrangeInputs(table, manifest.input).table), y, count, ...(lastKnown && { lastKnown }) }
+  const { count, labels: y, lastKnown, weights, resident } = toTableSource(table, manifest)
+  return {
+    x: resident?.samples.x ?? gatherInputs(arrangeInputs(table, manifest.input).table),
+    y,
+    count,
+    ...(lastKnown && { lastKnown }),
+    ...(weights && { weights }),
+  }
 }
 
 export function toClassIndices(labels: Float32Array): Int32Array {
@@ -160,7 +169,12 @@ function checkLabels(table: Table, manifest: TrainingManifest): void {
   throw mismatchError(table, `${where} is not ${describeValidLabel(manifest)}${remedy}`)
 }
 
-function checkWidth(table: { path: string; columns: readonly string[]; title?: string }, kind: 'feature' | 'label', shape: readonly number[], remedy = ''): void {
+function checkWidth(
+  table: { path: string; columns: readonly string[]; title?: string },
+  kind: 'feature' | 'label',
+  shape: readonly number[],
+  remedy = '',
+): void {
   const { columns, title = '' } = table
   const expected = getSampleSize(shape)
   if (columns.length === expected) return

@@ -41,13 +41,15 @@ export function splitFilesIndependently(
 }
 
 function hashSamples(table: Table): Float64Array {
-  const { rows, labels, featureColumns } = table
+  const { rows, labels, featureColumns, weights } = table
   const width = labels.length / rows
   const read = createInputReader(table)
-  const values = new Float64Array(featureColumns.length + width)
+  // Samples that differ only in weight are no copies: as copies, one more of them could move the others' weights.
+  const values = new Float64Array(featureColumns.length + width + (weights ? 1 : 0))
   return new Float64Array(rows).map((_, row) => {
     values.set(read(row))
     values.set(labels.subarray(row * width, (row + 1) * width), featureColumns.length)
+    if (weights) values[values.length - 1] = weights[row] as number
     // NaN has many bit patterns, and no valid value is infinite.
     for (let place = 0; place < values.length; place++)
       if (Number.isNaN(values[place])) values[place] = Infinity

@@ -36,6 +36,15 @@ export function noteLabelScale(
   ]
 }
 
+/** A batch's loss is a weighted mean, except with DP-SGD. */
+export function noteUnusedWeights(
+  { weights }: { readonly weights?: Float32Array | undefined },
+  { batchSize, privacy }: TrainingManifest,
+): string[] {
+  if (!weights || batchSize !== 1 || privacy) return []
+  return ['batchSize is 1, so weightColumn affects only the metrics: weights compare the samples of a batch']
+}
+
 function computeRootMeanSquare(labels: Table['labels']): number {
   let [squares, count] = [0, 0]
   for (const label of labels) {

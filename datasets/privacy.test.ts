@@ -93,6 +93,7 @@ const settings = fc.record(
     padding: fc.constant({ y: { size: 2, mask: 'z' } }),
     otherCategory: fc.boolean(),
     unusedColumns: fc.constant(['z']),
+    weightColumn: fc.constant('a'),
     time: fc.constant({ column: 'y', format: 'Auto', timeZone: 'UTC' } as const),
     groupBy: fc.constantFrom(['y'], ['z']),
     collected: fc.constantFrom(true, false, false, false),

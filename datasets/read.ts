@@ -13,6 +13,7 @@ import { type LabelsFrom, readDelayedLabels } from './read-delayed-labels.ts'
 import { getPlaces, MismatchError, UnreadableError } from './table/errors.ts'
 import { withReport } from './table/report.ts'
 import { GroupNumbers } from './table/row-keys.ts'
+import { takeWeights, withWeightColumn } from './table/weights.ts'
 import { type SampleRows, type SampleSettings, buildSamples } from './windows/samples.ts'
 import { readSeries } from './windows/series.ts'
 import { DataSource, type SourceSettings } from './windows/data-source.ts'
@@ -88,8 +89,10 @@ async function readSamples(
   const settings = { ...model, labelColumns, maximumBytes, groupNumbers: labelsFrom && new GroupNumbers() }
   let file = path
   try {
-    const rowSettings = { ...settings, lastRow: ends?.rows, ...(labelsFrom && { labelColumns: [] }) }
-    const { rows, isPivoted, groupIds } = await readSeries(createSource(path), rowSettings)
+    const ownLabels = withWeightColumn(labelsFrom ? [] : labelColumns, model.weightColumn)
+    const rowSettings = { ...settings, lastRow: ends?.rows, labelColumns: ownLabels }
+    const { rows: read, isPivoted, groupIds } = await readSeries(createSource(path), rowSettings)
+    const rows = takeWeights(read, 'labels', model.weightColumn)
     const delayed =
       labelsFrom &&
       (await readDelayedLabels(
@@ -134,7 +137,11 @@ function describeLabels(
 /** Throws if a feature's size differs from the declared one, because scales would then apply to the wrong values. */
 export function measureFeatures(
   { arrays }: Rows,
-  { featureColumns = [], featureSizes = {}, inputs }: Pick<TableOptions, 'featureColumns' | 'featureSizes' | 'inputs'>,
+  {
+    featureColumns = [],
+    featureSizes = {},
+    inputs,
+  }: Pick<TableOptions, 'featureColumns' | 'featureSizes' | 'inputs'>,
 ): Pick<Table, 'featureSizes' | 'inputs'> {
   const getSize = (name: string): number => arrays?.get(name)?.length ?? 1
   for (const [name, size] of Object.entries(featureSizes)) {

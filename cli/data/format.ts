@@ -83,8 +83,8 @@ function formatTimes({ timeFormat, timeZone, timeRange }: Inspection): string[] 
 
 function formatColumns(columns: readonly Column[]): string[] {
   if (columns.length === 0) return []
-  const { input = [], label = [] } = Object.groupBy(columns, ({ role }) => role)
-  const shown = [...input.slice(0, MAX_LINES), ...label.slice(0, MAX_LINES)]
+  const { input = [], label = [], weight = [] } = Object.groupBy(columns, ({ role }) => role)
+  const shown = [...input.slice(0, MAX_LINES), ...label.slice(0, MAX_LINES), ...weight]
   const rows = [
     ['NAME', 'ROLE', 'MINIMUM', 'MAXIMUM', 'MISSING'],
     ...shown.map(({ name, shape, role, minimum, maximum, missingShare }) => [

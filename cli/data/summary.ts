@@ -14,7 +14,7 @@ type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
 export interface Column {
   readonly name: string
-  readonly role: 'input' | 'label'
+  readonly role: 'input' | 'label' | 'weight'
   /** Set for an array that a manifest names as a whole. The other fields then cover all its elements. */
   readonly shape?: readonly number[]
   /** Null if all values are missing. Categories and classes are numbered from 0. */
@@ -44,7 +44,11 @@ const MAX_TIME_MS = 8.64e15
 
 export function describeColumns(
   table: Rows,
-  { labelColumns, unlabeled }: Pick<NodeDataset, 'labelColumns' | 'unlabeled'>,
+  {
+    labelColumns,
+    unlabeled,
+    weightColumn = '',
+  }: Pick<NodeDataset, 'labelColumns' | 'unlabeled' | 'weightColumn'>,
 ): Column[] {
   const { arrays } = table
   // Delayed labels come from another data set and are not in this table.
@@ -52,6 +56,7 @@ export function describeColumns(
   return [
     ...mergeArrays(describeMatrix(table.features, table.featureColumns, 'input'), arrays),
     ...mergeArrays(describeMatrix(table.labels, expandArrays(labels, arrays), 'label'), arrays),
+    ...(table.weights ? describeMatrix(table.weights, [weightColumn], 'weight') : []),
   ]
 }
 

@@ -62,10 +62,10 @@ export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentS
         toNumber,
       ),
     }
-    const { count, lastKnown } = source
+    const { count, lastKnown, weights } = source
     const summary = scoreOutput(
       output,
-      { count, lastKnown, y: await readLabels(source, manifest) },
+      { count, lastKnown, weights, y: await readLabels(source, manifest) },
       manifest,
       toSettings(spec),
     )

@@ -17,12 +17,12 @@ export interface ServedOutput {
   readonly holds?: OutputKind | undefined
 }
 
-type ScoredSamples = Pick<LabeledSource, 'count' | 'lastKnown'> & { readonly y: Labels }
+type ScoredSamples = Pick<LabeledSource, 'count' | 'lastKnown' | 'weights'> & { readonly y: Labels }
 
 /** Throws a RangeError that says why the output cannot be compared with the labels. */
 export function scoreOutput(
   output: ServedOutput,
-  { y: labels, count: rows, lastKnown }: ScoredSamples,
+  { y: labels, count: rows, lastKnown, weights }: ScoredSamples,
   manifest: Pick<TrainingManifest, 'loss' | 'label' | 'scoring'>,
   settings: EvaluationSettings,
 ): Summary {
@@ -33,7 +33,7 @@ export function scoreOutput(
     isForecast: lastKnown !== undefined,
   })
   const accumulator = new StatisticsAccumulator(target, settings)
-  accumulator.add({ rows, labels, predictions: toPredictions(output, scoring), lastKnown })
+  accumulator.add({ rows, labels, predictions: toPredictions(output, scoring), lastKnown, weights })
   const statistics = accumulator.finish()
   if (statistics.withheld === 'NotFinite') throw new RangeError('its predictions are not finite')
   return summarizeEvaluations([{ participant: 'test', samples: rows, metrics: {}, statistics }], settings)

@@ -33,11 +33,22 @@ const fileFormatRule = (field: string, what: string, endings: readonly string[])
   )
 
 /** Fields that configure file reading. They do not apply to sensors, whose rows have a fixed format. */
-const FILE_FIELDS = ['files', 'csv', 'sqlite', 'missing', 'rename', 'time', 'groupBy', 'longForm', 'reread']
+const FILE_FIELDS = [
+  'files',
+  'csv',
+  'sqlite',
+  'missing',
+  'rename',
+  'time',
+  'groupBy',
+  'longForm',
+  'reread',
+  'weightColumn',
+]
 
 /** Fields that apply to rows, and those among them that also apply to a table of labels. */
 const ROW_FIELDS = ['sqlite', 'time', 'groupBy', 'longForm', 'minCellCount']
-const LABEL_TABLE_FIELDS = ['labelColumns', 'csv', 'missing', 'rename']
+const LABEL_TABLE_FIELDS = ['labelColumns', 'weightColumn', 'csv', 'missing', 'rename']
 
 const MEDIA_RULES = [
   rule(
@@ -135,6 +146,9 @@ export const Dataset = z
       .describe(
         "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. An array's name stands for all its elements. If unset, the EdgeModel's outputs name the label.",
       ),
+    weightColumn: ColumnName.optional().describe(
+      'Column of sample weights, from 0 to 1e12, for losses, metrics and baselines. It is not a default input, and 0 skips a sample. A window has the weight of the row with its first label. Weights compare the samples of one node: the merge still counts samples, as do scales, Balanced class weights and anomaly thresholds. With privacy, metrics ignore the weights. Container trainers do not get them.',
+    ),
     csv: CsvSettings.optional(),
     sqlite: SqliteSettings.optional(),
     missing: z
@@ -187,6 +201,11 @@ export const Dataset = z
       rule('!has(self.longForm) || has(self.time)', 'requires time, which groups values into rows', {
         fieldPath: '.longForm',
       }),
+      rule(
+        '!has(self.longForm) || !has(self.weightColumn)',
+        'cannot be used with longForm, where several lines form a row: remove one of them',
+        { fieldPath: '.weightColumn' },
+      ),
       // Training pods mount the file's directory, which must not be the node's root.
       rule(
         `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${TABLE_EXTENSIONS.join('|')})([.](gz|zst))?$') || (${ALLOWS_TRAINERS} && self.hostPath.matches(r'^(${PART}){2,}$'))`,

@@ -478,6 +478,26 @@ const modelsAndProfiles: InvalidManifest[] = [
     says: ['spec.datasets[0].longForm', 'requires time'],
   },
   {
+    name: 'weights in long form',
+    manifest: dataset({
+      time: { column: 't' },
+      longForm: { tagColumn: 'a', valueColumn: 'b' },
+      weightColumn: 'w',
+    }),
+    says: ['spec.datasets[0].weightColumn', 'cannot be used with longForm'],
+  },
+  {
+    name: 'weights of files without a label table',
+    manifest: dataset({
+      hostPath: '/srv/a',
+      files: '*',
+      labels: { type: 'Folder' },
+      labelColumns: undefined,
+      weightColumn: 'w',
+    }),
+    says: ['spec.datasets[0].weightColumn', 'set labels.type to Table'],
+  },
+  {
     name: 'the same column for tags and values',
     manifest: dataset({ time: { column: 'time' }, longForm: { tagColumn: 'tag', valueColumn: 'tag' } }),
     says: ['spec.datasets[0].longForm.valueColumn', 'must differ from tagColumn'],

@@ -294,6 +294,15 @@ spec:
                           minLength: 1
                           maxLength: 256
                         x-kubernetes-list-type: set
+                      weightColumn:
+                        description: "Column of sample weights, from 0 to 1e12, for losses, metrics and baselines. It is not a default
+                          input, and 0 skips a sample. A window has the weight of the row with its first
+                          label. Weights compare the samples of one node: the merge still counts samples, as
+                          do scales, Balanced class weights and anomaly thresholds. With privacy, metrics
+                          ignore the weights. Container trainers do not get them."
+                        type: string
+                        minLength: 1
+                        maxLength: 256
                       csv:
                         type: object
                         properties:
@@ -526,6 +535,9 @@ spec:
                       - rule: "!has(self.sensor) || !has(self.reread)"
                         message: requires hostPath and cannot be used with sensor
                         fieldPath: .reread
+                      - rule: "!has(self.sensor) || !has(self.weightColumn)"
+                        message: requires hostPath and cannot be used with sensor
+                        fieldPath: .weightColumn
                       - rule: "!has(self.report) || has(self.sensor)"
                         message: "requires sensor: files have no devices to report on"
                         fieldPath: .report
@@ -553,6 +565,9 @@ spec:
                       - rule: "!has(self.labels) || !has(self.labelColumns) || self.labels.type == 'Table'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .labelColumns
+                      - rule: "!has(self.labels) || !has(self.weightColumn) || self.labels.type == 'Table'"
+                        message: "applies only to tables: remove it, or set labels.type to Table"
+                        fieldPath: .weightColumn
                       - rule: "!has(self.labels) || !has(self.csv) || self.labels.type == 'Table'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .csv
@@ -568,6 +583,9 @@ spec:
                       - rule: "!has(self.longForm) || has(self.time)"
                         message: requires time, which groups values into rows
                         fieldPath: .longForm
+                      - rule: "!has(self.longForm) || !has(self.weightColumn)"
+                        message: "cannot be used with longForm, where several lines form a row: remove one of them"
+                        fieldPath: .weightColumn
                       - rule: "!has(self.hostPath) || has(self.files) ||
                           self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}[.](csv|tsv|txt|jsonl|n\
                           djson|parquet|npy|npz|arrow|arrows|feather|ipc|sqlite|sqlite3|db)([.](gz|zst))?$')

@@ -26,6 +26,8 @@ export interface EncodedFiles {
   readonly labelColumns: readonly string[]
   /** `labelColumns.length` class indices or numbers per file. NaN is an ignored label. */
   readonly labels: Float32Array
+  /** One positive sample weight per file. */
+  readonly weights?: Float32Array | undefined
   /** The columns of the label table that the model takes besides the file, with one row per file. */
   readonly columns?: FeatureTable | undefined
   /** For delayed labels: see MatchedLabels. */
@@ -58,6 +60,7 @@ export function selectFiles(files: EncodedFiles, indices: Uint32Array): EncodedF
     skipped: {},
     notes: [],
     labels: pickRows(labels, count, indices),
+    weights: files.weights && pickRows(files.weights, count, indices),
     columns: files.columns && selectColumns(files.columns, indices),
     labelRows: labelRows && pickRows(labelRows, count, indices),
     times: times && Float64Array.from(indices, (index) => times[index] as number),

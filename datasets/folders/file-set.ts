@@ -11,7 +11,7 @@ import type { SampleSource } from '#training/runtime/sample-source.ts'
 
 import { DEFAULT_CACHE_BYTES, type DatasetConfiguration } from '../configuration.ts'
 import { DatasetFailure } from '../dataset-failure.ts'
-import { hasClassLabels, noteLabelScale } from '../label-notes.ts'
+import { hasClassLabels, noteLabelScale, noteUnusedWeights } from '../label-notes.ts'
 import type {
   Division,
   Extent,
@@ -209,6 +209,7 @@ export class FileSet implements SampleSet {
     if (manifest && countLabelValues(manifest) === 0 && (files.hasMasks || files.labelColumns.length > 0))
       this.#log.notes.push("the model takes no labels, so the files' labels are not used")
     this.#log.notes.push(...noteRawMasks(files, this.#configuration, manifest))
+    if (manifest) this.#log.notes.push(...noteUnusedWeights(files, manifest))
     const { samples, labels, typed } = this.#pickLabels(files, usable, manifest)
     const columns = fitColumns(files, this.#configuration, manifest)
     const source = new FileSource(records, samples, codec.maskValues > 0 ? undefined : typed, columns)

@@ -7,6 +7,7 @@ import { redactError } from '#lib/redact-errors.ts'
 import type { Labels, SampleContent, SampleRows, SampleSource } from '#training/runtime/sample-source.ts'
 
 import { DatasetFailure } from '../dataset-failure.ts'
+import { pickRows } from '../windows/select.ts'
 import { type Records, forEachFile } from './records.ts'
 
 /** How many samples after a lost one are searched for a substitute with the same labels. */
@@ -28,6 +29,7 @@ const NO_COLUMNS: FileColumns = { values: new Float32Array(), width: 0, before: 
 export class FileSource implements SampleSource {
   readonly count: number
   readonly labels: Labels | undefined
+  readonly weights: Float32Array | undefined
   readonly content: SampleContent
   readonly #records: Records
   /** Each sample's file. */
@@ -47,6 +49,7 @@ export class FileSource implements SampleSource {
     this.#columns = columns
     this.count = files.length
     this.labels = labels
+    this.weights = records.files.weights && pickRows(records.files.weights, records.files.count, files)
     this.#records = records
     this.#files = files
     this.#width = (labels?.length ?? 0) / Math.max(1, files.length)

@@ -27,7 +27,8 @@ export interface ListOptions {
   readonly onEmpty?: (() => Promise<void>) | undefined
 }
 
-const NEEDS_LABEL_TABLE = "the EdgeModel's inputs have columns, which come from a label table; set labels.type to Table"
+const NEEDS_LABEL_TABLE =
+  "the EdgeModel's inputs have columns, which come from a label table; set labels.type to Table"
 const LABELERS = { Folder: labelByDirectory, Table: labelByTable, Masks: labelByMasks, None: labelNothing }
 
 /** Throws a TrainingFailure if no file has a label. */
@@ -62,9 +63,10 @@ function splitPath({ path, files }: DatasetConfiguration): { root: string; patte
 }
 
 async function label(folder: Folder, type: keyof typeof LABELERS): Promise<LabeledFiles> {
-  const { unlabeled, inputs } = folder.configuration
+  const { unlabeled, inputs, weightColumn } = folder.configuration
   if (inputs && type !== 'Table') throw new MismatchError(NEEDS_LABEL_TABLE)
-  if (!unlabeled || inputs || type === 'None') return await LABELERS[type](folder)
+  if (!unlabeled || inputs || weightColumn !== undefined || type === 'None')
+    return await LABELERS[type](folder)
   folder.log.notes.push(`the model takes no labels, so those of labels.type ${type} are not used`)
   return labelNothing(folder)
 }
@@ -89,18 +91,20 @@ function encode({ configuration, files, log }: Folder, labeled: LabeledFiles): L
     labelColumns,
     indices: kept.map((sample) => indices[sample] as number),
     labels: pickRows(labels, indices.length, kept),
+    weights: labeled.weights && pickRows(labeled.weights, indices.length, kept),
     columns: labeled.columns && selectColumns(labeled.columns, kept),
   }
 }
 
 function toEncodedFiles({ files, configuration, log }: Folder, labeled: LabeledFiles): EncodedFiles {
-  const { indices, labelColumns, labels, columns, masks } = labeled
+  const { indices, labelColumns, labels, weights, columns, masks } = labeled
   const locate = (sample: number): number => indices[sample] as number
   return {
     path: configuration.path,
     count: indices.length,
     labelColumns,
     labels,
+    weights,
     columns,
     hasMasks: masks !== undefined,
     skipped: log.skipped,

@@ -19,6 +19,7 @@ import {
   diagnoseUnknownClass,
   diagnoseCell,
 } from './diagnosis.ts'
+import { NO_WEIGHT } from './weights.ts'
 
 /**
  * How to read 1.234 in a file without decimal commas. `decimal` and `usual` read a decimal; if other numbers suggest
@@ -79,7 +80,8 @@ export class CellReader {
   }
 
   /** For a cell that `read` rejected: returns the reason to skip its row, or undefined if the problem is fatal. */
-  skipReason(cell: string, { key, isLabel }: ColumnRole): SkipReason | undefined {
+  skipReason(cell: string, { key, isLabel, isWeight }: ColumnRole): SkipReason | undefined {
+    if (isWeight) return undefined
     if (key) return this.#timeColumns.includes(key.name) ? 'invalidTime' : 'missingGroup'
     return isLabel && (isMissing(cell) || this.form.missing.has(cell)) ? 'missingLabel' : undefined
   }
@@ -156,7 +158,8 @@ export class CellReader {
     return role ? `${this.#unit} ${place}, ${role.title}` : `${this.#unit} ${place}`
   }
 
-  #diagnose(cell: string, { classes, key, isLabel }: ColumnRole): Diagnosis {
+  #diagnose(cell: string, { classes, key, isLabel, isWeight }: ColumnRole): Diagnosis {
+    if (isWeight) return NO_WEIGHT
     if (key) return key.diagnose(cell.trim())
     if (classes) return diagnoseUnknownClass(classes)
     if (this.form.missing.has(cell)) return DECLARED_MISSING

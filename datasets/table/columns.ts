@@ -25,6 +25,8 @@ export interface ColumnRole {
   readonly classes: ReadonlyMap<string, number> | undefined
   readonly isOptional?: boolean
   readonly isLabel?: boolean
+  /** The weights are stored with the labels, but a row cannot lack its weight. */
+  readonly isWeight?: boolean
   /** The index for values that `classes` lacks. If absent, they are invalid. */
   readonly other?: number | undefined
   readonly key?: KeyColumn
@@ -79,6 +81,8 @@ class UnnamedFeature implements ColumnRole {
   }
 }
 
+const WEIGHT = { classes: undefined, isLabel: true, isWeight: true }
+
 interface Places {
   readonly places: ReadonlyMap<string, number>
   readonly keyColumns: readonly KeyColumn[]
@@ -98,7 +102,9 @@ export function assignRoles(
   }
   const { labelColumns, labelClasses, featureColumns } = model
   const classes = labelClasses && new Classes(labelClasses, model.ignoredLabels)
-  const labels = labelColumns.flatMap((name) => named(name, { classes, isLabel: true }))
+  const labels = labelColumns.flatMap((name) =>
+    named(name, name === model.weightColumn ? WEIGHT : { classes, isLabel: true }),
+  )
   const keys = keyColumns.flatMap((key) =>
     named(key.name, { classes: undefined }).map((role) => ({ ...role, key })),
   )

@@ -53,8 +53,12 @@ export function renameColumns(
 }
 
 /** Returns the start of an error message, such as `label column "y" is`. */
-export function describeMissing(missing: readonly string[], { labelColumns }: ModelColumns): string {
+export function describeMissing(
+  missing: readonly string[],
+  { labelColumns, weightColumn }: ModelColumns,
+): string {
   const names = formatList(missing.map(quote), MAX_NAMES)
+  if (missing.length === 1 && missing[0] === weightColumn) return `weightColumn ${names} is`
   const kind = new Set(missing).isSubsetOf(new Set(labelColumns)) ? 'label column' : 'column'
   return missing.length === 1 ? `${kind} ${names} is` : `${kind}s ${names} are`
 }

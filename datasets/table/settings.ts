@@ -15,6 +15,8 @@ export interface ListPadding {
 
 export interface ModelColumns extends RowKeySettings {
   readonly labelColumns: readonly string[]
+  /** The one of `labelColumns` that holds sample weights. See weights.ts. */
+  readonly weightColumn?: string | undefined
   /** In model input order. Default: every non-label column. */
   readonly featureColumns?: readonly string[] | undefined
   /** Feature columns that may have missing values, which are read as NaN. */

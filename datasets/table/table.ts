@@ -10,6 +10,8 @@ import type { Limits, TableSettings } from './settings.ts'
 /** The result of every format's reader: float32 matrices, row keys and a report of what was skipped. */
 export interface Rows extends Parts, RowKeys {
   readonly rows: number
+  /** One per row. Set by `takeWeights`, not by the readers. */
+  readonly weights?: Float32Array
   /** One name per value, so arrays are expanded. */
   readonly featureColumns: readonly string[]
   /** Absent unless a manifest names a whole array. */

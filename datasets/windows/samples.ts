@@ -2,7 +2,7 @@
 import { type WindowShape, formatValueName, listWindowValues } from '#training/data/windows.ts'
 
 import type { TableInputs } from './inputs.ts'
-import { pickRows } from './select.ts'
+import { listIndices, pickRows, selectSamples } from './select.ts'
 import { type LabelEncoding, dropIgnored, encodeLabels } from './encode-labels.ts'
 import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
@@ -11,6 +11,7 @@ import { TIME_REMEDIES } from './duplicates.ts'
 import { type DelayedLabels, findLatest } from './delayed-labels.ts'
 import { noteSpannedGaps } from './gap-note.ts'
 import { withReport } from '../table/report.ts'
+import { checkWeights } from '../table/weights.ts'
 import { type RowOrder, sortRows } from './row-order.ts'
 import { checkSize } from './size-limit.ts'
 import { dropIncomplete, dropUnlabeled } from './drop-incomplete.ts'
@@ -35,6 +36,7 @@ export interface SampleSettings extends LabelEncoding {
   /** The duration that each row covers. It begins at the row's timestamp. */
   readonly stepSeconds?: number | undefined
   readonly optionalColumns?: readonly string[] | undefined
+  readonly weightColumn?: string | undefined
   readonly independentRows?: boolean | undefined
   /** Whether a random split holds out whole groups. */
   readonly splitsGroups?: boolean | undefined
@@ -70,7 +72,16 @@ export function buildSamples(
     labels: encodeLabels(samples.labels, settings),
     ...(lastKnown && { lastKnown: encodeLabels(lastKnown, settings) }),
   }
-  return settings.ignoredLabels ? dropIgnored(encoded) : encoded
+  return dropWeightless(settings.ignoredLabels ? dropIgnored(encoded) : encoded, settings)
+}
+
+/** A sample of weight 0 must not count toward the minimum number of samples that a statistic covers. */
+function dropWeightless(samples: SampleRows, { weightColumn }: SampleSettings): SampleRows {
+  const { weights, rows } = samples
+  checkWeights(weights, weightColumn)
+  if (!weights?.includes(0)) return samples
+  const kept = listIndices(rows, (sample) => weights[sample] !== 0)
+  return withReport(selectSamples(samples, kept), { skipped: { zeroWeight: rows - kept.length } })
 }
 
 function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: DelayedLabels): SampleRows {
@@ -96,6 +107,7 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     labels,
     ...(labelRows && { labelRows: labelRows.filter((_, sample) => !Number.isNaN(found[sample])) }),
     ...gatherLastKnown(table, cut),
+    ...gatherWeights(table, cut, settings),
     ...gatherGroups(table, cut, settings),
     spans: computeSpans(cut),
   }
@@ -235,6 +247,17 @@ function gatherLastKnown(
   if (form.ahead === 0 || labels.length === 0) return {}
   const lastInputs = begins.map((begin) => order.rows[begin + form.rows - 1] as number)
   return { lastKnown: pickRows(labels, rows, lastInputs) }
+}
+
+/** A sample has the weight of the row with its first label. */
+function gatherWeights(
+  { weights, rows }: Rows,
+  { order, begins, form }: WindowSet,
+  { steps = 1 }: SampleSettings,
+): Pick<SampleRows, 'weights'> {
+  if (!weights) return {}
+  const firstLabels = begins.map((begin) => order.rows[begin + form.rows + form.ahead - steps] as number)
+  return { weights: pickRows(weights, rows, firstLabels) }
 }
 
 function gatherGroups(

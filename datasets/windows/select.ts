@@ -10,10 +10,11 @@ export interface PerSample {
   readonly groups?: Float64Array
   readonly lastKnown?: Float32Array
   readonly labelRows?: Float64Array
+  readonly weights?: Float32Array
 }
 
 export function selectSamples<Table extends PerSample>(table: Table, samples: Uint32Array): Table {
-  const { rows, features, starts, labels, spans, groups, lastKnown, labelRows } = table
+  const { rows, features, starts, labels, spans, groups, lastKnown, labelRows, weights } = table
   return {
     ...table,
     rows: samples.length,
@@ -24,6 +25,7 @@ export function selectSamples<Table extends PerSample>(table: Table, samples: Ui
     ...(spans && { spans: pickRows(spans, rows, samples) }),
     ...(groups && { groups: pickRows(groups, rows, samples) }),
     ...(lastKnown && { lastKnown: pickRows(lastKnown, rows, samples) }),
+    ...(weights && { weights: pickRows(weights, rows, samples) }),
     ...(labelRows && { labelRows: pickRows(labelRows, rows, samples) }),
   }
 }

@@ -27,8 +27,7 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
   checkLongForm(settings)
   const hasWindows = (settings.window?.rows ?? 1) + (settings.ahead ?? 0) > 1
   const raw = await readWithGuesses(source, settings, hasWindows)
-  if (raw.settings.longForm && raw.table.arrays)
-    throw new MismatchError('it is in long form, where the label cannot be an array; name its elements')
+  if (raw.settings.longForm) checkLongTable(raw)
   const { longForm, groupBy, groupNumbers } = raw.settings
   const needsIds = settings.splitsGroups ?? !hasWindows
   const groupIds = groupBy && needsIds ? hashGroupIds(groupNumbers.listGroupCells(groupBy)) : undefined
@@ -66,6 +65,14 @@ function checkLongForm({ longForm, featureColumns, time }: SeriesSettings): void
     )
   if (longForm && !time)
     throw new MismatchError("it is in long form; name the timestamp column in the data set's time")
+}
+
+/** The long form may have been inferred, so the manifest's rules have not excluded these. */
+function checkLongTable({ settings, table }: RawTable): void {
+  if (settings.weightColumn !== undefined)
+    throw new MismatchError('it is in long form, where several lines form a row; remove weightColumn')
+  if (table.arrays)
+    throw new MismatchError('it is in long form, where the label cannot be an array; name its elements')
 }
 
 function getTagSeries(long: Rows, settings: SeriesSettings): (row: number) => number {

@@ -169,6 +169,13 @@ export const CAPABILITIES = {
       'One of 0.3.0 rejects the version. Older ones predict the right class, but gates misread several `Values`.',
     collector: 'Its twins have no probabilities, or wrong ones, for a single logit.',
   },
+  sampleWeights: {
+    since: '0.4.0',
+    feature: '`weightColumn`',
+    hub: flag('CampaignState', 'supportsSampleWeights', CAMPAIGN_WAITS),
+    controller: 'One of 0.3.0 works. Older ones drop the statistics, so their nodes count as `NotSupported`.',
+    pod: 'The node fails with `DatasetUnreadable`.',
+  },
   coarseSurvey: {
     since: '0.4.0',
     feature: 'Coarse scales for sparse columns',

@@ -176,6 +176,7 @@ const campaign = apply<CampaignState>({
   supportsTasks: isPublic,
   supportsTrainers: isPublic,
   supportsProtection: isPublic,
+  supportsSampleWeights: isPublic,
 })
 
 export function discloseCampaign(plan: Plan, state: CampaignState): CampaignState {

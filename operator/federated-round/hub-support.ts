@@ -11,7 +11,7 @@ export function getRevision({ hub }: Pick<Observation, 'hub'>): number {
   return hub.kind === 'known' && hub.state.known ? (hub.state.revision ?? 0) : NEWEST_REVISION
 }
 
-type Uses = Record<string, (spec: FederatedRoundSpec) => boolean>
+type Uses = Record<string, (spec: FederatedRoundSpec, profiles: Observation['profiles']) => boolean>
 
 /** The fields that need each capability. */
 const FIELDS = {
@@ -32,18 +32,27 @@ const FIELDS = {
     privacy: ({ privacy }) => privacy !== undefined,
   },
   independentRows: { 'privacy.guarantee': ({ privacy }) => privacy?.guarantee?.type === 'Rows' },
+  sampleWeights: { 'dataset with a weightColumn': usesWeights },
   trainers: { trainer: (spec) => getContainerTrainer(spec) !== undefined },
 } satisfies Partial<Record<Capability, Uses>>
 
+/** Container trainers and Statistics tasks do not apply weights. */
+function usesWeights(spec: FederatedRoundSpec, profiles: Observation['profiles']): boolean {
+  if (getContainerTrainer(spec) || spec.task?.type === 'Statistics') return false
+  return profiles.some(({ spec: { datasets } }) =>
+    datasets.some(({ name, weightColumn }) => name === spec.dataset && weightColumn !== undefined),
+  )
+}
+
 /** Returns the fields that need the first of these capabilities that the campaign uses and the hub lacks. */
 export function listUnsupported(
-  { hub, campaign }: Observation,
+  { hub, campaign, profiles }: Observation,
   ...needed: (keyof typeof FIELDS)[]
 ): string[] {
   for (const capability of needed) {
     if (hub.kind !== 'known' || CAPABILITIES[capability].hub.has(hub.state)) continue
     const used = Object.entries<Uses[string]>(FIELDS[capability]).filter(([, isUsed]) =>
-      isUsed(campaign.spec),
+      isUsed(campaign.spec, profiles),
     )
     if (used.length > 0) return used.map(([field]) => `spec.${field}`)
   }
@@ -52,5 +61,5 @@ export function listUnsupported(
 
 /** Such a hub must get no plan. */
 export function isHubTooOld(observed: Observation): boolean {
-  return listUnsupported(observed, 'protection', 'independentRows', 'trainers').length > 0
+  return listUnsupported(observed, 'protection', 'independentRows', 'sampleWeights', 'trainers').length > 0
 }

@@ -79,8 +79,12 @@ function concatenateFiles(parts: readonly [EncodedFiles, ...EncodedFiles[]]): En
     columns: columns && {
       ...columns,
       rows: owners.length,
-      features: concat(parts.flatMap((part) => (part.columns ? [part.columns.features] : [])), (length) => new Float32Array(length)),
+      features: concat(
+        parts.flatMap((part) => (part.columns ? [part.columns.features] : [])),
+        (length) => new Float32Array(length),
+      ),
     },
+    weights: parts[0].weights && Float32Array.from(parts.flatMap(({ weights = [] }) => [...weights])),
     times: times && Float64Array.from(parts.flatMap((part) => [...(part.times ?? [])])),
     skipped: sumSkipped(parts.map(({ skipped }) => skipped)),
     notes: parts.flatMap((part) =>

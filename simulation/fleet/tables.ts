@@ -53,6 +53,7 @@ export async function readSharedTable(
     ...(minCellCount && { minCellCount }),
     features: toSharedArray(table.features),
     labels: toSharedArray(table.labels),
+    ...(table.weights && { weights: toSharedArray(table.weights) }),
   }
 }
 
@@ -125,6 +126,9 @@ function combineTables(tables: readonly [Table, ...Table[]]): Table {
     labels: toSharedArray(...tables.map(({ labels }) => labels)),
     ...(first.lastKnown && {
       lastKnown: toSharedArray(...tables.flatMap(({ lastKnown }) => (lastKnown ? [lastKnown] : []))),
+    }),
+    ...(first.weights && {
+      weights: toSharedArray(...tables.flatMap(({ weights }) => (weights ? [weights] : []))),
     }),
     ...(first.labelRows && { labelRows: concatenateLabelRows(tables) }),
     ...(first.groups && { groups: Float64Array.from(tables.flatMap(({ groups = [] }) => [...groups])) }),

@@ -15,6 +15,8 @@ export interface TestFolder {
   readonly test?: number
   /** The EdgeModel's spec.inputs. */
   readonly inputs?: readonly object[]
+  /** Adds a weight column. `file` is the name of a node, `test` or `samples`. */
+  readonly weigh?: (file: string, row: number) => number
   /** Overrides for the DeviceProfile spec. */
   readonly profile?: Record<string, unknown>
 }
@@ -31,8 +33,17 @@ const ROUND = {
 }
 
 export function writeTestFolder(folder: string, parts: TestFolder): void {
-  const { rounds, data, fleet, inputs, profile, test } = parts
-  const datasets = [{ name: 'digits', hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }]
+  const { rounds, data, fleet, inputs, profile, test, weigh } = parts
+  const datasets = [
+    {
+      name: 'digits',
+      hostPath: '/srv/digits/samples.csv',
+      labelColumns: ['label'],
+      ...(weigh && { weightColumn: 'weight' }),
+    },
+  ]
+  const generate = (file: string, rows: number, stream: number): string =>
+    generateCsv(rows, stream, weigh && ((row) => weigh(file, row)))
   const manifests = [
     minimalProfile({ datasets, ...profile }),
     minimalModel(inputs && { inputs }),
@@ -42,22 +53,22 @@ export function writeTestFolder(folder: string, parts: TestFolder): void {
     writeFileSync(join(folder, `${index}.json`), JSON.stringify(manifest))
   writeFileSync(join(folder, 'model.onnx'), modelBytes(MLP))
   if (fleet !== undefined) writeFileSync(join(folder, 'fleet.yaml'), fleet)
-  if (test !== undefined) writeFileSync(join(folder, 'test.csv'), generateCsv(test, 99))
-  if (typeof data === 'number') writeFileSync(join(folder, 'samples.csv'), generateCsv(data, 0))
+  if (test !== undefined) writeFileSync(join(folder, 'test.csv'), generate('test', test, 99))
+  if (typeof data === 'number') writeFileSync(join(folder, 'samples.csv'), generate('samples', data, 0))
   else {
     for (const [index, [device, rows]] of Object.entries(data).entries()) {
       mkdirSync(join(folder, 'data', device), { recursive: true })
-      writeFileSync(join(folder, 'data', device, 'samples.csv'), generateCsv(rows, index + 1))
+      writeFileSync(join(folder, 'data', device, 'samples.csv'), generate(device, rows, index + 1))
     }
   }
 }
 
-function generateCsv(count: number, stream: number): string {
+function generateCsv(count: number, stream: number, weigh?: (row: number) => number): string {
   const values = new Float32Array(3 * count)
   new Random(1, stream).fillNormal(values)
   const lines = Array.from({ length: count }, (_, row) => {
     const features = [...values.subarray(3 * row, 3 * row + 3)]
-    return [...features, (features[0] ?? 0) > 0 ? 1 : 0].join(',')
+    return [...features, (features[0] ?? 0) > 0 ? 1 : 0, ...(weigh ? [weigh(row)] : [])].join(',')
   })
-  return ['a,b,c,label', ...lines, ''].join('\n')
+  return [`a,b,c,label${weigh ? ',weight' : ''}`, ...lines, ''].join('\n')
 }

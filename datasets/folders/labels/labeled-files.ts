@@ -20,6 +20,7 @@ export interface LabeledFiles {
   readonly labelColumns: readonly string[]
   /** One row per sample, before `encodeLabels`. */
   readonly labels: Float32Array
+  readonly weights?: Float32Array | undefined
   /** See EncodedFiles. */
   readonly columns?: FeatureTable | undefined
   /** `indices` has each sample's mask in `files`. */

@@ -16,6 +16,7 @@ import { KeyColumn } from '../../table/key-column.ts'
 import { withReport } from '../../table/report.ts'
 import type { ModelColumns } from '../../table/settings.ts'
 import type { Rows } from '../../table/table.ts'
+import { checkWeights, takeWeights, withWeightColumn } from '../../table/weights.ts'
 import { listIndices, pickRows } from '../../windows/select.ts'
 import { selectColumns } from '../encoded-files.ts'
 import type { Folder, LabeledFiles } from './labeled-files.ts'
@@ -69,20 +70,32 @@ export async function labelByTable(folder: Folder): Promise<LabeledFiles> {
   })
   Object.assign(log.skipped, sumSkipped([log.skipped, table.skipped]))
   const rows = assignRows(folder, table)
-  const indices = listIndices(files.count, (index) => {
+  const labeled = listIndices(files.count, (index) => {
     const reason = findSkipReason(folder, table, rows[index] as number)
     if (reason) log.addUnlabeled(files.getName(index), reason)
     return !reason
   })
+  const indices = dropWeightless(folder, labeled, (file) => table.weights?.[rows[file] as number] ?? 1)
   const kept = indices.map((index) => rows[index] as number)
   const labels = pickRows(table.features, table.rows, kept)
   const classes = configuration.labelClasses?.length
   return {
     indices,
     labelColumns: table.featureColumns,
+    weights: table.weights && pickRows(table.weights, table.rows, kept),
     columns: table.columns && selectColumns(table.columns, kept),
     labels: classes === undefined ? labels : labels.map((label) => (label < classes ? label : IGNORED_CLASS)),
   }
+}
+
+function dropWeightless(
+  { files, log, configuration }: Folder,
+  labeled: Uint32Array,
+  getWeight: (file: number) => number,
+): Uint32Array {
+  checkWeights(Float32Array.from(labeled, getWeight), configuration.weightColumn)
+  for (const file of labeled) if (getWeight(file) === 0) log.add(files.getName(file), 'zeroWeight')
+  return labeled.filter((file) => getWeight(file) > 0)
 }
 
 async function readLabelTable(folder: Folder): Promise<LabelTable> {
@@ -110,17 +123,19 @@ async function readMatches(
   { file, labels }: Columns,
   match: (cell: string) => number,
 ): Promise<LabelTable> {
-  const { labelClasses, ignoredLabels = [] } = folder.configuration
+  const { labelClasses, ignoredLabels = [], weightColumn } = folder.configuration
   const createKey = (): KeyColumn => createKeyColumn(file, (cell) => (cell === '' ? NO_NAME : match(cell)))
   const key = createKey()
   const categories = labelClasses && [...labelClasses, ...ignoredLabels.map(String)]
-  const rows = await readColumns(folder, {
-    featureColumns: labels,
-    optionalColumns: labels,
+  const names = withWeightColumn(labels, weightColumn)
+  const read = await readColumns(folder, {
+    featureColumns: names,
+    optionalColumns: names,
     extraKeys: [key],
     otherCategory: true,
     featureCategories: categories && Object.fromEntries(labels.map((name) => [name, categories])),
   })
+  const rows = takeWeights(read, 'features', weightColumn)
   const hasLabel = (row: number): boolean => !getRow(rows, row).every(Number.isNaN)
   const named = key.values(rows.rows)
   const matches = named.map((found, row) => (found === NO_NAME && hasLabel(row) ? NO_FILE : found))
@@ -133,7 +148,11 @@ async function readMatches(
  * Reads the table again, because the model's columns follow the rules of any table: a bad cell fails the data set.
  * @param named the file of each row in the first read
  */
-async function readInputColumns(folder: Folder, key: KeyColumn, named: Float64Array): Promise<Rows & FeatureTable> {
+async function readInputColumns(
+  folder: Folder,
+  key: KeyColumn,
+  named: Float64Array,
+): Promise<Rows & FeatureTable> {
   const { configuration } = folder
   const { path, featureColumns, optionalColumns, featureCategories, independentRows } = configuration
   const settings = { featureColumns, optionalColumns, featureCategories, independentRows, extraKeys: [key] }
@@ -218,7 +237,8 @@ function mergeRows(table: LabelTable, one: number, other: number): number {
   if (second.some(Number.isNaN)) return one
   const isSame = (rows: Pick<Rows, 'features' | 'rows'>): boolean =>
     getRow(rows, one).join() === getRow(rows, other).join()
-  return isSame(table) && (!table.columns || isSame(table.columns)) ? one : CONFLICT
+  const hasSameWeight = Object.is(table.weights?.[one], table.weights?.[other])
+  return hasSameWeight && isSame(table) && (!table.columns || isSame(table.columns)) ? one : CONFLICT
 }
 
 function getRow({ features, rows }: Pick<Rows, 'features' | 'rows'>, row: number): Float32Array {

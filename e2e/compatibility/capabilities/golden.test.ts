@@ -40,7 +40,7 @@ const CAMPAIGN_HUBS: Record<string, Partial<CampaignState>> = {
   '0.2.0': {},
   '0.3.0': OF_0_3,
   '0.3.0, known': { ...OF_0_3, known: true },
-  '0.4.0': { ...OF_0_3, revision: 1 },
+  '0.4.0': { ...OF_0_3, revision: 1, supportsSampleWeights: true },
 }
 const loss = { type: 'SoftmaxCrossEntropy' }
 const participants = { profiles: ['gateway'] }
@@ -60,12 +60,16 @@ const CAMPAIGNS: Record<string, object> = {
   clipping: { aggregation: { ...CLIPPING, maxSamples: 9 } },
   'clipping, suspended': { aggregation: CLIPPING, suspend: true },
   rows: PROTECTIONS.Rows,
+  weights: { dataset: 'weighted' },
   trainer: { trainer: { type: 'Container', container: { image: 'trainer:1' } } },
 }
 
 it('decides about campaigns', async () => {
   const profile = aProfile()
-  const datasets = profile.spec.datasets.map((dataset) => ({ ...dataset, allowTrainers: true }))
+  const datasets = profile.spec.datasets.flatMap((dataset) => [
+    { ...dataset, allowTrainers: true },
+    { ...dataset, name: 'weighted', weightColumn: 'w' },
+  ])
   const lines = Object.entries(CAMPAIGNS).flatMap(([name, spec]) =>
     Object.entries(CAMPAIGN_HUBS).map(([release, state]) => {
       const observed = anObservation({

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 
-import type { TensorValue } from '../runtime/messages.ts'
+import { selectOutputs } from '../http/class-names.ts'
+import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
 import { countDifferences, toPredictions } from './predictions.ts'
 
 const floats = (shape: number[], ...data: number[]): TensorValue => ({
@@ -78,4 +79,12 @@ it('compares each of several declared values, instead of the position of the lar
     { bad: 0, total: 1 },
     { bad: 1, total: 2 },
   ])
+})
+
+it('classifies a single logit by its sign, in predict and for gates', () => {
+  const data = { classes: ['no', 'yes'], holds: 'Logits' as const, threshold: 0 }
+  const outputs = [floats([2, 1], -0.2, 0.2)]
+  const description = { inputs: [], outputs: [], data } as unknown as ModelDescription
+  expect(selectOutputs(outputs, ['predict'], description)).toMatchObject([{ data: ['no', 'yes'] }])
+  expect(toPredictions(outputs, data)).toMatchObject([{ kind: 'class', values: Float64Array.of(0, 1) }])
 })

@@ -2400,7 +2400,11 @@ export interface CampaignState {
     | Divergence
     | undefined;
   /** The stored CampaignPlan.revision, or the hub's newest if the campaign is unknown. Absent from hubs of 0.3.0 and older. */
-  revision?: number | undefined;
+  revision?:
+    | number
+    | undefined;
+  /** absent from hubs of 0.3.0 and older, which cannot pool weighted statistics */
+  supportsSampleWeights?: boolean | undefined;
 }
 
 /**
@@ -20570,6 +20574,7 @@ function createBaseCampaignState(): CampaignState {
     heldOutChangedIn: undefined,
     divergence: undefined,
     revision: undefined,
+    supportsSampleWeights: undefined,
   };
 }
 
@@ -20682,6 +20687,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.revision !== undefined) {
       writer.uint32(480).uint32(message.revision);
+    }
+    if (message.supportsSampleWeights !== undefined) {
+      writer.uint32(488).bool(message.supportsSampleWeights);
     }
     return writer;
   },
@@ -20987,6 +20995,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.revision = reader.uint32();
             continue;
           }
+          case 61: {
+            if (tag !== 488) {
+              break;
+            }
+
+            message.supportsSampleWeights = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -21060,6 +21076,7 @@ export const CampaignState: MessageFns<CampaignState> = {
       ? Divergence.fromPartial(object.divergence)
       : undefined;
     message.revision = object.revision ?? undefined;
+    message.supportsSampleWeights = object.supportsSampleWeights ?? undefined;
     return message;
   },
 };

@@ -31,6 +31,7 @@ export const SKIP_REASONS = {
   missingValue: { unit: 'sample', meaning: 'an input is missing' },
   noLabel: { unit: 'sample', meaning: 'has no label, or none yet' },
   ignoredLabel: { unit: 'sample', meaning: 'all its labels are listed in `ignore`' },
+  zeroWeight: { unit: 'sample', meaning: 'its `weightColumn` is 0' },
   unknownLabel: { unit: 'sample', meaning: 'the label is not a class of the model' },
   undeclaredClass: { unit: 'sample', meaning: 'in a directory that is not a class of the model' },
   conflictingLabel: { unit: 'sample', meaning: 'the label table gives the file different labels' },
