@@ -1,4 +1,5 @@
 // Proposes the training settings that suit the size of the data.
+import { Survey } from '#crds/federated-round/survey.ts'
 import { sum } from '#lib/sum.ts'
 import type { CampaignFields, Commented, Proposal } from '../proposal.ts'
 
@@ -6,21 +7,20 @@ const ROUNDS = 40
 const PATIENCE = 10
 /** With fewer steps a round learns little. With more, nodes whose data differs drift apart. */
 const STEPS_PER_ROUND = 20
-/** Divided by the number of samples, so that the penalty matters less as the evidence grows. */
+/** Divided by the number of samples, so that the weight decay matters less as the evidence grows. */
 const PENALTY = 3
 const MAX_WEIGHT_DECAY = 0.02
+const HOLDOUT = { usual: 0.2, most: 0.5 }
 
 export function proposeTraining(
-  { rows }: Pick<Proposal, 'rows'>,
+  proposal: Proposal,
   { isBuiltIn }: { isBuiltIn: boolean },
 ): Commented<CampaignFields> {
-  const total = Math.max(1, sum([...rows.values()]))
-  const perNode = total / Math.max(1, rows.size)
+  const total = Math.max(1, sum(proposal.rows.values()))
+  const perNode = total / Math.max(1, proposal.rows.size)
   const batchSize = perNode < 600 ? 16 : perNode < 5000 ? 32 : 128
-  const epochs = Math.max(1, Math.round(STEPS_PER_ROUND / Math.ceil(perNode / batchSize)))
-  const weightDecay = Number(Math.min(MAX_WEIGHT_DECAY, PENALTY / total).toPrecision(1))
-  const sgd = { momentum: 0.9, ...(isBuiltIn && { weightDecay }) }
-  const optimizer = { type: 'SGD' as const, learningRate: isBuiltIn ? 0.05 : 0.03, sgd }
+  const { optimizer, reason } = chooseOptimizer(proposal, total, isBuiltIn)
+  const holdout = proposeHoldout(proposal)
   return {
     fields: {
       rounds: ROUNDS,
@@ -28,19 +28,52 @@ export function proposeTraining(
         optimizer,
         schedule: { type: 'Cosine' },
         gradientClipping: { type: 'Norm', maximum: 1 },
-        epochs,
+        epochs: Math.max(1, Math.round(STEPS_PER_ROUND / Math.ceil(perNode / batchSize))),
         batchSize,
       },
+      ...holdout?.fields,
       until: { metric: 'loss', patience: PATIENCE },
       publish: 'BestRound',
     },
     comments: {
-      'training.optimizer': isBuiltIn
-        ? 'SGD copes with nodes whose data differs. The weight decay suits the number of samples.'
-        : 'SGD copes with nodes whose data differs. Lower the learning rate for a pretrained model.',
+      'training.optimizer': reason,
       'training.gradientClipping': 'Clipping keeps outliers from making the loss diverge.',
       'training.epochs': `An average node has ${Math.round(perNode)} samples.`,
+      ...holdout?.comments,
       until: 'The campaign stops when the loss on held-out samples no longer falls.',
+    },
+  }
+}
+
+function chooseOptimizer({ task }: Proposal, samples: number, isBuiltIn: boolean) {
+  if (!isBuiltIn)
+    return {
+      optimizer: { type: 'SGD' as const, learningRate: 0.03, sgd: { momentum: 0.9 } },
+      reason: 'SGD copes with nodes whose data differs. Lower the learning rate for a pretrained model.',
+    }
+  if (task === 'forecast')
+    return {
+      optimizer: { type: 'AdamW' as const, learningRate: 0.001, adamW: { weightDecay: 1 } },
+      reason: 'AdamW also learns changes that are small against the range of the series.',
+    }
+  const weightDecay = Number(Math.min(MAX_WEIGHT_DECAY, PENALTY / samples).toPrecision(1))
+  return {
+    optimizer: { type: 'SGD' as const, learningRate: 0.05, sgd: { momentum: 0.9, weightDecay } },
+    reason: 'SGD copes with nodes whose data differs. The weight decay suits the number of samples.',
+  }
+}
+
+/** An anomaly threshold comes from the scores of held-out samples, which a node sends only if it has enough. */
+function proposeHoldout({ task, rows, campaign }: Proposal): Commented<CampaignFields> | undefined {
+  const { minSamples } = Survey.parse({})
+  const needed = Math.ceil((100 * (minSamples + 1)) / Math.min(...rows.values())) / 100
+  if (task !== 'anomalies' || needed <= HOLDOUT.usual) return undefined
+  return {
+    fields: {
+      evaluation: { ...campaign.fields.evaluation, holdoutFraction: Math.min(HOLDOUT.most, needed) },
+    },
+    comments: {
+      'evaluation.holdoutFraction': `A node needs ${minSamples} held-out samples to help set the threshold.`,
     },
   }
 }

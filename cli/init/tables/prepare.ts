@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path'
 import { sum } from '#lib/sum.ts'
 import type { InitFlags } from '../command.ts'
 import { buildModel } from '../model/build-model.ts'
+import { shareLabelScale } from '../model/share-scale.ts'
 import type { Proposal } from '../proposal.ts'
 import { Question } from '../question.ts'
 import { findSource, nameSources, type Source, toLink } from '../sources.ts'
@@ -42,7 +43,10 @@ export async function prepareTables(
       '--nodes COUNT, --split-by COLUMN, or one file per node',
     )
   const data = await readTables(name, { sources, test, label: flags.label, isSplit })
-  const propose = (tables: Tables): Proposal => proposeForTables(tables, flags, model && readSignature(model))
+  const propose = (tables: Tables): Proposal =>
+    model
+      ? proposeForTables(tables, flags, readSignature(model))
+      : shareLabelScale(proposeForTables(tables, flags), tables.nodes.values())
   const testLink = test ? [{ path: nameTestSet(test), target: resolve(test.path) }] : []
   const isPartial = [...data.nodes.values(), data.test].some((table) => table?.isPartial)
   if (!isSplit) {
