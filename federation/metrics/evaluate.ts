@@ -10,7 +10,7 @@ import type { Target } from './metric.ts'
 import type { EvaluationSettings } from './settings.ts'
 import { blurWeights } from './weights.ts'
 
-export interface StatisticsRequest extends Pick<EvaluateRequest, 'parameters' | 'signal'> {
+export interface StatisticsRequest extends Pick<EvaluateRequest, 'parameters' | 'samplingSeed' | 'signal'> {
   /** May be empty. Forecasts have `lastKnown`: each sample's last known value of each label column. */
   readonly samples: EvaluateRequest['samples'] & { readonly lastKnown?: Float32Array | undefined }
 }

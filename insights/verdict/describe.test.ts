@@ -52,7 +52,7 @@ describe('the sentence', () => {
     ],
     [
       verdict(scores(0.5, undefined)),
-      'There are too few samples to tell whether federating helped: accuracy is 90.0 % federated and 50.0 % alone.',
+      'There are too few independent samples to tell whether federating helped: accuracy is 90.0 % federated and 50.0 % alone.',
     ],
     [
       verdict(scores(0.8, 0.03, { baseline: 0.89, overBaseline: { value: 0.01, margin: 0.02 } }), {
@@ -73,8 +73,8 @@ describe('the sentence', () => {
       'The model has accuracy 0.87 ± 0.03; under privacy, a comparison with training alone is kept only if there is a test set.',
     ],
     [
-      verdict({}, { notCompared: 'NoSamples' }),
-      'There is no verdict: a comparison with training alone needs a test set or held-out samples.',
+      verdict({}, { notCompared: 'Failed' }),
+      'There is no verdict: the comparison with training alone failed.',
     ],
   ])('states only what the intervals support (%#)', (facts, sentence) => {
     expect(describeVerdict(facts).sentence).toBe(sentence)
@@ -100,6 +100,11 @@ describe('the table', () => {
       'Baseline: most frequent class. Noise: within the paired 95 % interval (±).',
       'Nodes left out of overall: south (never trained in the campaign); 5 more (at most 2 train alone).',
     ])
+  })
+
+  it('shows a narrow interval with one more digit', () => {
+    const { rows } = describeVerdict(verdict(scores(0.9035, 0.0004), { metric: 'loss', better: 'Lower' }))
+    expect(rows[0]?.cells.slice(-4)).toEqual(['0.903', '0.900', '-0.0035 ± 0.0004', 'helped'])
   })
 
   it('omits the columns that a cluster cannot fill', () => {

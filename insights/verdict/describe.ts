@@ -36,7 +36,7 @@ const NOT_COMPARED: Readonly<Record<NotCompared, string>> = {
   OneNode: 'only one node trained, so nothing was federated',
   NoTraining: 'the campaign only evaluates, so nothing was federated',
   ContainerTrainer: 'with a container trainer, no node trains alone for comparison',
-  NoSamples: 'a comparison with training alone needs a test set or held-out samples',
+  NoSamples: 'the nodes hold out too few samples for a comparison with training alone',
   Personal: 'personal models are not compared with training alone',
   Private: 'under privacy, a comparison with training alone is kept only if there is a test set',
   Failed: 'the comparison with training alone failed',
@@ -44,7 +44,7 @@ const NOT_COMPARED: Readonly<Record<NotCompared, string>> = {
 
 const SKIPPED: Readonly<Record<NonNullable<NodeScores['skipped']>, string>> = {
   NeverTrained: 'never trained in the campaign',
-  NoSamples: 'no score on the held-out samples',
+  NoSamples: 'too few held-out samples',
   Failed: 'training alone failed',
 }
 
@@ -106,7 +106,8 @@ function nameBaseline(verdict: ShownVerdict): string {
 /** A model that does not beat the baseline is of no use, so that fact comes before any praise. */
 function describeComparison(verdict: ShownVerdict): string {
   const { federated, alone } = verdict.overall
-  const scores = `${verdict.metric} is ${formatScore(verdict, federated)} federated and ${formatScore(verdict, alone)} alone`
+  const metric = verdict.isReconstruction ? `the reconstruction's ${verdict.metric}` : verdict.metric
+  const scores = `${metric} is ${formatScore(verdict, federated)} federated and ${formatScore(verdict, alone)} alone`
   const effect = `${describeEffect(verdict)}: ${scores}`
   const shortfall = describeShortfall(verdict)
   if (shortfall === undefined) return effect.charAt(0).toUpperCase() + effect.slice(1)
@@ -115,7 +116,7 @@ function describeComparison(verdict: ShownVerdict): string {
 
 function describeEffect(verdict: ShownVerdict): string {
   const effect = findEffect(verdict.overall.overAlone, verdict) ?? 'Unknown'
-  if (effect === 'Unknown') return 'there are too few samples to tell whether federating helped'
+  if (effect === 'Unknown') return 'there are too few independent samples to tell whether federating helped'
   const exceptions = (['Helped', 'Hurt'] as const).flatMap((other) => {
     const nodes = verdict.nodes.filter(({ overAlone }) => findEffect(overAlone, verdict) === other)
     const names = nodes.map(({ name }) => name)
@@ -170,8 +171,7 @@ function listNotes(verdict: ShownVerdict): string[] {
   return [
     legend.filter(Boolean).join(' '),
     verdict.isPersonal && "Federated is each node's personal model.",
-    verdict.isReconstruction &&
-      'This compares reconstruction. To compare detection, mark anomalies in a test set.',
+    verdict.isReconstruction && 'To compare how well anomalies are found, mark some in a test set.',
     verdict.hasGrown && 'The data grew during the campaign, and the nodes alone trained on all of it.',
     leftOut.length > 0 && `Nodes left out of overall: ${leftOut.join('; ')}.`,
     !verdict.isStorable && 'Privacy does not protect these scores, so they are not stored.',
@@ -193,14 +193,15 @@ function formatScore(verdict: ShownVerdict, value: number | undefined): string {
 function formatDifference(verdict: ShownVerdict, difference: Difference | undefined): string {
   if (!difference) return ''
   const { value, margin } = difference
-  const interval = margin === undefined ? '' : ` ± ${formatValue(verdict, margin)}`
-  return `${value < 0 ? '-' : '+'}${formatValue(verdict, Math.abs(value))}${interval}`
+  const format = (size: number): string => formatValue(verdict, size, verdict.overall.overAlone?.margin)
+  return `${value < 0 ? '-' : '+'}${format(Math.abs(value))}${margin === undefined ? '' : ` ± ${format(margin)}`}`
 }
 
-/** All values have the decimals that give the federated score three digits, so that a column lines up. */
-function formatValue({ metric, overall }: ShownVerdict, value: number): string {
+/** A column lines up: its decimals give the federated score three digits, or four if `margin` would have only one. */
+function formatValue({ metric, overall }: ShownVerdict, value: number, margin = Infinity): string {
   if (PERCENTAGES.includes(metric)) return (100 * value).toFixed(1)
   const size = Math.abs(overall.federated ?? 0) || 1
-  const decimals = Math.max(0, 2 - Math.floor(Math.log10(size)))
+  const usual = 2 - Math.floor(Math.log10(size))
+  const decimals = Math.max(0, margin < 10 ** (1 - usual) ? usual + 1 : usual)
   return decimals > 6 || Math.abs(value) >= 1e7 ? value.toExponential(1) : value.toFixed(decimals)
 }

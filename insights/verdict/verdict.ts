@@ -3,6 +3,8 @@
 import * as z from 'zod'
 
 export const MAX_NODES_ALONE = 8
+/** A score on fewer of a node's samples could reveal one of their labels. */
+export const MIN_HELD_OUT = 5
 
 const count = z.int().min(0)
 

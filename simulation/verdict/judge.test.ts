@@ -36,9 +36,9 @@ const privacy = { guarantee: { type: 'Nodes', epsilon: 8, delta: 1e-5, maxRounds
 
 it('scores the rows that the nodes held out, and says what it cannot compare', async () => {
   const { best, noised, personal } = await judge({
-    data: { a: 100, b: 60, broken: 1 },
+    data: { a: 100, b: 60, tiny: 8, broken: 1 },
     rounds: {
-      best: { evaluation, publish: 'BestRound' },
+      best: { evaluation, publish: 'BestRound', participants: { profiles: ['gateway'] } },
       noised: { aggregation, privacy },
       personal: { personalization: { type: 'Ditto', ditto: { lambda: 0.1 } } },
     },
@@ -52,6 +52,7 @@ it('scores the rows that the nodes held out, and says what it cannot compare', a
   expect(nodes.map(({ name, samples, skipped }) => [name, samples ?? skipped])).toEqual([
     ['a', 50],
     ['b', 30],
+    ['tiny', 'NoSamples'],
     ['broken', 'NeverTrained'],
   ])
   expect(noised?.verdict).toMatchObject({ isStorable: false, scoredOn: 'HeldOut' })

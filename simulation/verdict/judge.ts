@@ -18,7 +18,7 @@ import { spreadIndices } from '../fleet/listed-files.ts'
 import type { TestSet } from '../test-set.ts'
 import type { AloneJob, AloneResult, AloneSettings } from './alone-trainer.ts'
 import type { NodeData } from './scored-samples.ts'
-import { compareScores } from './scores.ts'
+import { compareScores, hasTooFewSamples } from './scores.ts'
 import { type ThreadOptions, trainAlone } from './train-alone.ts'
 
 export interface CompletedCampaign {
@@ -62,19 +62,21 @@ export async function judgeCampaign(completed: CompletedCampaign, options: Judge
   const warnings = [...alone].flatMap(([node, result]) =>
     typeof result === 'string' ? `${node} could not train alone: ${result}` : result.warnings,
   )
+  const isTooSmall = [...alone.values()].every(
+    (result) => typeof result !== 'string' && hasTooFewSamples(result),
+  )
   const verdict = obstacle ? undefined : buildVerdict(completed, alone, settings)
   return {
-    verdict: verdict ?? withoutComparison(round, obstacle ?? 'Failed'),
+    verdict: verdict ?? withoutComparison(round, obstacle ?? (isTooSmall ? 'NoSamples' : 'Failed')),
     alone,
     warnings: [...new Set(warnings)],
   }
 }
 
-function findObstacle({ round: { spec }, merges, test }: CompletedCampaign): NotCompared | undefined {
+function findObstacle({ round: { spec }, merges }: CompletedCampaign): NotCompared | undefined {
   if (merges?.rounds.size === 1) return 'OneNode'
   // A pod deletes its personal parameters when the campaign ends, and the shared ones are not what the node serves.
-  if (spec.personalization) return 'Personal'
-  return !test?.table && spec.evaluation.holdoutFraction === 0 ? 'NoSamples' : undefined
+  return spec.personalization && 'Personal'
 }
 
 function withoutComparison(

@@ -99,6 +99,7 @@ export interface Evaluator {
   readonly trainer: LocalTrainer
   readonly settings: EvaluationSettings
   readonly signal: AbortSignal
+  readonly samplingSeed?: number
 }
 
 /** Returns no evaluations if the model's predictions are not finite, because a score must cover all samples. */
@@ -108,11 +109,12 @@ export async function evaluateBlocks(
   evaluator: Evaluator,
 ): Promise<NodeEvaluation[]> {
   const evaluations: NodeEvaluation[] = []
-  for (const block of blocks) {
+  for (const [samplingSeed, block] of blocks.entries()) {
+    const seeded = { ...evaluator, samplingSeed }
     const samples = applySplit(source, { training: new Uint32Array(), heldOut: block }).heldOut
     const evaluation = anomalies
-      ? await rateAnomalies(samples, selectRows(anomalies, source.count, block), parameters, evaluator)
-      : await evaluateSamples(samples, parameters, evaluator)
+      ? await rateAnomalies(samples, selectRows(anomalies, source.count, block), parameters, seeded)
+      : await evaluateSamples(samples, parameters, seeded)
     const { metrics, statistics } = evaluation
     if (statistics?.withheld === 'NotFinite' || !Object.values(metrics).every(Number.isFinite)) return []
     evaluations.push(evaluation)
@@ -123,7 +125,7 @@ export async function evaluateBlocks(
 export async function evaluateSamples(
   samples: LabeledSource,
   parameters: Float32Array,
-  { trainer, settings, signal }: Evaluator,
+  { trainer, settings, ...request }: Evaluator,
 ): Promise<NodeEvaluation> {
   const { labels: y, count } = samples
   const counts =
@@ -131,7 +133,7 @@ export async function evaluateSamples(
   if (!counts) return { participant: '', samples: 0, metrics: {} }
   return {
     participant: '',
-    ...(await evaluateWithStatistics(trainer, { parameters, samples, signal }, settings)),
+    ...(await evaluateWithStatistics(trainer, { ...request, parameters, samples }, settings)),
   }
 }
 
@@ -139,13 +141,14 @@ async function rateAnomalies(
   samples: SampleSource,
   anomalies: Float32Array,
   parameters: Float32Array,
-  { trainer, signal }: Evaluator,
+  { trainer, signal, samplingSeed }: Evaluator,
 ): Promise<NodeEvaluation> {
   const all = new Float64Array(samples.count)
   await trainer.evaluate({
     parameters,
     samples,
     signal,
+    samplingSeed,
     onBatch: ({ first, scores = [] }) => all.set(scores, first),
   })
   return evaluateAnomalyScores(all, anomalies, samples.weights)

@@ -5,7 +5,7 @@ import { decodeTarget } from '#federation/metrics/statistics/index.ts'
 import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { readWeighted } from '#federation/metrics/weights.ts'
 import { chooseMetric } from '#insights/verdict/from-campaign.ts'
-import type { NodeScores, Scores, Verdict } from '#insights/verdict/verdict.ts'
+import { MIN_HELD_OUT, type NodeScores, type Scores, type Verdict } from '#insights/verdict/verdict.ts'
 import { sumBy } from '#lib/sum.ts'
 import type { AloneResult } from './alone-trainer.ts'
 import { joinBlocks } from './blocks.ts'
@@ -41,8 +41,6 @@ export function compareScores(
     const estimates = estimateColumns(metric, (column) => result.blocks[column].map((block) => [block]))
     return { name, result, estimates }
   })
-  const isComplete = ({ blocks }: AloneResult): boolean =>
-    blocks.alone.length > 0 && blocks.federated.length > 0
   const compared = nodes.filter(({ result }) => isComplete(result))
   const overall = scoreOverall(compared, metric, countsAnswers)
   if (!overall?.overAlone) return undefined
@@ -56,10 +54,18 @@ export function compareScores(
     overall,
     nodes: nodes.map(({ name, result, estimates }): NodeScores => {
       const { samples } = result
-      if (!isComplete(result)) return { name, skipped: samples === 0 ? 'NoSamples' : 'Failed' }
+      if (!isComplete(result)) return { name, skipped: hasTooFewSamples(result) ? 'NoSamples' : 'Failed' }
       return { name, ...toScores(estimates, { samples, countsAnswers }) }
     }),
   }
+}
+
+export function hasTooFewSamples({ scoredOn, samples }: AloneResult): boolean {
+  return scoredOn === 'HeldOut' && samples < MIN_HELD_OUT
+}
+
+function isComplete(result: AloneResult): boolean {
+  return !hasTooFewSamples(result) && result.blocks.alone.length > 0 && result.blocks.federated.length > 0
 }
 
 /** Held-out samples are pooled, each with its own node's model. On a test set, the nodes' scores are averaged. */

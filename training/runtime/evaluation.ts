@@ -51,7 +51,7 @@ export async function evaluateSamples(
     ...parameterTensors(manifest, request.parameters, 'name'),
     ...Object.fromEntries(uniforms.map(({ name, data, shape }) => [name, tensor(data, shape)])),
   }
-  const random = new Random(SAMPLING_SEED)
+  const random = new Random(request.samplingSeed ?? SAMPLING_SEED)
   const totals = new Map<string, number>()
   const order = sequentialIndices(samples.count)
   for (let first = 0; first < order.length; first += batchSize) {

@@ -67,6 +67,8 @@ export interface EvaluateRequest {
   onBatch?: (batch: EvaluatedBatch) => void
   /** Receives the metrics of each batch in which a label counts. With DP-SGD, a batch is one sample. */
   onMetrics?: (metrics: EvaluateResult['metrics']) => void
+  /** For a model that samples. Callers that evaluate in parts set it, or all parts would get the same draws. */
+  samplingSeed?: number | undefined
   signal?: AbortSignal
 }
 
