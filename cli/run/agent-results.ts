@@ -6,7 +6,7 @@ import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { isServedBy } from '#local/folder/nodes.ts'
 import { formatClasses, formatMissedClasses } from '../output/classes.ts'
 import { formatScores } from '../output/scores.ts'
-import { scoreAgent, type AgentTest } from './evaluation.ts'
+import { scoreAgent, type AgentScore, type AgentTest } from './evaluation.ts'
 import { fetchServedVersion } from './inference.ts'
 import type { LocalCampaign } from './local-campaign.ts'
 import { printDetail, type RunOutput } from './screen.ts'
@@ -39,11 +39,13 @@ export async function printAgentResults(
   )
   let allServeLatest = true
   const evaluations = new Map<string, EvaluationStatus>()
-  for await (const { device, version, text, evaluation } of queryAgents(agents, model, test)) {
+  for await (const { device, version, text, evaluation, problem } of queryAgents(agents, model, test)) {
     const isLatest = `v${version}` === latest
     const stale = `error: ${device} serves version ${version} of ${model.metadata.name}, not the latest`
     if (!isLatest) output.screen?.print(stale)
-    printDetail(output, `  ${device}: version ${version}, ${text}`)
+    const unscored =
+      problem === undefined ? [] : [`warning: an agent was not scored on the test set: ${problem}`]
+    printDetail(output, `  ${device}: version ${version}, ${text}`, unscored)
     if (evaluation) evaluations.set(device, evaluation)
     allServeLatest &&= isLatest
   }
@@ -58,7 +60,7 @@ async function* queryAgents(agents: readonly [string, string][], model: Model, t
   const query = async ([device, address]: [string, string]) => ({
     device,
     version: await fetchServedVersion(address, qualifiedName(model.metadata)),
-    ...(test ? await scoreAgent(address, test) : { text: 'ready', evaluation: undefined }),
+    ...(test ? await scoreAgent(address, test) : ({ text: 'ready' } as AgentScore)),
   })
   for (let first = 0; first < agents.length; first += CONCURRENT_AGENTS)
     yield* await Promise.all(agents.slice(first, first + CONCURRENT_AGENTS).map(query))

@@ -22,12 +22,12 @@ function createVerdict(nodes: number): ShownVerdict {
 }
 
 it.each([1, 2, 5, 40].flatMap((campaigns) => [0, 2, 100].map((count) => [campaigns, count] as const)))(
-  'fits %i verdicts and %i warnings into 21 lines of 80 columns, and loses no warning',
+  'fits %i verdicts and %i warnings into 20 lines of 80 columns, and loses no warning',
   (campaigns, count) => {
     const verdicts = new Map(range(campaigns).map((index) => [`c${index}`, createVerdict(8)]))
     const warnings = range(count).map((index) => `warning: ${'/long-path'.repeat(index)}`)
     const lines = formatEnding({ verdicts, facts: ['Saved to out: model.onnx'], warnings }, 80)
-    expect(lines.length).toBeLessThanOrEqual(21)
+    expect(lines.length).toBeLessThanOrEqual(20)
     expect(lines.filter(({ length }) => length > 80)).toEqual([])
     expect(lines[0]).toMatch(/^(c0: )?Federating helped/)
     const counted = Number(

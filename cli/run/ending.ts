@@ -6,9 +6,9 @@ import { formatCommand } from '#local/folder/trainers.ts'
 import { wrap } from '../output/findings.ts'
 import { formatVerdict } from '../output/verdict.ts'
 
-/** Of 25 lines, the note about the kept run and the next step may take two each. */
-const MAX_LINES = 21
-const MAX_LINES_PER_WARNING = 3
+/** The rest of 25 lines is for the note about the kept run, and for the next step or the dashboard's address. */
+const MAX_LINES = 20
+const MAX_LINES_PER_WARNING = 6
 
 export interface Ending {
   /** By campaign. */

@@ -35,6 +35,8 @@ export interface AgentTest {
 export interface AgentScore {
   readonly text: string
   readonly evaluation?: EvaluationStatus
+  /** Why the agent was not scored. */
+  readonly problem?: string
 }
 
 /** Never rejects: the campaign has completed, so a test set that cannot be scored only changes the text. */
@@ -72,7 +74,8 @@ export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentS
     const evaluation = toEvaluationStatus({ ...summary, round: 0, evaluations: 1 }, classNames)
     return { text: formatScores(summary.metrics), evaluation }
   } catch (error) {
-    return { text: `ready; not scored: ${getErrorMessage(error)}` }
+    const problem = getErrorMessage(error)
+    return { text: `ready; not scored: ${problem}`, problem }
   }
 }
 

@@ -39,7 +39,7 @@ export async function runAndExit(
   const { signal } = interrupted
   ignoreClosedPipe()
   const { stdout } = process
-  const isBrief = stdout.isTTY && !flags.verbose
+  const isBrief = stdout.isTTY && dependencies.environment['TERM'] !== 'dumb' && !flags.verbose
   const screen = isBrief ? new Screen(stdout) : undefined
   const print = (text: string): void => (screen ? screen.print(text) : void stdout.write(`${text}\n`))
   try {

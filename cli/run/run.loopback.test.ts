@@ -82,7 +82,7 @@ describe('tributary run', () => {
     writeCampaign(join(folder, 'campaign'), { evaluation: { holdoutFraction: 0.5, split: 'Random' } })
     rmSync(join(folder, 'campaign/test.csv'))
     appendFileSync(join(folder, 'campaign/data/a/rows.csv'), '\n0.1,0.2,0.3,0.4,,\n')
-    const command = `stty cols 80; ${formatCommand([process.execPath, CLI_PROGRAM])} run campaign --out=kept`
+    const command = `stty cols 80; TERM=xterm ${formatCommand([process.execPath, CLI_PROGRAM])} run campaign --out=kept`
     const { stdout } = await promisify(execFile)('script', ['-qec', command, '/dev/null'], { cwd: folder })
     const rows = stdout
       .trimEnd()

@@ -119,6 +119,7 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
       incidents: new TrainerIncidents(),
       addresses: live?.addresses,
       isLive: plan !== undefined,
+      hasDashboard: dashboard !== undefined,
     }
     const isCompleted = await monitorCampaign(campaign, context)
     await keeper.keep()
@@ -147,6 +148,7 @@ interface RunContext extends Omit<RunOptions, 'folder'> {
   readonly keeper: RunKeeper
   readonly incidents: TrainerIncidents
   readonly isLive: boolean
+  readonly hasDashboard: boolean
   /** What the folder's programs have said about their pages. */
   readonly addresses: ReadonlyMap<string, string> | undefined
 }
@@ -184,7 +186,9 @@ async function endCompleted(
   const serving = serve ? listAddresses(campaign, context) : []
   await printVerdicts(campaign, context, [...serving, ...saved])
   const isKept = await context.keeper.keep()
-  context.screen?.print(formatNextStep(serve ? 'Serving' : isKept ? 'Kept' : 'NotKept', folder.path))
+  // Otherwise the dashboard's address is the next step.
+  if (serve || !context.hasDashboard)
+    context.screen?.print(formatNextStep(serve ? 'Serving' : isKept ? 'Kept' : 'NotKept', folder.path))
   printDetail(context, [`\n${CLUSTER_DIFFERENCES}`, formatClusterCommands(folder), ...serving].join('\n'))
   if (serve && !signal.aborted) await once(signal, 'abort')
   return allServeLatest
