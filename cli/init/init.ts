@@ -6,6 +6,7 @@ import { formatList } from '#lib/text/shorten.ts'
 import { MANIFESTS_DIR } from '#local/folder/manifests.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
+import { readModel } from '#training/onnx/read.ts'
 import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
 import type { InitFlags } from './command.ts'
 import { prepareMedia } from './media/prepare.ts'
@@ -13,7 +14,7 @@ import { proposeTraining } from './model/propose-training.ts'
 import { extendCampaign, type Proposal } from './proposal.ts'
 import { type Ask, withAnswers } from './question.ts'
 import { MODEL_FILE, renderManifests } from './render.ts'
-import { toName } from './sources.ts'
+import { toName, withPath } from './sources.ts'
 import { buildTableModel, prepareTables } from './tables/prepare.ts'
 import { verifyFolder } from './verify.ts'
 import { checkEmpty, writeFolder } from './write-folder.ts'
@@ -22,7 +23,7 @@ import { checkEmpty, writeFolder } from './write-folder.ts'
 export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise<string[]> {
   checkEmpty(folder)
   const name = toName(basename(resolve(folder)), 'campaign')
-  const supplied = flags.model === undefined ? undefined : await readBounded(flags.model, MAX_MODEL_BYTES)
+  const supplied = flags.model === undefined ? undefined : await readModelFile(flags.model)
   const prepared = await withAnswers(
     flags,
     ask,
@@ -44,6 +45,12 @@ export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise
     writeEditorSchema(folder)
   })
   return summarize(folder, proposal, flags).map(sanitize)
+}
+
+async function readModelFile(path: string): Promise<Uint8Array> {
+  const bytes = await readBounded(path, MAX_MODEL_BYTES)
+  await withPath(`--model ${path}`, Promise.resolve(bytes).then(readModel))
+  return bytes
 }
 
 function summarize(

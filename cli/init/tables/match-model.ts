@@ -1,11 +1,12 @@
 // Fits columns and a label to the inputs and outputs of the user's model.
+import { TensorProto_DataType as DataType, type ValueInfoProto } from 'onnx-buf'
 import { toLooseName } from '#datasets/table/match-columns.ts'
 import { product } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import type { ValueInfo } from '#training/graph/graph.ts'
 import { findBatchAxes } from '#training/onnx/batch-axis.ts'
 import { ActivationMatcher } from '#training/onnx/final-activation.ts'
-import { readModel } from '#training/onnx/read.ts'
+import { decodeModel, readModel } from '#training/onnx/read.ts'
 import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
 import { extendCampaign, type Proposal } from '../proposal.ts'
 import { countValues, type Encoding, hasCategories, type Input } from './inputs.ts'
@@ -25,6 +26,8 @@ export interface Signature {
   readonly hasLoss: boolean
 }
 
+/** The type of a predicted class, which cannot be trained. */
+const INT64: number = DataType.INT64
 const OWN_LOSS = { type: 'Model', reason: 'The model computes its own loss.' } as const
 const BINARY_LOSS = {
   type: 'BinaryCrossEntropy',
@@ -33,7 +36,8 @@ const BINARY_LOSS = {
 
 /** A model's own loss, and the labels that only it needs, are not part of the signature. */
 export function readSignature(bytes: Uint8Array): Signature {
-  const { inputs, outputs, storedLoss, nodes, initializers } = readModel(withDetachedLoss(bytes))
+  const detached = withDetachedLoss(bytes)
+  const { inputs, storedLoss, nodes, initializers } = readModel(detached)
   const matcher = new ActivationMatcher(nodes, initializers)
   const toPort = ({ name, type, shape }: ValueInfo, batchAxis = 0): Port => ({
     name,
@@ -44,10 +48,23 @@ export function readSignature(bytes: Uint8Array): Signature {
   return {
     hasLoss: storedLoss !== undefined,
     inputs: inputs.map((input, at) => toPort(input, axes[at])),
-    outputs: outputs.map((output) => ({
-      ...toPort({ type: 'float32', shape: ['', ''], ...output }),
+    outputs: (decodeModel(detached).graph?.output ?? []).map((output) => ({
+      ...toPort(readOutput(output)),
       hasProbabilities: matcher.findFinalActivation(output.name)?.form === 'probabilities',
     })),
+  }
+}
+
+/** An output need not declare its shape. */
+function readOutput({ name, type }: ValueInfoProto): ValueInfo {
+  const tensor = type?.value.case === 'tensorType' ? type.value.value : undefined
+  const shape = tensor?.shape?.dim.map(({ value }) =>
+    value.case === 'dimValue' && value.value > 0 ? Number(value.value) : '',
+  )
+  return {
+    name,
+    type: tensor?.elemType === INT64 ? 'int64' : 'float32',
+    shape: shape ?? ['', ''],
   }
 }
 

@@ -101,40 +101,49 @@ function sortValues(
 }
 
 function findKind(column: Omit<Profile, 'kind'>): Kind {
-  const { name, values, isNumeric, size } = column
+  const { values, isNumeric, size } = column
   if (values.size === 0) return 'empty'
   if (size !== undefined) return isNumeric ? 'number' : 'text'
   if (values.size === 1 && (isNumeric || column.missing.size === 0)) return 'constant'
-  if ((!isNumeric || TIME_NAME.test(name)) && listTimeFormats(column).length > 0) return 'time'
+  if (holdsTimes(column)) return 'time'
+  if (isIdentifier(column)) return 'identifier'
   return isNumeric ? findNumberKind(column) : findTextKind(column)
 }
 
+/** Ten digits are a Unix time or a telephone number, so numbers also need a fitting name. */
+function holdsTimes(column: Omit<Profile, 'kind'>): boolean {
+  return (!column.isNumeric || TIME_NAME.test(column.name)) && listTimeFormats(column).length > 0
+}
+
+function isIdentifier(column: Omit<Profile, 'kind'>): boolean {
+  const { name, isNumeric, isInteger } = column
+  return (hasIdName(name) && (isInteger || !isNumeric)) || (isNumeric && countsRows(column))
+}
+
 function findNumberKind(column: Omit<Profile, 'kind'>): Kind {
-  const { name, values, isInteger } = column
-  if (isInteger && hasIdName(name)) return findTextKind(column)
-  if (countsRows(column)) return 'identifier'
+  const { values, isInteger } = column
   const isCode = values.size > 2 && [...values.keys()].some((text) => CODE.test(text) && text.length > 2)
   return isInteger && isCode ? findTextKind(column) : 'number'
 }
 
-function findTextKind({ name, values, cells }: Omit<Profile, 'kind'>): Kind {
+function findTextKind({ values }: Omit<Profile, 'kind'>): Kind {
   const texts = [...values.keys()]
   if (texts.every((text) => /[:.]/.test(text) && parseTimeOfDay(text) !== undefined)) return 'clock'
   const rows = sum(values.values())
   const rareRows = sumBy(values.values(), (count) => (count < RARE_ROWS ? count : 0))
   const isScattered = values.size > rows / 2 || (values.size > 10 && rareRows > rows / 5)
   const isListable = texts.length <= MAX_CATEGORIES && texts.every(({ length }) => length <= MAX_NAME_LENGTH)
-  const groups = Math.min(...cells.map((first) => new Set(first).size))
-  if (hasIdName(name) && (groups >= 10 || isScattered || !isListable)) return 'identifier'
-  if (isListable && !isScattered) return 'category'
-  return 'text'
+  return isListable && !isScattered ? 'category' : 'text'
 }
 
 /** Whether the numbers rise by 1 from row to row, or steadily under a name such as `time`. */
 function countsRows({ name, cells, isInteger }: Omit<Profile, 'kind'>): boolean {
   const isTime = TIME_NAME.test(name)
   if (!isInteger && !isTime) return false
-  const steps = cells.flatMap((first) => listSteps(first.slice(0, 1000).map(toNumber)))
+  const starts = cells.map((first) => first.slice(0, 1000))
+  // The hour of the day rises too, but it repeats.
+  if (starts.some((first) => new Set(first).size < first.length * 0.95)) return false
+  const steps = starts.flatMap((first) => listSteps(first.map(toNumber)))
   const expected = isTime ? (steps[0] ?? 0) : 1
   const regular = steps.filter((step) => Math.abs(step - expected) < expected / 100)
   return regular.length > steps.length * 0.95

@@ -62,7 +62,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
     model: describeModel(inputs, target, { tables, dropped, leaks }),
     campaign: proposeScoring(target, order, isSeries),
     notes: [
-      ...tables.flatMap(({ notes = [] }) => notes),
+      ...new Set(tables.flatMap(({ notes = [] }) => notes)),
       ...dropped,
       ...noteMissingLabels(label),
       ...noteListed(used, target),

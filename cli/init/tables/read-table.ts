@@ -100,15 +100,16 @@ export async function readTable({ path, isDirectory }: Source, options: ReadOpti
     whole = append(whole, withConstants(table, file.values))
   }
   if (!whole) throw new Error(`${path}: it has no rows`)
-  return { ...whole, notes: describeOmissions(parts, whole).map((text) => `${path}: ${text}`) }
+  return { ...whole, notes: describeOmissions(path, parts, whole) }
 }
 
-function describeOmissions(parts: readonly FileReport[], { columns }: Table): string[] {
+function describeOmissions(path: string, parts: readonly FileReport[], { columns }: Table): string[] {
   const lost = [...new Set(parts.flatMap(({ names }) => names))].filter((name) => !columns.has(name))
   const skipped = Object.entries(sumSkipped(parts.map((part) => part.skipped)))
   return [
     ...skipped.map(
-      ([reason, count]) => `skipped ${count} ${reason}: ${SKIP_REASONS[reason as SkipReason].meaning}`,
+      ([reason, count]) =>
+        `${path}: skipped ${count} ${reason}: ${SKIP_REASONS[reason as SkipReason].meaning}`,
     ),
     ...(lost.length > 0 ? [`left out ${formatList(lost.map(quote), 10)}: unnamed, or not in all files`] : []),
   ]

@@ -140,8 +140,10 @@ export function proposeScoring(
       fields: { training: { loss: { type: 'MeanSquaredError' } }, evaluation: { split } },
       comments: { 'training.loss': 'The model predicts numbers.', 'evaluation.split': reason },
     }
-  const ratio = Math.max(...label.values.values()) / Math.min(...label.values.values())
-  const isImbalanced = ratio >= IMBALANCE && classes.length === 2
+  const fewest = Math.min(...label.values.values())
+  const ratio = Math.max(...label.values.values()) / fewest
+  // Weighting a handful of rows would only add noise.
+  const isImbalanced = ratio >= IMBALANCE && fewest >= 2 * RARE_ROWS
   const ranking = classes.length === 2 ? (['auc'] as const) : []
   return {
     fields: {
@@ -154,7 +156,7 @@ export function proposeScoring(
     comments: {
       'training.loss': 'The model predicts a class.',
       ...(isImbalanced && {
-        'training.classWeights': `One class is ${Math.round(ratio)} times as frequent as the other.`,
+        'training.classWeights': `One class is ${Math.round(ratio)} times as frequent as another.`,
       }),
       'evaluation.split': reason,
       'evaluation.metrics': 'Accuracy alone hides a rare class that the model misses.',
