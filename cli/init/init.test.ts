@@ -1,0 +1,184 @@
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { FORMATS } from '#datasets/formats/testing/files.ts'
+import { readFolderManifests } from '#local/folder/campaign-folder.ts'
+import { planWithoutManifests } from '../data/without-manifests.ts'
+import { init } from './init.ts'
+import { buildModel } from './model/build-model.ts'
+import { nameSources } from './sources.ts'
+import { readTable } from './tables/read-table.ts'
+
+let dir: string
+let folder: string
+beforeEach(() => {
+  dir = realpathSync(mkdtempSync(join(tmpdir(), 'tributary-init-')))
+  folder = join(dir, 'new', 'My Churn')
+})
+afterEach(() => rmSync(dir, { recursive: true }))
+
+function write(name: string, content: string | Uint8Array): string {
+  mkdirSync(dirname(join(dir, name)), { recursive: true })
+  writeFileSync(join(dir, name), content)
+  return join(dir, name)
+}
+
+const ROWS = [...Array(60).keys()]
+const toCsv = (header: string, line: (row: number) => string): string =>
+  `${[header, ...ROWS.map(line)].join('\n')}\n`
+const CHURN = toCsv(
+  'site;fee;plan;churned',
+  (row) =>
+    `${row % 3 ? 'Köln' : 'No'};${(row * 7) % 31},5;${row % 4 ? 'on' : '"a;""b"'};${row % 5 ? 'No' : 'Yes'}`,
+)
+const readLines = (node: string): string[] =>
+  readFileSync(join(folder, 'data', node, 'samples.csv'), 'utf8')
+    .trim()
+    .split('\n')
+
+describe('reading', () => {
+  const read = (path: string, kept: number, counted: number) =>
+    readTable(
+      { path, isDirectory: path === dir },
+      { files: '**/*.csv', label: 'y', expandsArrays: false, budget: { kept, counted } },
+    )
+
+  it.each(Object.entries(FORMATS).filter(([name]) => name !== 'npy'))(
+    'keeps and counts cells of %s within a budget',
+    async (_name, save) => {
+      const path = join(dir, 'table')
+      save(path, { x: ROWS, y: ROWS.map((row) => Number(row < 10)) })
+      const { rows, isPartial, columns } = await read(path, 6, 80)
+      expect([rows, isPartial, columns.get('x')?.first]).toEqual([40, true, ['0', '1', '2']])
+      expect(Object.fromEntries(columns.get('y')?.counts ?? [])).toEqual({ 0: 30, 1: 10 })
+      expect(await read(path, 6, 120)).toMatchObject({ rows: 60, isPartial: false })
+    },
+  )
+
+  it('joins files and partitions, without titles, units and repeated headers', async () => {
+    write('site=a/1.csv', 'Report, March\nx,y,z\nkg,,\n1,a,0\n2,b,0\n3,a,0\nx,y,z\n4,a,0\n')
+    write('site=b/2.csv', 'y,x\nb,5\n')
+    const { columns, notes } = await read(dir, 100, 100)
+    expect([...columns].map(([name, { first }]) => `${name}: ${first.join('')}`)).toEqual([
+      'x: 12345',
+      'y: abaab',
+      'site: aaaab',
+    ])
+    expect(notes).toEqual([
+      expect.stringContaining('skipped 1 preamble'),
+      expect.stringContaining('left out "z"'),
+    ])
+  })
+})
+
+it.each([
+  [
+    ['North Side.csv.gz', 'Süd.parquet', '東京.csv'],
+    ['north-side', 'sud', 'node-3'],
+  ],
+  [
+    ['a/data.csv', 'b/data.csv'],
+    ['a', 'b'],
+  ],
+  [
+    ['a_1.csv', 'A-1.csv'],
+    ['a-1', 'a-1-2'],
+  ],
+])('names the nodes of %j', (paths, names) => {
+  expect([...nameSources(paths.map((path) => ({ path, isDirectory: false }))).keys()]).toEqual(names)
+})
+
+it('links the data, and writes a folder that every node can train on', async () => {
+  const [data, test] = [[write('north.csv', CHURN), write('south.data', CHURN)], write('held.csv', CHURN)]
+  const lines = await init(folder, { data, test, label: 'churned' })
+  expect(lines.slice(0, 2)).toEqual([
+    `${folder}: classification of churned (No, Yes)`,
+    '  nodes   north (60), south (60)',
+  ])
+  const links = ['data/north/samples.csv', 'data/south/samples.csv', 'test.csv']
+  expect(links.map((link) => realpathSync(join(folder, link)))).toEqual([...data, test])
+  expect((await readFolderManifests(folder)).found.rounds[0]?.metadata.name).toBe('my-churn')
+  expect(readdirSync(folder)).toContain('tributary.schema.json')
+})
+
+it('asks what it cannot know, and splits a table by a column', async () => {
+  const answers = ['site', 'churned']
+  await init(folder, { data: [write('all.csv', CHURN)] }, () => Promise.resolve(answers.shift() ?? ''))
+  expect(readLines('no').slice(0, 3)).toEqual(['fee;plan;churned', '0,5;"a;""b";Yes', '21,5;on;No'])
+  expect([readLines('no').length, readLines('koln').length]).toEqual([21, 41])
+})
+
+it('cuts a series into periods', async () => {
+  const data = [
+    write(
+      'load.csv',
+      toCsv('time,load', (row) => `${1_700_000_000 + row * 3600},${(row * 7) % 31}`),
+    ),
+  ]
+  await init(folder, { data, label: 'load', horizon: 1, nodes: 2 })
+  expect([...readLines('node-1'), ...readLines('node-2').slice(1), ''].join('\n')).toBe(
+    readFileSync(data[0] ?? '', 'utf8'),
+  )
+})
+
+it('keeps each group on one node', async () => {
+  const data = [
+    write(
+      'visits.csv',
+      toCsv('patient,x,y', (row) => `p${row % 20},${(row * 7) % 31},${row % 7}.5`),
+    ),
+  ]
+  await init(folder, { data, label: 'y', nodes: 2 })
+  const [one, other] = ['node-1', 'node-2'].map(
+    (node) =>
+      new Set(
+        readLines(node)
+          .slice(1)
+          .map((line) => line.split(',')[0]),
+      ),
+  )
+  expect([one?.size, other?.size, one?.isDisjointFrom(other ?? one)]).toEqual([10, 10, true])
+})
+
+it("matches the user's model, and proposes the same manifests as data inspect", async () => {
+  const data = ['a', 'b'].map((node) => dirname(write(`mine/data/${node}/rows.csv`, CHURN)))
+  const request = { task: 'classification', inputs: 5, rows: 1 } as const
+  const wrong = write('wrong.onnx', buildModel({ ...request, outputs: 3 }))
+  await expect(init(folder, { data, label: 'churned', model: wrong })).rejects.toThrow(
+    'returns "output" [batch, 3]',
+  )
+  const model = write('mine/model.onnx', buildModel({ ...request, outputs: 2 }))
+  await init(join(dir, 'samples'), { data, label: 'churned', model })
+  const written = ['device-profile', 'edge-model'].map((name) =>
+    readFileSync(join(dir, 'samples', 'manifests', `${name}.yaml`), 'utf8').replace(/^.*\n/, ''),
+  )
+  expect((await planWithoutManifests(join(dir, 'mine'), undefined))?.suggestion).toBe(written.join('---\n'))
+})
+
+it('names the flag if it cannot ask', async () => {
+  await expect(init(folder, { data: [write('all.csv', CHURN)], label: 'churned' })).rejects.toThrow(
+    'Pass --nodes COUNT, --split-by COLUMN',
+  )
+})
+
+it('leaves nothing behind if a node cannot train', async () => {
+  const data = [write('north.csv', CHURN), write('tiny.csv', CHURN.split('\n').slice(0, 2).join('\n'))]
+  await expect(init(folder, { data, label: 'churned' })).rejects.toThrow(/tiny.*leaves none to train on/)
+  expect(existsSync(join(dir, 'new'))).toBe(false)
+})
+
+it('never writes into a folder that has files', async () => {
+  const data = [write('north.csv', CHURN), write('south.csv', CHURN)]
+  await expect(init(dir, { data, label: 'churned' })).rejects.toThrow('is not an empty directory')
+  expect(readdirSync(dir)).toEqual(['north.csv', 'south.csv'])
+})

@@ -1,0 +1,265 @@
+import { describe, expect, it } from 'vitest'
+import { Random } from '#training/random.ts'
+import type { Signature } from './match-model.ts'
+import { proposeForTables } from './propose.ts'
+import { type Table, toCells } from './table.ts'
+import type { TargetFlags } from './target.ts'
+
+type Make = (row: number) => string | number
+
+const ROWS = 200
+const NOISE = new Float32Array(4 * ROWS)
+new Random(1).fillUniform(NOISE)
+const noise = (stream: number) => (row: number) => NOISE[stream * ROWS + row] ?? 0
+const cycle =
+  (...values: (string | number)[]): Make =>
+  (row) =>
+    values[row % values.length] ?? ''
+const hour = (row: number): string => new Date(row * 3_600_000).toISOString()
+const isYes = (row: number): boolean => noise(1)(row) < 0.4
+const BASE = { x: noise(0), y: (row: number) => (isYes(row) ? 'yes' : 'no') }
+const STANDARD = { type: 'Standard' }
+
+function toTable(columns: Record<string, Make>): Table {
+  const cells = Object.entries(columns).map(
+    ([name, make]) => [name, toCells(Array.from({ length: ROWS }, (_, row) => String(make(row))))] as const,
+  )
+  return { rows: ROWS, columns: new Map(cells) }
+}
+
+function propose(columns: Record<string, Make>, flags: TargetFlags = {}, model?: Signature) {
+  const data = {
+    nodes: new Map([['a', toTable({ ...BASE, ...columns })]]),
+    location: { hostPath: '/srv/a/b.csv' },
+  }
+  const proposal = proposeForTables(data, { label: 'y', ...flags }, model)
+  const { inputs = [], outputs: [output] = [] } = proposal.model.fields
+  const names = inputs.map((input) => input.columns?.map(({ name }) => name))
+  return { ...proposal.campaign.fields, ...proposal, inputs, output, names }
+}
+
+describe('columns', () => {
+  it.each<[string, Make, object]>([
+    ['numbers with decimal commas', (row) => `${row % 30},5`, { scale: STANDARD }],
+    ['hours of the day', (row) => row % 24, { scale: STANDARD }],
+    ['numbers with gaps', cycle(1, 2, '', 'NA'), { scale: STANDARD, missing: { type: 'Mean' } }],
+    [
+      'categories in several spellings',
+      cycle('pro', 'pro', 'Pro', 'basic'),
+      { categories: ['basic', 'pro'] },
+    ],
+    [
+      'a category that could mean missing',
+      cycle('None', 'some', ''),
+      { categories: ['None', 'some'], missing: { type: 'NoCategory' } },
+    ],
+    ['a mark that is set or empty', cycle('x', ''), { categories: ['x', ''] }],
+    ['codes with leading zeros', cycle('007', '010', '123'), { categories: ['007', '010', '123'] }],
+    ['a few numbers and a word', cycle(0, 1, '2+'), { categories: ['0', '1', '2+'] }],
+  ])('describes %s', (_title, c, expected) => {
+    expect(propose({ c }).inputs[0]?.columns?.at(-1)).toEqual({ name: 'c', ...expected })
+  })
+
+  it.each<[string, Make, string]>([
+    ['customerID', (row) => (row * 7919) % 1000, 'an identifier'],
+    ['n', (row) => row + 1, 'an identifier'],
+    ['remark', (row) => `call ${row}`, 'free text'],
+    ['currency', () => 'EUR', 'always the same'],
+    ['fax', () => '', 'always empty'],
+    ['born', (row) => hour(Math.floor(noise(2)(row) * 1e5)), 'a date'],
+  ])('leaves out %s and says why', (name, make, reason) => {
+    const { names, notes } = propose({ [name]: make })
+    expect(names).toEqual([['x']])
+    expect(notes[0]).toContain(`left out "${name}": ${reason}`)
+  })
+
+  it('declares stray words, sentinels and empty labels as missing', () => {
+    const c: Make = (row) => ['Offline', -999][row] ?? row % 50
+    expect(propose({ c, y: cycle('a', 'b', '') }).dataset.fields.missing).toEqual(['Offline', '-999', ''])
+  })
+
+  it('joins the values of all nodes and the test set, and drops a column that one of them lacks', () => {
+    const nodes = new Map([
+      ['a', toTable({ ...BASE, plan: () => 'a', extra: noise(2) })],
+      ['b', toTable({ ...BASE, Plan: () => 'b' })],
+    ])
+    const test = toTable({ ...BASE, plan: () => 'c' })
+    const { model, notes } = proposeForTables(
+      { nodes, test, location: { hostPath: '/a/b.csv' } },
+      { label: 'y' },
+    )
+    expect(model.fields.inputs?.[0]?.columns?.slice(1)).toEqual([
+      { name: 'plan', categories: ['a', 'b', 'c'] },
+    ])
+    expect(notes[0]).toBe('left out "extra": not in all of the data')
+  })
+
+  it.each<[string, Record<string, Make>, string[]]>([
+    [
+      'a number that gives the class away',
+      { c: (row) => Number(isYes(row)) + noise(2)(row) / 2 },
+      ['"c" alone predicts'],
+    ],
+    [
+      'a category that gives the class away',
+      { c: (row) => (isYes(row) ? 'left' : 'here') },
+      ['"c" alone predicts'],
+    ],
+    [
+      'a number that gives a number away',
+      { y: noise(2), c: (row) => noise(2)(row) * 1.19 },
+      ['"c" alone predicts'],
+    ],
+    ['nothing for a good predictor', { c: (row) => Number(isYes(row)) + noise(2)(row) * 1.5 }, []],
+    ['nothing for a file that is sorted by label', { y: (row) => Number(row < 100), c: cycle('a', 'b') }, []],
+    [
+      'a rare category',
+      { c: (row) => (row === 0 ? 'rare' : 'usual') },
+      ['values of "c" occur in fewer than 5 rows'],
+    ],
+  ])('warns of %s', (_title, columns, expected) => {
+    expect(propose(columns).warnings).toEqual(expected.map((text) => expect.stringContaining(text) as string))
+  })
+})
+
+describe('the label', () => {
+  it.each<[string, Make, TargetFlags, object]>([
+    ['two integers are classes', cycle(1, -1), {}, { classes: ['-1', '1'] }],
+    [
+      'a numbering is classes, in numeric order',
+      (row) => row % 11,
+      {},
+      { classes: [...Array(11).keys()].map(String) },
+    ],
+    ['good and bad are classes', cycle('good', 'bad'), {}, { classes: ['bad', 'good'] }],
+    ['many integers are numbers', (row) => row % 50, {}, { scale: STANDARD }],
+    ['the flag decides', cycle(3, 4, 5), { task: 'regression' }, { scale: STANDARD }],
+    ['a horizon makes a forecast', noise(2), { horizon: 3 }, { scale: STANDARD, ahead: 3 }],
+  ])('%s', (_title, y, flags, expected) => {
+    expect(propose({ y }, flags).output).toEqual({ column: 'y', ...expected })
+  })
+
+  it.each<[Record<string, Make>, TargetFlags, string]>([
+    [{ churned: BASE.y }, { label: 'chruned' }, 'did you mean churned?'],
+    [{}, { label: undefined }, 'Pass --label COLUMN'],
+    [{ y: cycle(3, 4, 5) }, {}, 'Pass --task classification or --task regression'],
+    [{ y: () => 'yes' }, {}, 'only one value'],
+    [{ y: (row) => `$${row}` }, {}, 'too many different values'],
+    [{}, { task: 'regression' }, 'does not hold numbers'],
+    [{}, { task: 'anomalies', horizon: 2 }, '--horizon needs --task forecast'],
+    [{ x: () => 1 }, {}, 'no column can be an input'],
+  ])('rejects case %#', (columns, flags, message) => {
+    expect(() => propose(columns, flags)).toThrow(message)
+  })
+
+  it('weights a rare class', () => {
+    expect(propose({ y: (row) => Number(row % 20 === 0) }).training?.classWeights).toBe('SquareRoot')
+    expect(propose({}).training?.classWeights).toBeUndefined()
+  })
+
+  it('is not an input for anomalies', () => {
+    expect(propose({}, { task: 'anomalies' })).toMatchObject({
+      names: [['x']],
+      output: { reconstruct: true },
+    })
+  })
+})
+
+describe('times and groups', () => {
+  const forecast = { label: 'x', horizon: 1 }
+  const day = (row: number): string => hour(24 * row).slice(0, 10)
+  const pair = (row: number): number => Math.floor(row / 2)
+
+  it.each<[string, Record<string, Make>, TargetFlags, object, string]>([
+    ['plain classes', {}, {}, {}, 'Stratified'],
+    ['plain numbers', {}, { label: 'x' }, {}, 'Random'],
+    ['sorted times', { at: hour }, {}, { time: { column: 'at' } }, 'Tail'],
+    ['patients', { patient_id: pair }, {}, { groupBy: ['patient_id'] }, 'Groups'],
+    [
+      'interleaved series',
+      { at: (row) => hour(pair(row)), site: cycle('a', 'b') },
+      forecast,
+      { time: { column: 'at' }, groupBy: ['site'] },
+      'Tail',
+    ],
+    [
+      'dates and hours',
+      { day: (row) => hour(row).slice(0, 10), hr: (row) => row % 24 },
+      forecast,
+      { time: { column: 'day', timeOfDayColumn: 'hr' } },
+      'Tail',
+    ],
+    [
+      'dates that begin with the day',
+      { d: (row) => day(row).split('-').reverse().join('/') },
+      forecast,
+      { time: { column: 'd', format: 'DayFirst' } },
+      'Tail',
+    ],
+  ])('handles %s', (_title, columns, flags, ...[fields, split]) => {
+    const { dataset, evaluation } = propose(columns, flags)
+    expect([dataset.fields, evaluation?.split]).toEqual([{ hostPath: '/srv/a/b.csv', ...fields }, split])
+  })
+
+  it.each<[string, Make, object]>([
+    ['hours', hour, { rows: 24, maximumGapSeconds: 5400 }],
+    ['business days', (row) => day(row + 2 * Math.floor(row / 5)), { rows: 14 }],
+  ])('chooses a window for %s', (_title, at, window) => {
+    expect(propose({ at }, forecast).inputs[0]?.window).toEqual({ ...window, order: 'RowsFirst' })
+  })
+})
+
+describe("the user's model", () => {
+  const COLUMNS = { plan: cycle('a', 'b', 'c'), z: noise(2), one: () => 1 }
+  const port = (name: string, ...shape: number[]) => ({
+    name,
+    shape,
+    isInteger: name.startsWith('int'),
+    hasProbabilities: name === 'p',
+  })
+  const model = (inputs: Signature['inputs'], outputs = [port('out', 2)]): Signature => ({
+    inputs,
+    outputs,
+    hasLoss: false,
+  })
+
+  it.each<[string, Signature['inputs'], string[][]]>([
+    ['one-hot categories', [port('in', 5)], [['x', 'plan', 'z']]],
+    ['indices', [port('in', 3)], [['x', 'plan', 'z']]],
+    ['a constant column too', [port('in', 6)], [['x', 'plan', 'z', 'one']]],
+    ['numbers and integers', [port('ints', 1), port('numbers', 2)], [['plan'], ['x', 'z']]],
+    ['an input that is named like a column', [port('rest', 4), port('X', 1)], [['plan', 'z'], ['x']]],
+  ])('may take %s', (_title, inputs, names) => {
+    expect(propose(COLUMNS, {}, model(inputs)).names).toEqual(names)
+  })
+
+  it('sets the window and the steps of a forecast', () => {
+    const { inputs, output } = propose(
+      COLUMNS,
+      { label: 'x', horizon: 1 },
+      model([port('in', 2, 16)], [port('out', 6)]),
+    )
+    expect([inputs[0]?.window, output?.steps]).toEqual([{ rows: 16, order: 'ColumnsFirst' }, 6])
+  })
+
+  it('sets the loss, the output and what it holds', () => {
+    const { training, output } = propose({}, {}, model([port('in', 1)], [port('embedding', 8), port('p', 1)]))
+    expect([training, output?.holds]).toEqual([
+      { loss: { type: 'BinaryCrossEntropy' }, output: 'p' },
+      'Probabilities',
+    ])
+  })
+
+  it.each([
+    [
+      model([port('in', 9)]),
+      'takes "in" [batch, 9], but a row has 3 values, or 5 with one-hot categories (x, plan, z)',
+    ],
+    [
+      model([port('in', 3)], [port('out', 3)]),
+      'returns "out" [batch, 3], but the label "y" has 2 classes (no, yes)',
+    ],
+  ])('says what does not fit in case %#', (signature, message) => {
+    expect(() => propose(COLUMNS, {}, signature)).toThrow(message)
+  })
+})
