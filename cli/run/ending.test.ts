@@ -37,6 +37,21 @@ it.each([1, 2, 5, 40].flatMap((campaigns) => [0, 2, 100].map((count) => [campaig
   },
 )
 
+it('puts the whole cause of a failure first', () => {
+  const failure = [
+    `FederatedRound c failed: ${'a long cause '.repeat(30)}remedy`,
+    ...range(50).map((at) => `node-${at}: Late`),
+  ]
+  const lines = formatEnding(
+    { failure, verdicts: new Map([['other', createVerdict(8)]]), facts: [], warnings: [] },
+    80,
+  )
+  expect(lines.join(' ')).toMatch(
+    /^FederatedRound c failed: .* remedy node-0: .* other: Federating helped.* Some details are not/,
+  )
+  expect(lines.length).toBeLessThanOrEqual(20)
+})
+
 it('keeps the progress in one line below other text', () => {
   let written = ''
   const screen = new Screen({ columns: 11, write: (text) => (written += text) })

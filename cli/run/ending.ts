@@ -1,50 +1,50 @@
 // The last lines of a run on a terminal: the verdicts, what the run left behind, warnings, and what to do next. Pure.
 import { sanitize } from '#insights/sanitize.ts'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
-import { truncate } from '#lib/text/shorten.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { wrap } from '../output/findings.ts'
 import { formatVerdict } from '../output/verdict.ts'
 
 /** The rest of 25 lines is for the note about the kept run, and for the next step or the dashboard's address. */
 const MAX_LINES = 20
-const MAX_LINES_PER_WARNING = 6
+const MAX_FAILED_NODES = 3
 
 export interface Ending {
+  /** Why the run failed, and then the affected nodes. */
+  readonly failure?: readonly string[]
   /** By campaign. */
   readonly verdicts: ReadonlyMap<string, ShownVerdict>
   readonly facts: readonly string[]
   readonly warnings: readonly string[]
 }
 
-export function formatEnding({ verdicts, facts, warnings }: Ending, width: number): string[] {
+export function formatEnding({ failure = [], verdicts, facts, warnings }: Ending, width: number): string[] {
   const wrapText = (text: string): string[] => wrapHard(sanitize(text).trim(), width)
-  const all = [...verdicts].map(([name, verdict]) =>
-    formatVerdict(verdict, verdicts.size > 1 ? name : undefined, width),
-  )
-  const tables = all.flatMap(({ sentence, table }) => [...sentence, ...table, ''])
-  const sentences = all.flatMap(({ sentence }) => sentence)
-  // One line is reserved for the count of what is not shown.
-  const room = MAX_LINES - 1
-  const hasTables = tables.length <= room
-  const lines = hasTables ? tables : [...sentences.slice(0, room - 1), '']
-  const addWhileRoom = (texts: readonly string[][]): number => {
-    const count = texts.findIndex((_, index) => lines.length + texts.slice(0, index + 1).flat().length > room)
-    const shown = count < 0 ? texts : texts.slice(0, count)
-    lines.push(...shown.flat())
-    return texts.length - shown.length
+  const [cause, ...nodes] = failure
+  // The cause is never cut, because it ends with the remedy.
+  const lines = cause === undefined ? [] : wrapText(cause)
+  /** Adds the blocks that fit above a last line, and returns the number of the others. */
+  const add = (blocks: readonly (readonly string[])[]): number => {
+    let skipped = 0
+    for (const block of blocks) {
+      if (lines.length + block.length < MAX_LINES) lines.push(...block)
+      else skipped += 1
+    }
+    return skipped
   }
-  const hiddenFacts = addWhileRoom(facts.map(wrapText))
-  const shorten = (warning: string): string => truncate(warning, MAX_LINES_PER_WARNING * (width - 10))
-  const hidden = addWhileRoom(warnings.slice(0, room).map((warning) => wrapText(shorten(warning))))
-  const count = hidden + Math.max(0, warnings.length - room)
-  const isCut = !hasTables || hiddenFacts > 0 || warnings.some((warning) => shorten(warning) !== warning)
-  if (count > 0)
-    return [
-      ...lines,
-      `${count} ${count === 1 ? 'warning is' : 'warnings are'} not shown; --verbose prints everything.`,
-    ]
-  return isCut ? [...lines, 'Some details are not shown; --verbose prints everything.'] : lines
+  const isNamed = verdicts.size > 1 || cause !== undefined
+  const all = [...verdicts].map(([name, verdict]) =>
+    formatVerdict(verdict, isNamed ? name : undefined, width),
+  )
+  const hiddenNodes =
+    add(nodes.slice(0, MAX_FAILED_NODES).map(wrapText)) + nodes.slice(MAX_FAILED_NODES).length
+  const hiddenTables = add([all.flatMap(({ sentence, table }) => [...sentence, ...table, ''])])
+  if (hiddenTables > 0) add(all.map(({ sentence }) => sentence))
+  const hiddenFacts = add(facts.map(wrapText))
+  const count = add(warnings.map(wrapText))
+  if (hiddenNodes + hiddenTables + hiddenFacts + count === 0) return lines
+  const subject = ['Some details are', '1 warning is'][count] ?? `${count} warnings are`
+  return [...lines, `${subject} not shown; --verbose prints everything.`]
 }
 
 /** Also breaks a long path, so that the lines can be counted. */

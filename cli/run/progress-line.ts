@@ -6,7 +6,7 @@ import type { Screen } from './screen.ts'
 export class ProgressLine {
   readonly #screen: Screen
   readonly #texts = new Map<string, string>()
-  readonly #announced = new Set<string>()
+  readonly #waits = new Map<string, string | undefined>()
 
   constructor(screen: Screen) {
     this.#screen = screen
@@ -25,12 +25,12 @@ export class ProgressLine {
     this.#texts.set(name, parts.filter(Boolean).join(', '))
     // The line is cut off, so completed campaigns make room for the others.
     if (phase === 'Completed') this.#texts.delete(name)
-    for (const problem of problems.map((text) => sanitize(`${name}: ${text}`))) {
-      // The line has no room for the remedy of a wait.
-      if (phase !== 'Waiting') this.#screen.warnings.add(`warning: ${problem}`)
-      else if (!this.#announced.has(problem)) this.#screen.print(problem)
-      this.#announced.add(problem)
-    }
+    // The line has no room for the remedy of a wait.
+    const [wait] = phase === 'Waiting' ? listProblems({ ...status, participants: [] }) : []
+    if (wait !== undefined && wait !== this.#waits.get(name)) this.#screen.print(sanitize(`${name}: ${wait}`))
+    this.#waits.set(name, wait)
+    for (const problem of problems.filter((text) => text !== wait))
+      this.#screen.warnings.add(`warning: during ${name}: ${problem}`)
     this.#screen.showProgress([...this.#texts.values()].join(' | ') || 'waiting for the agents')
   }
 }

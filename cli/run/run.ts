@@ -15,7 +15,7 @@ import { readPrograms } from '#local/folder/programs.ts'
 import { events } from '#operator/kube/resources.ts'
 import { keepOpen, openDashboard } from '../dashboard/open.ts'
 import type { DashboardFlags } from '../dashboard/options.ts'
-import { formatFailure } from '../output/failure.ts'
+import { formatFailure, summarizeFailure } from '../output/failure.ts'
 import { validateOutDir } from '../output/files.ts'
 import { ProgressPrinter } from '../output/progress.ts'
 import { formatTable } from '../output/table.ts'
@@ -23,7 +23,7 @@ import { getServingAgents } from './agent-results.ts'
 import { formatClusterCommands, formatMemoryNote, formatMissingData, CLUSTER_DIFFERENCES } from './notes.ts'
 import { readDataReports } from './data-reports.ts'
 import { createRunKeeper, toNodePaths } from './ended-campaigns.ts'
-import { formatEnding, formatNextStep } from './ending.ts'
+import { type Ending, formatEnding, formatNextStep } from './ending.ts'
 import { endHopelessWaits } from './hopeless-waits.ts'
 import type { RunKeeper } from './keeper.ts'
 import type { LiveFlags } from './live/options.ts'
@@ -154,7 +154,7 @@ interface RunContext extends Omit<RunOptions, 'folder'> {
 }
 
 async function monitorCampaign(campaign: LocalCampaign, context: RunContext): Promise<boolean> {
-  const { folder, root, out, plot, print, runtime: machine } = context
+  const { folder, root, out, plot, print } = context
   for (const [device, paths] of campaign.missing) print(formatMissingData(folder.path, device, paths))
   const history = new MetricHistory()
   const outcome = await followCampaigns(campaign, history, context)
@@ -164,9 +164,12 @@ async function monitorCampaign(campaign: LocalCampaign, context: RunContext): Pr
   if (saved) printDetail(context, saved.join('\n'))
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, history.renderPlot()))
   if (isCompleted) return await endCompleted(campaign, context, saved ?? listUnsaved(campaign))
-  await printVerdicts(campaign, context, saved ?? [])
-  print(toNodePaths(await explainFailure(campaign, outcome, machine.clock.now()), folder, root))
-  printTrainerFailures(campaign, context)
+  const failure = toNodePaths(await explainFailure(campaign, outcome, context), folder, root)
+  // A screen ends with the summary, and other output with the details.
+  if (context.screen) printTrainerFailures(campaign, context)
+  await printVerdicts(campaign, context, { failure: failure.trim().split('\n'), facts: saved ?? [] })
+  printDetail(context, failure)
+  if (!context.screen) printTrainerFailures(campaign, context)
   await context.keeper.keep()
   context.screen?.print(formatNextStep('Failed', folder.path))
   return false
@@ -184,7 +187,7 @@ async function endCompleted(
     printDetail(context, `\n${formatTable(campaign.caches.models.list(), runtime.clock.now())}`)
   const allServeLatest = await printTestResults(campaign, { ...context, entry: runtime.entry })
   const serving = serve ? listAddresses(campaign, context) : []
-  await printVerdicts(campaign, context, [...serving, ...saved])
+  await printVerdicts(campaign, context, { facts: [...serving, ...saved] })
   const isKept = await context.keeper.keep()
   // Otherwise the dashboard's address is the next step.
   if (serve || !context.hasDashboard)
@@ -194,16 +197,16 @@ async function endCompleted(
   return allServeLatest
 }
 
-/** A screen has omitted `facts` and the warnings so far, and shows them below the verdicts. */
+/** A screen has omitted `others` and the warnings so far, and shows them with the verdicts. */
 async function printVerdicts(
   campaign: LocalCampaign,
   context: RunContext,
-  facts: readonly string[],
+  others: Pick<Ending, 'failure' | 'facts'>,
 ): Promise<void> {
   const { screen, runtime } = context
   const verdicts = await judgeCampaigns(campaign, { ...context, entry: runtime.entry })
   if (!screen) return
-  for (const line of formatEnding({ verdicts, facts, warnings: [...screen.warnings] }, screen.width))
+  for (const line of formatEnding({ ...others, verdicts, warnings: [...screen.warnings] }, screen.width))
     screen.print(line)
 }
 
@@ -229,13 +232,15 @@ function listUnsaved({ caches }: LocalCampaign): string[] {
 async function explainFailure(
   campaign: LocalCampaign,
   { failed }: Exclude<Outcome, 'completed'>,
-  now: number,
+  { screen, runtime }: RunContext,
 ): Promise<string> {
   const round = campaign.caches.campaigns.list().find(({ metadata }) => metadata.uid === failed.metadata.uid)
   const text =
     round && cannotStart(round, campaign.listTrainers())
       ? formatCannotStart(round)
-      : formatFailure(failed, await campaign.client.listAll(events), now)
+      : screen
+        ? summarizeFailure(failed).join('\n')
+        : formatFailure(failed, await campaign.client.listAll(events), runtime.clock.now())
   return omitLogPointers(text, failed, campaign.listTrainers())
 }
 
