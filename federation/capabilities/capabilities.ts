@@ -164,14 +164,16 @@ export const CAPABILITIES = {
   outputKinds: {
     since: '0.4.0',
     feature: '`holds` in `outputs`',
+    operator: 'It ignores the field. Recreate the EdgeModel after the upgrade.',
     hub: flag('ModelState', 'supportsOutputKinds', MODEL_WAITS),
     agent:
-      'One of 0.3.0 rejects the version. Older ones predict the right class, but gates misread several `Values`.',
+      'One of 0.3.0 rejects the version. One of 0.2.0 predicts the right class, but misreads several `Values`.',
     collector: 'Its twins have no probabilities, or wrong ones, for a single logit.',
   },
   sampleWeights: {
     since: '0.4.0',
     feature: '`weightColumn`',
+    operator: 'It **trains without weights**, and the column may become an input.',
     hub: flag('CampaignState', 'supportsSampleWeights', CAMPAIGN_WAITS),
     controller: 'One of 0.3.0 works. Older ones drop the statistics, so their nodes count as `NotSupported`.',
     pod: 'The node fails with `DatasetUnreadable`.',
