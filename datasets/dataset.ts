@@ -193,6 +193,8 @@ function suggestLabelRemedy(table: Table, { label }: TrainingManifest): string {
     return '; save class numbers instead of one-hot labels'
   if (expected === 1 || labelColumns.length === expected) return ''
   if (lastKnown) return "; steps in the EdgeModel's outputs sets the number of rows to forecast"
+  if (label.type === 'float32' && table.classes > 0 && expected === table.classes * labelColumns.length)
+    return '; for classes, set training.loss.type to SoftmaxCrossEntropy'
   const isAutoencoder = label.type === 'float32' && expected === featureColumns.length
   return isAutoencoder ? "; for an autoencoder, set reconstruct: true in the EdgeModel's outputs" : ''
 }

@@ -38,6 +38,7 @@ it.each<[MutationName, string, string, RegExp]>([
     'minUpdates: 4',
     /3 of 3 matching nodes can train, a round needs 4; lower/,
   ],
+  ['a loss for numbers with classes', 'profile.yaml', 'hostPath: /srv/rows.csv', /to SoftmaxCrossEntropy$/],
   ['two outputs', 'round.yaml', 'training:', /output/],
   ['one node with another header', 'model.yaml', '- name: speed', /^a: DatasetMismatch: /],
 ])('points at the line and explains %s', async (name, wantedFile, wantedLine, message) => {

@@ -141,12 +141,19 @@ function resolveNodes(
   if (!nodes) throw new SelectorConflictError()
   if (nodes.length === 0) {
     throw new InvalidFolderError([
-      `${join(folder, DATA_DIR)}: no devices found; expected one directory of data per device`,
+      {
+        file: join(folder, DATA_DIR),
+        message: 'no devices found; expected one directory of data per device',
+      },
     ])
   }
   if (onlyServes && !nodes.some((node) => found.models.some((model) => isServedBy(model, node)))) {
     throw new InvalidFolderError([
-      `${folder}: no Node matches spec.serving.nodeSelector of any EdgeModel; change the selector or the Node labels`,
+      {
+        file: folder,
+        message:
+          'no Node matches spec.serving.nodeSelector of any EdgeModel; change the selector or the Node labels',
+      },
     ])
   }
   return nodes
@@ -181,10 +188,11 @@ export function listDataDirs(folder: string): Map<string, string> {
   const invalid = names.filter((name) => !/^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/.test(name))
   if (invalid.length > 0) {
     throw new InvalidFolderError(
-      invalid.map(
-        (name) =>
-          `${join(place, name)}: the directory name is not a valid device name; expected at most 63 lowercase letters, digits, - and .`,
-      ),
+      invalid.map((name) => ({
+        file: join(place, name),
+        message:
+          'the directory name is not a valid device name; expected at most 63 lowercase letters, digits, - and .',
+      })),
     )
   }
   return new Map(names.sort().map((name) => [name, resolve(place, name)]))

@@ -111,6 +111,7 @@ export const HARMFUL = {
   }),
   suspension: set('round', { suspend: true }),
   'another loss': set('training', { loss: { type: 'MeanSquaredError' } }),
+  'a loss for numbers with classes': all(CLASSES, set('training', { loss: { type: 'Huber' } })),
   'class weights without classes': BALANCED,
   'a frozen parameter that does not exist': set('training', { frozenParameters: ['w9'] }),
   'a survey of too few samples': all(STANDARD, set('round', { survey: { minSamples: 100 } })),
