@@ -1,4 +1,5 @@
 import { type FailureReason, TrainingFailure } from '#federation/wire/training-failures.ts'
+import { suggestNames } from '#lib/text/close-matches.ts'
 import type { Place } from './table/errors.ts'
 
 /** The data set at `path` cannot be used. Only the reason and the message leave the node. */
@@ -17,4 +18,11 @@ export class DatasetFailure extends TrainingFailure {
 
 export function mismatchError({ path }: { readonly path: string }, problem: string): DatasetFailure {
   return new DatasetFailure('DatasetMismatch', path, problem)
+}
+
+/** Returns the first named column that the file lacks. `hint` quotes the file's own names, so it must not leave the node. */
+export function findAbsentColumn(error: unknown): { name: string; hint: string } | undefined {
+  const { absent } = (error instanceof DatasetFailure ? error.places : []).find((place) => place.absent) ?? {}
+  const [name] = absent?.names ?? []
+  return absent && name !== undefined ? { name, hint: suggestNames(name, absent.listColumns()) } : undefined
 }

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { findAbsentColumn } from '#datasets/dataset-failure.ts'
 import { toDataReport } from '#datasets/dataset.ts'
 import type { Table } from '#datasets/read.ts'
 import { selectSamples } from '#datasets/windows/select.ts'
@@ -164,5 +165,6 @@ async function readMarkedSamples(
 }
 
 function rethrowAsInvalidFolder(error: unknown): never {
-  throw error instanceof TrainingFailure ? new InvalidFolderError([error.message]) : error
+  if (!(error instanceof TrainingFailure)) throw error
+  throw new InvalidFolderError([error.message + (findAbsentColumn(error)?.hint ?? '')])
 }

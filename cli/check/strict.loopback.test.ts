@@ -25,7 +25,7 @@ async function tributary(...args: string[]) {
 it('passes and trains a folder with one broken node, and warns of it', async () => {
   writeMutated(join(dir, 'wear'), ['one node with another header', 'a scaled column', 'class weights'])
   const warning = /model\.yaml:\d+: EdgeModel "wear": warning: a: DatasetMismatch: /
-  const [check, run] = [await tributary('check', '--strict'), await tributary('run')]
+  const [check, run] = [await tributary('check', '--strict'), await tributary('run', '--skip-alone')]
   expect([check.status, run.status], run.errors).toEqual([0, 0])
   expect(check.output).toMatch(/\n`tributary run wear` would start\n$/)
   for (const { output } of [check, run]) expect(output).toMatch(warning)
@@ -49,4 +49,11 @@ it('warns of a folder that cannot start, fails it with --strict, and does not ru
     folders: [{ path: 'wear', wouldStart: false, findings }],
   })
   expect(run.output).toBe('')
+})
+
+it('names the line of a misspelled column that also makes the test set invalid', async () => {
+  writeMutated(join(dir, 'wear'), ['a misspelled column', 'a test set'])
+  const { status, errors } = await tributary('run')
+  expect(errors).toMatch(/^wear\/manifests\/model\.yaml:\d+: .*test\.csv: .*did you mean speed\?\n$/s)
+  expect(status).toBe(2)
 })

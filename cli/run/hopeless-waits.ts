@@ -44,7 +44,7 @@ export function shortenWait(
 ): { field: string; spec: Partial<FederatedRoundSpec> } | undefined {
   const { completion, participants } = campaign.spec
   const { reason } = findCondition(campaign, 'Progressing') ?? {}
-  if (reason === 'NotEnoughNodes' && nodes < completion.minUpdates)
+  if (findCondition(campaign, 'Ready')?.reason === 'NotEnoughNodes' && nodes < completion.minUpdates)
     return { field: 'startDeadlineSeconds', spec: { startDeadlineSeconds: 1 } }
   // Every attempt has the same seed. With perRound, a node may have diverged in an earlier round instead.
   const recurring = [...DATA_FAILURES, ...(participants.perRound === undefined ? ['TrainingDiverged'] : [])]

@@ -35,7 +35,7 @@ import { waitForOutcome, type Outcome } from './outcome.ts'
 import { ProgressLine } from './progress-line.ts'
 import { getLatestVersion, saveResults } from './results.ts'
 import { printDetail, type RunOutput } from './screen.ts'
-import { printTestResults, readTestSets, type TestSets } from './test-results.ts'
+import { printTestResults, type TestSets } from './test-results.ts'
 import {
   cannotStart,
   createCrashLoopReporter,
@@ -89,9 +89,8 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
   ]
   if (errors.length > 0) throw new InvalidFolderError(errors)
   if (out !== undefined) await validateOutDir(out)
-  const tests = await raceAbort(readTestSets(folder), options.signal)
   const plan = planLive(folder, programs, options)
-  const failures = await raceAbort(
+  const { tests, failures } = await raceAbort(
     requireStart(folder, machine.clock.now(), plan !== undefined),
     options.signal,
   )

@@ -1,10 +1,12 @@
 // The checks that precede a run. `tributary check` makes them too.
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
 import { type Finding, formatFinding } from '#local/folder/finding.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
 import { validateCandidates } from '#simulation/candidates.ts'
 import { isBlocker, type StartFinding } from '#simulation/start/finding.ts'
 import { checkStart } from '#simulation/start/start.ts'
+import { readTestSets, type TestSets } from './test-results.ts'
 import { findMissingTrainers, validateTrainers } from './trainers.ts'
 
 /** Returns the errors that make the folder invalid. */
@@ -24,10 +26,14 @@ export async function validateCampaigns(
 }
 
 /**
- * Returns a warning for each campaign and node that will fail. Throws if no campaign can start. The error is not an
- * InvalidFolderError, because the exit status is that of a failed campaign.
+ * Reads the test sets, and returns a warning for each campaign and node that will fail. If no campaign can start, the
+ * error is not an InvalidFolderError, because the exit status is that of a failed campaign.
  */
-export async function requireStart(folder: CampaignFolder, now: number, isLive: boolean): Promise<string[]> {
+export async function requireStart(
+  folder: CampaignFolder,
+  now: number,
+  isLive: boolean,
+): Promise<{ tests: TestSets; failures: string[] }> {
   const options = { now, isQuick: true, withoutData: isLive ? 'the run collects it' : undefined }
   const byRound: StartFinding[][] = []
   // The run itself reports whatever makes a check throw.
@@ -36,6 +42,13 @@ export async function requireStart(folder: CampaignFolder, now: number, isLive: 
   const format = (label?: 'warning'): string[] => [
     ...new Set(failures.map((each) => formatFinding(each, label))),
   ]
-  if (byRound.length === 0 || byRound.some((findings) => !findings.some(isBlocker))) return format('warning')
+  const tests = await readTestSets(folder).catch((error: unknown) => {
+    // A misspelled column is missing from the test set too, but only the other findings have its line.
+    throw error instanceof InvalidFolderError
+      ? new InvalidFolderError([...format(), ...error.findings])
+      : error
+  })
+  const starts = byRound.length === 0 || byRound.some((findings) => !findings.some(isBlocker))
+  if (starts) return { tests, failures: format('warning') }
   throw new Error([...format(), 'Nothing was started.'].join('\n'))
 }

@@ -1,7 +1,7 @@
 // Finds the nodes that cannot use their data, and whether the others suffice for the survey and the quorum.
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { DatasetFailure } from '#datasets/dataset-failure.ts'
+import { DatasetFailure, findAbsentColumn } from '#datasets/dataset-failure.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import { SurveyAggregator } from '#federation/survey/aggregator.ts'
 import type { Summary } from '#federation/survey/summary.ts'
@@ -117,10 +117,7 @@ function describeFailures({ folder, round }: Campaign, group: readonly Failure[]
   )
   return group.slice(0, 1).map((failure) => {
     const { candidate, path, error } = failure
-    const { names = [], listColumns = () => [] } =
-      (error instanceof DatasetFailure ? error.places.find(({ absent }) => absent)?.absent : undefined) ?? {}
-    const [column] = names
-    const hint = column === undefined ? advisePath(failure) : suggestNames(column, listColumns())
+    const { name: column, hint = advisePath(failure) } = findAbsentColumn(error) ?? {}
     const message = `${formatList(nodes, 3)}: ${error.reason}: ${path}: ${getProblem(error)}${hint}`
     const manifests = [findCampaignModel(folder, round), ...profiles, round].filter(
       (each) => each !== undefined,

@@ -76,6 +76,7 @@ const TWO_OUTPUTS = withModel({ outputs: ['y', 'r'] })
 /** Each of these alone leaves a folder that starts. */
 export const HARMLESS = {
   'a scaled column': STANDARD,
+  'a test set': set('files', { 'test.csv': 'load,speed,heat,worn\n1,2,3,1\n' }),
   'class names': CLASSES,
   'too many classes': set('model', { outputs: [{ classes: ['0', '1', '2'] }] }),
   'class weights': all(CLASSES, BALANCED),
