@@ -19,7 +19,7 @@ export interface LocatedInput {
   readonly window?: WindowShape | undefined
 }
 
-export type FeatureTable = TableInputs & Pick<Table, 'path' | 'inputs' | 'featureSizes' | 'spans'>
+export type FeatureTable = TableInputs & Pick<Table, 'path' | 'arrays' | 'inputs' | 'featureSizes' | 'spans'>
 
 /** One input of the model, with the table's values for it. */
 export interface InputView extends Pick<FeatureTable, 'path' | 'featureColumns'> {

@@ -8,7 +8,8 @@ import { type LocatedInput, locateInputs, type NamedInputs } from './named-input
 import { expandArrays, inferArrayShape } from './table/arrays.ts'
 import { quote } from './table/diagnosis.ts'
 import type { Rows } from './table/table.ts'
-import type { Limits } from './table/settings.ts'
+import { listNamedColumns } from './table/match-columns.ts'
+import type { Limits, ModelColumns } from './table/settings.ts'
 import { type LabelsFrom, readDelayedLabels } from './read-delayed-labels.ts'
 import { getPlaces, MismatchError, UnreadableError } from './table/errors.ts'
 import { withReport } from './table/report.ts'
@@ -106,6 +107,7 @@ async function readSamples(
       ))
     file = path
     onRows?.(rows)
+    checkPadded(rows, settings)
     const forSamples = { ...settings, groupIds, mayLackValues: isPivoted || model.collected }
     return {
       path,
@@ -132,6 +134,17 @@ function describeLabels(
   const named = Array.from({ length: steps }, (_, step) => columns.map((name) => `${name}[+${ahead + step}]`))
   const labelShape = [steps, ...(inferArrayShape(columns) ?? [columns.length])]
   return { labelColumns: named.flat(), labelShape, ...scaled }
+}
+
+/** A format without lists is accepted only if its arrays already have the size. */
+function checkPadded({ arrays }: Rows, settings: ModelColumns): void {
+  for (const name of listNamedColumns(settings)) {
+    const [found, size] = [arrays?.get(name)?.length ?? 1, settings.padding?.[name]?.size]
+    if (size === undefined || found === size) continue
+    throw new MismatchError(
+      `column ${quote(name)} has padding.size ${size}, but holds no lists to pad; store them as JSON lines, Parquet or Arrow`,
+    )
+  }
 }
 
 /** Throws if a feature's size differs from the declared one, because scales would then apply to the wrong values. */

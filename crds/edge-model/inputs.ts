@@ -4,6 +4,7 @@ import { sharedWindowRules, Window, windowRules } from './window.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { Categories, categoriesRules } from './categories.ts'
 import { Audio, Image } from './media.ts'
+import { maskRule, Padding, paddingRules } from './padding.ts'
 import { rule, validations } from '../common/rules.ts'
 
 export const Scale = z
@@ -58,11 +59,12 @@ const Column = z
       .describe(
         'Number of elements, if the column is an array. They share one scale. Required if there are several columns and any has scale, missing or categories.',
       ),
+    padding: Padding.optional(),
     categories: Categories.optional(),
     scale: Scale.optional(),
     missing: Missing.optional(),
   })
-  .meta(validations(...categoriesRules))
+  .meta(validations(...categoriesRules, ...paddingRules))
 
 /** Whether the column needs statistics from the survey of the nodes. */
 export function needsSurvey({ scale, missing }: Pick<z.output<typeof Column>, 'scale' | 'missing'>): boolean {
@@ -91,12 +93,20 @@ const Input = z
     window: Window.optional(),
     image: Image.optional(),
     audio: Audio.optional(),
+    maskOf: z
+      .string()
+      .min(1)
+      .max(256)
+      .optional()
+      .describe(
+        "Makes this input a mask, such as attention_mask. It names the entry whose first column is padded, and is 1 for that column's values and 0 for its padding. If the data has a column with this input's name, that column is used.",
+      ),
   })
   .meta(
     validations(
       rule(
-        '[has(self.columns), has(self.image), has(self.audio)].exists_one(given, given)',
-        'set exactly one of columns, image and audio',
+        '[has(self.columns), has(self.image), has(self.audio), has(self.maskOf)].exists_one(given, given)',
+        'set exactly one of columns, image and audio, or only maskOf',
       ),
       ...windowRules,
     ),
@@ -126,6 +136,7 @@ export const Inputs = z
         'self.filter(i, has(i.image) || has(i.audio)).size() <= 1',
         'a sample is one file, so only one entry may have image or audio',
       ),
+      maskRule,
       ...sharedWindowRules,
     ),
   })
@@ -144,7 +155,7 @@ export const inputsRules = [
     { fieldPath: '.inputs' },
   ),
   rule(
-    '!has(self.inputs) || !has(self.outputs) || self.inputs.all(i, has(i.columns)) || self.outputs.all(o, !has(o.ahead))',
+    '!has(self.inputs) || !has(self.outputs) || self.inputs.all(i, has(i.columns) || has(i.maskOf)) || self.outputs.all(o, !has(o.ahead))',
     'ahead forecasts the rows of a table and cannot be used with image or audio',
     { fieldPath: '.outputs' },
   ),

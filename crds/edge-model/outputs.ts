@@ -4,6 +4,7 @@ import { OUTPUT_KINDS } from '#training/data/output-kind.ts'
 import { ObjectName } from '../common/kubernetes.ts'
 import { DISTINCT_NUMBERS, rule, seconds, validations } from '../common/rules.ts'
 import { Scale } from './inputs.ts'
+import { LabelPadding, labelPaddingRule } from './padding.ts'
 
 const Later = z
   .object({
@@ -119,6 +120,7 @@ const Output = z
       .describe(
         'Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels. Applies before below. A sample whose labels are all ignored is skipped.',
       ),
+    padding: LabelPadding.optional(),
     reconstruct: z
       .boolean()
       .optional()
@@ -146,6 +148,7 @@ const Output = z
         'must have one more entry than below',
         { fieldPath: '.classes' },
       ),
+      labelPaddingRule,
       ...labelRules,
     ),
   )

@@ -52,7 +52,7 @@ const isSameInAll = (field: string): string =>
 /** Rules for the list of inputs. All windows of a sample end at the same row. */
 export const sharedWindowRules = [
   rule(
-    'self.size() == 1 || !self.exists(i, has(i.window)) || self.all(i, has(i.columns))',
+    'self.size() == 1 || !self.exists(i, has(i.window)) || self.all(i, has(i.columns) || has(i.maskOf))',
     'a file has one row in the label table, so image and audio cannot be combined with a window: store the series as an array column',
   ),
   ...['everySeconds', 'maximumGapSeconds'].map((field) =>

@@ -11,7 +11,25 @@ const columns = [{ name: 'a' }]
 const window = { rows: 2, order: 'RowsFirst' }
 const many = Array.from({ length: 4096 }, (_, place) => ({ name: `c${place}` }))
 
+const padded = (column: object) => [{ columns: [{ name: 'a', padding: { size: 4, value: 1 }, ...column }] }]
+
 export const inputs: InvalidManifest[] = [
+  together('a padded column with a size', padded({ size: 4 }), 'remove size'),
+  together('a padding value with a scale', padded({ scale: { type: 'Standard' } }), 'remove value'),
+  together('a padding value with imputation', padded({ missing: { type: 'Mean' } }), 'remove value'),
+  together(
+    'the mask of a column without padding',
+    [
+      { name: 'x', columns },
+      { name: 'mask', maskOf: 'x' },
+    ],
+    'whose first column has padding',
+  ),
+  {
+    name: 'padded labels without an ignored value',
+    manifest: minimalModel({ outputs: [{ column: 'y', padding: { size: 4 } }] }),
+    says: ['spec.outputs[0].padding', 'ignore with the value to pad with'],
+  },
   together('an unnamed input among several', [{ name: 'x', columns }, { columns }], 'each needs the name'),
   together(
     'an input listed twice',

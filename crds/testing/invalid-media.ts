@@ -9,7 +9,7 @@ const input = (name: string, fields: object, says: string[]): InvalidManifest =>
 const image = (name: string, fields: object, field: string, message: string): InvalidManifest =>
   input(name, { image: fields }, [`spec.inputs[0].image.${field}`, message])
 
-const EXACTLY_ONE = ['spec.inputs[0]', 'set exactly one of columns, image and audio']
+const EXACTLY_ONE = ['spec.inputs[0]', 'set exactly one of columns, image and audio, or only maskOf']
 const training = (augmentation: object) => ({
   training: { loss: { type: 'MeanSquaredError' }, augmentation },
 })

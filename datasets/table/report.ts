@@ -19,6 +19,13 @@ export function warnUncovered<T extends ReadReport>(
   return independentRows ? withReport(table, { notes: [noteGap(gap)] }) : table
 }
 
+export function noteCutLists<T extends ReadReport & { readonly cutLists?: number }>(table: T): T {
+  const { cutLists } = table
+  if (!cutLists) return table
+  const lists = cutLists === 1 ? '1 list is' : `${cutLists} lists are`
+  return withReport(table, { notes: [`${lists} longer than padding.size and cut at the end`] })
+}
+
 export function withReport<T extends ReadReport>(
   table: T,
   { skipped, notes = [], detected = [] }: ReadReport,

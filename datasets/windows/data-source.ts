@@ -6,7 +6,7 @@ import { readFiles } from '../files/read.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { KeyColumn } from '../table/key-column.ts'
 import { LongCells, type LongForm } from './long-form.ts'
-import { warnUncovered, withReport } from '../table/report.ts'
+import { noteCutLists, warnUncovered } from '../table/report.ts'
 import { GroupNumbers } from '../table/row-keys.ts'
 import type { ClockChange } from '../table/time-columns.ts'
 
@@ -63,8 +63,12 @@ export class DataSource {
       reasonOf: this.#describeError,
     })
     const timeFormat = [...new Set(files.map((file) => file.timeFormat))].filter(Boolean).join(', ')
-    const noted = withReport(table, { notes: noteCutLists(table) })
-    return { table: { ...noted, ...(timeFormat && { timeFormat }) }, settings, files, clockChanges }
+    return {
+      table: { ...noteCutLists(table), ...(timeFormat && { timeFormat }) },
+      settings,
+      files,
+      clockChanges,
+    }
   }
 
   /** Checks all names in a single read. */
@@ -102,13 +106,6 @@ export class DataSource {
     const keys = { ...settings, ...NO_COLUMNS, labelColumns: own, extraKeys: cells.columns }
     return cells.interpret(await readRows(path, keys, limits))
   }
-}
-
-function noteCutLists({ cutLists }: Rows): string[] {
-  if (!cutLists) return []
-  return [
-    `${cutLists === 1 ? '1 list is' : `${cutLists} lists are`} longer than padding.size and cut at the end`,
-  ]
 }
 
 const NO_COLUMNS = { featureColumns: [], labelColumns: [] }

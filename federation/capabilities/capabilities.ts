@@ -161,6 +161,14 @@ export const CAPABILITIES = {
     pod: 'The node fails with `DatasetUnreadable` or `GraphsUnusable`.',
     agent: 'One of 0.3.0 rejects the version. Older ones take tensors, but no columns or files.',
   },
+  padding: {
+    since: '0.4.0',
+    feature: '`padding` and `maskOf`',
+    operator: 'It ignores them, so nodes reject lists of different lengths. Recreate the EdgeModel.',
+    hub: MODEL_WAITS,
+    pod: 'The node fails with `DatasetUnreadable`.',
+    agent: 'One of 0.3.0 rejects a version with padded inputs. Older ones take only padded tensors.',
+  },
   outputKinds: {
     since: '0.4.0',
     feature: '`holds` in `outputs`',

@@ -5,12 +5,12 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
 import type { PlannedData } from '#training/data/data.ts'
 import { listNamedInputSettings, listNewerSettings } from '#training/data/newer-settings.ts'
-import type { PlannedInput, PlannedInputs } from '#training/data/planned-inputs.ts'
+import type { PlannedColumn, PlannedInput, PlannedInputs } from '#training/data/planned-inputs.ts'
+import { getImputation, type ResolvedColumn, type ResolvedInput, resolvePadding } from './padding.ts'
 import { listUnsupportedSourceFields } from './source.ts'
 import type { Observation } from './types.ts'
 import { sortKeys } from '#lib/sorted-json.ts'
 
-type Input = NonNullable<EdgeModelSpec['inputs']>[number]
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
 /** Returns an empty string if the spec has no inputs or outputs; the hub then stores the model file unchanged. */
@@ -18,7 +18,7 @@ export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inpu
   if (!inputs && !outputs) return ''
   const [output] = outputs ?? []
   const data: PlannedData = {
-    ...(inputs && toPlannedInputs(inputs)),
+    ...(inputs && toPlannedInputs(resolvePadding(inputs))),
     ...(output && toPlannedOutput(output)),
   }
   return JSON.stringify(data)
@@ -52,34 +52,41 @@ function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct, holds
   }
 }
 
-function toPlannedInputs(inputs: readonly Input[]): PlannedInputs {
+function toPlannedInputs(inputs: readonly ResolvedInput[]): PlannedInputs {
   const [first] = inputs
   if (first && first.name === undefined) return toPlannedInput(first)
   return { inputs: inputs.map((input) => ({ name: input.name ?? '', ...toPlannedInput(input) })) }
 }
 
-function toPlannedInput({ columns = [], window, image, audio }: Input): PlannedInput {
+function toPlannedInput({ columns = [], window, image, audio }: ResolvedInput): PlannedInput {
   // The API server and a manifest file order keys differently.
   if (image) return { image: sortKeys(image) }
   if (audio) return { audio: sortKeys(audio) }
   return {
-    columns: columns.map(({ name, size, categories, scale, missing }) => ({
-      name,
-      ...(size && { size }),
-      ...(categories && { categories }),
-      ...scale?.fixed,
-      ...(missing && toSubstitute(missing)),
-      ...(needsSurvey({ scale, missing }) && {
-        learnt: { scale: scale?.type === 'Standard', substitute: missing?.type === 'Mean' },
-      }),
-    })),
+    columns: columns.map(toPlannedColumn),
     ...(window && { window: { rows: window.rows, order: window.order } }),
   }
 }
 
-function toSubstitute({ type, fixed }: NonNullable<NonNullable<Input['columns']>[number]['missing']>) {
+function toPlannedColumn(column: ResolvedColumn): PlannedColumn {
+  const { name, size, categories, scale, padding } = column
+  const missing = getImputation(column)
   return {
-    ...(type !== 'Refuse' && { optional: true }),
+    name,
+    ...(size && { size }),
+    ...(categories && { categories }),
+    ...(padding && { padding }),
+    ...scale?.fixed,
+    ...(missing && toSubstitute(missing)),
+    ...(needsSurvey({ scale, missing }) && {
+      learnt: { scale: scale?.type === 'Standard', substitute: missing?.type === 'Mean' },
+    }),
+  }
+}
+
+function toSubstitute({ type, fixed }: NonNullable<ResolvedColumn['missing']>) {
+  return {
+    optional: true,
     ...(fixed && { substitute: fixed.value }),
     ...(type === 'Mean' && { substitute: 0 }),
   }

@@ -20,6 +20,10 @@ const InputContent = z.object({
         optional: z.boolean().optional(),
         /** Category labels. The input takes the label's index. */
         categories: z.array(z.string()).optional(),
+        /** Set if shorter lists are filled up to `size` with `value`, or else with NaN. `mask` names another column. */
+        padding: z
+          .object({ value: z.number().optional(), mask: z.string().optional(), cut: z.boolean().optional() })
+          .optional(),
       }),
     )
     .optional(),
@@ -59,13 +63,14 @@ export type DescribedColumn = NonNullable<DataDescription['columns']>[number]
 /** The output [batch] that an autoencoder gains: the mean squared error of its reconstruction. */
 export const ANOMALY_SCORE = 'anomaly_score'
 
-/** Version 2 added `inputs` and `holds`. Writers omit `formatVersion` without them, so that no digest changes. */
+/** Version 2 added `inputs`, `holds` and `padding`. Writers omit `formatVersion` without them, so that no digest changes. */
 const FORMAT_VERSION = 2
 const Versioned = z.object({ formatVersion: z.number() })
 
 /** Returns a copy of the model with its description replaced. */
 export function withDescription(model: Uint8Array, description: DataDescription): Uint8Array {
-  const version = (description.inputs ?? description.holds) && { formatVersion: FORMAT_VERSION }
+  const padded = description.columns?.find(({ padding }) => padding)
+  const version = (description.inputs ?? description.holds ?? padded) && { formatVersion: FORMAT_VERSION }
   return withMetadata(model, DATA_KEY, JSON.stringify({ ...version, ...DataDescription.parse(description) }))
 }
 

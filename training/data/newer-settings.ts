@@ -19,6 +19,9 @@ export function listNewerSettings(planned: Settings): string[] {
 }
 
 /** Like `listNewerSettings`, for the input settings that 0.3.0 lacks. */
-export function listNamedInputSettings({ inputs }: PlannedInputs): string[] {
-  return inputs ? ['spec.inputs[].name'] : []
+export function listNamedInputSettings(planned: PlannedInputs): string[] {
+  return [
+    ...(planned.inputs ? ['spec.inputs[].name'] : []),
+    ...(planned.columns?.some(({ padding }) => padding) ? ['spec.inputs[].columns[].padding'] : []),
+  ]
 }

@@ -67,13 +67,13 @@ function countSampleValues(model: Uint8Array, target: InputTarget): number {
 function assertSameReading(entries: readonly InputEntry[]): void {
   const seen = new Map<string, { entry: InputEntry; reading: string }>()
   for (const entry of entries) {
-    for (const { name, size = 1, categories } of entry.columns ?? []) {
-      const reading = JSON.stringify([size, categories])
+    for (const { name, size = 1, categories, padding } of entry.columns ?? []) {
+      const reading = JSON.stringify([size, categories, padding])
       const first = seen.get(name) ?? { entry, reading }
       seen.set(name, first)
       if (first.reading === reading) continue
       throw new ModelError(
-        `${formatEntry(entry)}: column ${quote(name)} has other categories or another size than in ${formatEntry(first.entry)}; ` +
+        `${formatEntry(entry)}: column ${quote(name)} has other categories, padding or size than in ${formatEntry(first.entry)}; ` +
           'declare the same in both, or store the column twice',
       )
     }

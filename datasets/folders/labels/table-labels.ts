@@ -13,7 +13,7 @@ import { IGNORED_CLASS } from '../../table/classes.ts'
 import { quote } from '../../table/diagnosis.ts'
 import { MismatchError, UnreadableError } from '../../table/errors.ts'
 import { KeyColumn } from '../../table/key-column.ts'
-import { withReport } from '../../table/report.ts'
+import { noteCutLists, withReport } from '../../table/report.ts'
 import type { ModelColumns } from '../../table/settings.ts'
 import type { Rows } from '../../table/table.ts'
 import { checkWeights, takeWeights, withWeightColumn } from '../../table/weights.ts'
@@ -156,7 +156,7 @@ async function readInputColumns(
   const { configuration } = folder
   const { path, featureColumns, optionalColumns, featureCategories, independentRows } = configuration
   const settings = { featureColumns, optionalColumns, featureCategories, independentRows, extraKeys: [key] }
-  const rows = await readColumns(folder, settings)
+  const rows = noteCutLists(await readColumns(folder, { ...settings, padding: configuration.padding }))
   const again = key.values(rows.rows)
   if (named.some((file, row) => file !== again[row]))
     throw new UnreadableError('it changed while it was read; replace it by renaming a complete file')

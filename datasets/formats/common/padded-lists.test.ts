@@ -146,3 +146,9 @@ describe('padding', () => {
     )
   })
 })
+
+it('rejects padding for a format without lists', async () => {
+  await expect(read('x,y\n1,2\n', ['y'], { padding: { y: { size: 2 } } })).rejects.toThrow(
+    'column "y" has padding.size 2, but holds no lists to pad',
+  )
+})

@@ -37,6 +37,7 @@ export function findDataMismatch(
   const problem =
     checkMedium(dataset, config) ??
     checkFileColumns(dataset, config) ??
+    checkLabelPadding(dataset, config) ??
     checkGroups(dataset, config) ??
     checkDelayedLabels(config, datasets) ??
     (dataset.frames ? checkFrameLabels(config) : checkFolderLabels(dataset, config))
@@ -68,13 +69,24 @@ function checkTable({ collected, cacheSize }: FileDataset, config: ModelDataConf
 }
 
 /** The columns that a model takes besides a file are in the file's row of the label table. */
-function checkFileColumns({ labels, frames }: FileDataset, { inputs = [] }: ModelDataConfig): string | undefined {
+function checkFileColumns(
+  { labels, frames }: FileDataset,
+  { inputs = [] }: ModelDataConfig,
+): string | undefined {
   const index = inputs.findIndex(({ columns }) => columns)
   if (index < 0 || (labels ? labels.type === 'Table' : !frames)) return undefined
   const [has, remedy] = labels
     ? [`labels.type ${labels.type}`, 'set labels.type to Table, with one row per file']
     : ['camera frames', 'store the images in a folder with labels.type Table']
   return `has ${has}, but the columns of the EdgeModel's spec.inputs[${index}] come from a label table: ${remedy}`
+}
+
+function checkLabelPadding(
+  { labels, frames }: FileDataset,
+  { labelColumns = [], padding = {} }: ModelDataConfig,
+): string | undefined {
+  if (!(labels ?? frames) || !labelColumns.some((name) => Object.hasOwn(padding, name))) return undefined
+  return 'has files, whose labels cannot be lists: create an EdgeModel without outputs[0].padding'
 }
 
 function checkGroups(

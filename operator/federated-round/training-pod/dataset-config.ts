@@ -4,13 +4,14 @@ import { parseQuantity } from '#crds/common/quantity.ts'
 import type { FileDataset } from '#crds/device-profile/readings.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
+import type { ListPadding } from '#datasets/table/settings.ts'
 import type { SurveyPlan } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#lib/memoize.ts'
 import { mergeInputs } from '#training/data/inputs.ts'
 import type { WindowShape } from '#training/data/windows.ts'
 import type { Augmentation, MediaSettings } from '#training/data/media.ts'
+import { type ResolvedInput as Input, resolvePadding } from '../../edge-model/padding.ts'
 
-type Input = NonNullable<EdgeModelSpec['inputs']>[number]
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
 export interface ModelDataConfig extends MediaSettings {
@@ -28,6 +29,8 @@ export interface ModelDataConfig extends MediaSettings {
   otherCategory?: true
   /** Declared number of elements of array columns. */
   featureSizes?: Readonly<Record<string, number>>
+  /** The input and label columns whose lists are padded. Older pods reject it. */
+  padding?: Readonly<Record<string, ListPadding>>
   /** Overrides the label columns of the data set. */
   labelColumns?: string[]
   /** Class names in the label columns, class 0 first. If absent, labels are numeric. */
@@ -59,20 +62,36 @@ export interface ModelDataConfig extends MediaSettings {
 }
 
 export const getModelDataConfig = memoize(
-  ({ inputs = [], outputs: [output] = [] }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): ModelDataConfig => ({
-    ...toInputConfig(inputs),
-    ...(inputs.length > 1 && toNamedConfig(inputs)),
-    ...(output && toLabelConfig(output)),
-  }),
+  (spec: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): ModelDataConfig => {
+    const [inputs, output] = [resolvePadding(spec.inputs), spec.outputs?.[0]]
+    return {
+      ...toInputConfig(inputs),
+      ...(inputs.length > 1 && toNamedConfig(inputs)),
+      ...(output && toLabelConfig(output)),
+      ...toPaddingConfig(inputs, output),
+    }
+  },
 )
+
+function toPaddingConfig(inputs: readonly Input[], { column, padding: label }: Output = {}): ModelDataConfig {
+  const padded = new Map<string, ListPadding>()
+  if (label) padded.set(column ?? '', { size: label.size, ...(label.tooLong === 'Cut' && { cut: true }) })
+  for (const { name, size = 1, padding } of mergeInputs(inputs).columns ?? [])
+    if (padding) padded.set(name, { size, ...padding })
+  return padded.size > 0 ? { padding: Object.fromEntries(padded) } : {}
+}
 
 function toInputConfig(inputs: readonly Input[]): ModelDataConfig {
   const { columns = [], window, ...media } = mergeInputs(inputs)
   const all = inputs.flatMap((input) => input.columns ?? [])
   // A column may be missing only if every input that takes it imputes it.
-  const required = new Set(all.flatMap(({ name, missing }) => (missing && missing.type !== 'Refuse' ? [] : name)))
+  const required = new Set(
+    all.flatMap(({ name, missing }) => (missing && missing.type !== 'Refuse' ? [] : name)),
+  )
   const optional = columns.filter(({ name }) => !required.has(name))
-  const categorical = columns.flatMap(({ name, categories }) => (categories ? [[name, categories] as const] : []))
+  const categorical = columns.flatMap(({ name, categories }) =>
+    categories ? [[name, categories] as const] : [],
+  )
   const sizes = all.flatMap(({ name, size }) => (size ? [[name, size] as const] : []))
   return {
     ...(columns.length > 0 && { featureColumns: columns.map(({ name }) => name) }),
@@ -225,7 +244,7 @@ export function getSurveyShape({
   inputs = [],
   outputs = [],
 }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): Pick<SurveyPlan, 'columns' | 'classes' | 'labels'> {
-  const columns = inputs.flatMap((input) => input.columns ?? [])
+  const columns = resolvePadding(inputs).flatMap((input) => input.columns ?? [])
   const [{ classes, below, scale } = {}] = outputs
   return {
     columns: columns.some(needsSurvey) ? new Set(columns.map(({ name }) => name)).size : 0,

@@ -275,6 +275,11 @@ spec:
                           minLength: 1
                           maxLength: 256
                         x-kubernetes-list-type: set
+                      weightColumn:
+                        description: "Column of sample weights, from 0 to 1e12, for losses, metrics and baselines. It is not a default input, and 0 skips a sample. A window has the weight of the row with its first label. Weights compare the samples of one node: the merge still counts samples, as do scales, Balanced class weights and anomaly thresholds. With privacy, metrics ignore the weights. Container trainers do not get them."
+                        type: string
+                        minLength: 1
+                        maxLength: 256
                       csv:
                         type: object
                         properties:
@@ -496,6 +501,9 @@ spec:
                       - rule: "!has(self.sensor) || !has(self.reread)"
                         message: requires hostPath and cannot be used with sensor
                         fieldPath: .reread
+                      - rule: "!has(self.sensor) || !has(self.weightColumn)"
+                        message: requires hostPath and cannot be used with sensor
+                        fieldPath: .weightColumn
                       - rule: "!has(self.report) || has(self.sensor)"
                         message: "requires sensor: files have no devices to report on"
                         fieldPath: .report
@@ -523,6 +531,9 @@ spec:
                       - rule: "!has(self.labels) || !has(self.labelColumns) || self.labels.type == 'Table'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .labelColumns
+                      - rule: "!has(self.labels) || !has(self.weightColumn) || self.labels.type == 'Table'"
+                        message: "applies only to tables: remove it, or set labels.type to Table"
+                        fieldPath: .weightColumn
                       - rule: "!has(self.labels) || !has(self.csv) || self.labels.type == 'Table'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .csv
@@ -538,6 +549,9 @@ spec:
                       - rule: "!has(self.longForm) || has(self.time)"
                         message: requires time, which groups values into rows
                         fieldPath: .longForm
+                      - rule: "!has(self.longForm) || !has(self.weightColumn)"
+                        message: "cannot be used with longForm, where several lines form a row: remove one of them"
+                        fieldPath: .weightColumn
                       - rule: "!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz|arrow|arrows|feather|ipc|sqlite|sqlite3|db)([.](gz|zst))?$') || ((has(self.allowTrainers) && self.allowTrainers) && self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}$'))"
                         message: must be an absolute file path outside /, such as /srv/x.csv, using letters, digits, -, _ and ., without hidden or parent directories, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, optionally plus .gz or .zst (any ending with allowTrainers); or a directory, if files is set
                         messageExpression: "'\"' + self.hostPath + '\": must be an absolute file path outside /, such as /srv/x.csv, using letters, digits, -, _ and ., without hidden or parent directories, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, optionally plus .gz or .zst (any ending with allowTrainers); or a directory, if files is set'"

@@ -165,6 +165,29 @@ spec:
                               type: integer
                               minimum: 1
                               maximum: 1048576
+                            padding:
+                              type: object
+                              properties:
+                                size:
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 65536
+                                  description: Length of every list after padding.
+                                tooLong:
+                                  default: Reject
+                                  description: "Reject: a node with a longer list does not train, and such an inference request fails. Cut: keep its start, and report that. Default: Reject."
+                                  type: string
+                                  enum:
+                                    - Reject
+                                    - Cut
+                                value:
+                                  description: "The padding token, or a category's index. Default: 0."
+                                  type: integer
+                                  minimum: -16777216
+                                  maximum: 16777216
+                              required:
+                                - size
+                              description: "Fills up lists of different lengths at their end, in JSON lines, Parquet and Arrow files and in inference requests. With scale or missing, padding is a missing value: no mean counts it, and the model gets 0 after scaling, or what missing imputes."
                             categories:
                               minItems: 2
                               maxItems: 1024
@@ -257,6 +280,12 @@ spec:
                               message: columns with categories must use Refuse or NoCategory; other columns cannot use NoCategory
                               messageExpression: "'\"' + self.missing.type + '\": columns with categories must use Refuse or NoCategory; other columns cannot use NoCategory'"
                               fieldPath: .missing
+                            - rule: "!has(self.padding) || !has(self.size)"
+                              message: "padding.size is the size of a padded column: remove size"
+                              fieldPath: .size
+                            - rule: "!has(self.padding) || !has(self.padding.value) || !((has(self.scale) && has(self.scale.type) && self.scale.type != 'None') || (has(self.missing) && has(self.missing.type) && self.missing.type != 'Refuse'))"
+                              message: "a column with scale or missing is padded with missing values: remove value"
+                              fieldPath: .padding.value
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys:
                           - name
@@ -394,9 +423,14 @@ spec:
                         required:
                           - sampleRate
                         description: A sample is a WAV recording, mixed to mono, with values from -1 to 1.
+                      maskOf:
+                        description: Makes this input a mask, such as attention_mask. It names the entry whose first column is padded, and is 1 for that column's values and 0 for its padding. If the data has a column with this input's name, that column is used.
+                        type: string
+                        minLength: 1
+                        maxLength: 256
                     x-kubernetes-validations:
-                      - rule: "[has(self.columns), has(self.image), has(self.audio)].exists_one(given, given)"
-                        message: set exactly one of columns, image and audio
+                      - rule: "[has(self.columns), has(self.image), has(self.audio), has(self.maskOf)].exists_one(given, given)"
+                        message: set exactly one of columns, image and audio, or only maskOf
                       - rule: "!has(self.window) || has(self.columns)"
                         message: requires columns
                         fieldPath: .window
@@ -417,7 +451,9 @@ spec:
                       message: "all entries together may have at most 4096 columns: store them as arrays"
                     - rule: self.filter(i, has(i.image) || has(i.audio)).size() <= 1
                       message: a sample is one file, so only one entry may have image or audio
-                    - rule: self.size() == 1 || !self.exists(i, has(i.window)) || self.all(i, has(i.columns))
+                    - rule: self.all(i, !has(i.maskOf) || self.exists(other, has(other.name) && other.name == i.maskOf && has(other.columns) && [other.columns[0]].all(first, has(first.padding))))
+                      message: maskOf must be the name of an entry whose first column has padding
+                    - rule: self.size() == 1 || !self.exists(i, has(i.window)) || self.all(i, has(i.columns) || has(i.maskOf))
                       message: "a file has one row in the label table, so image and audio cannot be combined with a window: store the series as an array column"
                     - rule: "self.all(i, self.all(other, !has(i.window) || !has(other.window) || (has(i.window.everySeconds) ? has(other.window.everySeconds) && i.window.everySeconds == other.window.everySeconds : true)))"
                       message: all windows end at the same row, so they must have the same everySeconds
@@ -551,6 +587,24 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.all(x, self.indexOf(x) == self.lastIndexOf(x))
                             message: must not have the same number twice
+                      padding:
+                        type: object
+                        properties:
+                          size:
+                            type: integer
+                            minimum: 1
+                            maximum: 65536
+                            description: Length of every list after padding.
+                          tooLong:
+                            default: Reject
+                            description: "Reject: a node with a longer list does not train, and such an inference request fails. Cut: keep its start, and report that. Default: Reject."
+                            type: string
+                            enum:
+                              - Reject
+                              - Cut
+                        required:
+                          - size
+                        description: Fills up lists of labels at their end, with a value of ignore.
                       reconstruct:
                         description: "Trains an autoencoder: the scaled input is the target, and no label column is read. The model gains the output anomaly_score."
                         type: boolean
@@ -568,6 +622,9 @@ spec:
                       - rule: "!has(self.below) || !has(self.classes) || self.classes.size() == self.below.size() + 1"
                         message: must have one more entry than below
                         fieldPath: .classes
+                      - rule: "!has(self.padding) || (has(self.column) && has(self.ignore))"
+                        message: requires column, and ignore with the value to pad with, such as [-100]
+                        fieldPath: .padding
                       - rule: "!has(self.steps) || has(self.ahead)"
                         message: "requires ahead, the row of the first step: set ahead to 1"
                         fieldPath: .steps
@@ -1093,7 +1150,7 @@ spec:
                 - rule: "has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs && self.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : []) == oldSelf.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : [])))"
                   message: "inputs cannot be changed: create another EdgeModel"
                   fieldPath: .inputs
-                - rule: "!has(self.inputs) || !has(self.outputs) || self.inputs.all(i, has(i.columns)) || self.outputs.all(o, !has(o.ahead))"
+                - rule: "!has(self.inputs) || !has(self.outputs) || self.inputs.all(i, has(i.columns) || has(i.maskOf)) || self.outputs.all(o, !has(o.ahead))"
                   message: ahead forecasts the rows of a table and cannot be used with image or audio
                   fieldPath: .outputs
                 - rule: "has(self.outputs) == has(oldSelf.outputs) && (!has(self.outputs) || (self.outputs == oldSelf.outputs && self.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : []) == oldSelf.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : [])))"

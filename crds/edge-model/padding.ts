@@ -1,0 +1,51 @@
+// Padding of an EdgeModel's input and label columns whose lists differ in length, and the inputs that take their masks.
+import * as z from 'zod'
+import { rule } from '../common/rules.ts'
+
+export const LabelPadding = z
+  .object({
+    size: z.int().min(1).max(65_536).describe('Length of every list after padding.'),
+    tooLong: z
+      .enum(['Reject', 'Cut'])
+      .default('Reject')
+      .describe(
+        'Reject: a node with a longer list does not train, and such an inference request fails. Cut: keep its start, and report that.',
+      ),
+  })
+  .describe('Fills up lists of labels at their end, with a value of ignore.')
+
+export const Padding = LabelPadding.extend({
+  value: z
+    .int()
+    .min(-(2 ** 24))
+    .max(2 ** 24)
+    .optional()
+    .describe("The padding token, or a category's index. Default: 0."),
+}).describe(
+  'Fills up lists of different lengths at their end, in JSON lines, Parquet and Arrow files and in inference requests. With scale or missing, padding is a missing value: no mean counts it, and the model gets 0 after scaling, or what missing imputes.',
+)
+
+const hasType = (field: string, none: string): string =>
+  `(has(self.${field}) && has(self.${field}.type) && self.${field}.type != '${none}')`
+
+export const paddingRules = [
+  rule('!has(self.padding) || !has(self.size)', 'padding.size is the size of a padded column: remove size', {
+    fieldPath: '.size',
+  }),
+  rule(
+    `!has(self.padding) || !has(self.padding.value) || !(${hasType('scale', 'None')} || ${hasType('missing', 'Refuse')})`,
+    'a column with scale or missing is padded with missing values: remove value',
+    { fieldPath: '.padding.value' },
+  ),
+]
+
+export const labelPaddingRule = rule(
+  '!has(self.padding) || (has(self.column) && has(self.ignore))',
+  'requires column, and ignore with the value to pad with, such as [-100]',
+  { fieldPath: '.padding' },
+)
+
+export const maskRule = rule(
+  'self.all(i, !has(i.maskOf) || self.exists(other, has(other.name) && other.name == i.maskOf && has(other.columns) && [other.columns[0]].all(first, has(first.padding))))',
+  'maskOf must be the name of an entry whose first column has padding',
+)
