@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { computeDigest } from '#lib/digest.ts'
 import { prepareForServing } from '../data/data.ts'
 import { warnAboutNormalization } from '../data/normalization-warnings.ts'
+import * as ort from '../onnx/onnx-runtime.ts'
 import { withMetadata } from '../onnx/proto/metadata.ts'
 import { decodeModel, readModel } from '../onnx/read.ts'
 import { listTensors, type TfliteModel } from './file/model.ts'
@@ -85,6 +86,26 @@ describe('importing a .tflite file', () => {
       expect([...again.initializers.keys()]).toEqual(listWeights(name))
     },
   )
+
+  it('gives both forms the scales and categories of each named input', async () => {
+    const inputs = [
+      { name: 'right', columns: [{ name: 'kind', categories: ['a', 'b', 'c', 'd'] }] },
+      { name: 'left', columns: [{ name: 'a', size: 4, center: 1, width: 2, optional: true, substitute: 3 }] },
+    ]
+    const version = admit(readFixture('two-inputs'), JSON.stringify({ inputs }))
+    const form = toDescribedOnnx(extract(version))
+    const run = async (model: Uint8Array, left: number[], right: number[]) => {
+      const session = await ort.InferenceSession.create(model)
+      const feed = (values: number[]) => new ort.Tensor(Float32Array.from(values), [1, values.length])
+      const { score } = await session.run({ left: feed(left), right: feed(right) })
+      await session.release()
+      return [...((score?.data ?? []) as Float32Array)].map((value) => value.toFixed(5))
+    }
+    const expected = await run(toOnnx(readFixture('two-inputs')), [2, 1, 0, -1], [0, 0, 1, 0])
+    expect(expected).toHaveLength(3)
+    for (const model of [version, form]) expect(await run(model, [5, NaN, 1, -1], [2])).toEqual(expected)
+    expect(readModel(form).dataDescription).toEqual(readModel(version).dataDescription)
+  })
 
   it('keeps the description of a published file only for serving it alone', () => {
     const version = admit(readFixture('mlp'), SCALED)

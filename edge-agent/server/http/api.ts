@@ -174,7 +174,7 @@ function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
     platform: 'onnxruntime_onnx',
     inputs: inputs.map((input) => ({
       ...tensorMetadata(input),
-      ...(media && { parameters: describeMediaInput(media) }),
+      ...(media?.name === input.name && { parameters: describeMediaInput(media) }),
     })),
     outputs: outputs.map(tensorMetadata),
     ...(Object.values(parameters).some((value) => value !== undefined) && { parameters }),

@@ -64,7 +64,7 @@ export function findMaskOutput(
   outputs: readonly TensorValue[],
   data: DataDescription,
 ): { output: TensorValue; layout: MaskLayout } | undefined {
-  if (!data.image || findClassOutput(outputs, data)) return undefined
+  if (findClassOutput(outputs, data)) return undefined
   for (const output of outputs) {
     const layout = findMaskLayout(output, data)
     if (layout) return { output, layout }

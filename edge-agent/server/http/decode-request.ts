@@ -3,12 +3,14 @@ import { randomUUID } from 'node:crypto'
 
 import type { Context } from 'hono'
 
+import { sum } from '#lib/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 
 import type { ActiveModel } from '../install/catalog.ts'
 import type { MediaDecoder } from '../media/decoder.ts'
 import { findMediaInput, type MediaInput } from '../media/media-input.ts'
 import { findBodyFiles, findTensorFiles } from '../media/request-files.ts'
+import { findBatchMismatch } from '../runtime/input-checks.ts'
 import type { ModelDescription, TensorDescription, TensorValue } from '../runtime/messages.ts'
 import { fromBinary } from './binary-tensors.ts'
 import { hasClassNames, NO_THRESHOLD, PREDICT } from './class-names.ts'
@@ -20,8 +22,10 @@ import {
   type RequestTensor,
 } from './inference-request.ts'
 import { DATATYPES, fromJson, InvalidTensorError } from './json-tensors.ts'
+import { countPaddedValues } from './padded-lists.ts'
 import { type BodyLimits, readBody } from './request-body.ts'
 import type { Reservation } from './request-budget.ts'
+import type { TableInput } from './table-columns.ts'
 import { checkCategories, detectTableInputs, fromTable } from './table-request.ts'
 
 /** Heap needed to convert a table, in addition to the parsed JSON. */
@@ -46,17 +50,30 @@ export interface DecodedRequest extends Omit<InferenceRequest, 'inputs'> {
   readonly isBare?: boolean
 }
 
-interface FileRequest extends Omit<DecodedRequest, 'inputs'> {
+/** Its `inputs` lack the one that the files become. */
+interface FileRequest extends DecodedRequest {
   readonly files: readonly Uint8Array[]
   readonly media: MediaInput
 }
 
 export async function decodeRequest(c: Context, context: DecodeContext): Promise<DecodedRequest> {
   const request = parseBody(c, await readBody(c, context), context)
-  if ('inputs' in request) return request
+  if (!('media' in request)) return request
+  const expected = context.serving.thread.description.inputs
   const { tensor, isCut } = await decodeFiles(c, request, context)
   if (isCut) warn(c, "a recording is longer than the model's input; only its start was used")
-  return { ...request, inputs: [tensor] }
+  return { ...request, inputs: combineInputs([tensor, ...request.inputs], expected) }
+}
+
+/** Puts tensors of different origins in the model's order. A model might broadcast one row to all its samples. */
+function combineInputs(
+  tensors: readonly TensorValue[],
+  expected: readonly TensorDescription[],
+): TensorValue[] {
+  const inputs = expected.flatMap(({ name }) => tensors.filter((tensor) => tensor.name === name))
+  const mismatch = findBatchMismatch(inputs, expected)
+  if (mismatch === undefined) return inputs
+  throw new InvalidTensorError(`${mismatch}; send one row of each column for each file or sample`)
 }
 
 /** Synchronous, so that only one request at a time holds parsed JSON. */
@@ -64,17 +81,19 @@ function parseBody(c: Context, body: Buffer, context: DecodeContext): DecodedReq
   const { description } = context.serving.thread
   const { memory } = context
   const media = findMediaInput(description)
-  const bare = media && findBodyFiles(c, body, media)
+  const others = description.inputs.filter(({ name }) => name !== media?.name)
+  const bare = media && findBodyFiles(c, body, media, others)
   if (bare) {
     const { id, outputs } = parseQuery(c)
     const names = resolveOutputNames(outputs, description)
-    return { id, outputs, binary: false, names, media, files: bare, isBare: true }
+    const inputs = toInputTensors(c, bare.tensors, others, memory)
+    return { id, outputs, binary: false, names, media, files: bare.files, inputs, isBare: true }
   }
   const { id, outputs, binary, inputs: given } = parseInferenceRequest(c, body, description.inputs, memory)
-  const files = media && findTensorFiles(given, media)
-  if (files) return { id, outputs, binary, names: resolveOutputNames(outputs, description), media, files }
-  const inputs = toInputTensors(given, description.inputs, memory)
-  return { id, outputs, binary, inputs, names: resolveOutputNames(outputs, description) }
+  const found = media && findTensorFiles(given, media)
+  const inputs = toInputTensors(c, found?.tensors ?? given, found ? others : description.inputs, memory)
+  const request = { id, outputs, binary, inputs, names: resolveOutputNames(outputs, description) }
+  return found ? { ...request, media, files: found.files } : request
 }
 
 /** A body of files has no room for the request's ID and outputs. */
@@ -104,6 +123,7 @@ async function decodeFiles(
 }
 
 function toInputTensors(
+  c: Context,
   inputs: readonly RequestTensor[],
   expected: readonly TensorDescription[],
   memory: Reservation,
@@ -112,15 +132,35 @@ function toInputTensors(
     if (datatype === DATATYPES.string && data instanceof Uint8Array)
       memory.add(data.length * MEMORY_PER_STRING_BYTE, data.length * MEMORY_PER_STRING_BYTE)
   const table = detectTableInputs(inputs, expected)
-  if (table) {
-    const cells = inputs.map(countElements)
-    const bytes = cells.reduce(
-      (sum, count) => sum + count * BYTES_PER_CELL,
-      Math.max(...cells) * BYTES_PER_ROW,
-    )
-    memory.add(bytes, bytes)
-    return fromTable(inputs, table)
-  }
+  if (table.length === 0) return toOwnTensors(inputs, expected)
+  const own = expected.filter(({ name }) => !table.some((input) => input.name === name))
+  const isOwn = ({ name }: RequestTensor): boolean => own.some((input) => input.name === name)
+  const columns = inputs.filter((tensor) => !isOwn(tensor))
+  reserveForTable(columns, table, memory)
+  const onCut = () => warn(c, "a list is longer than the model's input; only its start was used")
+  return combineInputs(
+    [...fromTable(columns, table, onCut), ...toOwnTensors(inputs.filter(isOwn), own)],
+    expected,
+  )
+}
+
+function reserveForTable(
+  given: readonly RequestTensor[],
+  table: readonly TableInput[],
+  memory: Reservation,
+): void {
+  const cells = given.map(countElements)
+  const columns = table.flatMap((input) => input.columns)
+  // Each padded value has one in its mask.
+  const all = sum(cells) + 2 * countPaddedValues(given, columns)
+  const bytes = all * BYTES_PER_CELL + Math.max(0, ...cells) * BYTES_PER_ROW
+  memory.add(bytes, bytes)
+}
+
+function toOwnTensors(
+  inputs: readonly RequestTensor[],
+  expected: readonly TensorDescription[],
+): TensorValue[] {
   const known = expected.map(({ name }) => name).join(', ')
   for (const [index, { name }] of inputs.entries()) {
     if (!expected.some((input) => input.name === name)) {
@@ -146,6 +186,8 @@ function toInputTensors(
 function countElements({ shape, data }: RequestTensor): number {
   const claimed = shape.reduce((product, size) => product * size, 1) || 0
   const [first] = data
+  if (Array.isArray(data) && Array.isArray(first) && shape.length <= 2)
+    return data.reduce<number>((count, row) => count + (Array.isArray(row) ? row.length : 1), 0)
   return Array.isArray(first) ? claimed : Math.min(claimed, data.length)
 }
 

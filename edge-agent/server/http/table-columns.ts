@@ -21,7 +21,7 @@ export function resolveColumnSizes(
   const getShape = (column: DescribedColumn) => tensors.get(column.name)?.shape ?? []
   if (columns.length === 1 && !window) for (const only of columns) assertSameAxes(only, getShape(only), shape)
   if (sum(declared) === width || shape.slice(1).includes(-1)) return declared
-  if (columns.length === 1) return [width]
+  if (columns.length === 1 && !columns[0]?.padding) return [width]
   const sizes = columns.map((column) => column.size ?? product(getShape(column).slice(1)))
   if (sum(sizes) === width && !sizes.includes(0)) return sizes
   throw new InvalidTensorError(

@@ -13,40 +13,76 @@ import {
   type TensorValue,
 } from '../runtime/messages.ts'
 import { InvalidTensorError, DATATYPES, flatten, fromJson } from './json-tensors.ts'
+import { needsPadding, padLists } from './padded-lists.ts'
 import { resolveColumnSizes, type TableInput } from './table-columns.ts'
 
 type Cell = number | bigint | string | boolean
 
-/** Returns undefined if the request uses the model's own inputs instead of columns. */
+/** Returns the inputs that the request gives as columns. It must give the others as the model's own tensors. */
 export function detectTableInputs(
   given: readonly RequestTensor[],
   inputs: readonly TensorDescription[],
-): readonly TableInput[] | undefined {
-  const isOwn = ({ name, datatype }: RequestTensor) =>
-    inputs.some((input) => input.name === name && datatype === DATATYPES[input.type])
-  if (given.every(isOwn)) return undefined
+): readonly TableInput[] {
+  const isOwn = (tensor: RequestTensor, input: TensorDescription): boolean =>
+    input.name === tensor.name && tensor.datatype === DATATYPES[input.type] && !needsPadding(tensor, input)
+  const areAllOwn = given.every((tensor) => inputs.some((input) => isOwn(tensor, input)))
+  if (areAllOwn && given.length >= inputs.length) return []
   const known = inputs.flatMap(({ columns, ...input }) => (columns ? [{ ...input, columns }] : []))
-  if (known.length < inputs.length) return undefined
-  const names = new Set(known.flatMap(({ columns }) => columns.map(({ name }) => name)))
-  // A column may have the same name as a model input.
-  const isColumn = ({ name, datatype }: RequestTensor): boolean => {
-    const own = inputs.find((input) => input.name === name)
-    return !own || (datatype !== DATATYPES[own.type] && names.has(name))
+  const columns = new Map(known.flatMap((input) => input.columns.map((column) => [column.name, column])))
+  // A column may have the same name as a model input. Its lists may be complete and still lack their mask.
+  const isColumn = (tensor: RequestTensor): boolean => {
+    const own = inputs.find(({ name }) => name === tensor.name)
+    const column = columns.get(tensor.name)
+    return !own || (column !== undefined && (column.padding !== undefined || !isOwn(tensor, own)))
   }
-  return given.some(isColumn) ? known : undefined
+  if (!given.some(isColumn)) return []
+  return known.filter((input) => columns.has(input.name) || !given.some((tensor) => isOwn(tensor, input)))
 }
 
-export function fromTable(given: readonly RequestTensor[], inputs: readonly TableInput[]): TensorValue[] {
+/** @param onCut called if a list is longer than the model's input */
+export function fromTable(
+  given: readonly RequestTensor[],
+  inputs: readonly TableInput[],
+  onCut?: () => void,
+): TensorValue[] {
   const tensors = indexByColumn(given, inputs)
+  const padded = padColumns(tensors, inputs, onCut)
   const tables = inputs.map((input) => {
     const sizes = resolveColumnSizes(input, tensors)
-    return input.columns.map((column, index) => {
-      const values = encodeColumn(tensors.get(column.name) as RequestTensor, column)
-      return { column, values, size: sizes[index] ?? 1 }
-    })
+    return input.columns.map((column, index) => ({
+      column,
+      values: padded.get(column.name) ?? encodeColumn(tensors.get(column.name) as RequestTensor, column),
+      size: sizes[index] ?? 1,
+      window: input.window?.rows ?? 1,
+    }))
   })
-  const rows = countRows(tables.flat())
-  return inputs.map((input, index) => buildInput(input, tables[index] ?? [], rows))
+  const samples = countSamples(tables.flat())
+  return inputs.map((input, index) => buildInput(input, tables[index] ?? [], samples))
+}
+
+/** Returns the values of the padded columns and of their masks. A mask that the request holds is used as it is. */
+function padColumns(
+  tensors: ReadonlyMap<string, RequestTensor>,
+  inputs: readonly TableInput[],
+  onCut: (() => void) | undefined,
+): Map<string, number[]> {
+  const padded = new Map<string, number[]>()
+  const pad = (column: DescribedColumn): number[] => {
+    const encode = (tensor: RequestTensor) => encodeColumn(tensor, column)
+    const { values, mask, isCut } = padLists(tensors.get(column.name) as RequestTensor, column, encode)
+    if (isCut) onCut?.()
+    padded.set(column.name, values)
+    return mask
+  }
+  for (const { padding, ...column } of inputs.flatMap(({ columns }) => columns)) {
+    if (!padding || padded.has(column.name)) continue
+    const derived = pad({ ...column, padding })
+    const { mask: name } = padding
+    if (name === undefined || padded.has(name)) continue
+    if (tensors.has(name)) pad({ name, size: column.size, padding: { ...padding, value: 0 } })
+    else padded.set(name, derived)
+  }
+  return padded
 }
 
 interface EncodedColumn {
@@ -54,45 +90,60 @@ interface EncodedColumn {
   readonly values: readonly number[]
   /** Values per row. */
   readonly size: number
+  /** The rows of a sample that its input takes. */
+  readonly window: number
 }
 
-function countRows(columns: readonly EncodedColumn[]): number {
+const countRows = ({ values, size }: EncodedColumn): number => values.length / size
+
+/** For each sample, a column has the rows of the longest window, or only those that the model takes from it. */
+function countSamples(columns: readonly EncodedColumn[]): number {
   const partial = columns.find(({ values, size }) => values.length % size !== 0)
   if (partial)
     throw new InvalidTensorError(
       `column ${quoteName(partial.column)} has ${partial.values.length} values, expected ${partial.size} per row`,
     )
-  const [first] = columns
+  const longestFirst = columns.toSorted((one, other) => other.window - one.window)
+  const [first] = longestFirst
   if (!first) return 0
-  const getRows = ({ values, size }: EncodedColumn) => values.length / size
-  const mismatch = columns.find((column) => getRows(column) !== getRows(first))
-  if (!mismatch) return getRows(first)
-  const unit = mismatch.size === 1 && first.size === 1 ? 'values' : 'rows'
+  const rows = countRows(first)
+  const samples = rows / first.window
+  const taken = new Map(longestFirst.toReversed().map(({ column, window }) => [column.name, window]))
+  const mismatch = columns.find(
+    (each) => countRows(each) !== rows && countRows(each) !== samples * (taken.get(each.column.name) ?? 1),
+  )
+  if (mismatch) {
+    const unit = mismatch.size === 1 && first.size === 1 ? 'values' : 'rows'
+    throw new InvalidTensorError(
+      `column ${quoteName(mismatch.column)} has ${countRows(mismatch)} ${unit}, ${quoteName(first.column)} has ${rows}`,
+    )
+  }
+  if (Number.isInteger(samples)) return samples
   throw new InvalidTensorError(
-    `column ${quoteName(mismatch.column)} has ${getRows(mismatch)} ${unit}, ${quoteName(first.column)} has ${getRows(first)}`,
+    `the columns have ${rows} rows; a sample has ${first.window}, so send a multiple`,
   )
 }
 
-/** Builds one model input. A windowed sample spans several consecutive rows. */
-function buildInput(input: TableInput, columns: readonly EncodedColumn[], rows: number): TensorValue {
+/** Builds one model input. A windowed sample spans several consecutive rows, and all windows end at its last row. */
+function buildInput(input: TableInput, columns: readonly EncodedColumn[], samples: number): TensorValue {
   const { window = { rows: 1, order: 'RowsFirst' } } = input
-  if (rows % window.rows !== 0)
-    throw new InvalidTensorError(
-      `the columns have ${rows} rows; a sample has ${window.rows}, so send a multiple`,
-    )
   const width = columns.reduce((sum, { size }) => sum + size, 0)
   const [rowStride, valueStride] = window.order === 'RowsFirst' ? [width, 1] : [1, window.rows]
-  const data = new Array<number>(rows * width)
+  const data = new Array<number | boolean>(samples * window.rows * width)
   let first = 0
   for (const { values, size } of columns) {
+    const span = values.length / size / samples
     for (const [index, value] of values.entries()) {
       const row = Math.floor(index / size)
-      const step = row % window.rows
-      data[(row - step) * width + step * rowStride + (first + (index % size)) * valueStride] = value
+      const step = (row % span) - (span - window.rows)
+      if (step < 0) continue
+      const start = Math.floor(row / span) * window.rows * width
+      data[start + step * rowStride + (first + (index % size)) * valueStride] =
+        input.type === 'bool' && (value === 0 || value === 1) ? value === 1 : value
     }
     first += size
   }
-  const shape = [rows / window.rows, ...input.shape.slice(1)]
+  const shape = [samples, ...input.shape.slice(1)]
   return fromJson({ ...input, datatype: DATATYPES[input.type], shape, data }, input)
 }
 
@@ -101,7 +152,8 @@ function indexByColumn(
   given: readonly RequestTensor[],
   inputs: readonly TableInput[],
 ): ReadonlyMap<string, RequestTensor> {
-  const known = new Set(inputs.flatMap(({ columns }) => columns.map(({ name }) => name)))
+  const columns = inputs.flatMap((input) => input.columns)
+  const known = new Set(columns.map(({ name }) => name))
   const unknown = given.find(({ name }) => !known.has(name))
   if (unknown) {
     const expected = `expected ${formatNames(inputs.map(({ name }) => name))}, or the columns ${formatNames([...known])}`
@@ -110,7 +162,8 @@ function indexByColumn(
   const tensors = new Map(given.map((tensor) => [tensor.name, tensor]))
   const duplicate = given.find((tensor) => tensors.get(tensor.name) !== tensor)
   if (duplicate) throw new InvalidTensorError(`input ${duplicate.name} is given twice`)
-  const missing = [...known].filter((name) => !tensors.has(name))
+  const masks = new Set(columns.map(({ padding }) => padding?.mask))
+  const missing = [...known].filter((name) => !tensors.has(name) && !masks.has(name))
   if (missing.length > 0) throw new InvalidTensorError(`columns are missing: ${formatNames(missing)}`)
   return tensors
 }

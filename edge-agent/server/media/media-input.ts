@@ -1,5 +1,6 @@
 // Describes the input of a model that takes images or recordings, from the description in the version's own file.
 import { MAX_PIXELS } from '#datasets/media/preprocessor.ts'
+import { listInputs } from '#training/data/inputs.ts'
 import type { AudioDescription, MediaDescription } from '#training/data/media.ts'
 
 import type { ModelDescription } from '../runtime/messages.ts'
@@ -19,10 +20,10 @@ export interface MediaInput {
 
 /** Returns undefined if the model takes no files. */
 export function findMediaInput({ inputs, data }: ModelDescription): MediaInput | undefined {
-  const { image, audio } = data ?? {}
-  const [input] = inputs
+  const { image, audio, name: described } = listInputs(data).find((entry) => entry.image ?? entry.audio) ?? {}
+  const input = inputs.find(({ name }) => inputs.length === 1 || name === described)
   const values = countValues({ image, audio })
-  if (values === undefined || !input || inputs.length > 1) return undefined
+  if (values === undefined || !input) return undefined
   const { name, type } = input
   const [batchSize = 0, ...sampleShape] = input.shape
   // The hub has made the input fit. Only a file that it did not prepare can disagree with its description.

@@ -3,12 +3,15 @@
 import type { Context } from 'hono'
 
 import { sniffFormat } from '#datasets/media/sniff.ts'
+import { isMissing } from '#datasets/table/missing.ts'
+import { parseNumber } from '#datasets/table/parse-cell.ts'
 
 import { splitElements } from '../http/binary-tensors.ts'
 import { HttpError } from '../http/errors.ts'
 import { JSON_LENGTH, type RequestTensor } from '../http/inference-request.ts'
 import { DATATYPES, flatten, InvalidTensorError } from '../http/json-tensors.ts'
-import { ELEMENT_ARRAYS } from '../runtime/messages.ts'
+import { formatNames } from '../http/table-request.ts'
+import { ELEMENT_ARRAYS, type TensorDescription } from '../runtime/messages.ts'
 import type { MediaInput } from './media-input.ts'
 import { splitMultipart } from './multipart.ts'
 
@@ -17,17 +20,59 @@ const JSON_START = /^\uFEFF?\s*([{[]|$)/
 const DATA_URI = /^data:[^,]{0,200};base64,/
 const NOT_BASE64 = /[^\w+/=\s-]/
 
-/** Returns undefined if the body is a request of the Open Inference Protocol. */
-export function findBodyFiles(c: Context, body: Buffer, input: MediaInput): Uint8Array[] | undefined {
+export interface RequestFiles {
+  readonly files: Uint8Array[]
+  /** The request's other tensors, for the model's other inputs. */
+  readonly tensors: RequestTensor[]
+}
+
+/**
+ * Returns undefined if the body is a request of the Open Inference Protocol.
+ * @param others the model's other inputs, whose columns are the text fields of a form
+ */
+export function findBodyFiles(
+  c: Context,
+  body: Buffer,
+  input: MediaInput,
+  others: readonly TensorDescription[],
+): RequestFiles | undefined {
   const type = c.req.header('Content-Type') ?? ''
   const jsonLength = c.req.header(JSON_LENGTH)
-  if (jsonLength !== undefined)
-    return jsonLength === '0' && isRawFile(body, type, input) ? checkCount([body], input) : undefined
-  if (JSON_START.test(body.toString('utf8', 0, 64))) return undefined
-  return checkCount(
-    /^multipart\/form-data/i.test(type) ? splitMultipart(body, type, MAX_FILES) : [body],
-    input,
+  const isProtocol =
+    jsonLength === undefined
+      ? JSON_START.test(body.toString('utf8', 0, 64))
+      : jsonLength !== '0' || !isRawFile(body, type, input)
+  if (isProtocol) return undefined
+  const columns = new Map(
+    others.flatMap(({ columns = [] }) => columns.map((column) => [column.name, column])),
   )
+  const isForm = jsonLength === undefined && /^multipart\/form-data/i.test(type)
+  const { files, fields } = isForm
+    ? splitMultipart(body, type, MAX_FILES, columns)
+    : { files: [body], fields: [] }
+  assertCount(files.length, input)
+  if (columns.size > 0 && fields.length === 0)
+    throw new HttpError(
+      400,
+      `the model also takes the columns ${formatNames([...columns.keys()])}; send a form with a field for each (curl -F file=@FILE -F NAME=VALUE), or tensors`,
+    )
+  const tensors = [...Map.groupBy(fields, ({ name }) => name)].map(([name, own]) =>
+    toColumnTensor(
+      name,
+      own.map(({ text }) => text),
+      columns.get(name)?.categories !== undefined,
+    ),
+  )
+  return { files, tensors }
+}
+
+/** Text that is no number stays text, so that the column's error can quote it. */
+function toColumnTensor(name: string, texts: readonly string[], isCategorical: boolean): RequestTensor {
+  const toNumber = (text: string) => (isMissing(text) ? null : (parseNumber(text, '.')?.value ?? text))
+  const [datatype, data] = isCategorical
+    ? [DATATYPES.string, texts]
+    : [DATATYPES.float64, texts.map(toNumber)]
+  return { name, shape: [texts.length], datatype, data }
 }
 
 /** A body without JSON may also be a tensor whose first values happen to look like a file's signature. */
@@ -40,13 +85,16 @@ function isRawFile(body: Buffer, contentType: string, { type, sampleShape }: Med
   return body.byteLength % sampleBytes !== 0 && sniffFormat(body) !== undefined
 }
 
-/** Returns undefined unless the request has one BYTES tensor, for the model's input. */
+/** Returns undefined unless the request has a BYTES tensor for the model's input. */
 export function findTensorFiles(
-  tensors: readonly RequestTensor[],
+  given: readonly RequestTensor[],
   input: MediaInput,
-): Uint8Array[] | undefined {
-  const [tensor, other] = tensors
-  if (other || tensor?.name !== input.name || tensor.datatype !== DATATYPES.string) return undefined
+): RequestFiles | undefined {
+  const tensor = given.find(({ name, datatype }) => name === input.name && datatype === DATATYPES.string)
+  return tensor && { files: toFiles(tensor, input), tensors: given.filter((other) => other !== tensor) }
+}
+
+function toFiles(tensor: RequestTensor, input: MediaInput): Uint8Array[] {
   const { name, shape, data } = tensor
   const [count = 1, ...rest] = shape
   if (rest.some((size) => size !== 1))
@@ -85,11 +133,6 @@ function fromBinaryElement(element: Buffer): Buffer {
 function fromBase64(text: string): Buffer | undefined {
   const encoded = text.replace(DATA_URI, '')
   return NOT_BASE64.test(encoded) ? undefined : Buffer.from(encoded, 'base64')
-}
-
-function checkCount(files: Uint8Array[], input: MediaInput): Uint8Array[] {
-  assertCount(files.length, input)
-  return files
 }
 
 function assertCount(count: number, { name, batchSize }: MediaInput): void {

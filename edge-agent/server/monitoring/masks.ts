@@ -1,5 +1,6 @@
 // Reduces the output of a segmentation model to one class per pixel, and compares such masks.
 import type { DataDescription } from '#training/data/data-description.ts'
+import { listInputs } from '#training/data/inputs.ts'
 
 import type { TensorValue } from '../runtime/messages.ts'
 
@@ -21,8 +22,10 @@ export interface MaskLayout {
 /** Returns undefined unless the output has class scores for each pixel of the model's input image. */
 export function findMaskLayout(
   { type, shape }: Pick<TensorValue, 'type' | 'shape'>,
-  { image, classes, threshold }: DataDescription,
+  data: DataDescription,
 ): MaskLayout | undefined {
+  const { classes, threshold } = data
+  const image = listInputs(data).find((input) => input.image)?.image
   if (!image || !classes || !type.startsWith('float')) return undefined
   const { height, width } = image
   const axes = shape.slice(1).join()

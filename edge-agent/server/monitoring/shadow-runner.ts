@@ -156,7 +156,8 @@ export class ShadowRunner {
     const input = files && findMediaInput(shadow)
     if (!files || isDeepStrictEqual(input, findMediaInput(thread.description))) return inputs
     if (!input || !decoder || !memory) throw new Error('the shadow model takes no files')
-    return [(await decoder.decode(files, input, { memory })).tensor]
+    const { tensor } = await decoder.decode(files, input, { memory })
+    return inputs.length === 1 ? [tensor] : inputs.map((each) => (each.name === tensor.name ? tensor : each))
   }
 
   /** Shadow inferences of the next version count toward its error rate and latency like real ones. */

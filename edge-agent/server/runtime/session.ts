@@ -149,11 +149,16 @@ function describeTensor(metadata: ort.InferenceSession.ValueMetadata): TensorDes
   return { name, type: type as ElementType, shape }
 }
 
-/** Attaches column metadata to the inputs. Each input takes the next consecutive range of columns. */
+/** Attaches column metadata to the inputs. Without named entries, each input takes the next range of columns. */
 function withColumns(
   inputs: readonly TensorDescription[],
-  { columns, window }: DataDescription = {},
+  { columns, window, inputs: entries }: DataDescription = {},
 ): readonly TensorDescription[] {
+  if (entries)
+    return inputs.map((input) => {
+      const entry = entries.find(({ name }) => name === input.name)
+      return { ...input, columns: entry?.columns, window: entry?.window }
+    })
   if (inputs.length === 1) return inputs.map((input) => ({ ...input, columns, window }))
   const widths = inputs.map(({ shape }) => shape.slice(1).reduce((product, size) => product * size, 1))
   const ends = widths.map((_, index) => widths.slice(0, index + 1).reduce((sum, width) => sum + width))
