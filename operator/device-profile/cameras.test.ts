@@ -12,7 +12,8 @@ import { aCollection, aModelSpec, aSensorProfile, settings } from './testing/bui
 
 const camera = { address: 'http://10.0.0.7/snapshot.jpg', secretRef: { name: 'login' } }
 const mqtt = { address: 'mqtt://10.0.0.5', topic: 'frigate/{device}/{label}/snapshot' }
-const IMAGE_MODEL = EdgeModelSpec.parse(minimalModel({ inputs: [{ image: {} }] }).spec)
+const withInputs = (...inputs: object[]) => EdgeModelSpec.parse(minimalModel({ inputs }).spec)
+const IMAGE_MODEL = withInputs({ image: {} })
 
 const withSensor = (fields: object) => aSensorProfile({ sensors: [{ name: 'segments', ...fields }] })
 
@@ -48,10 +49,36 @@ describe('a DeviceProfile with a camera', () => {
   it.each([
     ['takes columns, but sensor segments delivers images', withSensor({ camera }), aModelSpec('speed')],
     ['takes images, but sensor segments delivers columns', aSensorProfile(), IMAGE_MODEL],
+    [
+      'takes images and columns, but sensor segments delivers images: use a model that takes only images, or let an application call the agent',
+      withSensor({ camera }),
+      withInputs({ name: 'x', image: {} }, { name: 'y', columns: [{ name: 'speed' }] }),
+    ],
+    [
+      'takes lists, but sensor segments delivers columns: use a model that takes only columns, or let an application call the agent',
+      aSensorProfile(),
+      withInputs({ columns: [{ name: 'speed', padding: { size: 4 } }] }),
+    ],
   ])('makes no predictions if the model %s', (text, profile, model) => {
     const collection = aCollection({}, { models: new Map([['traffic', model]]) })
     const { reason, message } = evaluateCollecting(profile, [aNode('a')], collection)
     expect([reason, message]).toEqual(['ModelMismatch', `actuator signals: EdgeModel traffic ${text}`])
     expect(configure(profile, model).actuators[0]?.input).toBeUndefined()
+  })
+})
+
+describe('an actuator whose model has several table inputs', () => {
+  const history = { name: 'x', columns: [{ name: 'speed' }], window: { rows: 3, order: 'RowsFirst', maximumGapSeconds: 9 } }
+
+  it('collects each column once, for the longest window', () => {
+    const model = withInputs({ name: 'y', columns: [{ name: 'queue' }, { name: 'speed' }] }, history)
+    const [actuator] = configure(aSensorProfile(), model).actuators
+    expect(actuator?.input).toEqual({ columns: ['queue', 'speed'], rows: 3, maximumGapSeconds: 9 })
+  })
+
+  it('reports a column of any input that the sensor lacks', () => {
+    const model = withInputs(history, { name: 'y', columns: [{ name: 'rain' }] })
+    const collection = aCollection({}, { models: new Map([['traffic', model]]) })
+    expect(evaluateCollecting(aSensorProfile(), [aNode('a')], collection).message).toContain('needs rain')
   })
 })

@@ -4,6 +4,7 @@ import { profileProblem, type Reason } from '#crds/problems/problems.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
+import { mergeInputs } from '#training/data/inputs.ts'
 import { formatClauses } from '#lib/text/shorten.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
 import type { ConditionState } from '../runtime/conditions.ts'
@@ -79,13 +80,13 @@ export function checkModelUse(
   const { user, model } = use
   const found = models.get(model)
   if (!found) return { status: 'False', ...profileProblem('ModelNotFound', model, namespace, user) }
-  const [input] = found.inputs ?? []
-  if (!input) return falseVerdict('ModelMismatch', `${user}: EdgeModel ${model} ${explainNoInputs(found)}`)
+  if (!found.inputs)
+    return falseVerdict('ModelMismatch', `${user}: EdgeModel ${model} ${explainNoInputs(found)}`)
   const sensor = findSensor(use, spec)
   const problem =
     findInputKindProblem(use, found, sensor) ??
     findClassProblem(use, found) ??
-    findMissingColumns(model, input.columns ?? [], sensor)
+    findMissingColumns(model, mergeInputs(found.inputs).columns ?? [], sensor)
   return problem === undefined ? undefined : falseVerdict('ModelMismatch', `${user}: ${problem}`)
 }
 

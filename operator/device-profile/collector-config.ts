@@ -5,6 +5,7 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { type Sensor, isCamera } from '#crds/device-profile/sensors.ts'
 import { getTwinsRate, listReports } from '#crds/device-profile/twins.ts'
+import { mergeInputs } from '#training/data/inputs.ts'
 import type { DeviceProfile } from '../runtime/types.ts'
 import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
@@ -127,14 +128,13 @@ interface ModelContext {
 }
 
 function toModelConfig(use: ModelUse, { namespace, sensor, model }: ModelContext): object {
-  const [input] = model?.inputs ?? []
   // Without an input, there are no predictions, and an actuator's fail-safe triggers.
   const problem = findClassProblem(use, model) ?? findInputKindProblem(use, model, sensor)
-  const isUsable = input !== undefined && problem === undefined
+  const isUsable = model?.inputs !== undefined && problem === undefined
   return {
     model: `${namespace}.${use.model}`,
     sensor: sensor?.name,
-    input: isUsable ? toInputConfig(input, sensor?.stepSeconds) : undefined,
+    input: isUsable ? toInputConfig(mergeInputs(model.inputs), sensor?.stepSeconds) : undefined,
     output: getOutputKind(model),
   }
 }
@@ -154,7 +154,7 @@ function toActuatorConfig(actuator: Actuator, context: ModelContext): object {
   }
 }
 
-/** Must match how training pods build sample windows. */
+/** Must match how training pods build sample windows. The agent gives each model input its columns and rows. */
 function toInputConfig(
   { columns = [], window }: NonNullable<EdgeModelSpec['inputs']>[number],
   stepSeconds: number | undefined,

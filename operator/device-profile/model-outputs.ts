@@ -32,18 +32,24 @@ export function findClassProblem(
   return undefined
 }
 
-/** A camera needs a model with an image input, and any other sensor a model with columns. */
+/** A camera needs a model with an image input, and any other sensor a model with columns. None delivers both. */
 export function findInputKindProblem(
   use: Pick<Actuator, 'model'>,
   model: Pick<EdgeModelSpec, 'inputs'> | undefined,
   sensor: Sensor | undefined,
 ): string | undefined {
-  const [input] = model?.inputs ?? []
-  if (!input || !sensor) return undefined
-  const takes = input.image ? 'images' : input.audio ? 'audio' : 'columns'
+  if (!model?.inputs || !sensor) return undefined
+  const takes = new Set(model.inputs.map(nameInputKind))
   const delivers = isCamera(sensor) ? 'images' : 'columns'
-  if (takes === delivers) return undefined
-  return `EdgeModel ${use.model} takes ${takes}, but sensor ${sensor.name} delivers ${delivers}`
+  if (takes.size === 1 && takes.has(delivers)) return undefined
+  const remedy =
+    takes.size > 1 || takes.has('lists') ? `: use a model that takes only ${delivers}, or let an application call the agent` : ''
+  return `EdgeModel ${use.model} takes ${[...takes].join(' and ')}, but sensor ${sensor.name} delivers ${delivers}${remedy}`
+}
+
+function nameInputKind({ image, audio, columns, maskOf }: NonNullable<EdgeModelSpec['inputs']>[number]): string {
+  if (maskOf !== undefined || columns?.some(({ padding }) => padding)) return 'lists'
+  return image ? 'images' : audio ? 'audio' : 'columns'
 }
 
 function listClasses(model: Model): readonly string[] {
