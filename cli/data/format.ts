@@ -19,6 +19,7 @@ export function formatInspection(inspection: Inspection): string {
     format: truncateList(formatFiles(inspection.files), MAX_LINES),
     time: formatTimes(inspection),
     columns: formatColumns(columns),
+    inputs: inspection.inputs ?? [],
     label: inspection.label,
     samples: formatSamples(inspection),
     skipped: formatSkipped(inspection),
@@ -81,7 +82,7 @@ function formatTimes({ timeFormat, timeZone, timeRange }: Inspection): string[] 
   ]
 }
 
-function formatColumns(columns: readonly Column[]): string[] {
+export function formatColumns(columns: readonly Column[]): string[] {
   if (columns.length === 0) return []
   const { input = [], label = [], weight = [] } = Object.groupBy(columns, ({ role }) => role)
   const shown = [...input.slice(0, MAX_LINES), ...label.slice(0, MAX_LINES), ...weight]

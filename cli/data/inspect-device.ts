@@ -4,6 +4,7 @@ import { getSeed } from '#crds/federated-round/spec-access.ts'
 import { DatasetFailure } from '#datasets/dataset-failure.ts'
 import { type Dataset, fitToModel, readDataset } from '#datasets/dataset.ts'
 import { type DatasetConfiguration, readDatasetConfiguration } from '#datasets/configuration.ts'
+import { arrangeInputs } from '#datasets/named-inputs.ts'
 import { divideTable } from '#datasets/table-set.ts'
 import { getNoteTexts } from '#datasets/table/notes.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
@@ -20,6 +21,7 @@ import {
   type Example,
   countClasses,
   describeColumns,
+  explainInputs,
   explainLabel,
   findTimeRange,
   takeExamples,
@@ -38,6 +40,8 @@ export interface Inspection {
   /** Row count, excluding skipped rows. For long-format data, the number of timestamps that have a value. */
   readonly rows: number
   readonly columns: readonly Column[]
+  /** What each model input takes. Absent unless there are several, or lists are padded. */
+  readonly inputs?: readonly string[]
   /** How the label is derived from the label columns. */
   readonly label: readonly string[]
   readonly samples: number
@@ -77,7 +81,13 @@ const EMPTY_INSPECTION = {
 /** Includes up to `examples` samples. If the data is rejected, the result still contains everything read so far. */
 export async function inspectDevice(target: Target, examples: number): Promise<Inspection> {
   const { device: name, datasetName: dataset, model } = target
-  let inspection: Inspection = { name, dataset, model: model?.metadata.name ?? null, ...EMPTY_INSPECTION }
+  let inspection: Inspection = {
+    name,
+    dataset,
+    model: model?.metadata.name ?? null,
+    ...EMPTY_INSPECTION,
+    ...explainInputs(target),
+  }
   let configuration: DatasetConfiguration | undefined
   try {
     configuration = buildDatasetConfig(target)
@@ -101,7 +111,11 @@ export async function inspectDevice(target: Target, examples: number): Promise<I
       label: explainLabel(data, target),
       samples: data.rows,
       classes: countClasses(data, target),
-      examples: takeExamples(data, examples, target.dataset),
+      examples: takeExamples(
+        target.training ? arrangeInputs(data, target.training.manifest.input).table : data,
+        examples,
+        target.dataset,
+      ),
     }
     const { heldOut, notes } = splitData(data, target)
     return { ...inspection, heldOut, notes: [...notes, ...inspection.notes] }

@@ -6,8 +6,10 @@ import { type Arrays, expandArrays, inferArrayShape } from '#datasets/table/arra
 import type { Rows } from '#datasets/table/table.ts'
 import { createInputReader } from '#datasets/windows/inputs.ts'
 import { sumBy } from '#lib/sum.ts'
+import { resolvePadding } from '#operator/edge-model/padding.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { TrainingManifest } from '#training/index.ts'
+import { formatInputContent } from '../output/inputs.ts'
 import type { Target } from './plan.ts'
 
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
@@ -43,7 +45,7 @@ const MAX_GUESSED_CLASSES = 32
 const MAX_TIME_MS = 8.64e15
 
 export function describeColumns(
-  table: Rows,
+  table: Pick<Rows, 'arrays' | 'rows' | 'features' | 'featureColumns' | 'labels' | 'weights'>,
   {
     labelColumns,
     unlabeled,
@@ -84,16 +86,28 @@ function mergeElements(name: string, elements: readonly Column[]): Column {
   }
 }
 
+/** Says what each model input takes. Says nothing if a single input takes the columns as they are. */
+export function explainInputs({ model }: Pick<Target, 'model'>): { inputs?: string[] } {
+  const entries = resolvePadding(model?.spec.inputs)
+  if (entries.length < 2 && !entries[0]?.columns?.some(({ padding }) => padding)) return {}
+  return {
+    inputs: entries.map(
+      (entry) => (entry.name === undefined ? '' : `${entry.name}: `) + formatInputContent(entry, entries),
+    ),
+  }
+}
+
 /** Explains how the label is derived from the label columns. Empty if they are used as they are. */
 export function explainLabel({ labels, labelColumns }: Table, { model }: Pick<Target, 'model'>): string[] {
   const [output = {}] = model?.spec.outputs ?? []
   if (output.reconstruct) return ['none: the model reconstructs its scaled input']
   if (labelColumns.length === 0) return ['none']
-  const { ignore } = output
+  const { ignore, padding } = output
   const ignored = sumBy(labels, (label) => Number(Number.isNaN(label)))
   return [
     ...explainForecast(output),
     ...explainScale(output),
+    ...(padding ? [`padded to ${padding.size} with an ignored value`] : []),
     ...(ignore ? [`${ignored} of ${labels.length} values are ignored (${ignore.join(', ')})`] : []),
   ]
 }

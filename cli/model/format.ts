@@ -7,6 +7,7 @@ import type { FrozenSummary } from '#training/compiler/hints.ts'
 import { elementCount } from '#training/manifest.ts'
 import { formatMemoryPlan } from '#training/compiler/memory/plan.ts'
 import type { BackboneReport, CompileReport, ReportedParameter } from '#training/compiler/report.ts'
+import { formatInputContent } from '../output/inputs.ts'
 import { formatMediaInput } from '../output/media.ts'
 import type { Inspection } from './inspect.ts'
 
@@ -17,7 +18,7 @@ export function formatInspection(inspection: Inspection): string {
     `opset ${inspection.opset}, ${inspection.nodes} nodes`,
     ...inputs
       .filter(({ name }) => !loss?.labels.includes(name))
-      .map((info) => `input  ${formatValueInfo(info)}`),
+      .map((info) => `input  ${formatValueInfo(info)}${formatContent(info.name, inspection)}`),
     ...(media === undefined ? [] : [`${inspection.image ? 'image' : 'audio'}  ${media}`]),
     ...(loss?.labels ?? [])
       .flatMap((label) => inputs.filter(({ name }) => name === label))
@@ -44,6 +45,11 @@ export function formatInspection(inspection: Inspection): string {
       ? [loss ? 'can be trained with training.loss.type: Model' : 'can be trained']
       : ['cannot be trained:', ...problems.map((text) => `  - ${text}`)]),
   ])
+}
+
+function formatContent(input: string, { namedInputs = [] }: Inspection): string {
+  const entry = namedInputs.find(({ name }) => name === input)
+  return entry ? `: ${escapeName(formatInputContent(entry, namedInputs))}` : ''
 }
 
 export function formatReport(report: CompileReport): string {

@@ -9,7 +9,8 @@ import {
   type TrainabilityResult,
 } from '#training/compiler/trainability.ts'
 import { summarizeFrozen, collectHints, type FrozenSummary } from '#training/compiler/hints.ts'
-import { ANOMALY_SCORE, parseDescription } from '#training/data/data-description.ts'
+import { ANOMALY_SCORE, type DescribedInput, parseDescription } from '#training/data/data-description.ts'
+import { listInputs, mergeInputs } from '#training/data/inputs.ts'
 import type { MediaDescription } from '#training/data/media.ts'
 import { elementCount } from '#training/manifest.ts'
 import type { Model } from '#training/onnx/read.ts'
@@ -36,6 +37,8 @@ export interface Inspection extends MediaDescription {
   opset: number
   nodes: number
   inputs: ValueInfo[]
+  /** What each input takes, if the file describes several, as a published version does. */
+  namedInputs?: DescribedInput[]
   outputs: (ValueInfo | { name: string })[]
   /** Set if the model was checked for loss Model: its loss output, and the inputs that take labels, in order. */
   loss?: { output: string; labels: string[] }
@@ -118,7 +121,6 @@ export async function inspectModel(given: Model, options: InspectOptions): Promi
   const { model, trained, problems, warnings, loss, backbone } = await runTrial(given, options)
   const found = listParameters(trained, frozen)
   const parameters = describeParameters(trained, found)
-  const { image, audio } = parseDescription(given.dataDescription) ?? {}
   const total = (part: ParameterRole): number =>
     sumBy(parameters, (parameter) => (parameter.part === part ? elementCount(parameter.shape) : 0))
   return {
@@ -127,8 +129,7 @@ export async function inspectModel(given: Model, options: InspectOptions): Promi
     opset: model.opset,
     nodes: model.nodes.length,
     inputs: [...model.inputs],
-    ...(image && { image }),
-    ...(audio && { audio }),
+    ...describeInputs(given),
     outputs: [...model.outputs],
     ...(loss && { loss }),
     operators: [...countOperators(model)]
@@ -141,6 +142,12 @@ export async function inspectModel(given: Model, options: InspectOptions): Promi
     hints: [...new Set([...warnings, ...collectHints(trained, found)])],
     ...describeRecord(model, frozen),
   }
+}
+
+function describeInputs({ dataDescription }: Model): Pick<Inspection, 'image' | 'audio' | 'namedInputs'> {
+  const description = parseDescription(dataDescription)
+  const { image, audio } = mergeInputs(listInputs(description))
+  return { ...(image && { image }), ...(audio && { audio }), ...(description?.inputs && { namedInputs: description.inputs }) }
 }
 
 function describeRecord(

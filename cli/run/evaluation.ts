@@ -41,10 +41,8 @@ export interface AgentScore {
 
 /** Never rejects: the campaign has completed, so a test set that cannot be scored only changes the text. */
 export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentScore> {
-  const { model, spec, manifest, samples, classNames } = test
+  const { spec, manifest, samples, classNames } = test
   try {
-    if ((await countInputs(agent, model)) > 1)
-      return { text: 'ready; not scored: the model has several inputs' }
     if (typeof samples === 'string') throw new Error(samples)
     const { source, anomalies } = samples
     const parts = await predictAll(agent, test, samples)
@@ -104,7 +102,8 @@ async function predictAll(
   test: AgentTest,
   { source, readFile }: TestSamples,
 ): Promise<ServedPrediction[]> {
-  if (!readFile) return await predictRows(agent, test, source)
+  // A file alone lacks the columns of the model's other inputs.
+  if (!readFile || (await countInputs(agent, test.model)) > 1) return await predictRows(agent, test, source)
   const predict = await createFilePredictor(agent, test.model, test.spec.training?.output)
   const parts: ServedPrediction[] = []
   for (let sample = 0; sample < source.count; sample++) {

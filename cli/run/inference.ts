@@ -3,6 +3,7 @@ import { request } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
 import { sniffFormat } from '#datasets/media/sniff.ts'
 import { exchange } from '#federation/wire/transfer/http.ts'
+import { product } from '#lib/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 
 interface TensorMetadata {
@@ -46,8 +47,8 @@ export async function countInputs(agent: string, model: string): Promise<number>
 }
 
 /**
- * Returns the named output or else the first. `agent` is a base URL. Each sample is a flat row of features and is
- * reshaped to match the model's input. Sends several requests if the batch size is fixed.
+ * Returns the named output or else the first. `agent` is a base URL. Each sample is a flat row with the values of
+ * all the model's inputs, in their order. Sends several requests if the batch size is fixed.
  */
 export async function predictOutput(
   agent: string,
@@ -55,11 +56,11 @@ export async function predictOutput(
   samples: readonly (readonly number[])[],
   output?: string,
 ): Promise<ServedPrediction> {
-  const [input] = (await fetchModelMetadata(agent, model)).inputs
-  if (!input) throw new Error(`model ${model} on ${agent} reports no inputs`)
-  const [batch = -1, ...sample] = input.shape
+  const { inputs } = await fetchModelMetadata(agent, model)
+  if (inputs.length === 0) throw new Error(`model ${model} on ${agent} reports no inputs`)
+  const batch = inputs[0]?.shape[0] ?? -1
   const size = batch > 0 ? batch : samples.length
-  const sized = { ...input, shape: [size, ...sample] }
+  const sized = inputs.map((input) => ({ ...input, shape: [size, ...input.shape.slice(1)] }))
   const parts: ServedPrediction[] = []
   for (let first = 0; first < samples.length; first += size)
     parts.push(
@@ -70,16 +71,23 @@ export async function predictOutput(
   return { modelVersion, shape, rows, ...(scores && { scores: parts.flatMap((part) => part.scores ?? []) }) }
 }
 
-/** Repeats samples to fill the batch of `input`, and drops the predictions for the repeats. */
+/** Repeats samples to fill the batch of `inputs`, and drops the predictions for the repeats. */
 async function predictBatch(
   url: string,
-  { name, datatype, shape }: TensorMetadata,
+  inputs: readonly TensorMetadata[],
   samples: readonly (readonly number[])[],
   outputName: string | undefined,
 ): Promise<ServedPrediction> {
-  const [size = 0] = shape
-  const data = Array.from({ length: size }, (_, row) => samples[row % samples.length] ?? []).flat()
-  const response = await requestJson(`${url}/infer`, { inputs: [{ name, datatype, shape, data }] })
+  const size = inputs[0]?.shape[0] ?? 0
+  const rows = Array.from({ length: size }, (_, row) => samples[row % samples.length] ?? [])
+  let end = 0
+  const tensors = inputs.map(({ name, datatype, shape }, index) => {
+    const start = end
+    end = index === inputs.length - 1 ? Infinity : start + product(shape.slice(1))
+    const data = rows.flatMap((row) => row.slice(start, end))
+    return { name, datatype, shape, data: datatype === 'BOOL' ? data.map(Boolean) : data }
+  })
+  const response = await requestJson(`${url}/infer`, { inputs: tensors })
   return toPrediction(url, response, { size, used: samples.length }, outputName)
 }
 

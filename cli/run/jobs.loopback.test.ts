@@ -3,7 +3,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { x } from '#training/testdata/models.ts'
+import { int, ints } from '#training/graph/graph.ts'
+import { filled, node, x } from '#training/testdata/models.ts'
 import { ANOMALIES, EVALUATION, RARE_CLASS, REGRESSION, STATISTICS } from '../testing/job-folder.ts'
 import { generateRows, noise, toCsv, toJsonLines, train, writeJob, type Job } from '../testing/job-folder.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
@@ -35,6 +36,53 @@ async function runJob(job: Job, ...flags: string[]): Promise<string> {
 }
 
 describe('tributary run', () => {
+  it('trains and scores a model with several inputs on lists of different lengths', async () => {
+    // Only the mask tells token 0 from padding, and padding would move the loads' mean far from 1000.
+    const toRow = (index: number) => {
+      const tokens = Array.from({ length: 1 + (index % 3) }, (_, at) => Number(noise(index, at) > 0))
+      const loads = [1000 + noise(index, 5), 1000 - noise(index, 5)].slice(0, 1 + (index % 2))
+      return { tokens, loads, label: tokens.filter((token) => token === 0).length + (loads[0] ?? 0) - 1000 }
+    }
+    const toLines = (first: number) =>
+      Array.from({ length: 120 }, (_, row) => `${JSON.stringify(toRow(first + row))}\n`).join('')
+    const model = {
+      inputs: [
+        { name: 'mask', type: 'bool', shape: ['batch', 3] },
+        { name: 'ids', type: 'int64', shape: ['batch', 3] },
+        x('batch', 2),
+      ],
+      initializers: { table: filled(0.5, 2), w: filled(0.1, 2, 1) },
+      nodes: [
+        node('Gather', ['table', 'ids'], 'values'),
+        node('Cast', ['mask'], 'ones', { to: int(1) }),
+        node('Mul', ['values', 'ones'], 'kept'),
+        node('ReduceMean', ['kept'], 'mean', { axes: ints([1]) }),
+        node('MatMul', ['x', 'w'], 'load'),
+        node('Add', ['mean', 'load'], 'y'),
+      ],
+    } as const
+    const inputs = [
+      { name: 'ids', columns: [{ name: 'tokens', padding: { size: 3 } }] },
+      { name: 'mask', maskOf: 'ids' },
+      { name: 'x', columns: [{ name: 'loads', padding: { size: 2 }, scale: { type: 'Standard' } }] },
+    ]
+    const output = await runJob(
+      {
+        model,
+        modelSpec: { inputs },
+        rounds: { lists: train('MeanSquaredError', 0.2, { epochs: 5 }) },
+        row: () => ({}),
+        files: {
+          'data/a/samples.csv': toLines(0),
+          'data/b/samples.csv': toLines(1000),
+          'test.jsonl': toLines(2000),
+        },
+      },
+      '--skip-alone',
+    )
+    expect(Number(/ a: version 2, meanAbsoluteError ([\d.e-]+)/.exec(output)?.[1]), output).toBeLessThan(0.05)
+  })
+
   it('scores a model with a fixed batch size, and exits with 0 although baselines fail', async () => {
     const output = await runJob(
       {

@@ -2,7 +2,7 @@
 import { describeLoss } from '#federation/wire/reports/data-report.ts'
 import { formatBinaryBytes, formatBytesIn } from '#lib/text/bytes.ts'
 import { formatMediaInput } from '../../output/media.ts'
-import { formatSections, formatSkipped, truncateList } from '../format.ts'
+import { formatColumns, formatSections, formatSkipped, truncateList } from '../format.ts'
 import type { CacheNeed, FilesInspection } from './inspect-files.ts'
 import type { FileClass, FileExample } from './labels.ts'
 import type { Range } from './tally.ts'
@@ -19,6 +19,8 @@ export function formatFilesInspection(inspection: FilesInspection): string {
     format: formatFormats(inspection),
     size: formatSizes(inspection),
     input: described ? [described] : [],
+    columns: formatColumns(inspection.columns ?? []),
+    inputs: inspection.inputs ?? [],
     samples: formatSamples(inspection),
     cache: cache ? [formatCache(cache)] : [],
     skipped: formatSkipped(inspection),

@@ -17,6 +17,7 @@ import { type ImageSettings, type MediaDescription, resolveMedia } from '#traini
 import { ModelError } from '#training/errors.ts'
 import { elementCount } from '#training/manifest.ts'
 import type { Target } from '../plan.ts'
+import { type Column, describeColumns, explainInputs } from '../summary.ts'
 import { type FileClass, type FileExample, countClasses, listExamples } from './labels.ts'
 import { type FileFacts, FileTally } from './tally.ts'
 
@@ -26,6 +27,9 @@ export interface FilesInspection extends FileFacts, DataReport {
   readonly model: string | null
   /** How a file becomes the model's input. Without a compiled model, the size is only assumed. */
   readonly input: MediaDescription | null
+  /** The columns of the label table that the model takes besides the file, and what each of its inputs takes. */
+  readonly columns?: readonly Column[]
+  readonly inputs?: readonly string[]
   /** Null unless the folder has both a FederatedRound and a model, and for the test set. */
   readonly heldOut: number | null
   /** Null if the labels are not classes. */
@@ -79,7 +83,7 @@ export async function inspectFiles(
 ): Promise<{ inspection: FilesInspection; opened?: OpenedFiles }> {
   const { device: name, datasetName: dataset, model, training } = target
   const tally = new FileTally()
-  const found: Partial<FilesInspection> = {}
+  const found: Partial<FilesInspection> = explainInputs(target)
   let set: FileSet | undefined
   const finish = (): FilesInspection => ({
     name,
@@ -108,7 +112,11 @@ export async function inspectFiles(
       describeMasks(files, configuration, manifest),
     )
     const opened = { files, media, codec, configuration }
-    Object.assign(found, { input: media, examples: listExamples(files, examples, target) })
+    Object.assign(found, {
+      input: media,
+      examples: listExamples(files, examples, target),
+      ...describeFileColumns(files),
+    })
     const heldOut = await splitFiles(set, files, target)
     Object.assign(found, {
       heldOut: heldOut?.length ?? null,
@@ -121,6 +129,12 @@ export async function inspectFiles(
     if (!(error instanceof TrainingFailure)) throw error
     return { inspection: { ...finish(), error: `${error.reason}: ${error.message}` } }
   }
+}
+
+function describeFileColumns({ columns }: EncodedFiles): Pick<FilesInspection, 'columns'> {
+  return columns
+    ? { columns: describeColumns({ ...columns, labels: new Float32Array() }, { labelColumns: [] }) }
+    : {}
 }
 
 /** Notes on cut and padded recordings name the assumed length if no model gives one. */
