@@ -27,7 +27,7 @@ export interface FolderReport {
 }
 
 /** The folder's manifests must be valid. Never throws, because findings must not change the exit status. */
-export async function checkFolder(path: string, now: number): Promise<FolderReport> {
+export async function checkFolder(path: string, now: number, isQuick = false): Promise<FolderReport> {
   const findings: StartFinding[] = []
   const attempt = async <Result>(step: () => Promise<Result>): Promise<Result | undefined> =>
     await step().catch((error: unknown) => {
@@ -42,7 +42,8 @@ export async function checkFolder(path: string, now: number): Promise<FolderRepo
   for (const model of found.models) await attempt(() => readModelSources([model], others, [place, path]))
   const folder =
     findings.length > 0 ? undefined : await attempt(() => readCampaignFolder(path, { serve: hasPrograms }))
-  const starting = folder && (await attempt(() => checkCampaigns(folder, { now, hasPrograms }, findings)))
+  const starting =
+    folder && (await attempt(() => checkCampaigns(folder, { now, hasPrograms, isQuick }, findings)))
   const outdated = await attempt(() => Promise.resolve().then(() => describeOutdatedSchema(path)))
   if (outdated !== undefined) findings.push({ kind: 'Advice', file: path, message: outdated })
   const flags = [
@@ -64,7 +65,7 @@ export async function checkFolder(path: string, now: number): Promise<FolderRepo
 /** Adds to `findings`, and returns the names of the campaigns that would start. */
 async function checkCampaigns(
   folder: CampaignFolder,
-  { now, hasPrograms }: { now: number; hasPrograms: boolean },
+  { now, hasPrograms, isQuick }: { now: number; hasPrograms: boolean; isQuick: boolean },
   findings: StartFinding[],
 ): Promise<string[]> {
   // A repository without data never gets here, and loads neither the readers nor the operator's rules.
@@ -78,7 +79,7 @@ async function checkCampaigns(
   if (errors.length > 0) throw new InvalidFolderError(errors)
   const options = {
     now,
-    isQuick: false,
+    isQuick,
     withoutData: hasPrograms ? "the folder's programs may provide it" : undefined,
   }
   const starting: string[] = []
@@ -91,6 +92,6 @@ async function checkCampaigns(
   for (const model of folder.models.filter((each) => !used.has(each)))
     findings.push(...(await checkModel(folder, model, { now })).findings)
   // A misspelled column is missing from the test set too, and is reported once.
-  if (starting.length > 0) await readTestSets(folder)
+  if (starting.length > 0 && !isQuick) await readTestSets(folder)
   return findings.some(({ reason }) => reason === 'ModelRefused') ? [] : starting
 }

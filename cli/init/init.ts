@@ -2,11 +2,13 @@
 import { basename, join, resolve } from 'node:path'
 import { sanitize } from '#insights/sanitize.ts'
 import { readBounded } from '#lib/files/bounded.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatClauses, formatList } from '#lib/text/shorten.ts'
 import { MANIFESTS_DIR } from '#local/folder/manifests.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
+import { isBlocker } from '#simulation/start/finding.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import { readModel } from '#training/onnx/read.ts'
+import { checkFolder } from '../check/folder.ts'
 import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
 import type { InitFlags } from './command.ts'
 import { prepareMedia } from './media/prepare.ts'
@@ -16,7 +18,6 @@ import { type Ask, withAnswers } from './question.ts'
 import { MODEL_FILE, renderManifests } from './render.ts'
 import { toName, withPath } from './sources.ts'
 import { buildTableModel, prepareTables } from './tables/prepare.ts'
-import { verifyFolder } from './verify.ts'
 import { checkEmpty, writeFolder } from './write-folder.ts'
 
 /** Returns the lines to print. Without `ask`, an open question is an error. */
@@ -39,12 +40,31 @@ export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise
     content: SCHEMA_COMMENT + text,
   }))
   const model = { path: MODEL_FILE, content: supplied ?? buildTableModel(proposal) }
-  await writeFolder(folder, [...manifests, model, ...prepared.entries], async () => {
-    // Reading all the data as a node does would take unbounded time and memory.
-    await verifyFolder(folder, { readsData: !prepared.isPartial })
+  const advice = await writeFolder(folder, [...manifests, model, ...prepared.entries], async () => {
+    // Reading a large table or decoding every file takes time and memory that grow with the data.
+    const found = await verify(
+      folder,
+      prepared.isPartial === true || proposal.dataset.fields.labels !== undefined,
+    )
     writeEditorSchema(folder)
+    return found
   })
-  return summarize(folder, proposal, flags).map(sanitize)
+  return summarize(folder, { ...proposal, warnings: [...proposal.warnings, ...advice] }, flags).map(sanitize)
+}
+
+/** Throws unless `check --strict` passes and every node can use its data. Returns the other findings. */
+async function verify(folder: string, isQuick: boolean): Promise<string[]> {
+  // The time does not matter, because the manifests have no schedule.
+  const { findings } = await checkFolder(folder, 0, isQuick)
+  const errors = findings.filter((finding) => isBlocker(finding) || finding.nodes !== undefined)
+  if (errors.length > 0)
+    throw new Error(
+      `nothing was written, because the campaign could not train: ${formatClauses(
+        errors.map(({ message }) => message),
+        3,
+      )}`,
+    )
+  return findings.filter(({ kind }) => kind === 'Advice').map(({ message }) => message)
 }
 
 async function readModelFile(path: string): Promise<Uint8Array> {

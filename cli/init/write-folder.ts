@@ -27,11 +27,11 @@ export function checkEmpty(folder: string): void {
 }
 
 /** Removes what it has written if writing or `verify` fails. */
-export async function writeFolder(
+export async function writeFolder<Result>(
   folder: string,
   entries: Iterable<Entry>,
-  verify: () => Promise<void>,
-): Promise<void> {
+  verify: () => Promise<Result>,
+): Promise<Result> {
   checkEmpty(folder)
   const created: (string | undefined)[] = []
   try {
@@ -43,7 +43,7 @@ export async function writeFolder(
       else writeFileSync(path, entry.content, { flag: 'wx' })
       created.push(path)
     }
-    await verify()
+    return await verify()
   } catch (error) {
     for (const path of created) if (path !== undefined) rmSync(path, { recursive: true, force: true })
     throw error

@@ -23,7 +23,7 @@ export interface Prepared {
 }
 
 /** For all nodes together. The first cells show order and groups, and the counted ones show the categories. */
-const BUDGET = { kept: 1_000_000, counted: 30_000_000 }
+const BUDGET = { kept: 1_000_000, counted: 10_000_000 }
 const MAX_SPLIT_CELLS = 10_000_000
 
 export async function prepareTables(
