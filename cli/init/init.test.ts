@@ -65,8 +65,8 @@ describe('reading', () => {
     },
   )
 
-  it('joins files and partitions, without titles, units and repeated headers', async () => {
-    write('site=a/1.csv', 'Report, March\nx,y,z\nkg,,\n1,a,0\n2,b,0\n3,a,0\nx,y,z\n4,a,0\n')
+  it('joins files and partitions, without titles, units, separators and repeated headers', async () => {
+    write('site=a/1.csv', 'Report, March\nx,y,z\nkg,,\n1,a,0\n2,b,0\n3,a,0\nx,y,z\n--,--,--\n4,a,0\n')
     write('site=b/2.csv', 'y,x\nb,5\n')
     const { columns, notes } = await read(dir, 100, 100)
     expect([...columns].map(([name, { first }]) => `${name}: ${first.join('')}`)).toEqual([

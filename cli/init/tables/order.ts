@@ -1,6 +1,6 @@
 // Finds the columns that order rows in time and divide them into groups, and the window of a forecast.
 import { parseTimeOfDay, TimeParser } from '#datasets/time/parse-time.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#lib/sum.ts'
 import type { Commented, DatasetFields } from '../proposal.ts'
 import { hasIdName, listSteps, listTimeFormats, type Profile } from './profile.ts'
 
@@ -101,10 +101,10 @@ function isSorted({ times }: Clock): boolean {
 
 function findGroups(columns: readonly Profile[], clock: Clock | undefined, isSeries: boolean): Profile[] {
   const repeating = columns.filter(
-    ({ kind, isInteger, missing, cells, name }) =>
+    ({ kind, isInteger, missing, values, cells, name }) =>
       (isInteger || ['category', 'identifier', 'text'].includes(kind)) &&
       name !== clock?.time.timeOfDayColumn &&
-      missing.size === 0 &&
+      sum(missing.values()) <= sum(values.values()) / 50 &&
       cells.every((first) => new Set(first).size <= first.length / 1.5),
   )
   const named = repeating.filter(({ name }) => hasIdName(name) || GROUP_NAME.test(name))

@@ -41,7 +41,7 @@ const MAX_NAME_LENGTH = 256
 const MAX_MARKERS = 8
 /** Nodes read these as missing unless the manifests list them. */
 const MAYBE_VALUE = /^(?:bad|none|nil|#\w+)$/i
-const SENTINEL = /^-9{3,}(?:[.,]0*)?$/
+const SENTINEL = /^-9{3,}$/
 /** Such as the postal code 01234. */
 const CODE = /^0\d+$/
 const ID_NAME = /(?:^|[\W_])(?:id|uuid|guid)$|^id[\W_]|^(?:index|row[\W_]?(?:number|names?)?|unnamed: \d+)$/i
@@ -84,7 +84,7 @@ function sortValues(
   const isNumeric =
     distinct > 2 * MAX_MARKERS ? words.length <= MAX_MARKERS : distinct > 0 && words.length === 0
   const lacksValue = (text: string): boolean =>
-    isNumeric ? isWord(text) || SENTINEL.test(text) : isMissing(text) && !MAYBE_VALUE.test(text)
+    isNumeric ? isWord(text) || SENTINEL.test(String(numbers.get(text))) : isMissing(text) && !MAYBE_VALUE.test(text)
   const present = [...counts].filter(([text]) => !lacksValue(text)).sort(([, one], [, other]) => other - one)
   const spellings = Map.groupBy(present, ([text]) => (isNumeric ? numbers.get(text) : normalizeClass(text)))
   const values = [...spellings.values()]

@@ -64,7 +64,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
     notes: [
       ...new Set(tables.flatMap(({ notes = [] }) => notes)),
       ...dropped,
-      ...noteMissingLabels(label),
+      ...noteMissing(missing.fields, label),
       ...noteListed(used, target),
     ],
     warnings: [
@@ -206,9 +206,13 @@ function warnOfPartialReads({ nodes, test }: Tables): string[] {
   ]
 }
 
-function noteMissingLabels(label: Profile | undefined): string[] {
+function noteMissing({ missing = [] }: DatasetFields, label: Profile | undefined): string[] {
   const rows = sum(label?.missing.values() ?? [])
-  return rows > 0 ? [`rows without a label are skipped: ${rows}`] : []
+  const words = missing.filter((text) => !isMissing(String(text))).map((text) => JSON.stringify(text))
+  return [
+    ...(words.length > 0 ? [`the manifests list these cells as missing values: ${formatList(words, MAX_NAMES)}`] : []),
+    ...(rows > 0 ? [`rows without a label are skipped: ${rows}`] : []),
+  ]
 }
 
 function listNamedValues(used: readonly Profile[], { label, classes }: Target): Profile[] {

@@ -145,7 +145,7 @@ async function readFile(path: string, options: ReadOptions): Promise<Table & Fil
   const columns = new Map(named.map(({ name, size }, at) => [name, { ...(taps[at] as Tap).cells, size }]))
   const delimiter = read?.detected?.[0]?.delimiter
   return {
-    rows: rows - dropHeaderLines(columns),
+    rows: rows - dropNonData(columns),
     columns,
     isPartial: rows !== read?.rows,
     delimiter,
@@ -199,10 +199,10 @@ function groupArrays(names: readonly string[]): Named[] {
 }
 
 /**
- * Drops repeated headers and lines of units, and returns their number. The reader finds them only if it knows which
+ * Drops repeated headers, separators and lines of units, and returns their number. The reader finds them only if it knows which
  * columns hold numbers.
  */
-function dropHeaderLines(columns: ReadonlyMap<string, Cells>): number {
+function dropNonData(columns: ReadonlyMap<string, Cells>): number {
   const all = [...columns.values()]
   const numeric = all.filter(({ first }) => isNumber(first[MAX_UNIT_LINES] ?? ''))
   const isUnits = (row: number): boolean =>
@@ -211,7 +211,8 @@ function dropHeaderLines(columns: ReadonlyMap<string, Cells>): number {
     numeric.some(({ first }) => !isMissing(first[row] ?? ''))
   const names = [...columns.keys()]
   const isHeader = (row: number): boolean => all.every(({ first }, at) => first[row] === names[at])
-  const dropped = new Set([...(all[0]?.first.keys() ?? [])].filter((row) => isUnits(row) || isHeader(row)))
+  const isBlank = (row: number): boolean => all.every(({ first }) => /^[-=_*]*$/.test(first[row] ?? ''))
+  const dropped = new Set([...(all[0]?.first.keys() ?? [])].filter((row) => isUnits(row) || isHeader(row) || isBlank(row)))
   const hasHeaders = [...columns].every(([name, { counts }]) => counts.has(name))
   for (const [name, { first, counts }] of columns) {
     let kept = 0
