@@ -138,7 +138,8 @@ it('keeps each group on one node', async () => {
       toCsv('patient,x,y', (row) => `p${row % 20},${(row * 7) % 31},${row % 7}.5`),
     ),
   ]
-  await init(folder, { data, label: 'y', nodes: 2 })
+  const lines = await init(folder, { data, label: 'y', nodes: 2 })
+  expect(lines).toContainEqual(expect.stringContaining('survey.minSamples is lowered to 15'))
   const [one, other] = ['node-1', 'node-2'].map(
     (node) =>
       new Set(

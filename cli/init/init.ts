@@ -17,6 +17,7 @@ import { extendCampaign, type Proposal } from './proposal.ts'
 import { type Ask, withAnswers } from './question.ts'
 import { MODEL_FILE, renderManifests } from './render.ts'
 import { toName, withPath } from './sources.ts'
+import { withSmallSurvey } from './survey.ts'
 import { buildTableModel, prepareTables } from './tables/prepare.ts'
 import { checkEmpty, writeFolder } from './write-folder.ts'
 
@@ -32,7 +33,7 @@ export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise
       (await prepareMedia(name, answered, supplied)) ?? (await prepareTables(name, answered, supplied)),
   )
   const proposal = extendCampaign(
-    prepared.proposal,
+    withSmallSurvey(prepared.proposal),
     proposeTraining(prepared.proposal, { isBuiltIn: !supplied }),
   )
   const manifests = [...renderManifests(name, proposal)].map(([file, text]) => ({
