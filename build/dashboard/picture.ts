@@ -2,6 +2,7 @@
 // node build/dashboard/picture.ts FOLDER [FILE]
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import sharp from 'sharp'
 import { ASSET_DIRECTORY } from '#dashboard/asset-directory.ts'
 import { startDashboard } from '#dashboard/server/http/server.ts'
 import { createFolderSource } from '#dashboard/server/sources/folder.ts'
@@ -30,11 +31,12 @@ url.pathname = `/records/${record.metadata.namespace ?? ''}/${record.metadata.na
 await using browser = await launchChromium()
 await using tab = await openTab(browser, url.href, {
   viewport: { width: WIDTH, height: 1200 },
-  deviceScaleFactor: 1.5,
+  deviceScaleFactor: 2,
 })
 const card = await tab.page.getByRole('region', { name: 'Did federating help?' }).boundingBox()
 const height = (card ? card.y + card.height : 0) + MARGIN
-const picture = await tab.page.screenshot({ clip: { x: 0, y: 0, width: WIDTH, height } })
+const screenshot = await tab.page.screenshot({ clip: { x: 0, y: 0, width: WIDTH, height } })
+const picture = await sharp(screenshot).png({ palette: true, dither: 0 }).toBuffer()
 if (picture.length > MAX_BYTES)
   throw new Error(`the picture has ${picture.length} bytes; the limit is ${MAX_BYTES}`)
 await writeFile(file, picture)
