@@ -13,7 +13,7 @@ export async function readKeptCampaigns(folder: string): Promise<CampaignSource[
   for (const message of skipped) printNote(message)
   if (sources.length === 0)
     throw new Error(
-      `--folder ${folder} has no kept run; \`tributary run\` and \`tributary simulate\` keep theirs`,
+      `--folder ${folder} has no kept run; use \`tributary run\`, or \`tributary check\` if the folder does not start`,
     )
   return sources
 }
