@@ -50,7 +50,7 @@ export function createVerdictView(verdict: Verdict): VerdictView {
   return {
     title: notCompared ? 'Result' : 'Did federating help?',
     sentence,
-    caption,
+    caption: scores.length > 0 ? caption : '',
     scores,
     header: select(header).map(capitalize),
     rows: (nodes.length > 0 ? rows : []).map(({ cells, effect }, index) => ({
