@@ -68,6 +68,20 @@ describe('tributary simulate', () => {
     )
   })
 
+  it.each([
+    [{}, { notCompared: 'Private', nodes: [] }],
+    [{ test: 30 }, { scoredOn: 'TestSet', nodes: [{ name: 'a' }, { name: 'b' }] }],
+  ])('keeps the scores of nodes under privacy only from a test set: %j', async (testSet, verdict) => {
+    const aggregation = { clipping: { type: 'Fixed', fixed: { maximumNorm: 0.05 } } }
+    const privacy = { guarantee: { type: 'Nodes', epsilon: 8, delta: 1e-5, maxRounds: 1 } }
+    const rounds = { noised: { rounds: 1, aggregation, privacy } }
+    writeTestFolder(folder, { rounds, data: { a: 100, b: 100 }, ...testSet })
+    expect(await start().ended, tool?.errors).toBe(0)
+    expect(tool?.output).toMatch(/\nnode +samples .* alone /)
+    const { sources } = await readRuns(folder)
+    expect(sources).toMatchObject([{ verdict }, { verdict }])
+  })
+
   it('exits with 1 when a campaign fails, and ends its output with the reason', async () => {
     const completion = { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 }
     writeTestFolder(folder, {

@@ -31,9 +31,10 @@ it('a local run shows its curve, nodes and versions until Ctrl-C', async () => {
   await expect
     .poll(() => client.get(ROUTES.campaign(ref)))
     .toMatchObject({ record: { spec: { outcome: 'Completed' } }, curve: { rounds: 12, omitted: 0 } })
-  const { events, findings } = await client.get<CampaignPage>(ROUTES.campaign(ref))
+  const { events, findings, verdict } = await client.get<CampaignPage>(ROUTES.campaign(ref))
   expect(events.map(({ reason }) => reason)).toContain('VersionPublished')
   expect(findings).toEqual([])
+  expect(verdict?.nodes.map(({ name }) => name)).toEqual(['a', 'b'])
   const serving = { version: 2, state: 'Serving' }
   await expect
     .poll(() => client.get(ROUTES.nodes('models', ref)))
@@ -75,8 +76,9 @@ it('a simulation shows each campaign, and has the same results as without the da
   expect(await client.get(ROUTES.nodes('campaigns', toRef('short'), { limit: 1 }))).toMatchObject({
     data: { states: { Finished: 4 }, items: [{ update: { round: 3 } }] },
   })
-  const { record, row } = await client.get<CampaignPage>(ROUTES.campaign(toRef('long')))
+  const { record, row, verdict } = await client.get<CampaignPage>(ROUTES.campaign(toRef('long')))
   expect(record?.spec.best?.round).toBeGreaterThan(0)
+  expect(verdict?.notCompared).toBe('NoSamples')
   const model = await client.get<ModelPage>(ROUTES.model(toRef(row.model ?? '')))
   expect(model).toMatchObject({ actions: [], readOnly: expect.stringContaining('simulation') as string })
 
