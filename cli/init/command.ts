@@ -6,6 +6,7 @@ import { TASKS, type Task } from './proposal.ts'
 export interface InitFlags {
   readonly data: readonly string[]
   readonly label?: string
+  readonly ignore?: readonly string[]
   readonly model?: string
   readonly task?: Task
   readonly horizon?: number
@@ -22,6 +23,7 @@ export function createInitCommand(): Command {
     .argument('<folder>', 'folder to create')
     .requiredOption('--data <path...>', 'one file or directory per node, or one table to split')
     .option('--label <column>', 'column to predict')
+    .option('--ignore <column...>', 'columns of a table that the model must not use')
     .option('--model <file>', 'ONNX model to train (default for tables: a small built-in one)')
     .addOption(new Option('--task <task>', 'what to learn (default: guessed from the label)').choices(TASKS))
     .option('--horizon <rows>', 'forecast the label this many rows ahead', parseCount)

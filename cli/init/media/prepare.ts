@@ -64,10 +64,10 @@ async function listSets({
   return { sets: sets.filter((set) => set !== found), test: found }
 }
 
-function checkFlags({ splitBy, horizon, task, nodes }: InitFlags, sets: readonly MediaSet[]): void {
-  if (splitBy !== undefined || horizon !== undefined || task === 'forecast')
+function checkFlags({ splitBy, horizon, ignore, task, nodes }: InitFlags, sets: readonly MediaSet[]): void {
+  if ((splitBy ?? horizon ?? ignore) !== undefined || task === 'forecast')
     throw new Error(
-      '--split-by, --horizon and --task forecast apply only to tables; split images or audio with --nodes',
+      '--ignore, --split-by, --horizon and --task forecast apply only to tables; split images or audio with --nodes',
     )
   if (sets.length > 1 && nodes !== undefined)
     throw new Error(

@@ -44,6 +44,8 @@ const MAYBE_VALUE = /^(?:bad|none|nil|#\w+)$/i
 const SENTINEL = /^-9{3,}$/
 /** Such as the postal code 01234. */
 const CODE = /^0\d+$/
+/** Such as an account number. */
+const SERIAL = /^\d{8,}$/
 const ID_NAME = /(?:^|[\W_])(?:id|uuid|guid)$|^id[\W_]|^(?:index|row[\W_]?(?:number|names?)?|unnamed: \d+)$/i
 const CAMEL_ID_NAME = /[a-z]I[Dd]$/
 const TIME_NAME = /time|date|^(?:ts|t|epoch|step)$/i
@@ -84,7 +86,9 @@ function sortValues(
   const isNumeric =
     distinct > 2 * MAX_MARKERS ? words.length <= MAX_MARKERS : distinct > 0 && words.length === 0
   const lacksValue = (text: string): boolean =>
-    isNumeric ? isWord(text) || SENTINEL.test(String(numbers.get(text))) : isMissing(text) && !MAYBE_VALUE.test(text)
+    isNumeric
+      ? isWord(text) || SENTINEL.test(String(numbers.get(text)))
+      : isMissing(text) && !MAYBE_VALUE.test(text)
   const present = [...counts].filter(([text]) => !lacksValue(text)).sort(([, one], [, other]) => other - one)
   const spellings = Map.groupBy(present, ([text]) => (isNumeric ? numbers.get(text) : normalizeClass(text)))
   const values = [...spellings.values()]
@@ -116,8 +120,14 @@ function holdsTimes(column: Omit<Profile, 'kind'>): boolean {
 }
 
 function isIdentifier(column: Omit<Profile, 'kind'>): boolean {
-  const { name, isNumeric, isInteger } = column
-  return (hasIdName(name) && (isInteger || !isNumeric)) || (isNumeric && countsRows(column))
+  const { name, isNumeric, isInteger, cells } = column
+  const isSerial = (first: readonly string[]): boolean =>
+    first.every((text) => SERIAL.test(text)) && new Set(first).size === first.length
+  return (
+    (hasIdName(name) && (isInteger || !isNumeric)) ||
+    cells.every(isSerial) ||
+    (isNumeric && countsRows(column))
+  )
 }
 
 function findNumberKind(column: Omit<Profile, 'kind'>): Kind {

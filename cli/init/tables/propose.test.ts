@@ -63,6 +63,7 @@ describe('columns', () => {
   it.each<[string, Make, string]>([
     ['customerID', (row) => (row * 7919) % 1000, 'an identifier'],
     ['n', (row) => row + 1, 'an identifier'],
+    ['account', (row) => 4_000_000_000 + ((row * 7919) % 1000), 'an identifier'],
     ['remark', (row) => `call ${row}`, 'free text'],
     ['currency', () => 'EUR', 'always the same'],
     ['fax', () => '', 'always empty'],
@@ -71,6 +72,10 @@ describe('columns', () => {
     const { names, notes } = propose({ [name]: make })
     expect(names).toEqual([['x']])
     expect(notes[0]).toContain(`left out "${name}": ${reason}`)
+  })
+
+  it('omits the columns of --ignore', () => {
+    expect(propose({ fee: noise(2) }, { ignore: ['Fee'] }).names).toEqual([['x']])
   })
 
   it('declares stray words, sentinels and empty labels as missing', () => {
@@ -147,6 +152,7 @@ describe('the label', () => {
     [{ y: (row) => `$${row}` }, {}, 'too many different values'],
     [{}, { task: 'regression' }, 'does not hold numbers'],
     [{}, { task: 'anomalies', horizon: 2 }, '--horizon needs --task forecast'],
+    [{}, { ignore: ['y'] }, '--ignore names the label'],
     [{ x: () => 1 }, {}, 'no column can be an input'],
   ])('rejects case %#', (columns, flags, message) => {
     expect(() => propose(columns, flags)).toThrow(message)

@@ -10,7 +10,7 @@ import { fitOutput, matchInputs, type Signature } from './match-model.ts'
 import { chooseWindow, findOrder, type Order } from './order.ts'
 import { type Kind, type Profile, profileColumns, RARE_ROWS } from './profile.ts'
 import type { Table } from './table.ts'
-import { chooseTarget, proposeScoring, type Target, type TargetFlags } from './target.ts'
+import { chooseTarget, findColumn, proposeScoring, type Target, type TargetFlags } from './target.ts'
 
 export interface Tables {
   readonly nodes: ReadonlyMap<string, Table>
@@ -41,7 +41,7 @@ export const formatNames = (columns: readonly Profile[]): string =>
 /** Throws a Question if a flag is needed. `model` is the signature of the user's model. */
 export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signature): Proposal {
   const tables = [...data.nodes.values(), ...(data.test ? [data.test] : [])]
-  const all = profileColumns([...data.nodes.values()], data.test)
+  const all = omitIgnored(profileColumns([...data.nodes.values()], data.test), flags)
   const scores = product(model?.outputs[0]?.shape ?? [NaN])
   const target = chooseTarget(all, flags, Number.isNaN(scores) ? undefined : scores)
   const others = all.filter((column) => column !== target.label && column.kind !== 'absent')
@@ -72,12 +72,19 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
       ...order.warnings,
       ...leaks.map(
         (column) =>
-          `column ${formatNames([column])} alone predicts the label almost perfectly; remove it from the inputs unless it is known before the label is`,
+          `column ${formatNames([column])} alone predicts the label almost perfectly; unless it is known before the label is, start again with --ignore`,
       ),
       ...warnOfRareValues(used, target),
     ],
   }
   return model ? fitOutput(proposal, model, target) : proposal
+}
+
+function omitIgnored(columns: readonly Profile[], { ignore = [], label }: TargetFlags): Profile[] {
+  const ignored = new Set(ignore.map((name) => findColumn('--ignore', name, columns)))
+  if (label !== undefined && ignored.has(findColumn('--label', label, columns)))
+    throw new Error(`--ignore names the label ${label}; remove it there`)
+  return columns.filter((column) => !ignored.has(column))
 }
 
 function chooseInputs(
@@ -210,7 +217,9 @@ function noteMissing({ missing = [] }: DatasetFields, label: Profile | undefined
   const rows = sum(label?.missing.values() ?? [])
   const words = missing.filter((text) => !isMissing(String(text))).map((text) => JSON.stringify(text))
   return [
-    ...(words.length > 0 ? [`the manifests list these cells as missing values: ${formatList(words, MAX_NAMES)}`] : []),
+    ...(words.length > 0
+      ? [`the manifests list these cells as missing values: ${formatList(words, MAX_NAMES)}`]
+      : []),
     ...(rows > 0 ? [`rows without a label are skipped: ${rows}`] : []),
   ]
 }
@@ -231,6 +240,6 @@ function warnOfRareValues(used: readonly Profile[], target: Target): string[] {
   const rare = listNamedValues(used, target).filter(({ values }) => Math.min(...values.values()) < RARE_ROWS)
   if (rare.length === 0) return []
   return [
-    `some listed values of ${formatNames(rare)} occur in fewer than ${RARE_ROWS} rows and may point to a person; merge them in the data, or remove the column, before you share the manifests`,
+    `some listed values of ${formatNames(rare)} occur in fewer than ${RARE_ROWS} rows and may point to a person; before you share the manifests, merge them in the data or start again with --ignore`,
   ]
 }

@@ -10,6 +10,7 @@ import { type Profile, RARE_ROWS, toNumber } from './profile.ts'
 
 export interface TargetFlags {
   readonly label?: string | undefined
+  readonly ignore?: readonly string[] | undefined
   readonly task?: Task | undefined
   readonly horizon?: number | undefined
 }
