@@ -90,6 +90,7 @@ describe('tributary simulate', () => {
     })
     expect(await start().ended).toBe(1)
     expect(tool?.output).toContain('QuorumNotReached')
+    expect(tool?.output).toMatch(/\.json:1: FederatedRound "short": .* 1 of 2 nodes can use their data/)
     expect(tool?.output.trimEnd().split('\n').at(-1)).toMatch(/^b: DatasetMismatch: /)
   })
 

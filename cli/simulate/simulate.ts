@@ -70,8 +70,8 @@ export async function simulateFolder(folder: string, options: Options): Promise<
       { ...options, onObservation, onEnd, onVerdict },
       stop.signal,
     )
-    const status = await reportResults(runs, prepared.comparisons, sections, options)
     for (const line of await explainFailedStarts(prepared, runs, options.now())) print(line)
+    const status = await reportResults(runs, prepared.comparisons, sections, options)
     await keeper.keep()
     if (!dashboard) return status
     await keepOpen(dashboard, stop.signal, print)
