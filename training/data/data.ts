@@ -41,8 +41,7 @@ export interface PlannedData extends Omit<DataDescription, 'anomaly' | keyof Pla
 export function prepareForServing(model: Uint8Array, data: string): Uint8Array {
   if (data === '') return model
   const planned = JSON.parse(data) as PlannedData
-  // Scales are spread over all inputs, so they must never see a label input.
-  if (planned.holds !== undefined || planned.columns?.some(hasScale) || listNewerSettings(planned).length > 0)
+  if (planned.holds !== undefined || listNewerSettings(planned).length > 0)
     return applyDataSettings(withDetachedLoss(model), data)
   try {
     return applyDataSettings(model, data)
@@ -216,4 +215,3 @@ function describeClassThreshold(model: Uint8Array, settings: PlannedData | DataD
   const threshold = findClassThreshold(model, settings)
   return threshold === undefined ? {} : { threshold }
 }
-

@@ -53,10 +53,14 @@ function withArraySize(model: Uint8Array, entry: InputEntry, hasOthers: boolean)
   return Number.isInteger(size) && size > 1 ? { ...entry, columns: [{ ...only, size }] } : entry
 }
 
-/** Returns NaN if the size varies, or if only a runtime can read the model. */
+/**
+ * Returns NaN if the size varies, or if only a runtime can read the model. So it does for several inputs, because one of
+ * them may be the label of the model's own loss.
+ */
 function countSampleValues(model: Uint8Array, target: InputTarget): number {
   try {
-    return sumBy(selectSampleInputs(readModel(model).inputs, target), ({ shape }) => elementCount(shape))
+    const [input, other] = selectSampleInputs(readModel(model).inputs, target)
+    return input && !other ? elementCount(input.shape) : NaN
   } catch (error) {
     if (error instanceof ModelError) return NaN
     throw error
