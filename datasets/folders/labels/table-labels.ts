@@ -141,7 +141,9 @@ async function readMatches(
   const matches = named.map((found, row) => (found === NO_NAME && hasLabel(row) ? NO_FILE : found))
   if (!folder.configuration.inputs) return { ...rows, matches }
   const columns = await readInputColumns(folder, createKey(), named)
-  return { ...withReport(rows, { notes: columns.notes ?? [] }), matches, columns }
+  const known = new Set(rows.notes?.map((note) => toDetailed(note).text))
+  const notes = columns.notes?.filter((note) => !known.has(toDetailed(note).text))
+  return { ...withReport(rows, { notes }), matches, columns }
 }
 
 /**
@@ -158,9 +160,20 @@ async function readInputColumns(
   const settings = { featureColumns, optionalColumns, featureCategories, independentRows, extraKeys: [key] }
   const rows = noteCutLists(await readColumns(folder, { ...settings, padding: configuration.padding }))
   const again = key.values(rows.rows)
-  if (named.some((file, row) => file !== again[row]))
+  // Whether a blank row is dropped depends on the columns, so only the rows with a name correspond.
+  const candidates = listIndices(rows.rows, (row) => again[row] !== NO_NAME).values()
+  const own = Uint32Array.from(named, (file) =>
+    file === NO_NAME ? 0 : (candidates.next().value ?? rows.rows),
+  )
+  if (named.some((file, row) => file !== NO_NAME && file !== again[own[row] as number]))
     throw new UnreadableError('it changed while it was read; replace it by renaming a complete file')
-  return { ...rows, path, ...measureFeatures(rows, configuration) }
+  return {
+    ...rows,
+    rows: own.length,
+    features: pickRows(rows.features, rows.rows, own),
+    path,
+    ...measureFeatures(rows, configuration),
+  }
 }
 
 async function readColumns({ root, configuration }: Folder, columns: Partial<ModelColumns>): Promise<Rows> {
@@ -207,7 +220,10 @@ async function findColumn(folder: Folder, names: readonly string[], taken: reado
 }
 
 /** Returns each file's row, NO_ROW or CONFLICT. A row with labels replaces one that lacks some. */
-function assignRows({ files, log }: Folder, table: LabelTable): Int32Array {
+function assignRows(
+  { files, log, configuration: { featureColumns = [] } }: Folder,
+  table: LabelTable,
+): Int32Array {
   const rows = new Int32Array(files.count).fill(NO_ROW)
   for (const [row, file] of table.matches.entries()) {
     const known = rows[file] ?? NO_ROW
@@ -223,9 +239,9 @@ function assignRows({ files, log }: Folder, table: LabelTable): Int32Array {
   log.notes.push(
     ...noteCount(count(SEVERAL_FILES), 'rows of the label table whose name fits several files', 'list paths'),
     ...noteCount(count(NO_FILE), 'rows of the label table whose file is not in the data set'),
-    // Inexact column names are expected, because the default ones are spelled loosely.
+    // Inexact names of file and label columns are expected, because the default ones are spelled loosely.
     ...(table.notes ?? [])
-      .filter((note) => toDetailed(note).inexactName === undefined)
+      .filter((note) => [undefined, ...featureColumns].includes(toDetailed(note).inexactName))
       .map((note) => prefixNote('label table', note)),
   )
   return rows
