@@ -175,6 +175,12 @@ describe.each([
 
 describe('PrivacyConflict', () => {
   const columns = [{ name: 'a' }]
+  const withSecond = (input: object) => ({
+    inputs: [
+      { name: 'x', columns },
+      { name: 'y', ...input },
+    ],
+  })
   const withModel = (fields: Record<string, unknown>): Partial<Observation> => {
     const spec = EdgeModelSpec.parse(minimalModel(fields).spec)
     const described = { data: getModelDataConfig(spec), survey: getSurveyShape(spec) }
@@ -186,6 +192,8 @@ describe('PrivacyConflict', () => {
     [masked, { outputs: [{ column: 'b', scale: { type: 'Standard' } }] }, 'a fixed scale'],
     [Rows, { outputs: [{ reconstruct: true }] }, 'anomaly threshold'],
     [Rows, { inputs: [{ columns, window: { rows: 4, order: 'RowsFirst' } }] }, 'several samples'],
+    [Rows, withSecond({ columns, window: { rows: 4, order: 'RowsFirst' } }), 'has inputs[1].window'],
+    [Nodes, withSecond({ columns: [{ name: 'a', missing: { type: 'Mean' } }] }), 'fixed scales'],
     [Rows, { inputs: [{ columns }], outputs: [{ column: 'a', ahead: 1 }] }, 'several samples'],
     [Rows, { outputs: [{ column: 'b', ignore: [1003] }] }, 'without ignore'],
     [withGuarantee({ epsilon: 0.0001 }), {}, 'no amount of noise'],

@@ -99,10 +99,12 @@ export function describeNewerFeatures(release: Release): void {
       await old.startHub(released())
       expect((await old.model()).supportsLabelSettings).toBeUndefined()
       expect((await old.model()).supportsThreads).toBeUndefined()
+      expect((await old.model()).supportsNamedInputs).toBeUndefined()
       expect((await old.campaign()).supportsTasks).toBeUndefined()
       expect((await old.campaign()).supportsTrainers).toBeUndefined()
       expect((await site.model()).supportsLabelSettings).toBe(true)
       expect((await site.model()).supportsThreads).toBe(true)
+      expect((await site.model()).supportsNamedInputs).toBe(true)
       expect((await site.campaign()).supportsTasks).toBe(true)
       expect((await site.campaign()).supportsTrainers).toBe(true)
     })
@@ -172,14 +174,17 @@ function testDatasets(released: GetSources): void {
     expect(outcome).toMatchObject({ accepted: false, why: expect.stringContaining(`"${key}"`) as unknown })
   })
 
-  it.each([{ image: {} }, { audio: { sampleRate: 8000 } }, { labels: { type: 'Folder' } }, { frames: true }])(
-    'has pods that reject a data set with %j',
-    async (settings) => {
-      const outcome = await observeDataFile(released(), { content: 'a,label\n1,2\n', settings })
-      const key = `"${Object.keys(settings).join()}"`
-      expect(outcome).toMatchObject({ accepted: false, why: expect.stringContaining(key) as unknown })
-    },
-  )
+  it.each([
+    { inputs: [] },
+    { image: {} },
+    { audio: { sampleRate: 8000 } },
+    { labels: { type: 'Folder' } },
+    { frames: true },
+  ])('has pods that reject a data set with %j', async (settings) => {
+    const outcome = await observeDataFile(released(), { content: 'a,label\n1,2\n', settings })
+    const key = `"${Object.keys(settings).join()}"`
+    expect(outcome).toMatchObject({ accepted: false, why: expect.stringContaining(key) as unknown })
+  })
 }
 
 function testModels(released: GetSources): void {
@@ -212,6 +217,32 @@ function testModels(released: GetSources): void {
     await site.until(isReported, 'the controller to reject the plan')
     expect(await infer('output-named-loss')).toMatchObject({
       result: { outputs: [{ name: 'y', shape: [1, 2] }] },
+    })
+  })
+
+  it('has agents that serve named inputs as tensors, and reject columns', async () => {
+    const named = [
+      { name: 'x', ...SCALED },
+      { name: 'spare', columns: [{ name: 'e' }] },
+    ]
+    await serve('unused-input', { data: JSON.stringify({ inputs: named }) })
+    const send = async (...inputs: [name: string, data: number[]][]) => {
+      const tensors = inputs.map(([name, data]) => ({
+        name,
+        datatype: 'FP32',
+        shape: [1, data.length],
+        data,
+      }))
+      return await observeRequest(agentPort, {
+        path: '/v2/models/unused-input/infer',
+        body: JSON.stringify({ inputs: tensors }),
+      })
+    }
+    expect(await send(['x', [1, 2, 3, 4]], ['spare', [5]])).toMatchObject({
+      result: { outputs: [{ name: 'y' }] },
+    })
+    expect(await send(['a', [1]], ['b', [2]], ['c', [3]], ['d', [4]], ['e', [5]])).toMatchObject({
+      accepted: false,
     })
   })
 

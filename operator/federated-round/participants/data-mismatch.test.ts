@@ -146,3 +146,15 @@ describe('a campaign on files', () => {
     expect(() => readDatasetConfiguration(variable!.value!, '/data')).not.toThrow()
   })
 })
+
+it.each<[FileDataset, unknown]>([
+  [folder('Table'), undefined],
+  [folder(), expect.stringMatching(/spec.inputs\[1\] come from a label table: set labels.type to Table/)],
+  [FRAMES, expect.stringContaining('has camera frames, but the columns')],
+])('checks %j for an image with columns', (dataset, want) => {
+  const inputs = [
+    { name: 'photo', image: {} },
+    { name: 'age', columns: [{ name: 'age' }] },
+  ]
+  expect(findDataMismatch(dataset, getModelDataConfig({ inputs, outputs: [{ classes }] }), [])).toEqual(want)
+})

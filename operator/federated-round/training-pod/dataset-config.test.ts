@@ -106,3 +106,33 @@ it('sends minCellCount only to Statistics pods', () => {
   expect(buildNodeDataset(floored, {})).not.toHaveProperty('minCellCount')
   expect(buildNodeDataset(floored, { otherCategory: true })).toHaveProperty('minCellCount', 25)
 })
+
+it('reads each column of several inputs once, with the longest window, and requires it unless all impute it', () => {
+  const missing = { type: 'Mean' }
+  const window = { rows: 5, order: 'ColumnsFirst' }
+  const inputs = [
+    {
+      name: 'now',
+      columns: [
+        { name: 'a', missing },
+        { name: 'b', missing },
+      ],
+    },
+    { name: 'past', columns: [{ name: 'c' }, { name: 'a' }], window: { ...window, everySeconds: 60 } },
+  ]
+  expect(toConfig({ inputs })).toEqual({
+    featureColumns: ['a', 'b', 'c'],
+    optionalColumns: ['b'],
+    window: { rows: 5, order: 'RowsFirst', everySeconds: 60 },
+    inputs: [
+      { name: 'now', columns: ['a', 'b'] },
+      { name: 'past', columns: ['c', 'a'], window },
+    ],
+  })
+  expect(getSurveyShape(EdgeModelSpec.parse({ source, inputs })).columns).toBe(3)
+})
+
+it('sends nodes nothing new for a single named input', () => {
+  const columns = [{ name: 'a' }]
+  expect(toConfig({ inputs: [{ name: 'x', columns }] })).toEqual({ featureColumns: ['a'] })
+})
