@@ -64,7 +64,7 @@ async function runCommands(script: string, earlier: string): Promise<string> {
   if (script.includes('--serve')) return startServing(script)
   if (script.startsWith('python ') && PYTHON === undefined) {
     if (script.includes('export.py'))
-      copyFileSync(new URL('testdata/model.onnx', import.meta.url), join(directory, 'wear/model.onnx'))
+      copyFileSync(new URL('testdata/model.onnx', import.meta.url), join(directory, 'net.onnx'))
     return ''
   }
   const environment = { ...getEnvironment(), URL: /north: (http:\S+)/.exec(earlier)?.[1] ?? '' }
@@ -89,18 +89,22 @@ function readTensors(file: string) {
 const mask = (text: string): string => text.replaceAll(/\d[\d.]*/g, '0').replaceAll(/ +/g, ' ')
 
 describe('docs/tutorial.md', () => {
-  it('trains the exported model, serves a prediction and saves the tensors of the state_dict', async () => {
+  it('trains from the files, serves a prediction, and saves the state_dict of an exported model', async () => {
     const output = await followPage()
 
-    const [, shown = 'no output block'] = /^```text\n(.*?)^```$/ms.exec(PAGE) ?? []
-    for (const line of shown.split('\n')) expect(mask(output)).toContain(mask(line.replace(/…$/, '')))
-    for (const result of ['"data":["ok","worn"]', ...(PYTHON === undefined ? [] : ['tensor([0, 1])'])]) {
+    const shown = [...PAGE.matchAll(/^```text\n(.*?)^```$/gms)].flatMap(([, block = '']) => block.split('\n'))
+    expect(shown.join('\n')).toContain('Federating helped')
+    for (const line of shown) expect(mask(output)).toContain(mask(line.replace(/…$/, '')))
+    for (const result of [
+      '"data":["ok","worn"]',
+      ...(PYTHON === undefined ? [] : ['<All keys matched successfully>']),
+    ]) {
       expect(PAGE).toContain(result)
       expect(output).toContain(result)
     }
-    const trained = readTensors('trained/wear.onnx')
+    const trained = readTensors('trained/own.onnx')
     expect(Object.fromEntries(trained.map(({ name, dims }) => [name, dims.map(Number)]))).toEqual(STATE_DICT)
-    for (const { name, rawData } of readTensors('wear/model.onnx'))
+    for (const { name, rawData } of readTensors('net.onnx'))
       expect(trained.find((tensor) => tensor.name === name)?.rawData, name).not.toEqual(rawData)
   })
 })
