@@ -90,7 +90,7 @@ function parseBody(c: Context, body: Buffer, context: DecodeContext): DecodedReq
     return { id, outputs, binary: false, names, media, files: bare.files, inputs, isBare: true }
   }
   const { id, outputs, binary, inputs: given } = parseInferenceRequest(c, body, description.inputs, memory)
-  const found = media && findTensorFiles(given, media)
+  const found = media && findTensorFiles(given, media, others)
   const inputs = toInputTensors(c, found?.tensors ?? given, found ? others : description.inputs, memory)
   const request = { id, outputs, binary, inputs, names: resolveOutputNames(outputs, description) }
   return found ? { ...request, media, files: found.files } : request

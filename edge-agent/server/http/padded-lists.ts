@@ -5,7 +5,7 @@ import type { TensorDescription } from '../runtime/messages.ts'
 import type { RequestTensor } from './inference-request.ts'
 import { InvalidTensorError } from './json-tensors.ts'
 
-export interface PaddedValues {
+interface PaddedValues {
   readonly values: number[]
   /** 1 for each value of a list, and 0 for its padding. */
   readonly mask: number[]

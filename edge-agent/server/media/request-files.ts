@@ -20,7 +20,7 @@ const JSON_START = /^\uFEFF?\s*([{[]|$)/
 const DATA_URI = /^data:[^,]{0,200};base64,/
 const NOT_BASE64 = /[^\w+/=\s-]/
 
-export interface RequestFiles {
+interface RequestFiles {
   readonly files: Uint8Array[]
   /** The request's other tensors, for the model's other inputs. */
   readonly tensors: RequestTensor[]
@@ -89,7 +89,9 @@ function isRawFile(body: Buffer, contentType: string, { type, sampleShape }: Med
 export function findTensorFiles(
   given: readonly RequestTensor[],
   input: MediaInput,
+  others: readonly TensorDescription[],
 ): RequestFiles | undefined {
+  if (others.length === 0 && given.length > 1) return undefined
   const tensor = given.find(({ name, datatype }) => name === input.name && datatype === DATATYPES.string)
   return tensor && { files: toFiles(tensor, input), tensors: given.filter((other) => other !== tensor) }
 }
