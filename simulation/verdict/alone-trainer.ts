@@ -5,7 +5,6 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric, toBuiltinSpec } from '#crds/federated-round/spec-access.ts'
-import type { SplitOptions } from '#datasets/sample-set.ts'
 import { readManifestFile } from '#edge-agent/trainer/onnx/load-trainers.ts'
 import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
 import { type EvaluationSettings, isBetter } from '#federation/metrics/settings.ts'
@@ -25,16 +24,16 @@ import {
   type Evaluator,
   type NodeData,
   type NodeSamples,
+  type NodeSettings,
   openNodeSamples,
   openTestSet,
   type ScoredSamples,
 } from './scored-samples.ts'
 
-export interface AloneSettings {
+export interface AloneSettings extends NodeSettings {
   readonly spec: FederatedRoundSpec
   /** Paths of the starting version with its surveyed scales, the campaign's graph descriptor and its result. */
   readonly files: { readonly model: string; readonly manifest: string; readonly parameters: string }
-  readonly split: SplitOptions
   readonly evaluation: EvaluationSettings
   readonly test: TestSet | undefined
   /** For decoded files and the features of a frozen backbone. */
@@ -89,11 +88,11 @@ export class AloneTrainer {
   }
 
   async run(job: AloneJob, signal: AbortSignal): Promise<AloneResult> {
-    const { split, evaluation: settings } = this.#settings
+    const { evaluation: settings } = this.#settings
     const shared = await (this.#shared ??= this.#prepare(signal))
     const { compiled, start, federated, test } = shared
     const reading = { manifest: compiled.manifest, cache: this.#cache, signal }
-    await using samples = await openNodeSamples(job.data, split, reading)
+    await using samples = await openNodeSamples(job.data, this.#settings, reading)
     const options = { kernels: loadKernels().kernels, featureCache: this.#featureCache }
     const trainer = await LocalTrainer.load(await this.#compileFor(samples.training, shared), options)
     try {

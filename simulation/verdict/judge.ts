@@ -97,6 +97,7 @@ function getSettings(
   const result = findFinishedRound(campaign, status?.publishedRound ?? lastFinite ?? learningRates.size)
   const blobs = new BlobStore(hubDir)
   const { holdoutFraction: fraction, holdoutSplit: kind, seed, evaluation } = plan.training.local
+  const settings = readEvaluationSettings(evaluation)
   const guarantee = resolveProtection(spec)?.guarantee
   return {
     spec,
@@ -107,8 +108,9 @@ function getSettings(
       parameters: blobs.path(result?.parameters.digest ?? ''),
     },
     split: { fraction, kind, seed, ...getRowsOptions(guarantee?.type === 'Rows' ? guarantee : undefined) },
-    // The minimum protects what nodes send, and these scores are computed where the data is.
-    evaluation: { ...readEvaluationSettings(evaluation), minimumSamples: 0, anomalyQuantile: undefined },
+    minimumSamples: settings?.minimumSamples ?? 0,
+    // A block has fewer samples than the minimum, but only the scores of whole nodes are shown.
+    evaluation: { ...settings, minimumSamples: 0, anomalyQuantile: undefined },
   }
 }
 

@@ -11,6 +11,7 @@ import { pickRows } from '#datasets/windows/select.ts'
 import { evaluateWithStatistics } from '#federation/metrics/evaluate.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { NodeEvaluation } from '#federation/metrics/summarize.ts'
+import { blurWeights } from '#federation/metrics/weights.ts'
 import type { RecordCache } from '#lib/cache/record-cache.ts'
 import type { LocalTrainer, SampleSource, TrainingManifest } from '#training/index.ts'
 import { selectRows } from '#training/runtime/sample-source.ts'
@@ -43,10 +44,16 @@ interface Reading {
   readonly signal: AbortSignal
 }
 
+export interface NodeSettings {
+  readonly split: SplitOptions
+  /** The held-out weights are averaged over this many samples, as they were in the campaign. */
+  readonly minimumSamples: number
+}
+
 /** The split depends only on the samples and the campaign's settings, so it is the one that the node had. */
 export async function openNodeSamples(
   data: NodeData,
-  split: SplitOptions,
+  { split, minimumSamples }: NodeSettings,
   reading: Reading,
 ): Promise<NodeSamples> {
   const { manifest, signal } = reading
@@ -55,13 +62,17 @@ export async function openNodeSamples(
   await set.prepare?.({ manifest, signal })
   const division = await set.divide(manifest, split)
   const { training, heldOut } = applySplit(division.source, division)
+  const weights = heldOut.weights && blurWeights(heldOut.weights, minimumSamples)
   // Without times, or if invalid labels were dropped, only the order tells which readings or frames are neighbors.
   const isTable = !('divide' in read) && read.rows === division.source.count
   const inOrder = set.grows ? { spans: new Float64Array(2 * heldOut.count).map((_, at) => at >> 1) } : {}
   const dependence = { ...inOrder, ...(isTable && findDependence(read, division.heldOut)) }
   return {
     training,
-    heldOut: { source: heldOut, ...divideIntoBlocks(heldOut.count, dependence) },
+    heldOut: {
+      source: { ...heldOut, resident: undefined, weights },
+      ...divideIntoBlocks(heldOut.count, dependence),
+    },
     [Symbol.asyncDispose]: async () => await set.close?.(),
   }
 }
