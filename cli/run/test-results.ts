@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { getErrorMessage } from '#lib/errors.ts'
-import { readCampaignStart } from '#local/campaign-start.ts'
+import { readCampaignManifest } from '#local/campaign-start.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel, getCampaignModel, getClassNames } from '#local/folder/campaign-model.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
@@ -91,7 +91,7 @@ async function prepareAgentTest(
   const { table, anomalies } = tests.get(round) ?? {}
   if (!table || !resource) return undefined
   const { metadata, spec } = getCampaignModel(folder, round)
-  const { manifest } = await readCampaignStart(join(root, 'hub'), resource.metadata.uid ?? '')
+  const manifest = await readCampaignManifest(join(root, 'hub'), resource.metadata.uid ?? '')
   const { modelVersion, evaluation } = resource.status ?? {}
   const samples = await openTestSamples(table, manifest, anomalies).then((all) => {
     for (const line of describeUndecoded(table, all.report)) printWarning(output, line)
