@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import { formatEnding } from './ending.ts'
+import { ProgressLine } from './progress-line.ts'
 import { Screen } from './screen.ts'
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index)
@@ -50,6 +51,18 @@ it('puts the whole cause of a failure first', () => {
     /^FederatedRound c failed: .* remedy node-0: .* other: Federating helped.* Some details are not/,
   )
   expect(lines.length).toBeLessThanOrEqual(20)
+})
+
+it('remembers the problems of nodes, except that their pods were starting', () => {
+  const screen = new Screen({ write: () => undefined })
+  const participants = Object.entries({ a: 'NotConnected', b: 'NodeUnreachable' }).map(([node, reason]) => ({
+    node,
+    reason,
+    message: '',
+  }))
+  const status = { phase: 'Training', participants }
+  new ProgressLine(screen).show({ apiVersion: '', kind: 'FederatedRound', metadata: { name: 'c' }, status })
+  expect([...screen.warnings]).toEqual(['warning: during c: b: NodeUnreachable'])
 })
 
 it('keeps the progress in one line below other text', () => {

@@ -3,6 +3,8 @@ import { sanitize } from '#insights/sanitize.ts'
 import { listProblems, type Round } from '../output/progress.ts'
 import type { Screen } from './screen.ts'
 
+const STARTING = ['PodPending', 'NotConnected']
+
 export class ProgressLine {
   readonly #screen: Screen
   readonly #texts = new Map<string, string>()
@@ -29,7 +31,11 @@ export class ProgressLine {
     const [wait] = phase === 'Waiting' ? listProblems({ ...status, participants: [] }) : []
     if (wait !== undefined && wait !== this.#waits.get(name)) this.#screen.print(sanitize(`${name}: ${wait}`))
     this.#waits.set(name, wait)
-    for (const problem of problems.filter((text) => text !== wait))
+    // A starting pod is a problem only if it has not started by the end.
+    const participants = status.participants?.filter(
+      ({ reason }) => phase === 'Completed' || !STARTING.includes(reason),
+    )
+    for (const problem of listProblems({ ...status, participants }).filter((text) => text !== wait))
       this.#screen.warnings.add(`warning: during ${name}: ${problem}`)
     this.#screen.showProgress([...this.#texts.values()].join(' | ') || 'waiting for the agents')
   }
