@@ -115,6 +115,11 @@ describe('columns', () => {
       { y: noise(2), c: (row) => noise(2)(row) * 1.19 },
       ['"c" alone predicts'],
     ],
+    [
+      'a leak in a file that is sorted by label',
+      { y: (row) => Number(row < 100), c: (row) => row / 3 },
+      ['"c" alone predicts'],
+    ],
     ['nothing for a good predictor', { c: (row) => Number(isYes(row)) + noise(2)(row) * 1.5 }, []],
     ['nothing for a file that is sorted by label', { y: (row) => Number(row < 100), c: cycle('a', 'b') }, []],
     [
