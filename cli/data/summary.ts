@@ -6,7 +6,7 @@ import { type Arrays, expandArrays, inferArrayShape } from '#datasets/table/arra
 import type { Rows } from '#datasets/table/table.ts'
 import { createInputReader } from '#datasets/windows/inputs.ts'
 import { sumBy } from '#lib/sum.ts'
-import { resolvePadding } from '#operator/edge-model/padding.ts'
+import { resolvePadding } from '#crds/edge-model/resolve-padding.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { formatInputContent } from '../output/inputs.ts'

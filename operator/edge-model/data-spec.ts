@@ -6,7 +6,12 @@ import { needsSurvey } from '#crds/edge-model/inputs.ts'
 import type { PlannedData } from '#training/data/data.ts'
 import { listNamedInputSettings, listNewerSettings } from '#training/data/newer-settings.ts'
 import type { PlannedColumn, PlannedInput, PlannedInputs } from '#training/data/planned-inputs.ts'
-import { getImputation, type ResolvedColumn, type ResolvedInput, resolvePadding } from './padding.ts'
+import {
+  getImputation,
+  type ResolvedColumn,
+  type ResolvedInput,
+  resolvePadding,
+} from '#crds/edge-model/resolve-padding.ts'
 import { listUnsupportedSourceFields } from './source.ts'
 import type { Observation } from './types.ts'
 import { sortKeys } from '#lib/sorted-json.ts'

@@ -4,14 +4,18 @@ import { parseQuantity } from '#crds/common/quantity.ts'
 import type { FileDataset } from '#crds/device-profile/readings.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
-import type { ListPadding } from '#datasets/table/settings.ts'
+import {
+  type ResolvedInput as Input,
+  type ResolvedPadding,
+  resolvePadding,
+} from '#crds/edge-model/resolve-padding.ts'
 import type { SurveyPlan } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#lib/memoize.ts'
 import { mergeInputs } from '#training/data/inputs.ts'
 import type { WindowShape } from '#training/data/windows.ts'
 import type { Augmentation, MediaSettings } from '#training/data/media.ts'
-import { type ResolvedInput as Input, resolvePadding } from '../../edge-model/padding.ts'
 
+type ListPadding = ResolvedPadding & { size: number }
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
 export interface ModelDataConfig extends MediaSettings {

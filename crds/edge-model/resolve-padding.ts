@@ -1,17 +1,25 @@
 // Expresses an EdgeModel's padding and masks as array columns, which is all that the hub and the nodes need to know.
-import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import type { DescribedColumn } from '#training/data/data-description.ts'
+import type { EdgeModelSpec } from './edge-model.ts'
 
 type Input = NonNullable<EdgeModelSpec['inputs']>[number]
 type Column = NonNullable<Input['columns']>[number]
 
-export type ResolvedColumn = Omit<Column, 'padding'> & Pick<DescribedColumn, 'padding'>
+/** Without a value, a list is padded with missing values. `mask` names another column. */
+export interface ResolvedPadding {
+  value?: number
+  mask?: string
+  cut?: true
+}
+
+export type ResolvedColumn = Omit<Column, 'padding'> & { padding?: ResolvedPadding }
 export type ResolvedInput = Omit<Input, 'columns' | 'maskOf'> & { columns?: ResolvedColumn[] | undefined }
 
 /** A mask becomes a column with the name of the first input that takes it. Other inputs stay as they are. */
 export function resolvePadding(inputs: readonly Input[] = []): ResolvedInput[] {
   const findMasked = ({ maskOf }: Input) => inputs.find(({ name }) => maskOf !== undefined && name === maskOf)
-  const masks = new Map(inputs.toReversed().map((input) => [findMasked(input)?.columns?.[0]?.name, input.name]))
+  const masks = new Map(
+    inputs.toReversed().map((input) => [findMasked(input)?.columns?.[0]?.name, input.name]),
+  )
   return inputs.map((input) => {
     const { maskOf: _masked, columns, ...others } = input
     const { window, columns: [list] = [] } = findMasked(input) ?? {}
@@ -21,7 +29,10 @@ export function resolvePadding(inputs: readonly Input[] = []): ResolvedInput[] {
         columns: [{ name: masks.get(list.name) ?? '', size: list.padding?.size }],
         ...(window && { window }),
       }
-    return { ...others, ...(columns && { columns: columns.map((each) => resolveColumn(each, masks.get(each.name))) }) }
+    return {
+      ...others,
+      ...(columns && { columns: columns.map((each) => resolveColumn(each, masks.get(each.name))) }),
+    }
   })
 }
 
@@ -32,7 +43,11 @@ function resolveColumn({ padding, ...column }: Column, mask: string | undefined)
   return {
     ...column,
     size,
-    padding: { ...(!isImputed && { value }), ...(mask !== undefined && { mask }), ...(tooLong === 'Cut' && { cut: true }) },
+    padding: {
+      ...(!isImputed && { value }),
+      ...(mask !== undefined && { mask }),
+      ...(tooLong === 'Cut' && { cut: true }),
+    },
   }
 }
 
