@@ -13,7 +13,7 @@ import {
   TABLE,
   writeFiles,
 } from '#simulation/testing/media-folder.ts'
-import { modelBytes } from '#training/testdata/models.ts'
+import { filled, modelBytes, node, x } from '#training/testdata/models.ts'
 import { inspectFiles } from '../../data/media/inspect-files.ts'
 import { planInspection } from '../../data/plan.ts'
 import type { InitFlags } from '../command.ts'
@@ -79,6 +79,35 @@ describe('init on images and audio', () => {
       name.endsWith('.png'),
     )
     expect(new Set(images.map((name) => statSync(join(north, name)).nlink))).toEqual(new Set([2]))
+  })
+
+  it("gives the label table's other columns to a model's second input", async () => {
+    const { folder, run, readModelSpec } = setUp({
+      model: {
+        inputs: [{ ...x('batch', 3), name: 'facts' }, x('batch', 3, 4, 4)],
+        initializers: { weight: filled(0, 51, 2) },
+        nodes: [
+          node('Flatten', ['x'], 'flat'),
+          node('Concat', ['flat', 'facts'], 'both', { axis: { kind: 'int', value: 1 } }),
+          node('MatMul', ['both', 'weight'], 'y'),
+        ],
+      },
+      makeFiles(seed) {
+        const files = TABLE.makeFiles(seed)
+        const [header, ...rows] = String(files['labels.csv']).trim().split('\n')
+        const lines = rows.map((row, at) => `${row},${(at * 7) % 5}.5,${at % 2 ? 'day' : 'night'}`)
+        return { ...files, 'labels.csv': [`${header},speed,light`, ...lines].join('\n') }
+      },
+    })
+    await run()
+    const columns = [{ name: 'speed' }, { name: 'light', categories: ['day', 'night'] }]
+    expect(readModelSpec()).toMatchObject({
+      inputs: [
+        { name: 'x', image: {} },
+        { name: 'facts', columns },
+      ],
+    })
+    expect(await readNodes(folder)).toEqual(['north 12', 'south 12', 'test/ 12'])
   })
 
   it.each<[string, (north: string) => object]>([
