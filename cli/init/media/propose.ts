@@ -135,7 +135,10 @@ function chooseColumn(
 /** Names are sorted by code point, as torchvision's ImageFolder sorts them, to fit a model that was trained with it. */
 function toClasses(label: Profile): Target {
   const names = [...label.values.keys()]
-  if (names.length > MAX_CLASSES) throw new Error(`the labels have more than ${MAX_CLASSES} classes`)
+  if (names.length === 0 || names.length > MAX_CLASSES)
+    throw new Error(
+      `the label ${formatNames([label])} has ${names.length} values; expected 1 to ${MAX_CLASSES} classes`,
+    )
   if (!label.isNumeric) names.sort((one, other) => Buffer.from(one).compare(Buffer.from(other)))
   // A model has at least two classes, but a node may have only one.
   const classes = names.length > 1 ? names : [...names, `not-${names.join()}`]
