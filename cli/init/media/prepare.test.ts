@@ -118,7 +118,8 @@ describe('init on images and audio', () => {
     ['apply only to tables', () => ({ splitBy: 'site' })],
     ['need a table of file names', () => ({ label: 'color' })],
     ['add labels, or pass --task anomalies', (north) => ({ data: [join(north, 'red')], nodes: 2 })],
-    ['give all nodes one layout', (north) => ({ data: [north, join(north, '../south/red')] })],
+    ['give all directories one layout', (north) => ({ data: [north, join(north, '../south/red')] })],
+    ['has the labels {"type":"None"}', (north) => ({ test: join(north, 'red') })],
   ])('fails with "%s"', async (message, getFlags) => {
     const { north, run } = setUp(IMAGES)
     await expect(run(getFlags(north))).rejects.toThrow(message)

@@ -30,7 +30,7 @@ export async function prepareMedia(
   if (!model)
     throw new Error('--model is required for images and audio, because the built-in model takes only tables')
   checkFlags(flags, sets)
-  if (flags.task !== 'anomalies') checkLayouts(sets)
+  if (flags.task !== 'anomalies') checkLayouts(test ? [...sets, test] : sets)
   const names = [...nameSources(sets.map(({ dir }) => ({ path: dir, isDirectory: true }))).keys()]
   const nodes = new Map(sets.map((set, at) => [names[at] ?? '', set]))
   const proposal = proposeForMedia(name, { nodes, test, medium }, flags, readSignature(model))
@@ -42,8 +42,10 @@ export async function prepareMedia(
       entries: [...[...nodes].map(([node, set]) => link(join('data', node), set)), ...tests],
     }
   const { rows, entries } = split(first, flags.nodes ?? 1)
+  const others = first.files.count - first.media.length
   const notes = [
     ...proposal.notes,
+    ...(others > 0 ? [`files without the extension of an image or a recording are left out: ${others}`] : []),
     'the nodes have hard links to the files, or copies on another file system',
   ]
   return { proposal: { ...proposal, rows, notes }, entries: [...entries, ...tests] }
@@ -84,7 +86,7 @@ function checkFlags({ splitBy, horizon, ignore, task, nodes }: InitFlags, sets: 
     )
 }
 
-/** One data set describes all nodes. */
+/** One data set describes all nodes and the test set. */
 function checkLayouts([first, ...others]: readonly MediaSet[]): void {
   const describe = (set: MediaSet | undefined): string => JSON.stringify(set?.layout.labels)
   if (first?.layout.labels.type === 'None')
@@ -94,7 +96,7 @@ function checkLayouts([first, ...others]: readonly MediaSet[]): void {
   const odd = others.find((set) => describe(set) !== describe(first))
   if (odd)
     throw new Error(
-      `${odd.dir} has the labels ${describe(odd)}, but ${first?.dir} has ${describe(first)}; give all nodes one layout`,
+      `${odd.dir} has the labels ${describe(odd)}, but ${first?.dir} has ${describe(first)}; give all directories one layout`,
     )
 }
 
