@@ -122,6 +122,14 @@ export const PERFORMANCE: Page = {
         'models are scored on new rows from the middle node’s distribution. The recipes were tuned on seed 1. ' +
         'The one-step forecast misses the goal of 5 % narrowly, with an error 5.4 % above the peer’s.',
     },
+    'first-run': {
+      text:
+        '`init`, `check --strict` and `run` on [twelve public data sets](../../bench/first-run/data-sets.json), without an edit. ' +
+        'Tables use the built-in model on three nodes, against the better of scikit-learn’s linear model and MLP, with default ' +
+        'sizes, on the pooled rows. Both are scored on the same quarter of the rows. **There is one split, and five test sets have ' +
+        'under 300 rows,** so small differences are chance. The forecast settings were revised after a first run on these data sets. ' +
+        'Images and audio use the untrained models of the examples, and need the directory `TRIBUTARY_BENCH_MEDIA`.',
+    },
     images: {
       text:
         'Fine-tuning uses 500 generated JPEGs of 500 × 375 pixels on one node, cropped to 224². It compares all CPU ' +
