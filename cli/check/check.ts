@@ -19,6 +19,7 @@ import {
 import { formatCommand } from '#local/folder/trainers.ts'
 import { checkAgentMemory } from '#operator/runtime/agent-memory.ts'
 import { isBlocker, type StartFinding, toBlocker } from '#simulation/start/finding.ts'
+import { ignoreClosedPipe } from '../output/print.ts'
 import { type Checked, listOfKind } from './checked.ts'
 import type { FolderReport } from './folder.ts'
 import { checkPrivacy, findPrivacyBlockers } from './privacy.ts'
@@ -36,6 +37,7 @@ export interface CheckFlags {
 
 /** Each path is a manifest file or a campaign folder. */
 export async function checkFiles(paths: string[], flags: CheckFlags, now: number): Promise<void> {
+  ignoreClosedPipe()
   const { json = false, strict = false } = flags
   const result = { errors: [] as string[], warnings: [] as string[] }
   const report = (errors: readonly string[], warnings: readonly string[]): void => {
