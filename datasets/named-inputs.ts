@@ -4,20 +4,12 @@ import { product } from '#lib/sum.ts'
 import { listWindowValues, type WindowShape } from '#training/data/windows.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
 
-import type { DatasetConfiguration } from './configuration.ts'
 import { mismatchError } from './dataset-failure.ts'
+import type { NamedInputs } from './locate-inputs.ts'
 import type { Table } from './read.ts'
 import type { TableInputs } from './windows/inputs.ts'
 
 type ModelInput = TrainingManifest['input']
-export type NamedInputs = NonNullable<DatasetConfiguration['inputs']>
-
-export interface LocatedInput {
-  readonly name: string
-  /** The positions of its values within a row of the table. Empty for an image or audio. */
-  readonly places: readonly number[]
-  readonly window?: WindowShape | undefined
-}
 
 export type FeatureTable = TableInputs & Pick<Table, 'path' | 'arrays' | 'inputs' | 'featureSizes' | 'spans'>
 
@@ -27,20 +19,6 @@ export interface InputView extends Pick<FeatureTable, 'path' | 'featureColumns'>
   readonly input: ModelInput
   /** Starts a message about this input. */
   readonly title: string
-}
-
-/** @param columns the columns of a row, in order */
-export function locateInputs(
-  inputs: NamedInputs,
-  columns: readonly string[],
-  getSize: (column: string) => number,
-): LocatedInput[] {
-  let next = 0
-  const places = new Map(columns.map((name) => [name, Array.from({ length: getSize(name) }, () => next++)]))
-  return inputs.map(({ columns: own = [], ...input }) => ({
-    ...input,
-    places: own.flatMap((name) => places.get(name) ?? []),
-  }))
 }
 
 /** Returns the table with the samples that the model takes, and a view for checking each input. Copies no row. */

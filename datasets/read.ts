@@ -4,7 +4,7 @@
 // number. They quote only names from the manifests, never file contents.
 import { redactError } from '#lib/redact-errors.ts'
 import { DatasetFailure } from './dataset-failure.ts'
-import { type LocatedInput, locateInputs, type NamedInputs } from './named-inputs.ts'
+import { type LocatedInput, locateInputs, type NamedInputs } from './locate-inputs.ts'
 import { expandArrays, inferArrayShape } from './table/arrays.ts'
 import { quote } from './table/diagnosis.ts'
 import type { Rows } from './table/table.ts'

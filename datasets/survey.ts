@@ -10,7 +10,12 @@ import { createInputReader } from './windows/inputs.ts'
 import { pickRows } from './windows/select.ts'
 
 /** All elements of an array, and all rows of a window, count toward the same column. */
-export function summarizeTable(table: FeatureTable & Pick<Table, 'labels' | 'classes' | 'labelShape'> & { readonly labelRows?: Float64Array | undefined }, samples: Uint32Array, request: SurveyRequest): Summary {
+export function summarizeTable(
+  table: FeatureTable &
+    Pick<Table, 'labels' | 'classes' | 'labelShape'> & { readonly labelRows?: Float64Array | undefined },
+  samples: Uint32Array,
+  request: SurveyRequest,
+): Summary {
   const { featureSizes, window, classes } = table
   const owners = featureSizes?.flatMap((size, column) => new Array<number>(size).fill(column))
   const ownerOf = (place: number): number => owners?.[place] ?? place

@@ -49,7 +49,7 @@ const python = await getBenchmarkPython(await readRequirements(new URL('requirem
 const root = mkdtempSync(join(tmpdir(), 'tributary-first-run-'))
 const versions: Record<string, string> = {}
 try {
-  await runPython('prepare.py', root, JSON.stringify(dataSets))
+  await runPython('write_data.py', root, JSON.stringify(dataSets))
   const rows: Row[] = []
   let trained = 0
   for (const dataSet of dataSets) {

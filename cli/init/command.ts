@@ -1,21 +1,8 @@
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { Command, Option } from 'commander'
 import { runAndReportErrors } from '../errors.ts'
 import { print } from '../output/print.ts'
-import { TASKS, type Task } from './proposal.ts'
-
-export interface InitFlags {
-  readonly data: readonly string[]
-  readonly label?: string
-  readonly ignore?: readonly string[]
-  readonly model?: string
-  readonly task?: Task
-  readonly horizon?: number
-  readonly test?: string
-  readonly splitBy?: string
-  readonly nodes?: number
-}
-
-const MAX_COUNT = 1000
+import { type InitFlags, parseCount } from './flags.ts'
+import { TASKS } from './proposal.ts'
 
 export function createInitCommand(): Command {
   return new Command('init')
@@ -44,9 +31,4 @@ export function createInitCommand(): Command {
         await print(`${(await init(folder, flags, ask)).join('\n')}\n`)
       }),
     )
-}
-
-export function parseCount(text: string): number {
-  if (/^[1-9]\d*$/.test(text) && Number(text) <= MAX_COUNT) return Number(text)
-  throw new InvalidArgumentError(`Expected an integer from 1 to ${MAX_COUNT}.`)
 }

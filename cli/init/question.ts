@@ -1,7 +1,7 @@
 // What the data cannot tell. On a terminal, `init` asks; elsewhere it fails and names the flag.
 import { createInterface } from 'node:readline/promises'
 import { sanitize } from '#insights/sanitize.ts'
-import { type InitFlags, parseCount } from './command.ts'
+import { type InitFlags, parseCount } from './flags.ts'
 import { TASKS } from './proposal.ts'
 
 export type Ask = (question: string) => Promise<string>

@@ -147,7 +147,11 @@ export async function inspectModel(given: Model, options: InspectOptions): Promi
 function describeInputs({ dataDescription }: Model): Pick<Inspection, 'image' | 'audio' | 'namedInputs'> {
   const description = parseDescription(dataDescription)
   const { image, audio } = mergeInputs(listInputs(description))
-  return { ...(image && { image }), ...(audio && { audio }), ...(description?.inputs && { namedInputs: description.inputs }) }
+  return {
+    ...(image && { image }),
+    ...(audio && { audio }),
+    ...(description?.inputs && { namedInputs: description.inputs }),
+  }
 }
 
 function describeRecord(

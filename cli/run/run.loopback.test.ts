@@ -161,9 +161,7 @@ describe('tributary run', () => {
     expect(run?.output.trimEnd().split('\n').at(-1)).toMatch(/^[ab]: TrainingDiverged: /)
     const why = new ProcessGroup([CLI_PROGRAM, 'why', '--folder=campaign', '--fail-on=critical'], folder)
     expect(await why.ended, why.errors).toBe(3)
-    expect(why.output).toMatch(
-      /^fr\/forecast: Failed .*TrainingDiverged on .*run the folder again/s,
-    )
+    expect(why.output).toMatch(/^fr\/forecast: Failed .*TrainingDiverged on .*run the folder again/s)
     expect(why.output).not.toContain('kubectl')
     expect(run?.alive()).toEqual([])
   })

@@ -68,7 +68,11 @@ describe('a DeviceProfile with a camera', () => {
 })
 
 describe('an actuator whose model has several table inputs', () => {
-  const history = { name: 'x', columns: [{ name: 'speed' }], window: { rows: 3, order: 'RowsFirst', maximumGapSeconds: 9 } }
+  const history = {
+    name: 'x',
+    columns: [{ name: 'speed' }],
+    window: { rows: 3, order: 'RowsFirst', maximumGapSeconds: 9 },
+  }
 
   it('collects each column once, for the longest window', () => {
     const model = withInputs({ name: 'y', columns: [{ name: 'queue' }, { name: 'speed' }] }, history)

@@ -43,11 +43,18 @@ export function findInputKindProblem(
   const delivers = isCamera(sensor) ? 'images' : 'columns'
   if (takes.size === 1 && takes.has(delivers)) return undefined
   const remedy =
-    takes.size > 1 || takes.has('lists') ? `: use a model that takes only ${delivers}, or let an application call the agent` : ''
+    takes.size > 1 || takes.has('lists')
+      ? `: use a model that takes only ${delivers}, or let an application call the agent`
+      : ''
   return `EdgeModel ${use.model} takes ${[...takes].join(' and ')}, but sensor ${sensor.name} delivers ${delivers}${remedy}`
 }
 
-function nameInputKind({ image, audio, columns, maskOf }: NonNullable<EdgeModelSpec['inputs']>[number]): string {
+function nameInputKind({
+  image,
+  audio,
+  columns,
+  maskOf,
+}: NonNullable<EdgeModelSpec['inputs']>[number]): string {
   if (maskOf !== undefined || columns?.some(({ padding }) => padding)) return 'lists'
   return image ? 'images' : audio ? 'audio' : 'columns'
 }

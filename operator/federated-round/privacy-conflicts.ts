@@ -68,7 +68,12 @@ function checkIgnored({ ignoredLabels }: NonNullable<ModelView['data']>): string
   )
 }
 
-function checkSharedRows({ window, inputs, ahead, later }: NonNullable<ModelView['data']>): string | undefined {
+function checkSharedRows({
+  window,
+  inputs,
+  ahead,
+  later,
+}: NonNullable<ModelView['data']>): string | undefined {
   const longest = inputs?.findIndex((input) => input.window?.rows === window?.rows) ?? 0
   const fields = {
     [`inputs[${longest}].window`]: (window?.rows ?? 1) > 1,

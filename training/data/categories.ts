@@ -5,12 +5,23 @@ import { ModelProtoSchema, TensorProto_DataType as DataType } from 'onnx-buf'
 import type { DescribedColumn } from './data-description.ts'
 import { ModelError } from '../errors.ts'
 import { int, int64Tensor, type Node, quote, type ValueInfo, operator } from '../graph/graph.ts'
-import { formatEntry, formatInputs, formatTarget, type InputTarget, LABEL_INPUTS, selectInputs } from './input-target.ts'
+import {
+  formatEntry,
+  formatInputs,
+  formatTarget,
+  type InputTarget,
+  LABEL_INPUTS,
+  selectInputs,
+} from './input-target.ts'
 import { constant, findInput, insertPreprocessing } from './preprocessing.ts'
 import { decodeModel, readModel } from '../onnx/read.ts'
 
 /** Returns the bytes unchanged if the model already takes an index, for example for an embedding. */
-export function withCategories(bytes: Uint8Array, columns: readonly DescribedColumn[], target: InputTarget): Uint8Array {
+export function withCategories(
+  bytes: Uint8Array,
+  columns: readonly DescribedColumn[],
+  target: InputTarget,
+): Uint8Array {
   const categorical = columns.filter(({ categories }) => categories)
   if (categorical.length === 0) return bytes
   assertUniqueCategories(categorical, target)
@@ -24,7 +35,8 @@ export function withCategories(bytes: Uint8Array, columns: readonly DescribedCol
         `or an entry with its name in spec.inputs for each input. ${LABEL_INPUTS}`,
     )
   const elements = columns.flatMap(toEncodedElements)
-  if (width !== elements.length || input?.shape.at(-1) !== width) throw widthMismatchError(columns, width, target)
+  if (width !== elements.length || input?.shape.at(-1) !== width)
+    throw widthMismatchError(columns, width, target)
   if (input.type !== 'float32')
     throw new ModelError(
       `${formatEntry(target)}: cannot one-hot encode input ${quote(input.name)} of type ${input.type}; export it as float32, or as one index per column`,
@@ -54,7 +66,9 @@ function assertUniqueCategories(categorical: readonly DescribedColumn[], target:
   for (const { name, categories = [] } of categorical) {
     const duplicate = categories.find((category, index) => categories.indexOf(category) !== index)
     if (duplicate !== undefined)
-      throw new ModelError(`${formatEntry(target)}: column ${quote(name)} has the category ${quote(duplicate)} twice`)
+      throw new ModelError(
+        `${formatEntry(target)}: column ${quote(name)} has the category ${quote(duplicate)} twice`,
+      )
   }
 }
 
@@ -95,7 +109,11 @@ function getSampleWidth({ shape }: ValueInfo): number {
 }
 
 /** Rejects optional categorical columns, because an index cannot represent a missing value. */
-function withIndices(bytes: Uint8Array, categorical: readonly DescribedColumn[], target: InputTarget): Uint8Array {
+function withIndices(
+  bytes: Uint8Array,
+  categorical: readonly DescribedColumn[],
+  target: InputTarget,
+): Uint8Array {
   const column = categorical.find(({ optional }) => optional)
   if (!column) return bytes
   throw new ModelError(
@@ -104,7 +122,11 @@ function withIndices(bytes: Uint8Array, categorical: readonly DescribedColumn[],
   )
 }
 
-function widthMismatchError(columns: readonly DescribedColumn[], width: number, target: InputTarget): ModelError {
+function widthMismatchError(
+  columns: readonly DescribedColumn[],
+  width: number,
+  target: InputTarget,
+): ModelError {
   const categories = columns.flatMap((column) => column.categories ?? []).length
   const numbers = columns.filter((column) => !column.categories).length
   const takes = Number.isNaN(width) ? 'a variable number' : width

@@ -1,6 +1,6 @@
 // The first campaign computes scales and imputation values from a node survey. Later campaigns reuse them.
 import { listInputs, mergeInputs } from './inputs.ts'
-import type { PlannedInputs } from './planned-inputs.ts'
+import type { LearnedFields, PlannedInputs } from './planned-inputs.ts'
 
 export interface ColumnStatistics {
   /** Number of non-missing values. */
@@ -11,14 +11,6 @@ export interface ColumnStatistics {
   readonly missing: number
   /** Nodes that sent a rounded mean and deviation, because the exact ones would reveal a cell. */
   readonly coarseNodes?: number | undefined
-}
-
-/** Marks which of a column's settings are placeholders until the survey completes. */
-export interface LearnedFields {
-  /** Set center and width to the mean and standard deviation. */
-  readonly scale?: boolean
-  /** Impute missing values with the mean. */
-  readonly substitute?: boolean
 }
 
 interface Scaled {
@@ -44,7 +36,9 @@ export function needsLabelSurvey(data: string): boolean {
 export function listSurveyedColumns(data: string): { readonly name: string; readonly place: number }[] {
   if (data === '') return []
   const inputs = listInputs(JSON.parse(data) as PlannedInputs)
-  const learnt = new Set(inputs.flatMap(({ columns = [] }) => columns.flatMap((column) => (column.learnt ? column.name : []))))
+  const learnt = new Set(
+    inputs.flatMap(({ columns = [] }) => columns.flatMap((column) => (column.learnt ? column.name : []))),
+  )
   const { columns = [] } = mergeInputs(inputs)
   return columns.flatMap(({ name }, place) => (learnt.has(name) ? [{ name, place }] : []))
 }

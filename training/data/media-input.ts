@@ -103,7 +103,10 @@ function editModel(bytes: Uint8Array, edit: (model: ModelProto) => void): Uint8A
   return toBinary(ModelProtoSchema, model)
 }
 
-function toNormalization(settings: Located<ImageSettings>, { channels, bitDepth }: ImageDescription): Normalization {
+function toNormalization(
+  settings: Located<ImageSettings>,
+  { channels, bitDepth }: ImageDescription,
+): Normalization {
   const { divideBy = 2 ** bitDepth - 1, mean = [0], std = [1], path } = settings
   for (const [field, { length }] of Object.entries({ mean, std })) {
     if (length !== 1 && length !== channels) {
@@ -151,7 +154,10 @@ export function readNormalization(model: Model): Normalization | undefined {
     : undefined
 }
 
-function assertSameBitDepth({ bitDepth, path }: Located<ImageDescription>, stored: ImageDescription | undefined): void {
+function assertSameBitDepth(
+  { bitDepth, path }: Located<ImageDescription>,
+  stored: ImageDescription | undefined,
+): void {
   if (stored && stored.bitDepth !== bitDepth)
     throw new ModelError(
       `${path}.bitDepth is ${bitDepth}, but the model was trained with ${stored.bitDepth}; set that`,

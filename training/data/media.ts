@@ -142,17 +142,24 @@ function resolveSide(settings: Located<ImageSettings>, side: 'height' | 'width',
   const field = settings.crop === undefined ? side : 'crop'
   const size = settings[field] ?? fixed
   if (size === undefined)
-    throw new ModelError(`${settings.path}: the model takes any ${side}; set height and width, or resize and crop`)
+    throw new ModelError(
+      `${settings.path}: the model takes any ${side}; set height and width, or resize and crop`,
+    )
   if (fixed !== undefined && size !== fixed)
     throw new ModelError(
       `${settings.path}.${field} is ${size}, but the model's input has ${side} ${fixed}; remove it`,
     )
   if (size > MAX_IMAGE_SIDE)
-    throw new ModelError(`${settings.path}: the model's input has ${side} ${size}; the limit is ${MAX_IMAGE_SIDE}`)
+    throw new ModelError(
+      `${settings.path}: the model's input has ${side} ${size}; the limit is ${MAX_IMAGE_SIDE}`,
+    )
   return size
 }
 
-function resolveAudio({ sampleRate, seconds, path }: Located<AudioSettings>, axes: readonly Axis[]): AudioDescription {
+function resolveAudio(
+  { sampleRate, seconds, path }: Located<AudioSettings>,
+  axes: readonly Axis[],
+): AudioDescription {
   const long = axes.filter((size) => size !== 1)
   if (long.length !== 1) {
     throw new ModelError(

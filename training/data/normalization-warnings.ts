@@ -19,12 +19,22 @@ export function warnAboutNormalization(model: Model): string[] {
   const declared = readNormalization(model)
   if (!declared) return []
   const entries = listInputs(parseDescription(model.dataDescription))
-  const index = Math.max(0, entries.findIndex(({ image }) => image))
+  const index = Math.max(
+    0,
+    entries.findIndex(({ image }) => image),
+  )
   const { name, image: { bitDepth } = { bitDepth: 8 } } = entries[index] ?? {}
-  return [...warnAboutUnits(declared, 2 ** bitDepth - 1, { index }), ...warnAboutRepeat(model, declared, { index, name })]
+  return [
+    ...warnAboutUnits(declared, 2 ** bitDepth - 1, { index }),
+    ...warnAboutRepeat(model, declared, { index, name }),
+  ]
 }
 
-function warnAboutUnits({ divideBy: [divisor = 1], mean, std }: Normalization, white: number, target: InputTarget): string[] {
+function warnAboutUnits(
+  { divideBy: [divisor = 1], mean, std }: Normalization,
+  white: number,
+  target: InputTarget,
+): string[] {
   const brightest = white / divisor
   const has = `${formatEntry(target)}.image.mean is ${format(mean)}, but pixels range from 0 to ${format([brightest])} after division by ${format([divisor])}`
   if (mean.some((value) => value > brightest))
@@ -35,7 +45,11 @@ function warnAboutUnits({ divideBy: [divisor = 1], mean, std }: Normalization, w
     : []
 }
 
-function warnAboutRepeat(model: Model, { divideBy, mean, std }: Normalization, target: InputTarget): string[] {
+function warnAboutRepeat(
+  model: Model,
+  { divideBy, mean, std }: Normalization,
+  target: InputTarget,
+): string[] {
   const own = listOwnSteps(model, target)
   const warnings: string[] = []
   if (divideBy[0] !== 1 && own.some((node) => getDivisor(model, node) >= BYTE_DIVISOR))

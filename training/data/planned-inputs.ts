@@ -7,10 +7,17 @@ import { readModel } from '../onnx/read.ts'
 import type { DescribedColumn, DescribedInput } from './data-description.ts'
 import { assertSameInputs, formatEntry, type InputTarget, selectSampleInputs } from './input-target.ts'
 import { listInputs } from './inputs.ts'
-import type { LearnedFields } from './learned-scales.ts'
 import type { MediaSettings } from './media.ts'
 import type { Scale } from './scaled-input.ts'
 import { listWindowValues } from './windows.ts'
+
+/** Marks which of a column's settings are placeholders until the survey completes. */
+export interface LearnedFields {
+  /** Set center and width to the mean and standard deviation. */
+  readonly scale?: boolean
+  /** Impute missing values with the mean. */
+  readonly substitute?: boolean
+}
 
 export type PlannedColumn = DescribedColumn & Partial<Scale> & { readonly learnt?: LearnedFields }
 

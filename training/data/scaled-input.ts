@@ -9,7 +9,14 @@ import { sumBy } from '#lib/sum.ts'
 import { ModelError } from '../errors.ts'
 import { floatTensor, type Node, type ValueInfo, operator, quote } from '../graph/graph.ts'
 import { listDefinedValues } from '../onnx/proto/graph-values.ts'
-import { formatEntry, formatInputs, formatTarget, type InputTarget, LABEL_INPUTS, selectSampleInputs } from './input-target.ts'
+import {
+  formatEntry,
+  formatInputs,
+  formatTarget,
+  type InputTarget,
+  LABEL_INPUTS,
+  selectSampleInputs,
+} from './input-target.ts'
 import { constant, insertPreprocessing, replaceConstants } from './preprocessing.ts'
 import { decodeModel, readModel } from '../onnx/read.ts'
 import { elementCount } from '../manifest.ts'
@@ -33,7 +40,11 @@ interface ScaledInput extends ValueInfo {
 }
 
 /** Throws a ModelError if the number of scales differs from the size of the target's inputs. */
-export function withScaledInput(bytes: Uint8Array, scales: readonly Scale[], target: InputTarget = {}): Uint8Array {
+export function withScaledInput(
+  bytes: Uint8Array,
+  scales: readonly Scale[],
+  target: InputTarget = {},
+): Uint8Array {
   const parts = divideScales(readModel(bytes).inputs, scales, target)
   const model = decodeModel(bytes)
   const defined = model.graph ? listDefinedValues(model.graph) : []
@@ -46,7 +57,9 @@ export function withScaledInput(bytes: Uint8Array, scales: readonly Scale[], tar
       )
     }
     if (defined.includes(getScaleName(CENTERS, name, inputs)))
-      throw new ModelError(`${formatEntry(target)}: the model's input is already scaled; do not declare another scale`)
+      throw new ModelError(
+        `${formatEntry(target)}: the model's input is already scaled; do not declare another scale`,
+      )
     insertPreprocessing(name, model, `${name}.scaled`, buildScalingNodes(part))
   }
   return toBinary(ModelProtoSchema, model)
@@ -59,7 +72,10 @@ function hasEffect(scale: Scale): boolean {
 
 /** Replaces the scales in a model produced by `withScaledInput`. */
 export function replaceScales(bytes: Uint8Array, scales: readonly Scale[], target: InputTarget): Uint8Array {
-  return replaceConstants(bytes, divideScales(readModel(bytes).inputs, scales, target).flatMap(buildScalingNodes))
+  return replaceConstants(
+    bytes,
+    divideScales(readModel(bytes).inputs, scales, target).flatMap(buildScalingNodes),
+  )
 }
 
 function buildScalingNodes({ name: from, shape, scales, inputs }: ScaledInput): Node[] {
@@ -83,7 +99,11 @@ function buildScalingNodes({ name: from, shape, scales, inputs }: ScaledInput): 
   ]
 }
 
-function divideScales(all: readonly ValueInfo[], scales: readonly Scale[], target: InputTarget): ScaledInput[] {
+function divideScales(
+  all: readonly ValueInfo[],
+  scales: readonly Scale[],
+  target: InputTarget,
+): ScaledInput[] {
   assertValueCount(all, scales.length, target)
   let end = 0
   return selectSampleInputs(all, target).map((input) => {

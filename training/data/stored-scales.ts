@@ -1,12 +1,19 @@
 /* Reads the scales that a file already has, so that a published version can be the source of an EdgeModel. */
 import { tryCall } from '#lib/attempt.ts'
-import { CENTERS, getScaleName, LABEL_CENTERS, LABEL_WIDTHS, SUBSTITUTES, WIDTHS } from '../onnx/proto/scale-names.ts'
+import {
+  CENTERS,
+  getScaleName,
+  LABEL_CENTERS,
+  LABEL_WIDTHS,
+  SUBSTITUTES,
+  WIDTHS,
+} from '../onnx/proto/scale-names.ts'
 import { elementCount } from '../manifest.ts'
 import { type Model, readModel } from '../onnx/read.ts'
 import { type DataDescription, type DescribedInput, descriptionIn } from './data-description.ts'
 import { type InputTarget, selectSampleInputs } from './input-target.ts'
 import { listInputs } from './inputs.ts'
-import type { LearnedFields } from './learned-scales.ts'
+import type { LearnedFields } from './planned-inputs.ts'
 import type { Scale } from './scaled-input.ts'
 
 /** The fields that `learnt` names are placeholders. */

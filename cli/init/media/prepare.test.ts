@@ -16,7 +16,7 @@ import {
 import { filled, modelBytes, node, x } from '#training/testdata/models.ts'
 import { inspectFiles } from '../../data/media/inspect-files.ts'
 import { planInspection } from '../../data/plan.ts'
-import type { InitFlags } from '../command.ts'
+import type { InitFlags } from '../flags.ts'
 import { init } from '../init.ts'
 
 type Job = Pick<typeof IMAGES, 'model' | 'makeFiles'>

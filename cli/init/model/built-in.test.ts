@@ -9,7 +9,7 @@ import { createFolder } from '#datasets/folders/testing/folder.ts'
 import * as ort from '#training/onnx/onnx-runtime.ts'
 import { Random } from '#training/random.ts'
 import { CLI_PROGRAM } from '../../testing/entry.ts'
-import type { InitFlags } from '../command.ts'
+import type { InitFlags } from '../flags.ts'
 import { init } from '../init.ts'
 import { buildModel } from './build-model.ts'
 

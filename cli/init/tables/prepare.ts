@@ -1,7 +1,7 @@
 // Reads the user's tables, and returns the proposal with the data files of its folder.
 import { join, resolve } from 'node:path'
 import { sum } from '#lib/sum.ts'
-import type { InitFlags } from '../command.ts'
+import type { InitFlags } from '../flags.ts'
 import { buildModel } from '../model/build-model.ts'
 import { shareLabelScale } from '../model/share-scale.ts'
 import type { Proposal } from '../proposal.ts'

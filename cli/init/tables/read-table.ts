@@ -212,7 +212,9 @@ function dropNonData(columns: ReadonlyMap<string, Cells>): number {
   const names = [...columns.keys()]
   const isHeader = (row: number): boolean => all.every(({ first }, at) => first[row] === names[at])
   const isBlank = (row: number): boolean => all.every(({ first }) => /^[-=_*]*$/.test(first[row] ?? ''))
-  const dropped = new Set([...(all[0]?.first.keys() ?? [])].filter((row) => isUnits(row) || isHeader(row) || isBlank(row)))
+  const dropped = new Set(
+    [...(all[0]?.first.keys() ?? [])].filter((row) => isUnits(row) || isHeader(row) || isBlank(row)),
+  )
   const hasHeaders = [...columns].every(([name, { counts }]) => counts.has(name))
   for (const [name, { first, counts }] of columns) {
     let kept = 0

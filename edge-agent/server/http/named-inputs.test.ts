@@ -33,12 +33,20 @@ const AGE = { name: 'age', center: 40, width: 10, optional: true, substitute: 45
 const SITE = { name: 'site', categories: ['north', 'south'] }
 
 beforeAll(async () => {
-  const tables = [input('site', 'int64', 1), input('history', 'float32', 2, 1), input('numbers', 'float32', 3)]
+  const tables = [
+    input('site', 'int64', 1),
+    input('history', 'float32', 2, 1),
+    input('numbers', 'float32', 3),
+  ]
   await serve('tables', tables, {
     inputs: [
       { name: 'numbers', columns: [AGE, { name: 'plan', categories: ['free', 'paid'], optional: true }] },
       { name: 'site', columns: [SITE] },
-      { name: 'history', columns: [{ name: 'load', center: 0, width: 2 }], window: { rows: 2, order: 'RowsFirst' } },
+      {
+        name: 'history',
+        columns: [{ name: 'load', center: 0, width: 2 }],
+        window: { rows: 2, order: 'RowsFirst' },
+      },
     ],
   })
   await serve('photo', [input('facts', 'float32', 3), input('pixels', 'float32', 3, 1, 1)], {
@@ -69,14 +77,22 @@ async function infer(model: string, request: object[] | RequestInit) {
   const response = await served.app.request(`/v2/models/${model}/infer`, { method: 'POST', ...init })
   const { outputs, error } = (await response.json()) as { outputs?: { data: number[] }[]; error?: string }
   const { status, headers } = response
-  return { status, error, values: outputs?.[0]?.data.map((value) => Number(value.toFixed(5))), warning: headers.get('Warning') }
+  return {
+    status,
+    error,
+    values: outputs?.[0]?.data.map((value) => Number(value.toFixed(5))),
+    warning: headers.get('Warning'),
+  }
 }
 
 /** Sends the last tensor as bytes. */
 function asBinary(tensors: ReturnType<typeof tensor>[], bytes: Uint8Array): RequestInit {
   const last = { ...tensors.at(-1), data: undefined, parameters: { binary_data_size: bytes.length } }
   const json = JSON.stringify({ inputs: [...tensors.slice(0, -1), last] })
-  return { body: Buffer.concat([Buffer.from(json), bytes]), headers: { 'Inference-Header-Content-Length': String(json.length) } }
+  return {
+    body: Buffer.concat([Buffer.from(json), bytes]),
+    headers: { 'Inference-Header-Content-Length': String(json.length) },
+  }
 }
 
 describe('several table inputs', () => {
@@ -89,14 +105,24 @@ describe('several table inputs', () => {
   it.each<[string, object[] | RequestInit]>([
     ['columns', [age, plan, load, site]],
     ['columns in binary', asBinary([plan, load, site, age], new Uint8Array(Float32Array.of(60, NaN).buffer))],
-    ['the rows of the longest window, as a collector sends them', [
-      tensor('age', 'FP64', [1, 60, 2, null]),
-      tensor('plan', 'BYTES', ['free', 'paid', 'free', null]),
-      tensor('site', 'BYTES', ['north', 'south', 'south', 'north']),
-      load,
-    ]],
+    [
+      'the rows of the longest window, as a collector sends them',
+      [
+        tensor('age', 'FP64', [1, 60, 2, null]),
+        tensor('plan', 'BYTES', ['free', 'paid', 'free', null]),
+        tensor('site', 'BYTES', ['north', 'south', 'south', 'north']),
+        load,
+      ],
+    ],
     ['columns beside a tensor', [age, plan, history, site]],
-    ['its own tensors', [tensor('numbers', 'FP32', [60, 1, null, null], [2, 2]), history, tensor('site', 'INT64', [1, 0], [2, 1])]],
+    [
+      'its own tensors',
+      [
+        tensor('numbers', 'FP32', [60, 1, null, null], [2, 2]),
+        history,
+        tensor('site', 'INT64', [1, 0], [2, 1]),
+      ],
+    ],
   ])('predicts from %s', async (_, request) => {
     expect(await infer('tables', request)).toMatchObject({ values: [1, 1, 2, 2, 0, 1, 0, 3, 4, 0.5, 0, 0] })
   })
@@ -105,7 +131,10 @@ describe('several table inputs', () => {
     [[age, plan, site], 'columns are missing: load'],
     [[age, plan, site, tensor('load', 'FP64', [1, 2, 3])], 'column "site" has 2 values, "load" has 3'],
     [[age, plan, site, tensor('history', 'FP32', [1, 2], [1, 2, 1])], 'different batch sizes: 2, 1'],
-    [[age, plan, load, tensor('site', 'BYTES', ['east', 'north'])], 'is "east", expected one of north, south'],
+    [
+      [age, plan, load, tensor('site', 'BYTES', ['east', 'north'])],
+      'is "east", expected one of north, south',
+    ],
   ])('rejects a request that does not fit (%#)', async (request, message) => {
     const { status, error } = await infer('tables', request)
     expect([status, error]).toEqual([400, expect.stringContaining(message)])
@@ -115,7 +144,11 @@ describe('several table inputs', () => {
 describe('an image with columns', () => {
   const files = [plainPng('red'), plainPng('blue')]
   const columns = [tensor('age', 'FP64', [null, 20]), tensor('site', 'BYTES', ['south', 'north'])]
-  const encoded = tensor('pixels', 'BYTES', files.map((file) => file.toString('base64')))
+  const encoded = tensor(
+    'pixels',
+    'BYTES',
+    files.map((file) => file.toString('base64')),
+  )
 
   function asForm(fields: string): RequestInit {
     const body = new FormData()
@@ -126,12 +159,20 @@ describe('an image with columns', () => {
 
   it.each<[string, object[] | RequestInit]>([
     ['files in JSON', [encoded, ...columns]],
-    ['files in binary', asBinary([...columns, encoded], Buffer.concat(files.flatMap((file) => [Buffer.from(Uint32Array.of(file.length).buffer), file])))],
+    [
+      'files in binary',
+      asBinary(
+        [...columns, encoded],
+        Buffer.concat(files.flatMap((file) => [Buffer.from(Uint32Array.of(file.length).buffer), file])),
+      ),
+    ],
     ['a form', asForm('age=&site=south&age=20&site=north')],
     ['files and a tensor', [encoded, tensor('facts', 'FP32', [null, 1, 20, 0], [2, 2])]],
     ['pixels and columns', [tensor('pixels', 'FP32', [255, 0, 0, 0, 0, 255], [2, 3, 1, 1]), ...columns]],
   ])('predicts from %s', async (_, request) => {
-    expect(await infer('photo', request)).toMatchObject({ values: [0.5, 0, 1, 1, -1, -1, -2, 1, 0, -1, -1, 1] })
+    expect(await infer('photo', request)).toMatchObject({
+      values: [0.5, 0, 1, 1, -1, -1, -2, 1, 0, -1, -1, 1],
+    })
   })
 
   it.each<[object[] | RequestInit, string]>([
@@ -163,16 +204,31 @@ describe('padded lists', () => {
   it.each<[string, object[] | RequestInit, number[]]>([
     ['one list', [ids([9, 4]), gap], [9, 4, 9, 1, 1, 0, 1, 0]],
     ['a full list without its mask', [ids([1, 2, 3], [1, 3]), gap], [1, 2, 3, 1, 1, 1, 1, 0]],
-    ['a list in binary', asBinary([gap, ids([], [1, 1])], new Uint8Array(BigInt64Array.of(7n).buffer)), [7, 9, 9, 1, 0, 0, 1, 0]],
-    ['lists of different lengths', [ids([[], [1, 2, 3]], [2, 3]), tensor('gap', 'FP32', [[30, 60], []], [2, 2])], [9, 9, 9, 0, 0, 0, -1, 2, 1, 2, 3, 1, 1, 1, 0, 0]],
-    ["a tokenizer's mask", [ids([5, 0], [1, 2]), tensor('mask', 'INT64', [1, 0], [1, 2]), gap], [5, 0, 9, 1, 0, 0, 1, 0]],
+    [
+      'a list in binary',
+      asBinary([gap, ids([], [1, 1])], new Uint8Array(BigInt64Array.of(7n).buffer)),
+      [7, 9, 9, 1, 0, 0, 1, 0],
+    ],
+    [
+      'lists of different lengths',
+      [ids([[], [1, 2, 3]], [2, 3]), tensor('gap', 'FP32', [[30, 60], []], [2, 2])],
+      [9, 9, 9, 0, 0, 0, -1, 2, 1, 2, 3, 1, 1, 1, 0, 0],
+    ],
+    [
+      "a tokenizer's mask",
+      [ids([5, 0], [1, 2]), tensor('mask', 'INT64', [1, 0], [1, 2]), gap],
+      [5, 0, 9, 1, 0, 0, 1, 0],
+    ],
   ])('predicts from %s', async (_, request, values) => {
     expect(await infer('tokens', request)).toMatchObject({ values, warning: null })
   })
 
   it('warns of a list that it cuts', async () => {
     const { values, warning } = await infer('tokens', [ids([1]), tensor('gap', 'FP32', [50, 60, 70])])
-    expect([values, warning]).toEqual([[1, 9, 9, 1, 0, 0, 1, 2], expect.stringContaining('only its start was used')])
+    expect([values, warning]).toEqual([
+      [1, 9, 9, 1, 0, 0, 1, 2],
+      expect.stringContaining('only its start was used'),
+    ])
   })
 
   it.each([

@@ -15,13 +15,6 @@ export const PIXEL_STDS = 'tributary.pixel_stds'
 
 /** These constants are never trainable, even in a model that stores its weights in Constant nodes. */
 export const isScale = (name: string): boolean =>
-  [
-    CENTERS,
-    WIDTHS,
-    SUBSTITUTES,
-    LABEL_CENTERS,
-    LABEL_WIDTHS,
-    PIXEL_DIVISOR,
-    PIXEL_MEANS,
-    PIXEL_STDS,
-  ].some((constant) => name === constant || name.startsWith(`${constant}.`))
+  [CENTERS, WIDTHS, SUBSTITUTES, LABEL_CENTERS, LABEL_WIDTHS, PIXEL_DIVISOR, PIXEL_MEANS, PIXEL_STDS].some(
+    (constant) => name === constant || name.startsWith(`${constant}.`),
+  )
