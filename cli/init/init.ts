@@ -93,6 +93,6 @@ function summarize(
     `  model   ${flags.model ?? 'built in'}`,
     ...notes.map((text) => `note: ${text}`),
     ...warnings.map((text) => `warning: ${text}`),
-    `The comments in ${join(folder, MANIFESTS_DIR)} explain each guess. Next: tributary run ${formatCommand([folder])}`,
+    `The comments in ${join(folder, MANIFESTS_DIR)} explain each guess. Next: tributary run ${formatCommand([folder, '--out', join(folder, 'trained')])}`,
   ]
 }

@@ -145,6 +145,10 @@ export function proposeScoring(
   const ratio = Math.max(...label.values.values()) / fewest
   // Weighting a handful of rows would only add noise.
   const isImbalanced = ratio >= IMBALANCE && fewest >= 2 * RARE_ROWS
+  // The first metric decides the verdict.
+  const shares = isImbalanced
+    ? (['balancedAccuracy', 'accuracy'] as const)
+    : (['accuracy', 'balancedAccuracy'] as const)
   const ranking = classes.length === 2 ? (['auc'] as const) : []
   return {
     fields: {
@@ -152,7 +156,7 @@ export function proposeScoring(
         loss: { type: 'SoftmaxCrossEntropy' },
         ...(isImbalanced && { classWeights: 'SquareRoot' }),
       },
-      evaluation: { split, metrics: ['accuracy', 'balancedAccuracy', 'macroF1', ...ranking] },
+      evaluation: { split, metrics: [...shares, 'macroF1', ...ranking] },
     },
     comments: {
       'training.loss': 'The model predicts a class.',
