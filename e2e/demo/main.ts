@@ -15,9 +15,6 @@ import { predictClasses } from '#e2e/product/inference.ts'
 import { edgeNodes, getObject, namespaceManifest } from '#e2e/product/install.ts'
 import { clusterUp, productUp } from '#e2e/product/up.ts'
 import { getErrorMessage } from '#lib/errors.ts'
-import { compare, showComparison } from '../../examples/compare.ts'
-import { openExample } from '../../examples/campaign.ts'
-import { renderPlot, formatTable } from '../../examples/plot.ts'
 import { type Campaign, followCampaign } from './follow-campaign.ts'
 
 /** Number of test samples sent to each agent. */
@@ -34,9 +31,8 @@ const program = new Command('demo')
     const cluster = await clusterUp(progress)
     await productUp(cluster, progress)
     const test = await deployExample(cluster, flags.example, Number(flags.seed), progress)
-    showRounds(await watchCampaign(cluster, flags.example))
+    await watchCampaign(cluster, flags.example)
     await showServing(cluster, flags.example, test)
-    await showBaselines(flags.example, Number(flags.seed))
     print(`\nDone in ${Math.round((performance.now() - started) / 1000)} s.`)
     showNextSteps(cluster, flags.example)
   })
@@ -47,6 +43,7 @@ function showNextSteps({ kubeconfig }: Cluster, namespace: string): void {
   export PATH="${tools}:$PATH" KUBECONFIG="${kubeconfig}"
   kubectl get tributary --namespace=${namespace}
   helm list --all-namespaces
+make demo shows whether federating helped, which a cluster cannot measure.
 make down takes the cluster away.`)
 }
 
@@ -74,22 +71,18 @@ async function deployExample(
   return test
 }
 
-/** Prints like `kubectl get fr -w`. Returns each round's accuracy, because the status drops older rounds. */
-async function watchCampaign(cluster: Cluster, example: ExampleName): Promise<number[]> {
+/** Prints like `kubectl get fr -w`. */
+async function watchCampaign(cluster: Cluster, example: ExampleName): Promise<void> {
   print(`\n$ kubectl get federatedrounds --namespace=${example} --watch`)
   print(formatColumns(['NAME', 'PHASE', 'ROUND', 'UPDATES', 'METRIC', 'MODEL', 'METRIC-NAME']))
-  const accuracies: number[] = []
   let last = ''
   const ref = { namespace: example, name: example }
   const read = () => getObject<Campaign>(cluster, 'federatedrounds', ref)
   await followCampaign(example, read, (status) => {
-    for (const { round, metrics } of status.history ?? [])
-      accuracies[round - 1] = metrics['accuracy'] ?? Number.NaN
     const line = formatWatchLine(example, status)
     if (line !== last) print(line)
     last = line
   })
-  return accuracies
 }
 
 function formatWatchLine(name: string, status: FederatedRoundStatus): string {
@@ -115,12 +108,6 @@ function formatColumns(cells: string[]): string {
     .trimEnd()
 }
 
-function showRounds(values: number[]): void {
-  const series = [{ name: 'accuracy', values }]
-  print("\nFederated evaluation on the nodes' held-out samples, after each round:\n")
-  print(`${formatTable(series)}\n\n${renderPlot(series)}`)
-}
-
 async function showServing(cluster: Cluster, example: ExampleName, test: LabelledSample[]): Promise<void> {
   const ref = { namespace: example, name: (await readManifest(example, 'edge-model')).metadata.name }
   const model = await waitForRollout(cluster, ref, 180_000)
@@ -142,13 +129,6 @@ async function showServing(cluster: Cluster, example: ExampleName, test: Labelle
     if (`v${modelVersion}` !== model.status?.latestVersion)
       throw new Error(`${node} serves version ${modelVersion}, expected ${model.status?.latestVersion ?? ''}`)
   }
-}
-
-async function showBaselines(example: ExampleName, seed: number): Promise<void> {
-  print(
-    '\nComparison, using the same training engine: each node alone, all data in one place, and federated.',
-  )
-  showComparison(await compare(example, seed, await openExample(example)))
 }
 
 function print(text: string): void {
