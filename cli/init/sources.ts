@@ -1,8 +1,11 @@
 // Turns the paths of `--data` into nodes, and links them into the campaign folder.
 import { stat } from 'node:fs/promises'
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { getErrorMessage } from '#lib/errors.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import type { InitFlags } from './flags.ts'
+import { Question } from './question.ts'
 
 export interface Source {
   readonly path: string
@@ -49,13 +52,20 @@ export function toName(text: string, fallback: string): string {
   return name.replaceAll(/^-|-$/g, '') || fallback
 }
 
-/** A directory takes the place of `dir`. A file is linked into it, under the name that the manifests expect. */
-export function toLink(
-  { path, isDirectory }: Source,
-  dir: string,
-  hostPath: string,
-): { path: string; target: string } {
-  return { path: isDirectory ? dir : join(dir, basename(hostPath)), target: resolve(path) }
+/** A single source must be split among nodes, and only a single one can be. */
+export function checkSplit(
+  flags: InitFlags,
+  sources: Map<string, Source>,
+  what: 'table' | 'directory',
+): void {
+  const isSplit = (flags.splitBy ?? flags.nodes) !== undefined
+  const paths = [...sources.values()].map(({ path }) => path)
+  if (isSplit && paths.length > 1)
+    throw new Error(`only one ${what} can be split, but --data has ${paths.length}: ${formatList(paths, 5)}`)
+  if (isSplit || paths.length > 1) return
+  const [how, flag] = what === 'table' ? [', or by which column,', '--split-by COLUMN, '] : ['', '']
+  const question = `There is one ${what}. Into how many nodes${how} should it be split?`
+  throw new Question(question, 'nodes', `--nodes COUNT, ${flag}or one ${what} per node`)
 }
 
 /** A reader's errors do not name the file. */

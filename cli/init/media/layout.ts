@@ -4,7 +4,7 @@ import type { FileDataset } from '#crds/device-profile/readings.ts'
 import { hasMediaExtension, removeMediaExtension } from '#datasets/folders/file-names.ts'
 import { FILE_COLUMNS } from '#datasets/folders/labels/table-labels.ts'
 import { sum } from '#lib/sum.ts'
-import type { Profile } from '../tables/profile.ts'
+import { MAX_CLASSES, type Profile } from '../tables/profile.ts'
 import { readTable } from '../tables/read-table.ts'
 import type { Table } from '../tables/table.ts'
 
@@ -28,7 +28,6 @@ const MASK_SUFFIX = /[_.-](mask|seg|gt|label)(?=\.png$)/i
 const LABEL_COLUMN = /^(labels?|class([ _-]?name)?|category|target)$/i
 /** Such columns often number the rows, and then match numbered files by chance. */
 const ROW_NUMBER_COLUMN = /^(id|idx|index|row|nr|no|unnamed:0)$/
-export const MAX_CLASSES = 1024
 const BUDGET = { kept: 10_000_000, counted: 10_000_000 }
 
 export async function guessLayout(dir: string, { media, tables }: Names): Promise<Layout> {

@@ -1,11 +1,9 @@
 // Lists the user's images or recordings, and returns the proposal with the data files of its folder.
 import { basename, join, resolve } from 'node:path'
 import { sumBy } from '#lib/sum.ts'
-import { formatList } from '#lib/text/shorten.ts'
 import { TEST_DIR } from '#simulation/test-set.ts'
 import type { InitFlags } from '../flags.ts'
-import { Question } from '../question.ts'
-import { nameSources } from '../sources.ts'
+import { checkSplit, nameSources } from '../sources.ts'
 import { readSignature } from '../tables/match-model.ts'
 import type { Prepared } from '../tables/prepare.ts'
 import { formatCsv } from '../tables/split.ts'
@@ -29,9 +27,11 @@ export async function prepareMedia(
   if (!first || !medium) return undefined
   if (!model)
     throw new Error('--model is required for images and audio, because the built-in model takes only tables')
-  checkFlags(flags, sets)
+  checkFlags(flags)
+  const sources = nameSources(sets.map(({ dir }) => ({ path: dir, isDirectory: true })))
+  checkSplit(flags, sources, 'directory')
   if (flags.task !== 'anomalies') checkLayouts(test ? [...sets, test] : sets)
-  const names = [...nameSources(sets.map(({ dir }) => ({ path: dir, isDirectory: true }))).keys()]
+  const names = [...sources.keys()]
   const nodes = new Map(sets.map((set, at) => [names[at] ?? '', set]))
   const proposal = proposeForMedia(name, { nodes, test, medium }, flags, readSignature(model))
   const link = (path: string, { dir }: MediaSet): Entry => ({ path, target: resolve(dir) })
@@ -66,23 +66,10 @@ async function listSets({
   return { sets: sets.filter((set) => set !== found), test: found }
 }
 
-function checkFlags({ splitBy, horizon, ignore, task, nodes }: InitFlags, sets: readonly MediaSet[]): void {
+function checkFlags({ splitBy, horizon, ignore, task }: InitFlags): void {
   if ((splitBy ?? horizon ?? ignore) !== undefined || task === 'forecast')
     throw new Error(
       '--ignore, --split-by, --horizon and --task forecast apply only to tables; split images or audio with --nodes',
-    )
-  if (sets.length > 1 && nodes !== undefined)
-    throw new Error(
-      `--nodes splits one directory, but --data has ${sets.length}: ${formatList(
-        sets.map(({ dir }) => dir),
-        5,
-      )}`,
-    )
-  if (sets.length === 1 && nodes === undefined)
-    throw new Question(
-      'There is one directory. Into how many nodes should it be split?',
-      'nodes',
-      '--nodes COUNT, or one directory per node',
     )
 }
 

@@ -4,11 +4,10 @@ import type { MediaSettings } from '#training/data/media.ts'
 import type { Commented, ModelFields, Proposal } from '../proposal.ts'
 import { describeColumn } from '../tables/inputs.ts'
 import { fitOutput, matchInputs, type Port, type Signature } from '../tables/match-model.ts'
-import { type Profile, profileColumns } from '../tables/profile.ts'
-import { formatNames } from '../tables/propose.ts'
+import { formatNames, MAX_CLASSES, type Profile, profileColumns } from '../tables/profile.ts'
 import { toCells } from '../tables/table.ts'
-import { findColumn, proposeScoring, type Target, type TargetFlags } from '../tables/target.ts'
-import { guessLabel, type Layout, MAX_CLASSES } from './layout.ts'
+import { findColumn, proposeScoring, type Target, type TargetFlags, toNumbers } from '../tables/target.ts'
+import { guessLabel, type Layout } from './layout.ts'
 import { FILES, type MediaSet } from './sets.ts'
 
 export interface Media {
@@ -122,13 +121,7 @@ function chooseColumn(
     : [`check the label: ${formatNames([label])} is guessed, and --label names another column`]
   const hasScores = product(model?.outputs[0]?.shape ?? []) > 1
   const isClass = flags.task ? flags.task === 'classification' : hasScores || label.values.size === 2
-  const numbers: Target = {
-    task: 'regression',
-    label,
-    output: { scale: { type: 'Standard' } },
-    reason: 'The label is a number. The model learns it scaled, and predicts it in its own unit.',
-  }
-  const target = isClass || !label.isNumeric ? toClasses(label) : numbers
+  const target = isClass || !label.isNumeric ? toClasses(label) : toNumbers(label)
   return { target: { ...target, output: { column: label.name, ...target.output } }, columns, notes }
 }
 

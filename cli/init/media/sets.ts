@@ -7,10 +7,11 @@ import { SkipLog } from '#datasets/folders/skip-log.ts'
 import { walkFolder } from '#datasets/folders/walk.ts'
 import { createPreprocessor } from '#datasets/media/media.ts'
 import { sniffFormat } from '#datasets/media/sniff.ts'
-import { getErrorMessage } from '#lib/errors.ts'
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import { TEST_DIR } from '#simulation/test-set.ts'
 import type { MediaSettings } from '#training/data/media.ts'
+import { withPath } from '../sources.ts'
+import { getQuantile } from '../tables/order.ts'
 import { guessLayout, hasSeveralSets, type Layout, type Names } from './layout.ts'
 
 export interface MediaSet extends Names {
@@ -53,9 +54,7 @@ export async function listSet(dir: string): Promise<MediaSet> {
   const log = new SkipLog((name) => {
     if (/\.([ct]sv|parquet|jsonl)$/i.test(name)) tables.push(name)
   })
-  const files = await walkFolder(dir, FILES, { log }).catch((error: unknown) => {
-    throw new Error(`${dir}: ${getErrorMessage(error)}`, { cause: error })
-  })
+  const files = await withPath(dir, walkFolder(dir, FILES, { log }))
   const media = Array.from({ length: files.count }, (_, index) => files.getName(index)).filter(
     hasMediaExtension,
   )
@@ -79,8 +78,4 @@ export async function guessMedium({ files }: MediaSet): Promise<MediaSettings | 
   if (rates.length <= images) return images > 0 ? { image: {} } : undefined
   const seconds = Math.min(MAX_SECONDS, Math.ceil(getQuantile(lengths, 0.9)))
   return { audio: { sampleRate: getQuantile(rates, 0.5), seconds } }
-}
-
-function getQuantile(values: readonly number[], share: number): number {
-  return values.toSorted((one, other) => one - other)[Math.floor(share * values.length)] ?? 1
 }

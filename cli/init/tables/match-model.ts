@@ -10,7 +10,7 @@ import { decodeModel, readModel } from '#training/onnx/read.ts'
 import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
 import { extendCampaign, type Proposal } from '../proposal.ts'
 import { countValues, type Encoding, hasCategories, type Input } from './inputs.ts'
-import type { Profile } from './profile.ts'
+import { listNames, type Profile } from './profile.ts'
 import type { Target } from './target.ts'
 
 /** A model's input or output, without the batch axis. An axis of unknown size is NaN. */
@@ -82,10 +82,7 @@ export function matchInputs(
   }
   const [columns = []] = choices
   const [plain, encoded] = [countValues(columns, 'index'), countValues(columns, 'oneHot')]
-  const names = formatList(
-    columns.map(({ name }) => name),
-    20,
-  )
+  const names = formatList(listNames(columns), 20)
   const oneHot = encoded === plain ? '' : `, or ${encoded} with one-hot categories`
   throw new Error(
     `--model takes ${ports.map(formatPort).join(' and ')}, but a row has ${plain} values${oneHot} (${names}); export the model with that size, or omit --model`,

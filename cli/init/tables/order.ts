@@ -154,16 +154,16 @@ export function chooseWindow(
   const steps = series
     .flatMap((times) => listSteps(times.toSorted((one, other) => one - other)))
     .filter((step) => step > 0)
-  const step = getMedian(steps)
+  const step = getQuantile(steps)
   const days = Math.round(step / DAY_MS)
   const usual = days === 1 ? 14 : days >= 28 && days <= 31 ? 12 : DEFAULT_WINDOW
-  const longest = Math.floor(getMedian(series.map(({ length }) => length)) / 5)
+  const longest = Math.floor(getQuantile(series.map(({ length }) => length)) / 5)
   const rows = Math.max(1, Math.min(usual, longest, maximumRows))
   // If gaps are frequent, as weekends are in business days, skipping their windows would leave too few.
   const gaps = steps.filter((other) => other > 1.5 * step).length
   return { rows, ...(gaps * rows < steps.length / 4 && { maximumGapSeconds: (1.5 * step) / 1000 }) }
 }
 
-function getMedian(values: readonly number[]): number {
-  return Float64Array.from(values).sort()[values.length >> 1] ?? NaN
+export function getQuantile(values: readonly number[], share = 0.5): number {
+  return Float64Array.from(values).sort()[Math.floor(share * values.length)] ?? NaN
 }

@@ -1,12 +1,11 @@
 // Reads the user's tables, and returns the proposal with the data files of its folder.
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { sum } from '#lib/sum.ts'
 import type { InitFlags } from '../flags.ts'
 import { buildModel } from '../model/build-model.ts'
 import { shareLabelScale } from '../model/share-scale.ts'
 import type { Proposal } from '../proposal.ts'
-import { Question } from '../question.ts'
-import { findSource, nameSources, type Source, toLink } from '../sources.ts'
+import { checkSplit, findSource, nameSources, type Source } from '../sources.ts'
 import type { Entry } from '../write-folder.ts'
 import { getTableExtension, locateTables } from './locate.ts'
 import { readSignature } from './match-model.ts'
@@ -34,14 +33,7 @@ export async function prepareTables(
   const sources = nameSources(await Promise.all(flags.data.map(findSource)))
   const test = flags.test === undefined ? undefined : await findSource(flags.test)
   const isSplit = flags.splitBy !== undefined || (flags.nodes ?? 1) > 1
-  if (sources.size > 1 && (flags.splitBy ?? flags.nodes) !== undefined)
-    throw new Error(`--split-by and --nodes split one table, but --data has ${sources.size} paths`)
-  if (sources.size === 1 && !isSplit && flags.nodes === undefined)
-    throw new Question(
-      'There is one table. Into how many nodes, or by which column, should it be split?',
-      'nodes',
-      '--nodes COUNT, --split-by COLUMN, or one file per node',
-    )
+  checkSplit(flags, sources, 'table')
   const data = await readTables(name, { sources, test, label: flags.label, isSplit })
   const propose = (tables: Tables): Proposal =>
     model
@@ -50,9 +42,10 @@ export async function prepareTables(
   const testLink = test ? [{ path: nameTestSet(test), target: resolve(test.path) }] : []
   const isPartial = [...data.nodes.values(), data.test].some((table) => table?.isPartial)
   if (!isSplit) {
-    const links = [...sources].map(([node, source]) =>
-      toLink(source, join('data', node), data.location.hostPath),
-    )
+    const links = [...sources].map(([node, { path, isDirectory }]) => ({
+      path: join('data', node, isDirectory ? '' : basename(data.location.hostPath)),
+      target: resolve(path),
+    }))
     return { proposal: propose(data), entries: [...links, ...testLink], isPartial }
   }
   const { proposal, nodes } = split(

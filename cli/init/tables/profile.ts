@@ -5,6 +5,7 @@ import { isMissing } from '#datasets/table/missing.ts'
 import { parseNumber } from '#datasets/table/parse-cell.ts'
 import { parseTimeOfDay, TimeParser, type TimeSettings } from '#datasets/time/parse-time.ts'
 import { sum, sumBy } from '#lib/sum.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import type { Cells, Table } from './table.ts'
 
 export type Kind =
@@ -35,6 +36,7 @@ export interface Profile {
 
 /** A value in fewer rows may point to a person. */
 export const RARE_ROWS = 5
+export const MAX_CLASSES = 1024
 const MAX_CATEGORIES = 100
 const MAX_NAME_LENGTH = 256
 /** A column of numbers may have this many words, such as Offline. */
@@ -50,7 +52,11 @@ const ID_NAME = /(?:^|[\W_])(?:id|uuid|guid)$|^id[\W_]|^(?:index|row[\W_]?(?:num
 const CAMEL_ID_NAME = /[a-z]I[Dd]$/
 const TIME_NAME = /time|date|^(?:ts|t|epoch|step)$/i
 
+const quote = (text: string): string => JSON.stringify(text)
 export const hasIdName = (name: string): boolean => ID_NAME.test(name) || CAMEL_ID_NAME.test(name)
+export const listNames = (columns: readonly { name: string }[]): string[] => columns.map(({ name }) => name)
+export const formatNames = (columns: readonly Profile[]): string => formatCells(listNames(columns))
+export const formatCells = (texts: readonly string[]): string => formatList(texts.map(quote), 10)
 export const toNumber = (text: string): number => parseNumber(text)?.value ?? NaN
 
 /** The test set adds its values, because it is read with the same categories. */

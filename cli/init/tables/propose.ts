@@ -8,7 +8,7 @@ import { findLeaks } from './leaks.ts'
 import type { Location } from './locate.ts'
 import { fitOutput, matchInputs, type Signature } from './match-model.ts'
 import { chooseWindow, findOrder, type Order } from './order.ts'
-import { type Kind, type Profile, profileColumns, RARE_ROWS } from './profile.ts'
+import { formatNames, type Kind, type Profile, profileColumns, RARE_ROWS } from './profile.ts'
 import type { Table } from './table.ts'
 import { chooseTarget, findColumn, proposeScoring, type Target, type TargetFlags } from './target.ts'
 
@@ -31,12 +31,6 @@ const REASONS: Readonly<Record<Kind, string>> = {
   empty: 'always empty',
   absent: 'not in all of the data',
 }
-
-export const formatNames = (columns: readonly Profile[]): string =>
-  formatList(
-    columns.map(({ name }) => JSON.stringify(name)),
-    MAX_NAMES,
-  )
 
 /** Throws a Question if a flag is needed. `model` is the signature of the user's model. */
 export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signature): Proposal {

@@ -6,7 +6,7 @@ import { suggestNames } from '#lib/text/close-matches.ts'
 import type { CampaignFields, Commented, ModelFields, Task } from '../proposal.ts'
 import { Question } from '../question.ts'
 import type { Order } from './order.ts'
-import { type Profile, RARE_ROWS, toNumber } from './profile.ts'
+import { listNames, MAX_CLASSES, type Profile, RARE_ROWS, toNumber } from './profile.ts'
 
 export interface TargetFlags {
   readonly label?: string | undefined
@@ -24,7 +24,6 @@ export interface Target {
   readonly reason: string
 }
 
-const MAX_CLASSES = 1024
 /** An integer label with more values is a quantity. */
 const MAX_NUMBERED_CLASSES = 20
 /** Classes are weighted if the largest has this many times the rows of the smallest. */
@@ -37,7 +36,7 @@ export function findColumn<Column extends { readonly name: string }>(
   name: string,
   columns: readonly Column[],
 ): Column {
-  const names = columns.map((column) => column.name)
+  const names = listNames(columns)
   const found = columns[matchColumns([name], names).positions.get(name) ?? -1]
   if (found) return found
   const hint = suggestNames(name, names) || `; the columns are ${formatList(names, 20)}`
@@ -57,17 +56,8 @@ export function chooseTarget(columns: readonly Profile[], flags: TargetFlags, sc
       output: { reconstruct: true },
       reason: 'A row that the model cannot reproduce is an anomaly.',
     }
-  if (!label) {
-    const names = formatList(
-      columns.map(({ name }) => name),
-      20,
-    )
-    throw new Question(
-      `Which column should the model predict (${names})?`,
-      'label',
-      '--label COLUMN, or --task anomalies',
-    )
-  }
+  const question = `Which column should the model predict (${formatList(listNames(columns), 20)})?`
+  if (!label) throw new Question(question, 'label', '--label COLUMN, or --task anomalies')
   checkLabel(label)
   if (task === 'forecast') return toForecast(label, horizon ?? 1)
   return (task ?? guessTask(label, scores)) === 'classification' ? toClasses(label) : toNumbers(label)
@@ -116,7 +106,7 @@ function toClasses(label: Profile): Target {
   return { task: 'classification', label, classes, output: { column: name, classes }, reason }
 }
 
-function toNumbers(label: Profile): Target {
+export function toNumbers(label: Profile): Target {
   if (!label.isNumeric)
     throw new Error(`--label ${label.name}: the column does not hold numbers; pass --task classification`)
   const reason = 'The label is a number. The model learns it scaled, and predicts it in its own unit.'
