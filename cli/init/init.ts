@@ -12,12 +12,11 @@ import { checkFolder } from '../check/folder.ts'
 import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
 import type { InitFlags } from './flags.ts'
 import { prepareMedia } from './media/prepare.ts'
-import { proposeTraining } from './model/propose-training.ts'
-import { extendCampaign, type Proposal } from './proposal.ts'
+import { withTraining } from './model/propose-training.ts'
+import type { Proposal } from './proposal.ts'
 import { type Ask, withAnswers } from './question.ts'
 import { MODEL_FILE, renderManifests } from './render.ts'
 import { toName, withPath } from './sources.ts'
-import { withSmallSurvey } from './survey.ts'
 import { buildTableModel, prepareTables } from './tables/prepare.ts'
 import { checkEmpty, writeFolder } from './write-folder.ts'
 
@@ -32,10 +31,7 @@ export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise
     async (answered) =>
       (await prepareMedia(name, answered, supplied)) ?? (await prepareTables(name, answered, supplied)),
   )
-  const proposal = extendCampaign(
-    withSmallSurvey(prepared.proposal),
-    proposeTraining(prepared.proposal, { isBuiltIn: !supplied }),
-  )
+  const proposal = withTraining(prepared.proposal, !supplied)
   const manifests = [...renderManifests(name, proposal)].map(([file, text]) => ({
     path: join(MANIFESTS_DIR, file),
     content: SCHEMA_COMMENT + text,
@@ -74,21 +70,16 @@ async function readModelFile(path: string): Promise<Uint8Array> {
   return bytes
 }
 
-function summarize(
-  folder: string,
-  { task, rows, model, notes, warnings }: Proposal,
-  flags: InitFlags,
-): string[] {
+function summarize(folder: string, proposal: Proposal, flags: InitFlags): string[] {
+  const { task, rows, model, notes, warnings } = proposal
   const [{ column, classes } = {}] = model.fields.outputs ?? []
   const inputs = (model.fields.inputs ?? []).flatMap(
     ({ columns, image }) => columns?.map(({ name }) => name) ?? (image ? 'images' : 'audio'),
   )
+  const nodes = [...rows].map(([node, count]) => `${node} (${count})`)
   return [
     `${folder}: ${task}${column === undefined ? '' : ` of ${column}`}${classes ? ` (${formatList(classes, 10)})` : ''}`,
-    `  nodes   ${formatList(
-      [...rows].map(([node, count]) => `${node} (${count})`),
-      8,
-    )}`,
+    `  nodes   ${formatList(nodes, 8)}`,
     `  inputs  ${formatList(inputs, 12)}`,
     `  model   ${flags.model ?? 'built in'}`,
     ...notes.map((text) => `note: ${text}`),

@@ -22,46 +22,29 @@ export function renderManifests(name: string, proposal: Proposal): Map<string, s
 }
 
 function describeProfile(name: string, { dataset }: Proposal): Commented<object> {
-  const comments = Object.entries(dataset.comments).map(
-    ([path, text]) => [`datasets.0.${path}`, text] as const,
-  )
+  const hostPath = 'On a cluster, each node has its data here. A local run reads data/NODE/ instead.'
+  const comments = Object.entries({ hostPath, ...dataset.comments })
   return {
     fields: { nodeSelector: EDGE_NODES, datasets: [{ name, ...dataset.fields }] },
-    comments: {
-      'datasets.0.hostPath':
-        'On a cluster, each node has its data here. A local run reads data/NODE/ instead.',
-      ...Object.fromEntries(comments),
-    },
+    comments: Object.fromEntries(comments.map(([path, text]) => [`datasets.0.${path}`, text])),
   }
 }
 
 function describeModel(name: string, { model }: Proposal): Commented<object> {
   const source = { storageUri: `configmap://${name}-model/${MODEL_FILE}` }
-  return {
-    fields: { source, ...model.fields, serving: { nodeSelector: EDGE_NODES } },
-    comments: {
-      source: `On a cluster: kubectl create configmap ${name}-model --from-file=${MODEL_FILE}`,
-      ...model.comments,
-    },
-  }
+  const command = `On a cluster: kubectl create configmap ${name}-model --from-file=${MODEL_FILE}`
+  const fields = { source, ...model.fields, serving: { nodeSelector: EDGE_NODES } }
+  return { fields, comments: { source: command, ...model.comments } }
 }
 
 function describeCampaign(name: string, { campaign, rows }: Proposal): Commented<object> {
   const minUpdates = Math.floor(rows.size / 2) + 1
   const { rounds, ...fields } = campaign.fields
+  const references = { modelRef: { name }, dataset: name, rounds, participants: { profiles: [name] } }
+  const completion = `A round counts if a majority of the nodes finishes it (${minUpdates} of ${rows.size}).`
   return {
-    fields: {
-      modelRef: { name },
-      dataset: name,
-      rounds,
-      participants: { profiles: [name] },
-      completion: { minUpdates },
-      ...fields,
-    },
-    comments: {
-      completion: `A round counts if a majority of the nodes finishes it (${minUpdates} of ${rows.size}).`,
-      ...campaign.comments,
-    },
+    fields: { ...references, completion: { minUpdates }, ...fields },
+    comments: { completion, ...campaign.comments },
   }
 }
 

@@ -44,6 +44,10 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
   const used = new Set(fields.inputs?.flatMap((input) => input.columns?.map(({ name }) => name) ?? []))
   const unused = columns.filter(({ name }) => !used.has(name))
   const hasMasks = labels.type === 'Masks'
+  const withOutput = {
+    fields: { ...fields, outputs: [target.output] },
+    comments: { ...comments, outputs: target.reason },
+  }
   const proposal = {
     task: target.task,
     rows: new Map(
@@ -53,12 +57,7 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
       fields: { hostPath: `/srv/tributary/${name}`, files: FILES, labels },
       comments: { labels: LAYOUTS[labels.type] },
     },
-    model: hasMasks
-      ? { fields, comments }
-      : {
-          fields: { ...fields, outputs: [target.output] },
-          comments: { ...comments, outputs: target.reason },
-        },
+    model: hasMasks ? { fields, comments } : withOutput,
     campaign: hasMasks ? scoreMasks(model) : proposeScoring(target, NO_ORDER, false),
     notes: [
       ...notes,
@@ -85,15 +84,9 @@ function chooseGoal(
       '--label and --task regression need a table of file names and labels in each directory of --data',
     )
   if (labels.type === 'Folder') {
-    const { first, counts } = toCells(layouts.flatMap(({ parents = [] }) => parents))
-    const label = {
-      name: 'class',
-      kind: 'category' as const,
-      cells: [first],
-      values: counts,
-      missing: new Map(),
-    }
-    return { target: toClasses({ ...label, isNumeric: false, isInteger: false }), columns: [], notes: [] }
+    const { counts: values } = toCells(layouts.flatMap(({ parents = [] }) => parents))
+    const label = { name: 'class', values, missing: new Map(), cells: [], isNumeric: false, isInteger: false }
+    return { target: toClasses({ ...label, kind: 'category' }), columns: [], notes: [] }
   }
   const reason = 'A file that the model cannot reproduce is an anomaly.'
   const task = labels.type === 'Masks' ? 'classification' : 'anomalies'

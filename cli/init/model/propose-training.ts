@@ -1,7 +1,7 @@
 // Proposes the training settings that suit the size of the data.
 import { Survey } from '#crds/federated-round/survey.ts'
 import { sum } from '#lib/sum.ts'
-import type { CampaignFields, Commented, Proposal } from '../proposal.ts'
+import { type CampaignFields, type Commented, extendCampaign, type Proposal } from '../proposal.ts'
 
 const ROUNDS = 40
 const PATIENCE = 10
@@ -11,17 +11,17 @@ const STEPS_PER_ROUND = 20
 const PENALTY = 3
 const MAX_WEIGHT_DECAY = 0.02
 const HOLDOUT = { usual: 0.2, most: 0.5 }
+/** Half of these are enough for the survey's default, after some samples are held out or fill a window. */
+const ENOUGH_ROWS = 40
+const FEWEST_SAMPLES = 5
 
-export function proposeTraining(
-  proposal: Proposal,
-  { isBuiltIn }: { isBuiltIn: boolean },
-): Commented<CampaignFields> {
+export function withTraining(proposal: Proposal, isBuiltIn: boolean): Proposal {
   const total = Math.max(1, sum(proposal.rows.values()))
   const perNode = total / Math.max(1, proposal.rows.size)
   const batchSize = perNode < 600 ? 16 : perNode < 5000 ? 32 : 128
   const { optimizer, reason } = chooseOptimizer(proposal, total, isBuiltIn)
   const holdout = proposeHoldout(proposal)
-  return {
+  return extendCampaign(withSmallSurvey(proposal), {
     fields: {
       rounds: ROUNDS,
       training: {
@@ -42,7 +42,7 @@ export function proposeTraining(
       ...holdout?.comments,
       until: 'The campaign stops when the loss on held-out samples no longer falls.',
     },
-  }
+  })
 }
 
 function chooseOptimizer({ task }: Proposal, samples: number, isBuiltIn: boolean) {
@@ -76,4 +76,17 @@ function proposeHoldout({ task, rows, campaign }: Proposal): Commented<CampaignF
       'evaluation.holdoutFraction': `A node needs ${minSamples} held-out samples to help set the threshold.`,
     },
   }
+}
+
+/** By default, a small node reports no statistics. If all nodes are small, the campaign could not start. */
+function withSmallSurvey(proposal: Proposal): Proposal {
+  const { inputs = [], outputs = [] } = proposal.model.fields
+  const scaled = [...inputs.flatMap(({ columns = [] }) => columns), ...outputs]
+  const rows = Math.max(...proposal.rows.values())
+  if (rows >= ENOUGH_ROWS || !scaled.some(({ scale }) => scale?.type === 'Standard')) return proposal
+  const minSamples = Math.max(FEWEST_SAMPLES, Math.floor(rows / 2))
+  const warning = `the largest node has only ${rows} samples, so survey.minSamples is lowered to ${minSamples}; the mean of so few says more about each one`
+  const comments = { survey: 'The nodes are too small for the default, which protects them better.' }
+  const warnings = [...proposal.warnings, warning]
+  return extendCampaign({ ...proposal, warnings }, { fields: { survey: { minSamples } }, comments })
 }

@@ -1,9 +1,8 @@
 // Finds columns that give the label away, such as a cancellation fee in a table of customers who may cancel.
 import { normalizeClass } from '#datasets/table/classes.ts'
 import { sumBy } from '#lib/sum.ts'
-import { Random } from '#training/random.ts'
-import { sequentialIndices } from '#training/runtime/samples.ts'
 import { type Profile, toNumber } from './profile.ts'
+import { shuffle } from './table.ts'
 
 const [MIN_ROWS, MAX_ROWS] = [50, 2000]
 /** The share of the label's variation that a leaking column may leave unexplained. */
@@ -13,9 +12,9 @@ const MAX_ERROR = 0.01
 export function findLeaks(columns: readonly Profile[], label: Profile, hasClasses: boolean): Profile[] {
   const labels = label.cells.flat()
   // Shuffling keeps a file that is sorted by its label from making every column with ties look like a leak.
-  const shuffled = sequentialIndices(labels.length)
-  new Random(0).shuffle(shuffled)
-  const rows = [...shuffled.subarray(0, MAX_ROWS)].filter((row) => !label.missing.has(labels[row] ?? ''))
+  const rows = shuffle([...labels.keys()])
+    .slice(0, MAX_ROWS)
+    .filter((row) => !label.missing.has(labels[row] ?? ''))
   const truth = encode(label, rows, !hasClasses)
   const measure = (order: readonly number[]): number =>
     sumBy(order.keys(), (at) => {

@@ -28,11 +28,10 @@ export interface Signature {
 
 /** The type of a predicted class, which cannot be trained. */
 const INT64: number = DataType.INT64
-const OWN_LOSS = { type: 'Model', reason: 'The model computes its own loss.' } as const
-const BINARY_LOSS = {
-  type: 'BinaryCrossEntropy',
-  reason: 'The model returns one score, for the second class.',
-} as const
+const LOSSES = {
+  Model: 'The model computes its own loss.',
+  BinaryCrossEntropy: 'The model returns one score, for the second class.',
+}
 
 /** A model's own loss, and the labels that only it needs, are not part of the signature. */
 export function readSignature(bytes: Uint8Array): Signature {
@@ -61,11 +60,7 @@ function readOutput({ name, type }: ValueInfoProto): ValueInfo {
   const shape = tensor?.shape?.dim.map(({ value }) =>
     value.case === 'dimValue' && value.value > 0 ? Number(value.value) : '',
   )
-  return {
-    name,
-    type: tensor?.elemType === INT64 ? 'int64' : 'float32',
-    shape: shape ?? ['', ''],
-  }
+  return { name, type: tensor?.elemType === INT64 ? 'int64' : 'float32', shape: shape ?? ['', ''] }
 }
 
 /** Returns the inputs for the first of `choices` that fits. Throws if none does. */
@@ -152,13 +147,15 @@ function takeFitting(port: Port, pool: readonly Profile[]): Input | undefined {
 /** Adapts the label and the loss to the model's output. */
 export function fitOutput(proposal: Proposal, { outputs, hasLoss }: Signature, target: Target): Proposal {
   const port = matchOutput(outputs, target)
-  const loss = hasLoss ? OWN_LOSS : target.classes && product(port.shape) === 1 && BINARY_LOSS
+  const loss: keyof typeof LOSSES | false | undefined = hasLoss
+    ? 'Model'
+    : target.classes && product(port.shape) === 1 && 'BinaryCrossEntropy'
   const training = {
-    ...(loss && { loss: { type: loss.type } }),
+    ...(loss && { loss: { type: loss } }),
     ...(outputs.length > 1 && { output: port.name }),
-  }
+  } as const
   const comments = {
-    ...(loss && { 'training.loss': loss.reason }),
+    ...(loss && { 'training.loss': LOSSES[loss] }),
     ...(outputs.length > 1 && { 'training.output': 'This is the first output that fits the label.' }),
   }
   const { output, reasons } = describeOutput(port, target)

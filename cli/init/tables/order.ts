@@ -49,19 +49,11 @@ export function findOrder(columns: readonly Profile[], isSeries: boolean): Order
 
 function listWarnings(clock: Clock | undefined, series: Order['series'], isSeries: boolean): string[] {
   if (!clock) return isSeries ? ['no column holds times, so the rows are taken to be in time order'] : []
-  const { column, format } = clock.time
-  return [
-    ...(clock.isAmbiguous
-      ? [
-          `the dates of ${JSON.stringify(column)} may begin with the day or the month; check time.format, which is ${format}`,
-        ]
-      : []),
-    ...(isSeries && getRepeatedShare(series) > 0.01
-      ? [
-          `the times of ${JSON.stringify(column)} repeat; name the columns that tell the series apart in groupBy`,
-        ]
-      : []),
-  ]
+  const [name, format] = [JSON.stringify(clock.time.column), clock.time.format]
+  const order = `the dates of ${name} may begin with the day or the month; check time.format, which is ${format}`
+  const repeats = `the times of ${name} repeat; name the columns that tell the series apart in groupBy`
+  const isRepeated = isSeries && getRepeatedShare(series) > 0.01
+  return [...(clock.isAmbiguous ? [order] : []), ...(isRepeated ? [repeats] : [])]
 }
 
 function readClock(column: Profile, columns: readonly Profile[]): Clock {

@@ -39,7 +39,8 @@ export async function prepareTables(
     model
       ? proposeForTables(tables, flags, readSignature(model))
       : shareLabelScale(proposeForTables(tables, flags), tables.nodes.values())
-  const testLink = test ? [{ path: nameTestSet(test), target: resolve(test.path) }] : []
+  const extension = test?.isDirectory === false ? getTableExtension(test.path) : ''
+  const testLink = test ? [{ path: `test${extension}`, target: resolve(test.path) }] : []
   const isPartial = [...data.nodes.values(), data.test].some((table) => table?.isPartial)
   if (!isSplit) {
     const links = [...sources].map(([node, { path, isDirectory }]) => ({
@@ -48,20 +49,13 @@ export async function prepareTables(
     }))
     return { proposal: propose(data), entries: [...links, ...testLink], isPartial }
   }
-  const { proposal, nodes } = split(
-    { ...data, location: { hostPath: `/srv/tributary/${name}/samples.csv` } },
-    flags,
-    propose,
-  )
+  const location = { hostPath: `/srv/tributary/${name}/samples.csv` }
+  const { proposal, nodes } = split({ ...data, location }, flags, propose)
   const files = [...nodes].map(([node, table]) => ({
     path: join('data', node, 'samples.csv'),
     content: formatCsv(table),
   }))
   return { proposal, entries: [...files, ...testLink], isPartial }
-}
-
-function nameTestSet({ path, isDirectory }: Source): string {
-  return isDirectory ? 'test' : `test${getTableExtension(path)}`
 }
 
 interface Request {
@@ -83,11 +77,8 @@ export async function readTables(name: string, { sources, test, label, isSplit }
   return { location, nodes, test: test && (await readTable(test, { ...options, budget: shared })) }
 }
 
-function split(
-  data: Tables,
-  { splitBy, nodes: count = 1 }: InitFlags,
-  propose: (tables: Tables) => Proposal,
-) {
+function split(data: Tables, flags: InitFlags, propose: (tables: Tables) => Proposal) {
+  const { splitBy, nodes: count = 1 } = flags
   const [whole] = [...data.nodes.values()] as [Table]
   if (whole.isPartial)
     throw new Error(
@@ -101,10 +92,8 @@ function split(
   // The groups and times of the whole table decide how it is split.
   const proposal = propose(data)
   const nodes = splitEvenly(whole, count, proposal)
-  return {
-    nodes,
-    proposal: { ...proposal, rows: new Map([...nodes].map(([node, { rows }]) => [node, rows])) },
-  }
+  const rows = new Map([...nodes].map(([node, table]) => [node, table.rows]))
+  return { nodes, proposal: { ...proposal, rows } }
 }
 
 export function buildTableModel({ task, rows, model }: Proposal): Uint8Array {

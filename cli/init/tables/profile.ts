@@ -8,16 +8,19 @@ import { sum, sumBy } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import type { Cells, Table } from './table.ts'
 
-export type Kind =
-  | 'number'
-  | 'category'
-  | 'time'
-  | 'clock'
-  | 'identifier'
-  | 'text'
-  | 'constant'
-  | 'empty'
-  | 'absent'
+/** The kinds of columns, each with the reason to leave such a column out. */
+export const REASONS = {
+  number: 'the model has no input for it',
+  category: 'the model takes only numbers',
+  time: 'a date',
+  clock: 'a time of day',
+  identifier: 'an identifier',
+  text: 'free text, an identifier, or too many different values',
+  constant: 'always the same',
+  empty: 'always empty',
+  absent: 'not in all of the data',
+}
+type Kind = keyof typeof REASONS
 
 export interface Profile {
   readonly name: string

@@ -8,7 +8,7 @@ import { findLeaks } from './leaks.ts'
 import type { Location } from './locate.ts'
 import { fitOutput, matchInputs, type Signature } from './match-model.ts'
 import { chooseWindow, findOrder, type Order } from './order.ts'
-import { formatNames, type Kind, type Profile, profileColumns, RARE_ROWS } from './profile.ts'
+import { formatNames, type Profile, profileColumns, RARE_ROWS, REASONS } from './profile.ts'
 import type { Table } from './table.ts'
 import { chooseTarget, findColumn, proposeScoring, type Target, type TargetFlags } from './target.ts'
 
@@ -20,17 +20,6 @@ export interface Tables {
 
 const MAX_WINDOW_VALUES = 32_768
 const MAX_NAMES = 10
-const REASONS: Readonly<Record<Kind, string>> = {
-  number: 'the model has no input for it',
-  category: 'the model takes only numbers',
-  time: 'a date',
-  clock: 'a time of day',
-  identifier: 'an identifier',
-  text: 'free text, an identifier, or too many different values',
-  constant: 'always the same',
-  empty: 'always empty',
-  absent: 'not in all of the data',
-}
 
 /** Throws a Question if a flag is needed. `model` is the signature of the user's model. */
 export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signature): Proposal {
@@ -46,6 +35,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
   const missing = declareMissing(used, label)
   const leaks = label && !isSeries ? findLeaks(used, label, target.classes !== undefined) : []
   const dropped = listDropped(all, [...used, ...(label ? [label] : [])], order, target)
+  const listed = describeListed(used, target)
   const proposal = {
     task: target.task,
     rows: new Map([...data.nodes].map(([name, { rows }]) => [name, rows])),
@@ -59,7 +49,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
       ...new Set(tables.flatMap(({ notes = [] }) => notes)),
       ...dropped,
       ...noteMissing(missing.fields, label),
-      ...noteListed(used, target),
+      ...listed.notes,
     ],
     warnings: [
       ...warnOfPartialReads(data),
@@ -68,7 +58,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
         (column) =>
           `column ${formatNames([column])} alone predicts the label almost perfectly; unless it is known before the label is, start again with --ignore`,
       ),
-      ...warnOfRareValues(used, target),
+      ...listed.warnings,
     ],
   }
   return model ? fitOutput(proposal, model, target) : proposal
@@ -158,11 +148,10 @@ function listDropped(
 function declareMissing(used: readonly Profile[], label: Profile | undefined): Commented<DatasetFields> {
   const unusual = used.flatMap(({ missing }) => [...missing.keys()].filter((text) => !isMissing(text)))
   const missing = [...new Set([...unusual, ...(label?.missing.keys() ?? [])])]
-  if (missing.length === 0) return { fields: {}, comments: {} }
-  return {
-    fields: { missing },
-    comments: { missing: 'These cells stand for a missing value. Rows without a label are skipped.' },
-  }
+  const comment = 'These cells stand for a missing value. Rows without a label are skipped.'
+  return missing.length > 0
+    ? { fields: { missing }, comments: { missing: comment } }
+    : { fields: {}, comments: {} }
 }
 
 function describeModel(
@@ -218,22 +207,11 @@ function noteMissing({ missing = [] }: DatasetFields, label: Profile | undefined
   ]
 }
 
-function listNamedValues(used: readonly Profile[], { label, classes }: Target): Profile[] {
-  return [...used.filter(hasCategories), ...(label && classes ? [label] : [])]
-}
-
-function noteListed(used: readonly Profile[], target: Target): string[] {
-  const listed = listNamedValues(used, target)
-  return listed.length > 0
-    ? [`the manifests list the values of ${formatNames(listed)}, which every node and the cluster will see`]
-    : []
-}
-
 /** A node rejects a value that the manifests lack, so rare values cannot be omitted. */
-function warnOfRareValues(used: readonly Profile[], target: Target): string[] {
-  const rare = listNamedValues(used, target).filter(({ values }) => Math.min(...values.values()) < RARE_ROWS)
-  if (rare.length === 0) return []
-  return [
-    `some listed values of ${formatNames(rare)} occur in fewer than ${RARE_ROWS} rows and may point to a person; before you share the manifests, merge them in the data or start again with --ignore`,
-  ]
+function describeListed(used: readonly Profile[], { label, classes }: Target) {
+  const listed = [...used.filter(hasCategories), ...(label && classes ? [label] : [])]
+  const rare = listed.filter(({ values }) => Math.min(...values.values()) < RARE_ROWS)
+  const note = `the manifests list the values of ${formatNames(listed)}, which every node and the cluster will see`
+  const warning = `some listed values of ${formatNames(rare)} occur in fewer than ${RARE_ROWS} rows and may point to a person; before you share the manifests, merge them in the data or start again with --ignore`
+  return { notes: listed.length > 0 ? [note] : [], warnings: rare.length > 0 ? [warning] : [] }
 }

@@ -1,10 +1,9 @@
 // Splits one table among nodes.
 import { isMissing } from '#datasets/table/missing.ts'
-import { Random } from '#training/random.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 import type { Proposal } from '../proposal.ts'
 import { toNodeNames } from '../sources.ts'
-import { selectRows, type Table } from './table.ts'
+import { selectRows, shuffle, type Table } from './table.ts'
 import { findColumn } from './target.ts'
 
 const MAX_NODES = 100
@@ -33,27 +32,18 @@ export function splitEvenly(table: Table, count: number, { dataset, model }: Pro
   const rows = [...sequentialIndices(table.rows)]
   const groups = [...Map.groupBy(rows, (row) => keys.map((cells) => cells[row]).join('\0')).values()]
   const isSeries = model.fields.inputs?.some(({ window }) => window) === true
-  const parts = Array.from({ length: count }, (): number[] => [])
-  const deal = (units: readonly (readonly number[])[]): void => {
-    const order = sequentialIndices(units.length)
-    new Random(0).shuffle(order)
-    for (const [at, unit] of order.entries())
-      for (const row of units[unit] ?? []) parts[at % count]?.push(row)
-  }
-  if (keys.length > 0 && groups.length >= count) deal(groups)
-  else if (!isSeries) deal(rows.map((row) => [row]))
-  else
+  const owners = new Uint32Array(table.rows)
+  const hasGroups = keys.length > 0 && groups.length >= count
+  if (isSeries && !hasGroups) {
     for (const group of groups)
-      for (const [at, row] of group.entries()) parts[Math.floor((at * count) / group.length)]?.push(row)
-  return new Map(
-    parts.map((part, at) => [
-      `node-${at + 1}`,
-      selectRows(
-        table,
-        part.sort((one, other) => one - other),
-      ),
-    ]),
-  )
+      for (const [at, row] of group.entries()) owners[row] = Math.floor((at * count) / group.length)
+  } else {
+    const units = hasGroups ? groups : rows.map((row) => [row])
+    for (const [at, unit] of shuffle(units).entries()) for (const row of unit) owners[row] = at % count
+  }
+  const parts = Map.groupBy(owners.keys(), (row) => owners[row])
+  const select = (node: number): Table => selectRows(table, parts.get(node) ?? [])
+  return new Map(Array.from({ length: count }, (_, node) => [`node-${node + 1}`, select(node)]))
 }
 
 export function formatCsv({ columns, rows, delimiter = ',' }: Table): string {

@@ -1,4 +1,6 @@
 // The cells of a node's table as text. Memory is bounded: a column keeps its first cells, and counts the values of all.
+import { Random } from '#training/random.ts'
+import { sequentialIndices } from '#training/runtime/samples.ts'
 
 export interface Cells {
   readonly first: string[]
@@ -26,8 +28,7 @@ const MAX_VALUES = 1100
 export function countValue(counts: Map<string, number>, text: string, count = 1): void {
   const known = counts.get(text)
   // A full column of numbers still has room for the words that mark missing values.
-  const limit =
-    known !== undefined || counts.size < MAX_VALUES || /^[-+]?\d/.test(text) ? MAX_VALUES : 2 * MAX_VALUES
+  const limit = /^[-+]?\d/.test(text) ? MAX_VALUES : 2 * MAX_VALUES
   if (known !== undefined || counts.size < limit) counts.set(text, (known ?? 0) + count)
 }
 
@@ -43,4 +44,10 @@ export function selectRows(table: Table, rows: readonly number[]): Table {
     ([name, { first }]) => [name, toCells(rows.map((row) => first[row] ?? ''))] as const,
   )
   return { rows: rows.length, columns: new Map(columns), delimiter: table.delimiter }
+}
+
+export function shuffle<Item>(items: readonly Item[]): Item[] {
+  const order = sequentialIndices(items.length)
+  new Random(0).shuffle(order)
+  return Array.from(order, (at) => items[at] as Item)
 }

@@ -3,17 +3,13 @@ import { matchColumns } from '#datasets/table/match-columns.ts'
 import { sum } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { suggestNames } from '#lib/text/close-matches.ts'
+import type { InitFlags } from '../flags.ts'
 import type { CampaignFields, Commented, ModelFields, Task } from '../proposal.ts'
 import { Question } from '../question.ts'
 import type { Order } from './order.ts'
 import { listNames, MAX_CLASSES, type Profile, RARE_ROWS, toNumber } from './profile.ts'
 
-export interface TargetFlags {
-  readonly label?: string | undefined
-  readonly ignore?: readonly string[] | undefined
-  readonly task?: Task | undefined
-  readonly horizon?: number | undefined
-}
+export type TargetFlags = { readonly [Flag in keyof InitFlags]?: InitFlags[Flag] | undefined }
 
 export interface Target {
   readonly task: Task
@@ -30,6 +26,12 @@ const MAX_NUMBERED_CLASSES = 20
 const IMBALANCE = 10
 const CLASS_NAME = /class|label|categor|type/i
 const STANDARD = { type: 'Standard' } as const
+const SPLITS = {
+  Tail: 'The newest rows are held out, so the model is scored on the future.',
+  Groups: 'Whole groups are held out, so the model is scored on groups that it has not seen.',
+  Stratified: 'The rows have no time, so the same share of each class is held out at random.',
+  Random: 'The rows have no time, so they are held out at random.',
+}
 
 export function findColumn<Column extends { readonly name: string }>(
   flag: string,
@@ -49,13 +51,8 @@ export function chooseTarget(columns: readonly Profile[], flags: TargetFlags, sc
   if (horizon !== undefined && task !== 'forecast')
     throw new Error(`--horizon needs --task forecast, not ${task}`)
   const label = flags.label === undefined ? undefined : findColumn('--label', flags.label, columns)
-  if (task === 'anomalies')
-    return {
-      task,
-      label,
-      output: { reconstruct: true },
-      reason: 'A row that the model cannot reproduce is an anomaly.',
-    }
+  const reason = 'A row that the model cannot reproduce is an anomaly.'
+  if (task === 'anomalies') return { task, label, output: { reconstruct: true }, reason }
   const question = `Which column should the model predict (${formatList(listNames(columns), 20)})?`
   if (!label) throw new Question(question, 'label', '--label COLUMN, or --task anomalies')
   checkLabel(label)
@@ -64,18 +61,12 @@ export function chooseTarget(columns: readonly Profile[], flags: TargetFlags, sc
 }
 
 function checkLabel({ name, kind, values, size }: Profile): void {
-  if (kind === 'absent')
-    throw new Error(
-      `--label ${name}: some of the data lacks this column; every node and the test set need it`,
-    )
+  const fail = (problem: string): Error => new Error(`--label ${name}: ${problem}`)
+  if (kind === 'absent') throw fail('some of the data lacks this column; every node and the test set need it')
   if (size !== undefined)
-    throw new Error(
-      `--label ${name}: it is an array of ${size} values, and init needs one value per row; docs/guides/recipes.md has manifests for arrays`,
-    )
+    throw fail(`it has ${size} values per row, not one; docs/guides/recipes.md has manifests for arrays`)
   if (values.size < 2)
-    throw new Error(
-      `--label ${name}: the column has ${values.size === 0 ? 'no' : 'only one'} value, so there is nothing to learn`,
-    )
+    throw fail(`the column has ${values.size === 0 ? 'no' : 'only one'} value, so there is nothing to learn`)
 }
 
 function guessTask({ name, values, isNumeric, isInteger }: Profile, scores: number | undefined): Task {
@@ -125,11 +116,11 @@ export function proposeScoring(
   order: Order,
   isSeries: boolean,
 ): Commented<CampaignFields> {
-  const [split, reason] = chooseSplit(order, isSeries, classes !== undefined)
+  const split = chooseSplit(order, isSeries, classes !== undefined)
   if (!label || !classes)
     return {
       fields: { training: { loss: { type: 'MeanSquaredError' } }, evaluation: { split } },
-      comments: { 'training.loss': 'The model predicts numbers.', 'evaluation.split': reason },
+      comments: { 'training.loss': 'The model predicts numbers.', 'evaluation.split': SPLITS[split] },
     }
   const fewest = Math.min(...label.values.values())
   const ratio = Math.max(...label.values.values()) / fewest
@@ -153,24 +144,14 @@ export function proposeScoring(
       ...(isImbalanced && {
         'training.classWeights': `One class is ${Math.round(ratio)} times as frequent as another.`,
       }),
-      'evaluation.split': reason,
+      'evaluation.split': SPLITS[split],
       'evaluation.metrics': 'Accuracy alone hides a rare class that the model misses.',
     },
   }
 }
 
-function chooseSplit({ fields }: Order, isSeries: boolean, hasClasses: boolean) {
-  if (fields.time || isSeries)
-    return ['Tail', 'The newest rows are held out, so the model is scored on the future.'] as const
-  if (fields.groupBy)
-    return [
-      'Groups',
-      'Whole groups are held out, so the model is scored on groups that it has not seen.',
-    ] as const
-  if (hasClasses)
-    return [
-      'Stratified',
-      'The rows have no time, so the same share of each class is held out at random.',
-    ] as const
-  return ['Random', 'The rows have no time, so they are held out at random.'] as const
+function chooseSplit({ fields }: Order, isSeries: boolean, hasClasses: boolean): keyof typeof SPLITS {
+  if (fields.time || isSeries) return 'Tail'
+  if (fields.groupBy) return 'Groups'
+  return hasClasses ? 'Stratified' : 'Random'
 }
