@@ -1,5 +1,5 @@
-/** Control characters, line separators, and the marks that reorder text. */
-const UNSAFE = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu
+/** Control characters, line separators, the marks that reorder text, and the two noncharacters that YAML forbids. */
+const UNSAFE = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}\uFFFE\uFFFF]/gu
 
 /** Makes text from the cluster safe for one line of a terminal or a file. Control characters appear as `\u001b`. */
 export function sanitize(text: string): string {

@@ -22,6 +22,7 @@ const STRINGS = [
   'a\nb',
   '\u2028',
   '\u0085',
+  'a\uFFFE\uFFFFb',
 ]
 
 const PROPOSAL: Proposal = {
@@ -54,6 +55,6 @@ test('the manifests are valid, and strings and comments survive YAML 1.1', () =>
   expect(manifests[1]).toMatchObject({ metadata: { name: '007' }, spec: PROPOSAL.model.fields })
   expect(manifests[2]).toMatchObject({ spec: { completion: { minUpdates: 2 } } })
   expect(text).toContain('    # Few rows.\n    epochs: 2\n')
-  // kubectl's parser also breaks lines at these characters.
-  expect(text).not.toMatch(/[\u0085\u2028]/)
+  // kubectl's parser breaks lines at these characters, or rejects them.
+  expect(text).not.toMatch(/[\u0085\u2028\uFFFE\uFFFF]/)
 })
