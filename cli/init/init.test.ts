@@ -107,7 +107,8 @@ it('links the data, and writes a folder that every node can train on', async () 
   ])
   const links = ['data/north/samples.csv', 'data/south/samples.csv', 'test.csv']
   expect(links.map((link) => realpathSync(join(folder, link)))).toEqual([...data, test])
-  expect((await readFolderManifests(folder)).found.rounds[0]?.metadata.name).toBe('my-churn')
+  const { rounds, models } = (await readFolderManifests(folder)).found
+  expect([rounds[0]?.metadata.name, models[0]?.spec.outputs?.[0]?.holds]).toEqual(['my-churn', 'Logits'])
   expect(readdirSync(folder)).toContain('tributary.schema.json')
 })
 

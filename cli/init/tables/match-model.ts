@@ -3,9 +3,10 @@ import { TensorProto_DataType as DataType, type ValueInfoProto } from 'onnx-buf'
 import { toLooseName } from '#datasets/table/match-columns.ts'
 import { product } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
-import type { ValueInfo } from '#training/graph/graph.ts'
+import type { OutputKind } from '#training/data/output-kind.ts'
+import type { Node, ValueInfo } from '#training/graph/graph.ts'
 import { findBatchAxes } from '#training/onnx/batch-axis.ts'
-import { ActivationMatcher } from '#training/onnx/final-activation.ts'
+import { ActivationMatcher, isLogarithm, LAYOUT_OPS } from '#training/onnx/final-activation.ts'
 import { decodeModel, readModel } from '#training/onnx/read.ts'
 import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
 import { extendCampaign, type Proposal } from '../proposal.ts'
@@ -22,12 +23,13 @@ export interface Port {
 
 export interface Signature {
   readonly inputs: readonly Port[]
-  readonly outputs: readonly (Port & { readonly hasProbabilities: boolean })[]
+  readonly outputs: readonly (Port & { readonly holds?: OutputKind | undefined })[]
   readonly hasLoss: boolean
 }
 
 /** The type of a predicted class, which cannot be trained. */
 const INT64: number = DataType.INT64
+const LINEAR_OPS = new Set(['Gemm', 'MatMul', 'Conv'])
 const LOSSES = {
   Model: 'The model computes its own loss.',
   BinaryCrossEntropy: 'The model returns one score, for the second class.',
@@ -49,9 +51,27 @@ export function readSignature(bytes: Uint8Array): Signature {
     inputs: inputs.map((input, at) => toPort(input, axes[at])),
     outputs: (decodeModel(detached).graph?.output ?? []).map((output) => ({
       ...toPort(readOutput(output)),
-      hasProbabilities: matcher.findFinalActivation(output.name)?.form === 'probabilities',
+      holds: findScoreKind(output.name, nodes, matcher),
     })),
   }
+}
+
+/** Returns undefined unless the graph leaves no doubt, because a declaration replaces the compiler's checks. */
+function findScoreKind(
+  output: string,
+  nodes: readonly Node[],
+  matcher: ActivationMatcher,
+): OutputKind | undefined {
+  const ending = matcher.findFinalActivation(output)
+  if (ending && isLogarithm(ending)) return ending.kind === 'Softmax' ? 'Logits' : undefined
+  if (ending) return 'Probabilities'
+  // No operator bounds what a linear layer returns.
+  const unbounded = new Set<string>()
+  for (const { op, inputs, outputs } of nodes) {
+    const passes = (op === 'Add' || LAYOUT_OPS.has(op)) && inputs.some((name) => unbounded.has(name))
+    if (passes || LINEAR_OPS.has(op)) unbounded.add(outputs[0] ?? '')
+  }
+  return unbounded.has(output) ? 'Logits' : undefined
 }
 
 /** An output need not declare its shape. */
@@ -166,21 +186,16 @@ export function fitOutput(proposal: Proposal, { outputs, hasLoss }: Signature, t
   return extendCampaign({ ...proposal, model }, { fields: { training }, comments })
 }
 
-function describeOutput(
-  { shape, hasProbabilities }: Signature['outputs'][number],
-  { task, classes, output }: Target,
-) {
-  if (classes) {
-    const reasons = {
-      'outputs.0.holds': `The model ${hasProbabilities ? 'ends' : 'does not end'} in a Softmax or Sigmoid.`,
-    }
-    return { output: { ...output, holds: hasProbabilities ? 'Probabilities' : 'Logits' } as const, reasons }
-  }
+function describeOutput({ shape, holds }: Signature['outputs'][number], { task, classes, output }: Target) {
   const steps = product(shape)
-  if (task !== 'forecast' || !(steps > 1))
-    return { output: { ...output, holds: 'Values' } as const, reasons: {} }
+  if (classes) {
+    const reasons = holds && { 'outputs.0.holds': "This follows from the model's last operators." }
+    return { output: { ...output, holds }, reasons }
+  }
+  const values = { ...output, holds: 'Values' } as const
+  if (task !== 'forecast' || !(steps > 1)) return { output: values }
   return {
-    output: { ...output, holds: 'Values', steps } as const,
+    output: { ...values, steps },
     reasons: { 'outputs.0.steps': `The model returns ${steps} numbers.` },
   }
 }

@@ -3,7 +3,7 @@ import { basename, join, resolve } from 'node:path'
 import { sum } from '#lib/sum.ts'
 import type { InitFlags } from '../flags.ts'
 import { buildModel } from '../model/build-model.ts'
-import { shareLabelScale } from '../model/share-scale.ts'
+import { describeBuiltIn } from '../model/describe-built-in.ts'
 import type { Proposal } from '../proposal.ts'
 import { checkSplit, findSource, nameSources, type Source } from '../sources.ts'
 import type { Entry } from '../write-folder.ts'
@@ -38,7 +38,7 @@ export async function prepareTables(
   const propose = (tables: Tables): Proposal =>
     model
       ? proposeForTables(tables, flags, readSignature(model))
-      : shareLabelScale(proposeForTables(tables, flags), tables.nodes.values())
+      : describeBuiltIn(proposeForTables(tables, flags), tables.nodes.values())
   const extension = test?.isDirectory === false ? getTableExtension(test.path) : ''
   const testLink = test ? [{ path: `test${extension}`, target: resolve(test.path) }] : []
   const isPartial = [...data.nodes.values(), data.test].some((table) => table?.isPartial)

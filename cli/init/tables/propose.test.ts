@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
+import { operator, type Node } from '#training/graph/graph.ts'
+import { COMPILED_OPSET, writeModel } from '#training/onnx/write.ts'
 import { Random } from '#training/random.ts'
-import type { Signature } from './match-model.ts'
+import { readSignature, type Signature } from './match-model.ts'
 import { proposeForTables } from './propose.ts'
 import { type Table, toCells } from './table.ts'
 import type { TargetFlags } from './target.ts'
@@ -226,7 +228,7 @@ describe("the user's model", () => {
     name,
     shape,
     isInteger: name.startsWith('int'),
-    hasProbabilities: name === 'p',
+    holds: name === 'p' ? ('Probabilities' as const) : undefined,
   })
   const model = (inputs: Signature['inputs'], outputs = [port('out', 2)]): Signature => ({
     inputs,
@@ -259,6 +261,27 @@ describe("the user's model", () => {
       { loss: { type: 'BinaryCrossEntropy' }, output: 'p' },
       'Probabilities',
     ])
+  })
+
+  it.each([
+    ['MatMul Add Flatten', 'Logits'],
+    ['MatMul LogSoftmax', 'Logits'],
+    ['MatMul Softmax Log', 'Logits'],
+    ['MatMul Sigmoid', 'Probabilities'],
+    ['MatMul LogSoftmax Exp', 'Probabilities'],
+    ['MatMul Sigmoid Log', undefined],
+    ['MatMul Sigmoid Add', undefined],
+    ['MatMul Exp Div', undefined],
+  ])('says that the output of %s holds %s', (ops, holds) => {
+    const nodes = ops.split(' ').map((op, at): Node => {
+      const operands = Array<string>(['MatMul', 'Add', 'Div'].includes(op) ? 2 : 1).fill(`v${at}`)
+      return operator(op, operands, `v${at + 1}`)
+    })
+    const value = (at: number) => [{ name: `v${at}`, type: 'float32' as const, shape: ['batch', 1] }]
+    const graph = { inputs: value(0), outputs: value(nodes.length), initializers: new Map(), nodes }
+    expect(propose({}, {}, readSignature(writeModel(graph, 'test', COMPILED_OPSET))).output?.holds).toBe(
+      holds,
+    )
   })
 
   it.each([
