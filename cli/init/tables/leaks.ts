@@ -1,12 +1,14 @@
-// Finds columns that give the label away, such as a cancellation fee in a table of customers who may cancel.
+// Finds what makes a score too good: repeated rows, and columns that give the label away, such as a cancellation fee.
 import { normalizeClass } from '#datasets/table/classes.ts'
-import { sumBy } from '#lib/sum.ts'
+import { product, sum, sumBy } from '#lib/sum.ts'
 import { type Profile, toNumber } from './profile.ts'
 import { shuffle } from './table.ts'
 
 const [MIN_ROWS, MAX_ROWS] = [50, 2000]
 /** The share of the label's variation that a leaking column may leave unexplained. */
 const MAX_ERROR = 0.01
+/** The share of rows that may be copies, beyond those that are equal by chance. */
+const MAX_COPIES = 0.1
 
 /** Sorts rows by each column. If neighbors then nearly always have the same label, that column alone predicts it. */
 export function findLeaks(columns: readonly Profile[], label: Profile, hasClasses: boolean): Profile[] {
@@ -40,4 +42,34 @@ function encode({ cells, missing }: Profile, rows: readonly number[], isNumber: 
   const names = texts.map(normalizeClass)
   const codes = new Map(names.map((name, at) => [name, at]))
   return names.map((name) => codes.get(name) ?? 0)
+}
+
+/** @param isGrouped whether whole groups are held out, which keeps a row and its copies on one side */
+export function warnOfCopies(columns: readonly Profile[], isGrouped: boolean): string[] {
+  const join = (cells: readonly (readonly string[])[]): string[] =>
+    cells[0]?.map((_, row) => cells.map((column) => column[row]).join('\0')) ?? []
+  const rows = join(columns.map(({ cells }) => cells.flat()))
+  const tests = join(columns.map(({ testCells = [] }) => testCells))
+  const distinct = new Set(rows)
+  // With few columns and few values, independent rows are often equal too.
+  const chance = rows.length * product(columns.map(getChanceOfTie))
+  const describe = (copies: number, { length }: string[], text: string): string[] =>
+    copies / length > chance + MAX_COPIES
+      ? [
+          `${copies} of ${length} ${text}, so a model can score well by memorizing; remove the copies from the data`,
+        ]
+      : []
+  return [
+    ...describe(isGrouped ? 0 : rows.length - distinct.size, rows, 'rows repeat another row'),
+    ...describe(
+      tests.filter((row) => distinct.has(row)).length,
+      tests,
+      "rows of the test set repeat a node's row",
+    ),
+  ]
+}
+
+function getChanceOfTie({ values, missing }: Profile): number {
+  const counts = [...values.values(), ...missing.values()]
+  return sumBy(counts, (count) => count ** 2) / sum(counts) ** 2
 }

@@ -2,7 +2,8 @@
 import { parseTimeOfDay, TimeParser } from '#datasets/time/parse-time.ts'
 import { sum, sumBy } from '#lib/sum.ts'
 import type { Commented, DatasetFields } from '../proposal.ts'
-import { hasIdName, listSteps, listTimeFormats, type Profile } from './profile.ts'
+import { formatNames, hasIdName, listSteps, listTimeFormats, type Profile } from './profile.ts'
+import { shuffle } from './table.ts'
 
 export interface Order extends Commented<Pick<DatasetFields, 'time' | 'groupBy'>> {
   /** The times of each group on each node, in milliseconds. They are NaN without a time column. */
@@ -27,11 +28,14 @@ const DAY_MS = 86_400_000
 const DEFAULT_WINDOW = 24
 
 /** @param isSeries whether samples are windows of consecutive rows */
-export function findOrder(columns: readonly Profile[], isSeries: boolean): Order {
+export function findOrder(columns: readonly Profile[], isSeries: boolean, label?: Profile): Order {
   const clocks = columns.filter(({ kind }) => kind === 'time').map((column) => readClock(column, columns))
   // In a plain table, a date that the rows are not sorted by is only an attribute, such as a birthday.
-  const clock = clocks.find(isSorted) ?? (isSeries ? clocks[0] : undefined)
-  const groups = findGroups(columns, clock, isSeries)
+  const found = clocks.find(isSorted) ?? (isSeries ? clocks[0] : undefined)
+  const candidates = findGroups(columns, found, isSeries)
+  // If a group keeps its label, a model that has seen the group needs nothing else, however new the row is.
+  const clock = !isSeries && candidates.some((group) => decidesLabel(group, label)) ? undefined : found
+  const groups = clock && !isSeries ? [] : candidates
   const times = clock?.times ?? columns[0]?.cells.map((first) => first.map(() => NaN)) ?? []
   const series = divide(times, groups)
   const comments = {
@@ -44,7 +48,28 @@ export function findOrder(columns: readonly Profile[], isSeries: boolean): Order
     ...(clock && { time: clock.time }),
     ...(groups.length > 0 && { groupBy: groups.map(({ name }) => name) }),
   }
-  return { fields, comments, series, warnings: listWarnings(clock, series, isSeries) }
+  const divided = candidates.filter((group) => !groups.includes(group) && spansSplit(group))
+  const warning = `the newest rows are held out, but their values of ${formatNames(divided)} also occur in training, so the score may be too good for new ones; to hold out whole groups, start again with --ignore ${clock?.time.column}`
+  const warnings = [...listWarnings(clock, series, isSeries), ...(divided.length > 0 ? [warning] : [])]
+  return { fields, comments, series, warnings }
+}
+
+/** Whether the label changes far less often within a group than between any two rows. */
+function decidesLabel(group: Profile, label: Profile | undefined): boolean {
+  const [keys, labels] = [group.cells.flat(), label?.cells.flat() ?? []]
+  const countChanges = (all: readonly string[]): number =>
+    sumBy(all.keys(), (at) => Number(at > 0 && all[at] !== all[at - 1]))
+  const groups = Map.groupBy(labels, (_label, row) => keys[row]).values()
+  return sumBy(groups, countChanges) < countChanges(shuffle(labels)) / 20
+}
+
+/** Whether the groups of a node's last fifth of rows often have earlier rows too. */
+function spansSplit({ cells }: Profile): boolean {
+  return cells.some((first) => {
+    const border = Math.floor(first.length * 0.8)
+    const earlier = new Set(first.slice(0, border))
+    return first.slice(border).filter((text) => earlier.has(text)).length > (first.length - border) / 4
+  })
 }
 
 function listWarnings(clock: Clock | undefined, series: Order['series'], isSeries: boolean): string[] {
@@ -108,8 +133,6 @@ function findGroups(columns: readonly Profile[], clock: Clock | undefined, isSer
           ...repeating.filter(({ values }) => values.size <= 100),
         ])
       : named.slice(0, 1)
-  // A split in time needs no groups.
-  if (clock) return []
   return named.filter(({ cells }) => cells.every((first) => new Set(first).size >= MIN_GROUPS)).slice(0, 1)
 }
 

@@ -27,6 +27,8 @@ export interface Profile {
   readonly kind: Kind
   /** The first cells of each node. */
   readonly cells: readonly (readonly string[])[]
+  /** The first cells of the test set. */
+  readonly testCells?: readonly string[] | undefined
   /** The number of rows with each value, in sorted order. Spellings that nodes read as one value are merged. */
   readonly values: ReadonlyMap<string, number>
   /** The number of rows with each cell that stands for a missing value. */
@@ -77,7 +79,8 @@ export function profileColumns(nodes: readonly Table[], test?: Table): Profile[]
     const found = tables.map(({ columns }, at) => columns.get(name) ?? indexes[at]?.get(toLooseName(name)))
     const present = found.filter((cells) => cells !== undefined)
     const cells = found.slice(0, nodes.length).map((column) => column?.first ?? [])
-    const column = { name, cells, size: present[0]?.size, ...sortValues(present) }
+    const testCells = found[nodes.length]?.first
+    const column = { name, cells, testCells, size: present[0]?.size, ...sortValues(present) }
     return { ...column, kind: present.length < tables.length ? 'absent' : findKind(column) }
   })
 }

@@ -125,12 +125,34 @@ describe('columns', () => {
     ['nothing for a good predictor', { c: (row) => Number(isYes(row)) + noise(2)(row) * 1.5 }, []],
     ['nothing for a file that is sorted by label', { y: (row) => Number(row < 100), c: cycle('a', 'b') }, []],
     [
+      'patients on both sides of a split in time',
+      { at: hour, patient_id: (row) => row % 40 },
+      ['"patient_id" also occur'],
+    ],
+    ['nothing for sessions that follow each other', { at: hour, session: (row) => Math.floor(row / 7) }, []],
+    [
+      'copies of rows',
+      { x: (row) => noise(0)(row % 100), c: (row) => noise(2)(row % 100), y: (row) => BASE.y(row % 100) },
+      ['100 of 200 rows repeat another row'],
+    ],
+    ['nothing for rows that are equal by chance', { x: cycle(1, 2, 3), c: cycle('a', 'b') }, []],
+    [
       'a rare category',
       { c: (row) => (row === 0 ? 'rare' : 'usual') },
       ['values of "c" occur in fewer than 5 rows'],
     ],
   ])('warns of %s', (_title, columns, expected) => {
     expect(propose(columns).warnings).toEqual(expected.map((text) => expect.stringContaining(text) as string))
+  })
+
+  it.each([
+    [0, ["200 of 200 rows of the test set repeat a node's row"]],
+    [3, []],
+  ])('compares the test set of stream %i with the nodes', (stream, expected) => {
+    const nodes = new Map([['a', toTable({ ...BASE, c: noise(2) })]])
+    const test = toTable({ ...BASE, x: noise(stream), c: noise(2) })
+    const { warnings } = proposeForTables({ nodes, test, location: { hostPath: '/a/b.csv' } }, { label: 'y' })
+    expect(warnings.map((text) => text.split(',')[0])).toEqual(expected)
   })
 })
 
@@ -188,6 +210,14 @@ describe('times and groups', () => {
     ['plain numbers', {}, { label: 'x' }, {}, 'Random'],
     ['sorted times', { at: hour }, {}, { time: { column: 'at' } }, 'Tail'],
     ['patients', { patient_id: pair }, {}, { groupBy: ['patient_id'] }, 'Groups'],
+    ['dated visits', { at: hour, patient_id: (row) => row % 40 }, {}, { time: { column: 'at' } }, 'Tail'],
+    [
+      'dated visits of patients who keep their label',
+      { at: hour, patient_id: (row) => row % 40, y: (row) => BASE.y(row % 40) },
+      {},
+      { groupBy: ['patient_id'] },
+      'Groups',
+    ],
     [
       'interleaved series',
       { at: (row) => hour(pair(row)), site: cycle('a', 'b') },

@@ -4,7 +4,7 @@ import { product, sum, sumBy } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { type Commented, type DatasetFields, type ModelFields, type Proposal } from '../proposal.ts'
 import { countValues, describeColumn, explainColumn, hasCategories, type Input } from './inputs.ts'
-import { findLeaks } from './leaks.ts'
+import { findLeaks, warnOfCopies } from './leaks.ts'
 import type { Location } from './locate.ts'
 import { fitOutput, matchInputs, type Signature } from './match-model.ts'
 import { chooseWindow, findOrder, type Order } from './order.ts'
@@ -35,6 +35,9 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
   const missing = declareMissing(used, label)
   const leaks = label && !isSeries ? findLeaks(used, label, target.classes !== undefined) : []
   const dropped = listDropped(all, [...used, ...(label ? [label] : [])], order, target)
+  const compared = [
+    ...new Set([...used, ...(label ? [label] : []), ...all.filter(({ kind }) => kind === 'time')]),
+  ]
   const listed = describeListed(used, target)
   const proposal = {
     task: target.task,
@@ -54,6 +57,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
     warnings: [
       ...warnOfPartialReads(data),
       ...order.warnings,
+      ...warnOfCopies(compared, order.fields.groupBy !== undefined),
       ...leaks.map(
         (column) =>
           `column ${formatNames([column])} alone predicts the label almost perfectly; unless it is known before the label is, start again with --ignore`,
@@ -79,7 +83,7 @@ function chooseInputs(
 ): { inputs: Input[]; order: Order } {
   const isForecast = target.task === 'forecast'
   const attempt = (isSeries: boolean): { inputs: Input[]; order: Order } => {
-    const order = findOrder(others, isSeries)
+    const order = findOrder(others, isSeries, target.task === 'anomalies' ? undefined : target.label)
     const choices = listChoices(all, target, order)
     if (model) return { order, inputs: matchInputs(model.inputs, choices, isForecast) }
     const [columns = []] = choices
