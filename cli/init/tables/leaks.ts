@@ -5,8 +5,8 @@ import { type Profile, toNumber } from './profile.ts'
 import { shuffle } from './table.ts'
 
 const [MIN_ROWS, MAX_ROWS] = [50, 2000]
-/** The share of the label's variation that a leaking column may leave unexplained. */
-const MAX_ERROR = 0.01
+/** The share of the label's variation that a leak may leave unexplained. With two even classes, 0.04 is 1 % of the rows. */
+const MAX_ERROR = { numbers: 0.01, classes: 0.04 }
 /** The share of rows that may be copies, beyond those that are equal by chance. */
 const MAX_COPIES = 0.1
 
@@ -14,9 +14,10 @@ const MAX_COPIES = 0.1
 export function findLeaks(columns: readonly Profile[], label: Profile, hasClasses: boolean): Profile[] {
   const labels = label.cells.flat()
   // Shuffling keeps a file that is sorted by its label from making every column with ties look like a leak.
-  const rows = shuffle([...labels.keys()])
-    .slice(0, MAX_ROWS)
-    .filter((row) => !label.missing.has(labels[row] ?? ''))
+  const labeled = shuffle([...labels.keys()]).filter((row) => !label.missing.has(labels[row] ?? ''))
+  // Each class gets the same room, so that a rare one keeps its rows.
+  const classes = [...Map.groupBy(labeled, (row) => hasClasses && labels[row]).values()]
+  const rows = shuffle(classes.flatMap((own) => own.slice(0, Math.ceil(MAX_ROWS / classes.length))))
   const truth = encode(label, rows, !hasClasses)
   const measure = (order: readonly number[]): number =>
     sumBy(order.keys(), (at) => {
@@ -30,7 +31,10 @@ export function findLeaks(columns: readonly Profile[], label: Profile, hasClasse
     const order = [...rows.keys()].sort((one, other) => (values[one] ?? 0) - (values[other] ?? 0))
     // Even a perfect column has a change of label between two of its classes or categories.
     const borders = hasClasses ? (column.isNumeric ? label : column).values.size - 1 : 0
-    return borders < chance / 4 && measure(order) - borders <= chance * MAX_ERROR
+    return (
+      borders < chance / 4 &&
+      measure(order) - borders <= chance * MAX_ERROR[hasClasses ? 'classes' : 'numbers']
+    )
   })
 }
 

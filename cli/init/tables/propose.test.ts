@@ -22,11 +22,11 @@ const isYes = (row: number): boolean => noise(1)(row) < 0.4
 const BASE = { x: noise(0), y: (row: number) => (isYes(row) ? 'yes' : 'no') }
 const STANDARD = { type: 'Standard' }
 
-function toTable(columns: Record<string, Make>): Table {
+function toTable(columns: Record<string, Make>, rows = ROWS): Table {
   const cells = Object.entries(columns).map(
-    ([name, make]) => [name, toCells(Array.from({ length: ROWS }, (_, row) => String(make(row))))] as const,
+    ([name, make]) => [name, toCells(Array.from({ length: rows }, (_, row) => String(make(row))))] as const,
   )
-  return { rows: ROWS, columns: new Map(cells) }
+  return { rows, columns: new Map(cells) }
 }
 
 function propose(columns: Record<string, Make>, flags: TargetFlags = {}, model?: Signature) {
@@ -143,6 +143,15 @@ describe('columns', () => {
     ],
   ])('warns of %s', (_title, columns, expected) => {
     expect(propose(columns).warnings).toEqual(expected.map((text) => expect.stringContaining(text) as string))
+  })
+
+  it.each<[string, Make, Make]>([
+    ['a rare class', (row) => Number(row % 300 === 0), (row) => Number(row % 300 === 0)],
+    ['a class, with a few errors', (row) => row % 2, (row) => (row + Number(row % 199 === 0)) % 2],
+  ])('finds a copy of %s in a long table', (_title, y, c) => {
+    const nodes = new Map([['a', toTable({ x: cycle(1, 2, 3, 4, 5, 6, 7), c, y }, 6000)]])
+    const { warnings } = proposeForTables({ nodes, location: { hostPath: '/a/b.csv' } }, { label: 'y' })
+    expect(warnings).toEqual([expect.stringContaining('"c" alone predicts')])
   })
 
   it.each([
