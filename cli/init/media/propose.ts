@@ -3,7 +3,7 @@ import { product } from '#lib/sum.ts'
 import type { MediaSettings } from '#training/data/media.ts'
 import type { Commented, ModelFields, Proposal } from '../proposal.ts'
 import { describeColumn } from '../tables/inputs.ts'
-import { fitOutput, matchInputs, type Port, type Signature } from '../tables/match-model.ts'
+import { fitOutput, matchInputs, noteGuesses, type Port, type Signature } from '../tables/match-model.ts'
 import { formatNames, MAX_CLASSES, type Profile, profileColumns } from '../tables/profile.ts'
 import { toCells } from '../tables/table.ts'
 import { findColumn, proposeScoring, type Target, type TargetFlags, toNumbers } from '../tables/target.ts'
@@ -40,7 +40,7 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
   const layout: Layout = found && flags.task !== 'anomalies' ? found : { labels: { type: 'None' } }
   const { labels, otherFileColumns = [] } = layout
   const { target, columns, notes } = chooseGoal(layout, layouts, flags, model)
-  const { fields, comments } = describeInputs(data.medium, columns, model)
+  const { fields, comments, guesses = [] } = describeInputs(data.medium, columns, model)
   const used = new Set(fields.inputs?.flatMap((input) => input.columns?.map(({ name }) => name) ?? []))
   const unused = columns.filter(({ name }) => !used.has(name))
   const hasMasks = labels.type === 'Masks'
@@ -61,6 +61,7 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
     campaign: hasMasks ? scoreMasks(model) : proposeScoring(target, NO_ORDER, false),
     notes: [
       ...notes,
+      ...guesses,
       ...otherFileColumns.map(
         (column) => `check labels.fileColumn: the names of the files also fit ${JSON.stringify(column)}`,
       ),
@@ -157,7 +158,7 @@ function describeInputs(
   medium: MediaSettings,
   columns: readonly Profile[],
   model?: Signature,
-): Commented<ModelFields> {
+): Commented<ModelFields> & { guesses?: string[] } {
   const getSize = ({ shape }: Port): number => product(shape) || Number.MAX_VALUE
   const [port, ...others] = model?.inputs.toSorted((one, other) => getSize(other) - getSize(one)) ?? []
   const comments = {
@@ -168,13 +169,16 @@ function describeInputs(
   const file = fitMedium(medium, port)
   if (!port || others.length === 0) return { fields: { inputs: [file] }, comments }
   const usable = columns.filter(({ kind }) => kind === 'number' || kind === 'category')
-  const tables = matchInputs(others, [usable], false).map(
-    ({ name = others[0]?.name, columns, encoding }) => ({
-      name,
-      columns: columns.map((column) => describeColumn(column, encoding, false)),
-    }),
-  )
-  return { fields: { inputs: [{ name: port.name, ...file }, ...tables] }, comments }
+  const matched = matchInputs(others, [usable], false)
+  const tables = matched.map(({ name = others[0]?.name, columns, encoding }) => ({
+    name,
+    columns: columns.map((column) => describeColumn(column, encoding, false)),
+  }))
+  return {
+    fields: { inputs: [{ name: port.name, ...file }, ...tables] },
+    comments,
+    guesses: noteGuesses(matched),
+  }
 }
 
 /** Sets a size only if the model has none. */

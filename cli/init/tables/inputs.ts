@@ -13,6 +13,8 @@ export interface Input {
   readonly name?: string
   readonly columns: readonly Profile[]
   readonly encoding: Encoding
+  /** Whether the columns were chosen by their order instead of their names. */
+  readonly isGuessed?: boolean
   readonly window?: InputFields['window']
 }
 

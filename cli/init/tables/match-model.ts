@@ -11,7 +11,7 @@ import { decodeModel, readModel } from '#training/onnx/read.ts'
 import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
 import { extendCampaign, type Proposal } from '../proposal.ts'
 import { countValues, type Encoding, hasCategories, type Input } from './inputs.ts'
-import { listNames, type Profile } from './profile.ts'
+import { formatNames, listNames, type Profile } from './profile.ts'
 import type { Target } from './target.ts'
 
 /** A model's input or output, without the batch axis. An axis of unknown size is NaN. */
@@ -125,31 +125,59 @@ function listEncodings({ isInteger }: Port): Encoding[] {
 }
 
 /**
- * An input that is named like a column takes that column. Then integer inputs take the categories, and if those are too
- * few, the integers with the fewest values. The other inputs take the remaining columns in file order.
+ * An input takes the columns that are named like it, or else whose name is a part of its own, such as region for
+ * region_idx. Then integer inputs take the categories, and if those are too few, the integers with the fewest values. The
+ * other inputs take the remaining columns in file order.
  */
 function matchSeveral(ports: readonly Port[], columns: readonly Profile[]): Input[] | undefined {
   const left = new Set(columns)
-  const isNamesake = (port: Port, { name }: Profile): boolean =>
-    toLooseName(name.replace(/(\.\d+)+$/, '')) === toLooseName(port.name)
-  const rank = (port: Port): number =>
-    columns.some((column) => isNamesake(port, column)) ? 0 : port.isInteger ? 1 : 2
   const integers = columns.filter((column) => column.isInteger && column.missing.size === 0)
   const indices = new Set([
     ...columns.filter(hasCategories),
     ...integers.sort((one, other) => one.values.size - other.values.size),
   ])
   const inputs = new Map<Port, Input>()
-  for (const port of ports.toSorted((one, other) => rank(one) - rank(other))) {
-    const pools = [columns.filter((column) => isNamesake(port, column)), [...indices], columns]
-    const pool = (pools[rank(port)] ?? []).filter((column) => left.has(column))
-    const taken = takeFitting(port, pool)
-    if (!taken) return undefined
-    for (const column of taken.columns) left.delete(column)
-    const chosen = new Set(taken.columns)
-    inputs.set(port, { ...taken, name: port.name, columns: columns.filter((column) => chosen.has(column)) })
+  const assign = (select: (port: Port) => readonly Profile[], isGuessed: boolean): void => {
+    for (const port of ports.filter((each) => !inputs.has(each))) {
+      const pool = select(port).filter((column) => left.has(column))
+      const taken = takeFitting(port, pool)
+      if (!taken) continue
+      const chosen = new Set(taken.columns)
+      for (const column of chosen) left.delete(column)
+      const own = columns.filter((column) => chosen.has(column))
+      inputs.set(port, {
+        ...taken,
+        name: port.name,
+        columns: own,
+        isGuessed: isGuessed || pool.length > own.length,
+      })
+    }
   }
-  return left.size === 0 ? ports.flatMap((port) => inputs.get(port) ?? []) : undefined
+  assign(
+    (port) => columns.filter(({ name }) => toLooseName(toWords(name)) === toLooseName(toWords(port.name))),
+    false,
+  )
+  assign((port) => columns.filter(({ name }) => toWords(port.name).includes(toWords(name))), false)
+  assign((port) => (port.isInteger ? [...indices] : []), true)
+  assign((port) => (port.isInteger ? [] : columns), true)
+  return left.size === 0 && inputs.size === ports.length
+    ? ports.flatMap((port) => inputs.get(port) ?? [])
+    : undefined
+}
+
+/** Returns " region idx " for regionIdx and for the element region_idx.0. */
+function toWords(name: string): string {
+  const spaced = name.replace(/(\.\d+)+$/, '').replaceAll(/(?<=\p{Ll})(?=\p{Lu})|[^\p{L}\p{N}]+/gu, ' ')
+  return ` ${spaced.trim().toLowerCase()} `
+}
+
+/** Shows the assignments that no name supports. */
+export function noteGuesses(inputs: readonly Input[]): string[] {
+  return inputs.flatMap(({ name, columns, isGuessed }) =>
+    isGuessed
+      ? `check inputs: ${JSON.stringify(name)} takes ${formatNames(columns)}, which is guessed from the order of the columns`
+      : [],
+  )
 }
 
 /** Takes the first columns that fill the input. */

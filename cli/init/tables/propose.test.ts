@@ -285,6 +285,20 @@ describe("the user's model", () => {
     expect(propose(COLUMNS, {}, model(inputs)).names).toEqual(names)
   })
 
+  it.each([
+    [['int_region', 'intPlanIndex'], ['region', 'plan'], []],
+    [
+      ['int1', 'int2'],
+      ['plan', 'region'],
+      ['"int1" takes "plan"', '"int2" takes "region"'],
+    ],
+  ])('assigns columns to %j, and shows what it guessed', (ports, columns, guesses) => {
+    const signature = model([port('x', 1), ...ports.map((name) => port(name, 1))])
+    const { names, notes } = propose({ plan: cycle('a', 'b'), region: cycle('c', 'd', 'e') }, {}, signature)
+    expect(names.flat()).toEqual(['x', ...columns])
+    expect(notes.flatMap((text) => /^check inputs: (.*?),/.exec(text)?.[1] ?? [])).toEqual(guesses)
+  })
+
   it('sets the window and the steps of a forecast', () => {
     const { inputs, output } = propose(
       COLUMNS,

@@ -6,7 +6,7 @@ import { type Commented, type DatasetFields, type ModelFields, type Proposal } f
 import { countValues, describeColumn, explainColumn, hasCategories, type Input } from './inputs.ts'
 import { findLeaks, warnOfCopies } from './leaks.ts'
 import type { Location } from './locate.ts'
-import { fitOutput, matchInputs, type Signature } from './match-model.ts'
+import { fitOutput, matchInputs, noteGuesses, type Signature } from './match-model.ts'
 import { chooseWindow, findOrder, type Order } from './order.ts'
 import { formatNames, type Profile, profileColumns, RARE_ROWS, REASONS } from './profile.ts'
 import type { Table } from './table.ts'
@@ -51,6 +51,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
     notes: [
       ...new Set(tables.flatMap(({ notes = [] }) => notes)),
       ...dropped,
+      ...noteGuesses(inputs),
       ...noteMissing(missing.fields, label),
       ...listed.notes,
     ],
