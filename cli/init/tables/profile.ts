@@ -15,7 +15,8 @@ export const REASONS = {
   time: 'a date',
   clock: 'a time of day',
   identifier: 'an identifier',
-  text: 'free text, an identifier, or too many different values',
+  weight: "a sample weight, which counts once you name it in the data set's weightColumn",
+  text: 'free text, an identifier, numbers with a unit, or too many different values',
   constant: 'always the same',
   empty: 'always empty',
   absent: 'not in all of the data',
@@ -51,8 +52,7 @@ const MAYBE_VALUE = /^(?:bad|none|nil|#\w+)$/i
 const SENTINEL = /^-9{3,}$/
 /** Such as the postal code 01234. */
 const CODE = /^0\d+$/
-/** Such as an account number. */
-const SERIAL = /^\d{8,}$/
+const WEIGHT_NAME = /^(?:sample|sampling|case|instance|row)[\W_]?weights?$/i
 const ID_NAME = /(?:^|[\W_])(?:id|uuid|guid)$|^id[\W_]|^(?:index|row[\W_]?(?:number|names?)?|unnamed: \d+)$/i
 const CAMEL_ID_NAME = /[a-z]I[Dd]$/
 const TIME_NAME = /time|date|^(?:ts|t|epoch|step)$/i
@@ -97,10 +97,11 @@ function sortValues(
   const distinct = [...counts.keys()].filter((text) => !isWord(text)).length
   const isNumeric =
     distinct > 2 * MAX_MARKERS ? words.length <= MAX_MARKERS : distinct > 0 && words.length === 0
+  // Beside a single value, a marker is the other value, as - is beside +.
+  const isMarker = (text: string): boolean =>
+    text === '' || (words.length + distinct !== 1 && !MAYBE_VALUE.test(text))
   const lacksValue = (text: string): boolean =>
-    isNumeric
-      ? isWord(text) || SENTINEL.test(String(numbers.get(text)))
-      : isMissing(text) && !MAYBE_VALUE.test(text)
+    isNumeric ? isWord(text) || SENTINEL.test(String(numbers.get(text))) : isMissing(text) && isMarker(text)
   const present = [...counts].filter(([text]) => !lacksValue(text)).sort(([, one], [, other]) => other - one)
   const spellings = Map.groupBy(present, ([text]) => (isNumeric ? numbers.get(text) : normalizeClass(text)))
   const values = [...spellings.values()]
@@ -117,13 +118,18 @@ function sortValues(
 }
 
 function findKind(column: Omit<Profile, 'kind'>): Kind {
-  const { values, isNumeric, size } = column
+  const { name, values, isNumeric, isInteger, size } = column
   if (values.size === 0) return 'empty'
   if (size !== undefined) return isNumeric ? 'number' : 'text'
   if (values.size === 1 && (isNumeric || column.missing.size === 0)) return 'constant'
   if (holdsTimes(column)) return 'time'
-  if (isIdentifier(column)) return 'identifier'
+  if ((hasIdName(name) && (isInteger || !isNumeric)) || (isNumeric && countsRows(column))) return 'identifier'
   return isNumeric ? findNumberKind(column) : findTextKind(column)
+}
+
+/** Postal codes and account numbers are long integers, but so are some amounts. */
+export function mayBeCode({ kind, isInteger, values }: Profile): boolean {
+  return kind === 'number' && isInteger && [...values.keys()].every((text) => /^\d{5,}$/.test(text))
 }
 
 /** Ten digits are a Unix time or a telephone number, so numbers also need a fitting name. */
@@ -131,19 +137,9 @@ function holdsTimes(column: Omit<Profile, 'kind'>): boolean {
   return (!column.isNumeric || TIME_NAME.test(column.name)) && listTimeFormats(column).length > 0
 }
 
-function isIdentifier(column: Omit<Profile, 'kind'>): boolean {
-  const { name, isNumeric, isInteger, cells } = column
-  const isSerial = (first: readonly string[]): boolean =>
-    first.every((text) => SERIAL.test(text)) && new Set(first).size === first.length
-  return (
-    (hasIdName(name) && (isInteger || !isNumeric)) ||
-    cells.every(isSerial) ||
-    (isNumeric && countsRows(column))
-  )
-}
-
 function findNumberKind(column: Omit<Profile, 'kind'>): Kind {
-  const { values, isInteger } = column
+  const { name, values, isInteger } = column
+  if (WEIGHT_NAME.test(name)) return 'weight'
   const isCode = values.size > 2 && [...values.keys()].some((text) => CODE.test(text) && text.length > 2)
   return isInteger && isCode ? findTextKind(column) : 'number'
 }

@@ -65,7 +65,7 @@ describe('columns', () => {
   it.each<[string, Make, string]>([
     ['customerID', (row) => (row * 7919) % 1000, 'an identifier'],
     ['n', (row) => row + 1, 'an identifier'],
-    ['account', (row) => 4_000_000_000 + ((row * 7919) % 1000), 'an identifier'],
+    ['sample_weight', noise(2), 'a sample weight'],
     ['remark', (row) => `call ${row}`, 'free text'],
     ['currency', () => 'EUR', 'always the same'],
     ['fax', () => '', 'always empty'],
@@ -74,6 +74,15 @@ describe('columns', () => {
     const { names, notes } = propose({ [name]: make })
     expect(names).toEqual([['x']])
     expect(notes[0]).toContain(`left out "${name}": ${reason}`)
+  })
+
+  it.each<[string, Make]>([
+    ['revenue', (row) => 10_000_000 + ((row * 7919) % 1000)],
+    ['zip', cycle(10_115, 20_095, 80_331)],
+  ])('takes %s as a quantity and says so', (name, make) => {
+    const { names, notes } = propose({ [name]: make })
+    expect(names).toEqual([['x', name]])
+    expect(notes[0]).toContain(`check "${name}": these numbers are taken as quantities`)
   })
 
   it('omits the columns of --ignore', () => {
@@ -136,6 +145,9 @@ describe('columns', () => {
       ['100 of 200 rows repeat another row'],
     ],
     ['nothing for rows that are equal by chance', { x: cycle(1, 2, 3), c: cycle('a', 'b') }, []],
+    ['a class that reads as missing', { y: cycle('APAC', 'EMEA', 'NA', '') }, ['"y" has "NA" in 50 rows']],
+    ['bounds among numbers', { c: (row) => (row % 4 ? row % 50 : '<5') }, ['"c" has "<5" in 50 rows']],
+    ['nothing for the usual markers among numbers', { c: cycle(1, 2, 'NA') }, []],
     [
       'a rare category',
       { c: (row) => (row === 0 ? 'rare' : 'usual') },
@@ -175,6 +187,7 @@ describe('the label', () => {
       { classes: [...Array(11).keys()].map(String) },
     ],
     ['good and bad are classes', cycle('good', 'bad'), {}, { classes: ['bad', 'good'] }],
+    ['plus and minus are classes', cycle('+', '-', ''), {}, { classes: ['+', '-'] }],
     ['many integers are numbers', (row) => row % 50, {}, { scale: STANDARD }],
     ['the flag decides', cycle(3, 4, 5), { task: 'regression' }, { scale: STANDARD }],
     ['a horizon makes a forecast', noise(2), { horizon: 3 }, { scale: STANDARD, ahead: 3 }],

@@ -8,7 +8,15 @@ import { findLeaks, warnOfCopies } from './leaks.ts'
 import type { Location } from './locate.ts'
 import { fitOutput, matchInputs, noteGuesses, type Signature } from './match-model.ts'
 import { chooseWindow, findOrder, type Order } from './order.ts'
-import { formatNames, type Profile, profileColumns, RARE_ROWS, REASONS } from './profile.ts'
+import {
+  formatCells,
+  formatNames,
+  mayBeCode,
+  type Profile,
+  profileColumns,
+  RARE_ROWS,
+  REASONS,
+} from './profile.ts'
 import type { Table } from './table.ts'
 import { chooseTarget, findColumn, proposeScoring, type Target, type TargetFlags } from './target.ts'
 
@@ -52,7 +60,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
       ...new Set(tables.flatMap(({ notes = [] }) => notes)),
       ...dropped,
       ...noteGuesses(inputs),
-      ...noteMissing(missing.fields, label),
+      ...noteDoubts(used, label),
       ...listed.notes,
     ],
     warnings: [
@@ -62,6 +70,10 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
       ...leaks.map(
         (column) =>
           `column ${formatNames([column])} alone predicts the label almost perfectly; unless it is known before the label is, start again with --ignore`,
+      ),
+      ...warnOfMissing(
+        compared.filter(({ kind }) => kind !== 'time'),
+        target,
       ),
       ...listed.warnings,
     ],
@@ -125,7 +137,9 @@ function listChoices(all: readonly Profile[], { task, label }: Target, { fields 
     select(isUseful),
     select((column) => isUseful(column) || (column.kind === 'constant' && column.isNumeric)),
     select((column) => isUseful(column) && !hasCategories(column)),
-    select(({ kind, isNumeric }) => kind !== 'absent' && (isNumeric || kind === 'category')),
+    select(
+      ({ kind, isNumeric }) => kind !== 'absent' && kind !== 'weight' && (isNumeric || kind === 'category'),
+    ),
     select(() => false),
   ].filter((columns, at) => at === 0 || columns.length > 0)
 }
@@ -201,13 +215,24 @@ function warnOfPartialReads({ nodes, test }: Tables): string[] {
   ]
 }
 
-function noteMissing({ missing = [] }: DatasetFields, label: Profile | undefined): string[] {
+/** A usual marker such as NA is in doubt only among classes, where it may be a name. */
+function warnOfMissing(columns: readonly Profile[], { label, classes }: Target): string[] {
+  return columns.flatMap((column) => {
+    const isDoubtful = (text: string): boolean =>
+      column === label && classes ? text !== '' : !isMissing(text)
+    const cells = [...column.missing.keys()].filter(isDoubtful)
+    const rows = sumBy(cells, (text) => column.missing.get(text))
+    if (rows === 0) return []
+    return `column ${formatNames([column])} has ${formatCells(cells)} in ${rows} rows, which counts as missing; if that is a value, write it differently in the data and start again`
+  })
+}
+
+function noteDoubts(used: readonly Profile[], label: Profile | undefined): string[] {
   const rows = sum(label?.missing.values() ?? [])
-  const words = missing.filter((text) => !isMissing(String(text))).map((text) => JSON.stringify(text))
+  const codes = used.filter((column) => column !== label && mayBeCode(column))
+  const note = `check ${formatNames(codes)}: these numbers are taken as quantities; if they are codes or identifiers, start again with --ignore`
   return [
-    ...(words.length > 0
-      ? [`the manifests list these cells as missing values: ${formatList(words, MAX_NAMES)}`]
-      : []),
+    ...(codes.length > 0 ? [note] : []),
     ...(rows > 0 ? [`rows without a label are skipped: ${rows}`] : []),
   ]
 }

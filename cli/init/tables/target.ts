@@ -29,8 +29,8 @@ const STANDARD = { type: 'Standard' } as const
 const SPLITS = {
   Tail: 'The newest rows are held out, so the model is scored on the future.',
   Groups: 'Whole groups are held out, so the model is scored on groups that it has not seen.',
-  Stratified: 'The rows have no time, so the same share of each class is held out at random.',
-  Random: 'The rows have no time, so they are held out at random.',
+  Stratified: 'The rows are not sorted by time, so the same share of each class is held out at random.',
+  Random: 'The rows are not sorted by time, so they are held out at random.',
 }
 
 export function findColumn<Column extends { readonly name: string }>(
