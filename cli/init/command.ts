@@ -21,6 +21,7 @@ export function createInitCommand(): Command {
         .argParser(parseCount)
         .conflicts('splitBy'),
     )
+    .option('--draft', 'write the folder even if it cannot train yet, so that you can correct its manifests')
     .action((folder: string, flags: InitFlags) =>
       runAndReportErrors(async () => {
         const [{ init }, { askOnTerminal }] = await Promise.all([

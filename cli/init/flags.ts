@@ -12,6 +12,7 @@ export interface InitFlags {
   readonly test?: string
   readonly splitBy?: string
   readonly nodes?: number
+  readonly draft?: boolean
 }
 
 const MAX_COUNT = 1000

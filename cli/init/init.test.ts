@@ -119,17 +119,23 @@ it('asks what it cannot know, and splits a table by a column', async () => {
   expect([readLines('no').length, readLines('koln').length]).toEqual([21, 41])
 })
 
-it('cuts a series into periods', async () => {
+it.each([1, 7])('cuts a series into periods, if its rows are %i hours apart', async (step) => {
+  const getTime = (row: number): number => 1_700_000_000 + ((row * step) % 60) * 3600
   const data = [
     write(
       'load.csv',
-      toCsv('time,load', (row) => `${1_700_000_000 + row * 3600},${(row * 7) % 31}`),
+      toCsv('time,load', (row) => `${getTime(row)},${(row * 7) % 31}`),
     ),
   ]
   await init(folder, { data, label: 'load', horizon: 1, nodes: 2 })
-  expect([...readLines('node-1'), ...readLines('node-2').slice(1), ''].join('\n')).toBe(
-    readFileSync(data[0] ?? '', 'utf8'),
+  const times = ['node-1', 'node-2'].map((node) =>
+    readLines(node)
+      .slice(1)
+      .map((line) => Number(line.split(',')[0])),
   )
+  const all = ROWS.map(getTime)
+  const middle = 1_700_000_000 + 30 * 3600
+  expect(times).toEqual([all.filter((time) => time < middle), all.filter((time) => time >= middle)])
 })
 
 it('keeps each group on one node', async () => {
@@ -173,10 +179,15 @@ it('names the flag if it cannot ask', async () => {
   )
 })
 
-it('leaves nothing behind if a node cannot train', async () => {
+it('leaves nothing behind if a node cannot train, unless a draft is wanted', async () => {
   const data = [write('north.csv', CHURN), write('tiny.csv', CHURN.split('\n').slice(0, 2).join('\n'))]
-  await expect(init(folder, { data, label: 'churned' })).rejects.toThrow(/tiny.*leaves none to train on/)
+  await expect(init(folder, { data, label: 'churned' })).rejects.toThrow(
+    /tiny.*leaves none to train on.*add --draft/,
+  )
   expect(existsSync(join(dir, 'new'))).toBe(false)
+  const lines = await init(folder, { data, label: 'churned', draft: true })
+  expect(lines).toContainEqual(expect.stringMatching(/^warning: cannot train yet: .*tiny/))
+  expect(readdirSync(folder)).toContain('manifests')
 })
 
 it('never writes into a folder that has files', async () => {

@@ -39,29 +39,26 @@ export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise
   const model = { path: MODEL_FILE, content: supplied ?? buildTableModel(proposal) }
   const advice = await writeFolder(folder, [...manifests, model, ...prepared.entries], async () => {
     // Reading a large table or decoding every file takes time and memory that grow with the data.
-    const found = await verify(
-      folder,
-      prepared.isPartial === true || proposal.dataset.fields.labels !== undefined,
-    )
+    const isQuick = prepared.isPartial === true || proposal.dataset.fields.labels !== undefined
+    const found = await verify(folder, isQuick, flags)
     writeEditorSchema(folder)
     return found
   })
   return summarize(folder, { ...proposal, warnings: [...proposal.warnings, ...advice] }, flags).map(sanitize)
 }
 
-/** Throws unless `check --strict` passes and every node can use its data. Returns the other findings. */
-async function verify(folder: string, isQuick: boolean): Promise<string[]> {
+/** Unless it is a draft, throws if `check --strict` fails or a node cannot use its data. Returns the findings. */
+async function verify(folder: string, isQuick: boolean, { draft }: InitFlags): Promise<string[]> {
   // The time does not matter, because the manifests have no schedule.
   const { findings } = await checkFolder(folder, 0, isQuick)
   const errors = findings.filter((finding) => isBlocker(finding) || finding.nodes !== undefined)
-  if (errors.length > 0)
+  const causes = errors.map(({ message }) => message)
+  if (errors.length > 0 && !draft)
     throw new Error(
-      `nothing was written, because the campaign could not train: ${formatClauses(
-        errors.map(({ message }) => message),
-        3,
-      )}`,
+      `nothing was written, because the campaign could not train: ${formatClauses(causes, 3)}. To get manifests that you can correct, add --draft`,
     )
-  return findings.filter(({ kind }) => kind === 'Advice').map(({ message }) => message)
+  const advice = findings.filter((finding) => finding.kind === 'Advice' && !errors.includes(finding))
+  return [...causes.map((text) => `cannot train yet: ${text}`), ...advice.map(({ message }) => message)]
 }
 
 async function readModelFile(path: string): Promise<Uint8Array> {

@@ -12,6 +12,7 @@ import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
 import { extendCampaign, type Proposal } from '../proposal.ts'
 import { countValues, type Encoding, hasCategories, type Input } from './inputs.ts'
 import { formatNames, listNames, type Profile } from './profile.ts'
+import { ELEMENT } from './table.ts'
 import type { Target } from './target.ts'
 
 /** A model's input or output, without the batch axis. An axis of unknown size is NaN. */
@@ -98,9 +99,12 @@ export function matchInputs(
   const [columns = []] = choices
   const [plain, encoded] = [countValues(columns, 'index'), countValues(columns, 'oneHot')]
   const names = formatList(listNames(columns), 20)
+  const lists = columns.some(({ name, size }) => ELEMENT.test(name) || size !== undefined)
+    ? '. Lists of different lengths and their masks need manifests written by hand: see docs/kinds/edgemodel.md#padding'
+    : ''
   const oneHot = encoded === plain ? '' : `, or ${encoded} with one-hot categories`
   throw new Error(
-    `--model takes ${ports.map(formatPort).join(' and ')}, but a row has ${plain} values${oneHot} (${names}); export the model with that size, or omit --model`,
+    `--model takes ${ports.map(formatPort).join(' and ')}, but a row has ${plain} values${oneHot} (${names}); export the model with that size${lists}`,
   )
 }
 
@@ -167,7 +171,7 @@ function matchSeveral(ports: readonly Port[], columns: readonly Profile[]): Inpu
 
 /** Returns " region idx " for regionIdx and for the element region_idx.0. */
 function toWords(name: string): string {
-  const spaced = name.replace(/(\.\d+)+$/, '').replaceAll(/(?<=\p{Ll})(?=\p{Lu})|[^\p{L}\p{N}]+/gu, ' ')
+  const spaced = name.replace(ELEMENT, '').replaceAll(/(?<=\p{Ll})(?=\p{Lu})|[^\p{L}\p{N}]+/gu, ' ')
   return ` ${spaced.trim().toLowerCase()} `
 }
 
@@ -239,7 +243,7 @@ function matchOutput(ports: Signature['outputs'], { task, label, classes }: Targ
   if (found) return found
   const needs = classes ? `has ${classes.length} classes (${formatList(classes, 10)})` : 'is one number'
   throw new Error(
-    `--model returns ${ports.map(formatPort).join(' and ')}, but the label ${JSON.stringify(label?.name)} ${needs}; export the model with that size, or omit --model`,
+    `--model returns ${ports.map(formatPort).join(' and ')}, but the label ${JSON.stringify(label?.name)} ${needs}; export the model with that size`,
   )
 }
 

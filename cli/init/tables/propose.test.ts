@@ -312,6 +312,12 @@ describe("the user's model", () => {
     expect(notes.flatMap((text) => /^check inputs: (.*?),/.exec(text)?.[1] ?? [])).toEqual(guesses)
   })
 
+  it('points to the manual for lists with a mask', () => {
+    const signature = model([port('int_ids', 2), port('int_mask', 2)])
+    const lists = { 'ids.0': cycle(1, 2), 'ids.1': cycle(3, '', 4) }
+    expect(() => propose(lists, {}, signature)).toThrow('docs/kinds/edgemodel.md#padding')
+  })
+
   it('sets the window and the steps of a forecast', () => {
     const { inputs, output } = propose(
       COLUMNS,

@@ -12,7 +12,7 @@ import { SKIP_REASONS, type Skipped, type SkipReason, sumSkipped } from '#federa
 import { formatList } from '#lib/text/shorten.ts'
 import { type Source, withPath } from '../sources.ts'
 import type { Location } from './locate.ts'
-import { type Cells, countValue, type Table } from './table.ts'
+import { type Cells, countValue, ELEMENT, type Table } from './table.ts'
 
 export interface ReadOptions extends Pick<Location, 'files' | 'sqlite'> {
   /** Tells the header from a title above it. */
@@ -34,7 +34,6 @@ const MAX_COLUMNS = 4096
 /** The elements of a shorter list are columns of their own, each with its own scale. */
 const MAX_ELEMENTS = 256
 const MAX_UNIT_LINES = 3
-const ELEMENT = /(?:\.\d+)+$/
 
 /** In rows. Columnar files fill one column after another, so reading stops when `all` taps are `full`. */
 type TapLimits = ReadOptions['budget'] & { readonly full: Set<Tap>; readonly all: number }

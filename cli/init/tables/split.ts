@@ -1,7 +1,8 @@
 // Splits one table among nodes.
 import { isMissing } from '#datasets/table/missing.ts'
+import { parseTimeOfDay, TimeParser } from '#datasets/time/parse-time.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
-import type { Proposal } from '../proposal.ts'
+import type { DatasetFields, Proposal } from '../proposal.ts'
 import { toNodeNames } from '../sources.ts'
 import { selectRows, shuffle, type Table } from './table.ts'
 import { findColumn } from './target.ts'
@@ -29,9 +30,9 @@ export function splitByColumn(table: Table, wanted: string): Map<string, Table> 
 /** Keeps each group on one node. A single series is cut into periods, and other rows are dealt at random. */
 export function splitEvenly(table: Table, count: number, { dataset, model }: Proposal): Map<string, Table> {
   const keys = (dataset.fields.groupBy ?? []).map((name) => table.columns.get(name)?.first ?? [])
-  const rows = [...sequentialIndices(table.rows)]
-  const groups = [...Map.groupBy(rows, (row) => keys.map((cells) => cells[row]).join('\0')).values()]
   const isSeries = model.fields.inputs?.some(({ window }) => window) === true
+  const rows = sortByTime(table, isSeries ? dataset.fields.time : undefined)
+  const groups = [...Map.groupBy(rows, (row) => keys.map((cells) => cells[row]).join('\0')).values()]
   const owners = new Uint32Array(table.rows)
   const hasGroups = keys.length > 0 && groups.length >= count
   if (isSeries && !hasGroups) {
@@ -44,6 +45,17 @@ export function splitEvenly(table: Table, count: number, { dataset, model }: Pro
   const parts = Map.groupBy(owners.keys(), (row) => owners[row])
   const select = (node: number): Table => selectRows(table, parts.get(node) ?? [])
   return new Map(Array.from({ length: count }, (_, node) => [`node-${node + 1}`, select(node)]))
+}
+
+function sortByTime({ rows, columns }: Table, time: DatasetFields['time']): number[] {
+  const order = [...sequentialIndices(rows)]
+  if (!time) return order
+  const parser = new TimeParser({ column: time.column, format: time.format ?? 'Auto', timeZone: 'UTC' })
+  const [dates, hours] = [time.column, time.timeOfDayColumn].map((name) => columns.get(name ?? '')?.first)
+  const times = order.map(
+    (row) => (parser.read(dates?.[row] ?? '') ?? 0) + (parseTimeOfDay(hours?.[row] ?? '') ?? 0),
+  )
+  return order.sort((one, other) => (times[one] ?? 0) - (times[other] ?? 0))
 }
 
 export function formatCsv({ columns, rows, delimiter = ',' }: Table): string {

@@ -22,6 +22,8 @@ export interface Table {
   readonly delimiter?: string | undefined
 }
 
+/** The end of the name of an array's element. */
+export const ELEMENT = /(?:\.\d+)+$/
 /** More than a manifest can list as categories or classes. */
 const MAX_VALUES = 1100
 
