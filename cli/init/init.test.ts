@@ -114,7 +114,10 @@ it('links the data, and writes a folder that every node can train on', async () 
 
 it('asks what it cannot know, and splits a table by a column', async () => {
   const answers = ['site', 'churned']
-  await init(folder, { data: [write('all.csv', CHURN)] }, () => Promise.resolve(answers.shift() ?? ''))
+  const lines = await init(folder, { data: [write('all.csv', CHURN)] }, () =>
+    Promise.resolve(answers.shift() ?? ''),
+  )
+  expect(lines).toContainEqual(expect.stringContaining('named after the values of "site"'))
   expect(readLines('no').slice(0, 3)).toEqual(['fee;plan;churned', '0,5;"a;""b";Yes', '21,5;on;No'])
   expect([readLines('no').length, readLines('koln').length]).toEqual([21, 41])
 })

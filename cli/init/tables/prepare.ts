@@ -87,7 +87,8 @@ function split(data: Tables, flags: InitFlags, propose: (tables: Tables) => Prop
   if (splitBy !== undefined) {
     const nodes = splitByColumn(whole, splitBy)
     const proposal = propose({ ...data, nodes })
-    return { nodes, proposal: { ...proposal, notes: [...(whole.notes ?? []), ...proposal.notes] } }
+    const note = `the nodes are named after the values of ${JSON.stringify(splitBy)}, which kept runs and reports will show; to hide them, rename the directories in data/`
+    return { nodes, proposal: { ...proposal, notes: [...(whole.notes ?? []), ...proposal.notes, note] } }
   }
   // The groups and times of the whole table decide how it is split.
   const proposal = propose(data)
