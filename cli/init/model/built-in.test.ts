@@ -1,32 +1,46 @@
 // The short form of bench/first-run: `init` without a model, then a simulation, on generated tables.
-import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
+import { pino } from 'pino'
 import { describe, expect, it } from 'vitest'
 import { FederatedRoundStatus } from '#crds/federated-round/status.ts'
 import { createFolder } from '#datasets/folders/testing/folder.ts'
+import { startTestCompiler } from '#hub/testing/compiler.ts'
+import { prepareSimulation } from '#simulation/prepare.ts'
+import { simulate } from '#simulation/simulate.ts'
+import { THREAD_ENTRY } from '#simulation/testing/entry.ts'
 import * as ort from '#training/onnx/onnx-runtime.ts'
 import { Random } from '#training/random.ts'
-import { CLI_PROGRAM } from '../../testing/entry.ts'
 import type { InitFlags } from '../flags.ts'
 import { init } from '../init.ts'
 import { buildModel } from './build-model.ts'
 
 type MakeRow = (draw: () => number, row: number) => readonly (string | number)[]
 
+/** The benchmark runs all rounds. */
+const ROUNDS = 10
+
 async function train(header: string, rows: number, makeRow: MakeRow, flags: Partial<InitFlags>) {
   const random = new Random(1)
   const draw = (): number => random.below(2001) / 1000 - 1
   const lines = Array.from({ length: rows }, (_, row) => makeRow(draw, row).join())
   const root = createFolder({ 'rows.csv': [header, ...lines].join('\n') })
-  const [folder, out] = [join(root, 'job'), join(root, 'out')]
+  const folder = join(root, 'job')
   await init(folder, { data: [join(root, 'rows.csv')], nodes: 2, ...flags })
-  await promisify(execFile)(process.execPath, [CLI_PROGRAM, 'simulate', folder, '--out', out, '--skip-alone'])
-  const { evaluation } = FederatedRoundStatus.parse(
-    JSON.parse(readFileSync(join(out, 'job.status.json'), 'utf8')),
-  )
-  return { ...evaluation, model: readFileSync(join(out, 'job.onnx')) }
+  const manifest = join(folder, 'manifests/federated-round.yaml')
+  writeFileSync(manifest, readFileSync(manifest, 'utf8').replace(/rounds: \d+/, `rounds: ${ROUNDS}`))
+  const [run] = await simulate(await prepareSimulation(folder), {
+    pool: { entry: THREAD_ENTRY, threads: 1 },
+    startCompiler: (own) => startTestCompiler({ folder: own }),
+    log: pino({ level: 'silent' }),
+    onRound: () => undefined,
+    buildsModel: true,
+    signal: new AbortController().signal,
+  })
+  return {
+    ...FederatedRoundStatus.parse(run?.round.status).evaluation,
+    model: run?.final?.model ?? new Uint8Array(),
+  }
 }
 
 async function predict(model: Uint8Array, values: readonly number[], shape: number[], output: string) {
