@@ -28,7 +28,7 @@ const MASK_SUFFIX = /[_.-](mask|seg|gt|label)(?=\.png$)/i
 const LABEL_COLUMN = /^(labels?|class([ _-]?name)?|category|target)$/i
 /** Such columns often number the rows, and then match numbered files by chance. */
 const ROW_NUMBER_COLUMN = /^(id|idx|index|row|nr|no|unnamed:0)$/
-const BUDGET = { kept: 10_000_000, counted: 10_000_000 }
+const READING = { label: undefined, expandsArrays: false, budget: { kept: 10_000_000, counted: 10_000_000 } }
 
 export async function guessLayout(dir: string, { media, tables }: Names): Promise<Layout> {
   const directory = findShared(media, MASK_DIRECTORY)
@@ -41,13 +41,8 @@ export async function guessLayout(dir: string, { media, tables }: Names): Promis
   }
   // A few deeper files are albums within a class.
   const isDeep = isMostlyNested(media)
-  const parents = media.flatMap(
-    (name) =>
-      name
-        .split('/')
-        .slice(0, -1)
-        .at(isDeep ? -1 : 0) ?? [],
-  )
+  const directories = media.map((name) => name.split('/').slice(0, -1))
+  const parents = directories.flatMap((path) => path.at(isDeep ? -1 : 0) ?? [])
   if (parents.length === 0 || 2 * parents.length < media.length || new Set(parents).size > MAX_CLASSES)
     return { labels: { type: 'None' } }
   return { labels: { type: 'Folder', ...(isDeep && { level: -1 }) }, parents }
@@ -74,11 +69,7 @@ function findShared(names: readonly string[], pattern: RegExp): string | undefin
 /** Returns undefined for a table that is unreadable or about something else. */
 async function guessTable(dir: string, file: string, media: readonly string[]): Promise<Layout | undefined> {
   const source = { path: join(dir, file), isDirectory: false }
-  const table = await readTable(source, {
-    label: undefined,
-    budget: BUDGET,
-    expandsArrays: false,
-  }).catch(() => undefined)
+  const table = await readTable(source, READING).catch(() => undefined)
   if (!table || table.columns.size < 2) return undefined
   const [fileColumn, ...rivals] = rankFileColumns(table, media)
   if (fileColumn === undefined) return undefined

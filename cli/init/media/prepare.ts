@@ -36,11 +36,8 @@ export async function prepareMedia(
   const proposal = proposeForMedia(name, { nodes, test, medium }, flags, readSignature(model))
   const link = (path: string, { dir }: MediaSet): Entry => ({ path, target: resolve(dir) })
   const tests = test ? [link(TEST_DIR, test)] : []
-  if ((flags.nodes ?? 1) === 1)
-    return {
-      proposal,
-      entries: [...[...nodes].map(([node, set]) => link(join('data', node), set)), ...tests],
-    }
+  const links = [...nodes].map(([node, set]) => link(join('data', node), set))
+  if ((flags.nodes ?? 1) === 1) return { proposal, entries: [...links, ...tests] }
   const { rows, entries } = split(first, flags.nodes ?? 1)
   const others = first.files.count - first.media.length
   const notes = [
@@ -52,10 +49,8 @@ export async function prepareMedia(
 }
 
 /** A single directory may hold one directory per node, and the test set. */
-async function listSets({
-  data,
-  test,
-}: InitFlags): Promise<{ sets: MediaSet[]; test?: MediaSet | undefined }> {
+async function listSets(flags: InitFlags): Promise<{ sets: MediaSet[]; test?: MediaSet | undefined }> {
+  const { data, test } = flags
   const [only, ...others] = data
   if (only === undefined || !data.every(isDirectory)) return { sets: [] }
   const sets = others.length === 0 ? await findSets(only) : await Promise.all(data.map(listSet))
@@ -88,10 +83,7 @@ function checkLayouts([first, ...others]: readonly MediaSet[]): void {
 }
 
 /** Deals the files in turn. An image, its mask and its row of the label table have the same stem and stay together. */
-function split(
-  { dir, media, layout }: MediaSet,
-  count: number,
-): { rows: Map<string, number>; entries: Entry[] } {
+function split({ dir, media, layout }: MediaSet, count: number) {
   const { labels, table } = layout
   const { type, suffix = '', file = '', fileColumn = '' } = labels
   const toKey = (name: string): string =>

@@ -3,7 +3,14 @@ import { product } from '#lib/sum.ts'
 import type { MediaSettings } from '#training/data/media.ts'
 import type { Commented, ModelFields, Proposal } from '../proposal.ts'
 import { describeColumn } from '../tables/inputs.ts'
-import { fitOutput, matchInputs, noteGuesses, type Port, type Signature } from '../tables/match-model.ts'
+import {
+  countScores,
+  fitOutput,
+  matchInputs,
+  noteGuesses,
+  type Port,
+  type Signature,
+} from '../tables/match-model.ts'
 import { formatNames, MAX_CLASSES, type Profile, profileColumns } from '../tables/profile.ts'
 import { toCells } from '../tables/table.ts'
 import { findColumn, proposeScoring, type Target, type TargetFlags, toNumbers } from '../tables/target.ts'
@@ -39,7 +46,7 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
   const found = layouts.find(({ labels }) => labels.type !== 'None')
   const layout: Layout = found && flags.task !== 'anomalies' ? found : { labels: { type: 'None' } }
   const { labels, otherFileColumns = [] } = layout
-  const { target, columns, notes } = chooseGoal(layout, layouts, flags, model)
+  const { target, columns, notes } = chooseGoal(layout, layouts, flags, countScores(model))
   const { fields, comments, guesses = [] } = describeInputs(data.medium, columns, model)
   const used = new Set(fields.inputs?.flatMap((input) => input.columns?.map(({ name }) => name) ?? []))
   const unused = columns.filter(({ name }) => !used.has(name))
@@ -77,9 +84,11 @@ function chooseGoal(
   { labels }: Layout,
   layouts: readonly Layout[],
   flags: TargetFlags,
-  model?: Signature,
+  scores: number,
 ): Goal {
-  if (labels.type === 'Table') return chooseColumn(labels.fileColumn, layouts, flags, model)
+  const all = profileColumns(layouts.flatMap(({ table }) => table ?? []))
+  const columns = all.filter(({ name }) => name !== labels.fileColumn)
+  if (labels.type === 'Table') return chooseColumn(columns, flags, scores)
   if (flags.label !== undefined || flags.task === 'regression')
     throw new Error(
       '--label and --task regression need a table of file names and labels in each directory of --data',
@@ -94,27 +103,16 @@ function chooseGoal(
   return { target: { task, output: { reconstruct: true }, reason }, columns: [], notes: [] }
 }
 
-function chooseColumn(
-  fileColumn: string | undefined,
-  layouts: readonly Layout[],
-  flags: TargetFlags,
-  model?: Signature,
-): Goal {
-  const all = profileColumns(layouts.flatMap(({ table }) => table ?? [])).filter(
-    ({ name }) => name !== fileColumn,
-  )
+function chooseColumn(all: readonly Profile[], flags: TargetFlags, scores: number): Goal {
   const guess = guessLabel(all)
-  const label =
-    flags.label === undefined && guess.label
-      ? guess.label
-      : findColumn('--label', flags.label ?? 'label', all)
+  const wanted = flags.label ?? guess.label?.name ?? 'label'
+  const label = findColumn('--label', wanted, all)
   const columns = all.filter((column) => column !== label)
   const isSure = flags.label !== undefined || guess.isNamed || columns.length === 0
   const notes = isSure
     ? []
     : [`check the label: ${formatNames([label])} is guessed, and --label names another column`]
-  const hasScores = product(model?.outputs[0]?.shape ?? []) > 1
-  const isClass = flags.task ? flags.task === 'classification' : hasScores || label.values.size === 2
+  const isClass = flags.task ? flags.task === 'classification' : scores > 1 || label.values.size === 2
   const target = isClass || !label.isNumeric ? toClasses(label) : toNumbers(label)
   return { target: { ...target, output: { column: label.name, ...target.output } }, columns, notes }
 }

@@ -36,6 +36,9 @@ const LOSSES = {
   BinaryCrossEntropy: 'The model returns one score, for the second class.',
 }
 
+/** Returns how many values the model returns per sample, or NaN if that is unknown. */
+export const countScores = (model?: Signature): number => product(model?.outputs[0]?.shape ?? [NaN])
+
 /** A model's own loss, and the labels that only it needs, are not part of the signature. */
 export function readSignature(bytes: Uint8Array): Signature {
   const detached = withDetachedLoss(bytes)

@@ -2,7 +2,7 @@
 import { parseTimeOfDay, TimeParser } from '#datasets/time/parse-time.ts'
 import { sum, sumBy } from '#lib/sum.ts'
 import type { Commented, DatasetFields } from '../proposal.ts'
-import { formatNames, hasIdName, listSteps, listTimeFormats, type Profile } from './profile.ts'
+import { formatNames, hasIdName, listNames, listSteps, listTimeFormats, type Profile } from './profile.ts'
 import { shuffle } from './table.ts'
 
 export interface Order extends Commented<Pick<DatasetFields, 'time' | 'groupBy'>> {
@@ -38,16 +38,13 @@ export function findOrder(columns: readonly Profile[], isSeries: boolean, label?
   const groups = clock && !isSeries ? [] : candidates
   const times = clock?.times ?? columns[0]?.cells.map((first) => first.map(() => NaN)) ?? []
   const series = divide(times, groups)
-  const comments = {
-    ...(clock && { time: 'Rows are ordered by this column.' }),
-    ...(groups.length > 0 && {
-      groupBy: isSeries ? 'Each group is a series of its own.' : 'Several rows share each value.',
-    }),
-  }
+  const groupBy = isSeries ? 'Each group is a series of its own.' : 'Several rows share each value.'
   const fields = {
     ...(clock && { time: clock.time }),
-    ...(groups.length > 0 && { groupBy: groups.map(({ name }) => name) }),
+    ...(groups.length > 0 && { groupBy: listNames(groups) }),
   }
+  const reasons = Object.entries({ time: 'Rows are ordered by this column.', groupBy })
+  const comments = Object.fromEntries(reasons.filter(([field]) => field in fields))
   const divided = candidates.filter((group) => !groups.includes(group) && spansSplit(group))
   const warning = `the newest rows are held out, but their values of ${formatNames(divided)} also occur in training, so the score may be too good for new ones; to hold out whole groups, start again with --ignore ${clock?.time.column}`
   const warnings = [...listWarnings(clock, series, isSeries), ...(divided.length > 0 ? [warning] : [])]
@@ -97,18 +94,13 @@ function readClock(column: Profile, columns: readonly Profile[]): Clock {
   if (!hours) return { time, times, isAmbiguous }
   const addHours = (value: number, row: number, node: number): number =>
     value + (parseTimeOfDay(hours.cells[node]?.[row] ?? '') ?? NaN)
-  return {
-    time: { ...time, timeOfDayColumn: hours.name },
-    times: times.map((own, node) => own.map((value, row) => addHours(value, row, node))),
-    isAmbiguous,
-  }
+  const exact = times.map((own, node) => own.map((value, row) => addHours(value, row, node)))
+  return { time: { ...time, timeOfDayColumn: hours.name }, times: exact, isAmbiguous }
 }
 
 function isTimeOfDay({ kind, name, values }: Profile): boolean {
-  return (
-    kind === 'clock' ||
-    (HOUR_NAME.test(name) && [...values.keys()].every((text) => parseTimeOfDay(text) !== undefined))
-  )
+  if (kind === 'clock') return true
+  return HOUR_NAME.test(name) && [...values.keys()].every((text) => parseTimeOfDay(text) !== undefined)
 }
 
 function isSorted({ times }: Clock): boolean {
@@ -125,14 +117,9 @@ function findGroups(columns: readonly Profile[], clock: Clock | undefined, isSer
       cells.every((first) => new Set(first).size <= first.length / 1.5),
   )
   const named = repeating.filter(({ name }) => hasIdName(name) || GROUP_NAME.test(name))
-  if (isSeries)
-    return clock
-      ? separateSeries(clock, [
-          ...named,
-          ...repeating.filter(({ isNumeric }) => !isNumeric),
-          ...repeating.filter(({ values }) => values.size <= 100),
-        ])
-      : named.slice(0, 1)
+  const texts = repeating.filter(({ isNumeric }) => !isNumeric)
+  const few = repeating.filter(({ values }) => values.size <= 100)
+  if (isSeries) return clock ? separateSeries(clock, [...named, ...texts, ...few]) : named.slice(0, 1)
   return named.filter(({ cells }) => cells.every((first) => new Set(first).size >= MIN_GROUPS)).slice(0, 1)
 }
 

@@ -118,12 +118,12 @@ function sortValues(
 }
 
 function findKind(column: Omit<Profile, 'kind'>): Kind {
-  const { name, values, isNumeric, isInteger, size } = column
+  const { values, isNumeric, size } = column
   if (values.size === 0) return 'empty'
   if (size !== undefined) return isNumeric ? 'number' : 'text'
   if (values.size === 1 && (isNumeric || column.missing.size === 0)) return 'constant'
   if (holdsTimes(column)) return 'time'
-  if ((hasIdName(name) && (isInteger || !isNumeric)) || (isNumeric && countsRows(column))) return 'identifier'
+  if (isIdentifier(column)) return 'identifier'
   return isNumeric ? findNumberKind(column) : findTextKind(column)
 }
 
@@ -135,6 +135,11 @@ export function mayBeCode({ kind, isInteger, values }: Profile): boolean {
 /** Ten digits are a Unix time or a telephone number, so numbers also need a fitting name. */
 function holdsTimes(column: Omit<Profile, 'kind'>): boolean {
   return (!column.isNumeric || TIME_NAME.test(column.name)) && listTimeFormats(column).length > 0
+}
+
+function isIdentifier(column: Omit<Profile, 'kind'>): boolean {
+  const { name, isNumeric, isInteger } = column
+  return (hasIdName(name) && (isInteger || !isNumeric)) || (isNumeric && countsRows(column))
 }
 
 function findNumberKind(column: Omit<Profile, 'kind'>): Kind {

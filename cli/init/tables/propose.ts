@@ -1,15 +1,16 @@
 // Proposes manifests for tables. It does no I/O.
 import { isMissing } from '#datasets/table/missing.ts'
-import { product, sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { type Commented, type DatasetFields, type ModelFields, type Proposal } from '../proposal.ts'
 import { countValues, describeColumn, explainColumn, hasCategories, type Input } from './inputs.ts'
 import { findLeaks, warnOfCopies } from './leaks.ts'
 import type { Location } from './locate.ts'
-import { fitOutput, matchInputs, noteGuesses, type Signature } from './match-model.ts'
+import { countScores, fitOutput, matchInputs, noteGuesses, type Signature } from './match-model.ts'
 import { chooseWindow, findOrder, type Order } from './order.ts'
 import {
   formatCells,
+  listNames,
   formatNames,
   mayBeCode,
   type Profile,
@@ -33,8 +34,7 @@ const MAX_NAMES = 10
 export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signature): Proposal {
   const tables = [...data.nodes.values(), ...(data.test ? [data.test] : [])]
   const all = omitIgnored(profileColumns([...data.nodes.values()], data.test), flags)
-  const scores = product(model?.outputs[0]?.shape ?? [NaN])
-  const target = chooseTarget(all, flags, Number.isNaN(scores) ? undefined : scores)
+  const target = chooseTarget(all, flags, countScores(model))
   const others = all.filter((column) => column !== target.label && column.kind !== 'absent')
   const { inputs, order } = chooseInputs(all, others, target, model)
   const used = inputs.flatMap(({ columns }) => columns)
@@ -150,12 +150,8 @@ function listDropped(
   { fields }: Order,
   { label }: Target,
 ): string[] {
-  const kept = new Set([
-    ...used.map(({ name }) => name),
-    fields.time?.column,
-    fields.time?.timeOfDayColumn,
-    ...(fields.groupBy ?? []),
-  ])
+  const { time, groupBy = [] } = fields
+  const kept = new Set([...listNames(used), time?.column, time?.timeOfDayColumn, ...groupBy])
   const dropped = all.filter(({ name }) => !kept.has(name))
   const byReason = Map.groupBy(dropped, (column) =>
     column === label ? 'anomalies need no label' : REASONS[column.kind],

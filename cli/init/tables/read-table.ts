@@ -229,14 +229,10 @@ function dropNonData(columns: ReadonlyMap<string, Cells>): number {
 
 function withConstants(table: Table, values: ReadonlyMap<string, string>): Table {
   const kept = [...table.columns.values()][0]?.first.length ?? 0
-  const toCells = (text: string): Cells => ({
-    first: Array<string>(kept).fill(text),
-    counts: new Map([[text, table.rows]]),
-  })
-  return {
-    ...table,
-    columns: new Map([...table.columns, ...[...values].map(([key, text]) => [key, toCells(text)] as const)]),
-  }
+  const columns = new Map(table.columns)
+  for (const [key, text] of values)
+    columns.set(key, { first: Array<string>(kept).fill(text), counts: new Map([[text, table.rows]]) })
+  return { ...table, columns }
 }
 
 /** Reuses the cells of `whole`. */

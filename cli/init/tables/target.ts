@@ -45,8 +45,8 @@ export function findColumn<Column extends { readonly name: string }>(
   throw new Error(`${flag} ${name}: the data has no such column${hint}`)
 }
 
-/** @param scores how many values the user's model returns per sample */
-export function chooseTarget(columns: readonly Profile[], flags: TargetFlags, scores?: number): Target {
+/** @param scores how many values the user's model returns per sample, or NaN */
+export function chooseTarget(columns: readonly Profile[], flags: TargetFlags, scores: number): Target {
   const { horizon, task = horizon === undefined ? undefined : 'forecast' } = flags
   if (horizon !== undefined && task !== 'forecast')
     throw new Error(`--horizon needs --task forecast, not ${task}`)
@@ -69,9 +69,9 @@ function checkLabel({ name, kind, values, size }: Profile): void {
     throw fail(`the column has ${values.size === 0 ? 'no' : 'only one'} value, so there is nothing to learn`)
 }
 
-function guessTask({ name, values, isNumeric, isInteger }: Profile, scores: number | undefined): Task {
+function guessTask({ name, values, isNumeric, isInteger }: Profile, scores: number): Task {
   if (!isNumeric || values.size === 2) return 'classification'
-  if (scores !== undefined) return scores > 1 ? 'classification' : 'regression'
+  if (!Number.isNaN(scores)) return scores > 1 ? 'classification' : 'regression'
   if (isInteger && CLASS_NAME.test(name)) return 'classification'
   if (!isInteger || values.size > MAX_NUMBERED_CLASSES) return 'regression'
   const numbers = [...values.keys()].map(toNumber)
@@ -127,9 +127,7 @@ export function proposeScoring(
   // Weighting a handful of rows would only add noise.
   const isImbalanced = ratio >= IMBALANCE && fewest >= 2 * RARE_ROWS
   // The first metric decides the verdict.
-  const shares = isImbalanced
-    ? (['balancedAccuracy', 'accuracy'] as const)
-    : (['accuracy', 'balancedAccuracy'] as const)
+  const shares = ['accuracy', 'balancedAccuracy'] as const
   const ranking = classes.length === 2 ? (['auc'] as const) : []
   return {
     fields: {
@@ -137,7 +135,10 @@ export function proposeScoring(
         loss: { type: 'SoftmaxCrossEntropy' },
         ...(isImbalanced && { classWeights: 'SquareRoot' }),
       },
-      evaluation: { split, metrics: [...shares, 'macroF1', ...ranking] },
+      evaluation: {
+        split,
+        metrics: [...(isImbalanced ? shares.toReversed() : shares), 'macroF1', ...ranking],
+      },
     },
     comments: {
       'training.loss': 'The model predicts a class.',
