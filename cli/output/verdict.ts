@@ -20,12 +20,13 @@ export function formatVerdict(
   campaign: string | undefined,
   width: number,
 ): VerdictLines {
-  const { sentence, caption, header, rows, notes } = describeVerdict(verdict)
+  const { sentence, caption, columns, rows, notes } = describeVerdict(verdict)
   const wrapAll = (texts: readonly string[]): string[] => texts.flatMap((text) => wrap(sanitize(text), width))
-  const table = fitTable([header, ...rows.map(({ cells }) => cells.map(sanitize))], width)
+  const lines = rows.map(({ cells }) => columns.map(({ key }) => sanitize(cells[key])))
+  const table = fitTable([columns.map(({ title }) => title), ...lines], width)
   return {
     sentence: wrapAll([campaign === undefined ? sentence : `${campaign}: ${sentence}`]),
-    table: header.length > 1 ? [...wrapAll([`${caption}:`]), ...table, ...wrapAll(notes)] : [],
+    table: columns.length > 1 ? [...wrapAll([`${caption}:`]), ...table, ...wrapAll(notes)] : [],
   }
 }
 

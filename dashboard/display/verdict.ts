@@ -1,5 +1,5 @@
 // Lays out a verdict for the campaign page and the report: the overall scores, and a table with a plot in each row.
-import { describeVerdict, formatBaselineType } from '#insights/verdict/describe.ts'
+import { type ColumnKey, describeVerdict, formatBaselineType } from '#insights/verdict/describe.ts'
 import type { Scores, Verdict } from '#insights/verdict/verdict.ts'
 
 /** In drawing order. The start is often so bad that it would squeeze the others together. */
@@ -7,7 +7,7 @@ const PLOTTED = ['baseline', 'alone', 'federated'] as const
 type Mark = (typeof PLOTTED)[number]
 
 /** A narrow screen shows only the first ones without scrolling. */
-const COLUMNS = ['alone', 'federated', 'difference', 'baseline', 'start', 'samples']
+const COLUMNS: ColumnKey[] = ['alone', 'federated', 'difference', 'baseline', 'start', 'samples']
 
 const BADGES = {
   Helped: { text: 'Helped', tone: 'good' },
@@ -22,7 +22,7 @@ type Badge = (typeof BADGES)[keyof typeof BADGES]
 export interface Shape {
   tag: 'line' | 'circle'
   kind: Mark | 'gain'
-  attributes: Record<string, string>
+  attributes: Record<string, string | undefined>
 }
 
 export interface VerdictView {
@@ -38,13 +38,12 @@ export interface VerdictView {
 }
 
 export function createVerdictView(verdict: Verdict): VerdictView {
-  const { sentence, caption, header, rows, notes } = describeVerdict(verdict)
+  const { sentence, caption, columns, rows, notes } = describeVerdict(verdict)
   const { nodes, overall, notCompared } = verdict
   const lines = [...nodes, overall]
-  const columns = COLUMNS.map((title) => header.indexOf(title)).filter((column) => column >= 0)
-  const select = (cells: readonly string[]): string[] => columns.map((column) => cells[column] ?? '')
+  const shown = COLUMNS.flatMap((key) => columns.filter((column) => column.key === key))
   const scores = listScoreLabels(verdict).flatMap(([kind, label, note]) => {
-    const value = rows.at(-1)?.cells[header.indexOf(kind)]
+    const value = rows.at(-1)?.cells[kind]
     return value ? { kind, label, value, note } : []
   })
   return {
@@ -52,10 +51,10 @@ export function createVerdictView(verdict: Verdict): VerdictView {
     sentence,
     caption: scores.length > 0 ? caption : '',
     scores,
-    header: select(header).map(capitalize),
+    header: shown.map(({ title }) => capitalize(title)),
     rows: (nodes.length > 0 ? rows : []).map(({ cells, effect }, index) => ({
-      name: index === nodes.length ? 'Overall' : (cells[0] ?? ''),
-      cells: select(cells),
+      name: index === nodes.length ? 'Overall' : cells.node,
+      cells: shown.map(({ key }) => cells[key]),
       badge: nodes[index]?.skipped ? BADGES.Skipped : effect && BADGES[effect],
       shapes: plotScores(lines[index] ?? {}, lines, verdict.better),
     })),
@@ -65,14 +64,14 @@ export function createVerdictView(verdict: Verdict): VerdictView {
 
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
-/** Each starts with the title of its column. */
-function listScoreLabels({ baselineType = '', isPersonal }: Verdict): [string, string, string][] {
+function listScoreLabels(verdict: Verdict): [ColumnKey, label: string, note: string][] {
   return [
-    ['baseline', 'Baseline', capitalize(formatBaselineType(baselineType))],
+    ['baseline', 'Baseline', capitalize(formatBaselineType(verdict.baselineType ?? ''))],
     ['start', 'Starting version', 'Before round 1'],
     ['alone', 'Each node alone', 'Same number of steps'],
-    ['federated', 'Federated', isPersonal ? 'Personal models' : 'Trained together'],
-    ['model', 'Model', 'Not trained here'],
+    verdict.notCompared === 'NoTraining'
+      ? ['federated', 'Model', 'Not trained here']
+      : ['federated', 'Federated', verdict.isPersonal ? 'Personal models' : 'Trained together'],
   ]
 }
 
@@ -86,20 +85,12 @@ function plotScores(scores: Scores, all: readonly Scores[], better: Verdict['bet
     const share = high > low ? (value - low) / (high - low) : 0.5
     return `${(100 * (better === 'Lower' ? 1 - share : share)).toFixed(1)}%`
   })
-  const shapes: (Shape | '' | undefined)[] = [
-    baseline && {
-      tag: 'line',
-      kind: 'baseline',
-      attributes: { x1: baseline, x2: baseline, y1: '0', y2: '100%' },
-    },
-    alone &&
-      federated && {
-        tag: 'line',
-        kind: 'gain',
-        attributes: { x1: alone, x2: federated, y1: '50%', y2: '50%' },
-      },
-    alone && { tag: 'circle', kind: 'alone', attributes: { cx: alone, cy: '50%', r: '5.5' } },
-    federated && { tag: 'circle', kind: 'federated', attributes: { cx: federated, cy: '50%', r: '5' } },
+  const draw = (tag: Shape['tag'], kind: Shape['kind'], attributes: Shape['attributes']) =>
+    Object.values(attributes).includes(undefined) ? [] : [{ tag, kind, attributes }]
+  return [
+    ...draw('line', 'baseline', { x1: baseline, x2: baseline, y1: '0', y2: '100%' }),
+    ...draw('line', 'gain', { x1: alone, x2: federated, y1: '50%', y2: '50%' }),
+    ...draw('circle', 'alone', { cx: alone, cy: '50%', r: '5.5' }),
+    ...draw('circle', 'federated', { cx: federated, cy: '50%', r: '5' }),
   ]
-  return shapes.filter((shape) => typeof shape === 'object')
 }

@@ -40,6 +40,6 @@ ${lines.join('\n')}
 }
 
 function renderShape({ tag, kind, attributes }: Shape): string {
-  const list = Object.entries(attributes).map(([name, value]) => `${name}="${value}"`)
+  const list = Object.entries(attributes).map(([name, value]) => `${name}="${value ?? ''}"`)
   return `<${tag} data-kind="${kind}" ${list.join(' ')}/>`
 }

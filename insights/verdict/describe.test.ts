@@ -84,12 +84,13 @@ describe('the sentence', () => {
 describe('the table', () => {
   it('has a row for each node and one overall, and names the nodes that are left out', () => {
     const nodes = [node('north', 0.7), { name: 'south', skipped: 'NeverTrained' as const }]
-    const { caption, header, rows, notes } = describeVerdict(
+    const { caption, columns, rows, notes } = describeVerdict(
       verdict(scores(0.88, 0.03), { nodes, omittedNodes: 5 }),
     )
     expect([
       caption,
-      ...[header, ...rows.map(({ cells }) => cells)].map((cells) => cells.join('|')),
+      columns.map(({ title }) => title).join('|'),
+      ...rows.map(({ cells }) => columns.map(({ key }) => cells[key]).join('|')),
       ...notes,
     ]).toEqual([
       "accuracy (higher is better) on the nodes' held-out samples",
@@ -104,12 +105,22 @@ describe('the table', () => {
 
   it('shows a narrow interval with one more digit', () => {
     const { rows } = describeVerdict(verdict(scores(0.9035, 0.0004), { metric: 'loss', better: 'Lower' }))
-    expect(rows[0]?.cells.slice(-4)).toEqual(['0.903', '0.900', '-0.0035 ± 0.0004', 'helped'])
+    expect(rows[0]?.cells).toMatchObject({
+      alone: '0.903',
+      federated: '0.900',
+      difference: '-0.0035 ± 0.0004',
+      effect: 'helped',
+    })
   })
 
   it('omits the columns that a cluster cannot fill', () => {
     const facts = verdict({ baseline: 0.5, start: 0.4, federated: 0.9 }, { notCompared: 'Cluster' })
-    expect(describeVerdict(facts).header).toEqual(['node', 'baseline', 'start', 'federated'])
+    expect(describeVerdict(facts).columns.map(({ key }) => key)).toEqual([
+      'node',
+      'baseline',
+      'start',
+      'federated',
+    ])
   })
 })
 

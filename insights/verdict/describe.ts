@@ -1,26 +1,35 @@
 // Makes the sentence and the table of a verdict, for the terminal, the dashboard and the report. Pure.
 import { formatWithError } from '#crds/common/with-error.ts'
 import { formatList } from '#lib/text/shorten.ts'
-import type { Difference, NodeScores, NotCompared, Scores, ShownVerdict } from './verdict.ts'
+import type { Difference, NodeScores, NotCompared, ShownVerdict } from './verdict.ts'
 
 /** Unknown: there are too few samples for an interval. */
 export type Effect = 'Helped' | 'Hurt' | 'Noise' | 'Unknown'
 
+export type ColumnKey = keyof ReturnType<typeof formatCells>
+
 export interface VerdictText {
   readonly sentence: string
-  /** The overall effect of federating. Absent if it was not compared. */
-  readonly effect: Effect | undefined
-  /** Whether the federated model is clearly better than the baseline. Absent if that is not known. */
-  readonly beatsBaseline: boolean | undefined
   /** Names the metric and the samples. */
   readonly caption: string
   /** Columns without any value are omitted. The first holds names, and the others are best aligned right. */
-  readonly header: readonly string[]
+  readonly columns: readonly { readonly key: ColumnKey; readonly title: string }[]
   /** The nodes, then the overall scores. A cell without a value is empty. */
-  readonly rows: readonly { readonly cells: readonly string[]; readonly effect: Effect | undefined }[]
+  readonly rows: readonly { readonly cells: Record<ColumnKey, string>; readonly effect: Effect | undefined }[]
   /** How to read the table, and what it leaves out. */
   readonly notes: readonly string[]
 }
+
+const COLUMNS: ColumnKey[] = [
+  'node',
+  'samples',
+  'baseline',
+  'start',
+  'alone',
+  'federated',
+  'difference',
+  'effect',
+]
 
 const BASELINES: Readonly<Record<string, string>> = {
   MostFrequentClass: 'most frequent class',
@@ -61,15 +70,20 @@ export const formatBaselineType = (type: string): string =>
   Object.hasOwn(BASELINES, type) ? (BASELINES[type] ?? type) : type
 
 export function describeVerdict(verdict: ShownVerdict): VerdictText {
-  const { metric, better, scoredOn, overall } = verdict
-  const overBaseline = findEffect(overall.overBaseline, verdict)
+  const { metric, better, scoredOn, overall, nodes, notCompared } = verdict
   const direction = better ? ` (${better.toLowerCase()} is better)` : ''
+  const rows = [...nodes, { ...overall, name: 'overall' }].map((line) => {
+    const effect = findEffect(line.overAlone, verdict)
+    return { cells: formatCells(verdict, line, effect), effect }
+  })
   return {
-    sentence: `${verdict.notCompared ? describeResult(verdict, verdict.notCompared) : describeComparison(verdict)}.`,
-    effect: findEffect(overall.overAlone, verdict),
-    beatsBaseline: overBaseline && overBaseline !== 'Unknown' ? overBaseline === 'Helped' : undefined,
+    sentence: `${notCompared ? describeResult(verdict, notCompared) : describeComparison(verdict)}.`,
     caption: `${metric}${direction} on ${SAMPLES[scoredOn]}`,
-    ...buildTable(verdict),
+    columns: COLUMNS.filter((key) => rows.some(({ cells }) => cells[key] !== '')).map((key) => ({
+      key,
+      title: key === 'federated' && notCompared === 'NoTraining' ? 'model' : key,
+    })),
+    rows,
     notes: listNotes(verdict),
   }
 }
@@ -126,29 +140,16 @@ function describeEffect(verdict: ShownVerdict): string {
   return `federating ${overall}${exceptions.length > 0 ? ` overall, but ${exceptions.join(' and ')}` : ''}`
 }
 
-function buildTable(verdict: ShownVerdict): Pick<VerdictText, 'header' | 'rows'> {
-  const lines = [...verdict.nodes, { ...verdict.overall, name: 'overall' }]
-  const getEffect = ({ overAlone }: Scores) => findEffect(overAlone, verdict)
-  const all: [string, (line: NodeScores) => string][] = [
-    ['node', ({ name }) => name],
-    ['samples', ({ samples }) => String(samples ?? '')],
-    ['baseline', ({ baseline }) => formatScore(verdict, baseline)],
-    ['start', ({ start }) => formatScore(verdict, start)],
-    ['alone', ({ alone }) => formatScore(verdict, alone)],
-    [
-      verdict.notCompared === 'NoTraining' ? 'model' : 'federated',
-      ({ federated }) => formatResult(verdict, federated),
-    ],
-    ['difference', ({ overAlone }) => formatDifference(verdict, overAlone)],
-    ['effect', (line) => (line.overAlone ? EFFECTS[getEffect(line) ?? 'Unknown'] : '')],
-  ]
-  const columns = all.filter(([, getCell]) => lines.some((line) => getCell(line) !== ''))
+function formatCells(verdict: ShownVerdict, line: NodeScores, effect: Effect | undefined) {
   return {
-    header: columns.map(([title]) => title),
-    rows: lines.map((line) => ({
-      cells: columns.map(([, getCell]) => getCell(line)),
-      effect: getEffect(line),
-    })),
+    node: line.name,
+    samples: String(line.samples ?? ''),
+    baseline: formatScore(verdict, line.baseline),
+    start: formatScore(verdict, line.start),
+    alone: formatScore(verdict, line.alone),
+    federated: formatResult(verdict, line.federated),
+    difference: formatDifference(verdict, line.overAlone),
+    effect: effect ? EFFECTS[effect] : '',
   }
 }
 
