@@ -1,5 +1,5 @@
 // Lays out a verdict for the campaign page and the report: the overall scores, and a table with a plot in each row.
-import { type ColumnKey, describeVerdict, formatBaselineType } from '#insights/verdict/describe.ts'
+import { type ColumnKey, describeBaseline, describeVerdict } from '#insights/verdict/describe.ts'
 import type { Scores, Verdict } from '#insights/verdict/verdict.ts'
 
 /** In drawing order. The start is often so bad that it would squeeze the others together. */
@@ -66,7 +66,7 @@ const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text
 
 function listScoreLabels(verdict: Verdict): [ColumnKey, label: string, note: string][] {
   return [
-    ['baseline', 'Baseline', capitalize(formatBaselineType(verdict.baselineType ?? ''))],
+    ['baseline', 'Baseline', capitalize(describeBaseline(verdict))],
     ['start', 'Starting version', 'Before round 1'],
     ['alone', 'Each node alone', 'Same number of steps'],
     verdict.notCompared === 'NoTraining'

@@ -7,34 +7,51 @@ interface BaselineStatistics {
   readonly pooled: Pooled
 }
 
-export function deriveBaseline(model: Pooled, noChange: Pooled): BaselineStatistics | undefined {
+/** @param fitted the labels from which the constant is taken. Nodes report only those that the model is scored on. */
+export function deriveBaseline(
+  model: Pooled,
+  noChange: Pooled,
+  fitted = model,
+): BaselineStatistics | undefined {
   const { target, classes, outputs } = model
   if (noChange.classes ?? noChange.errors) return { type: 'NoChange', pooled: withScores(noChange) }
-  if (classes) {
-    const constant = target.kind === 'Labels' ? classes.map(predictMajority) : predictMostFrequent(classes)
+  if (classes && fitted.classes) {
+    const constant = (target.kind === 'Labels' ? predictMajorities : predictMostFrequent)(
+      classes,
+      fitted.classes,
+    )
     return { type: 'MostFrequentClass', pooled: withScores({ target, classes: constant }) }
   }
-  if (!outputs) return undefined
+  // Outputs without labels are not listed, so two incomplete lists may not match.
+  const areComplete = outputs?.length === target.size && fitted.outputs?.length === target.size
+  if (!outputs || (fitted !== model && !areComplete)) return undefined
+  const aroundMean = outputs.map((each, at) => ({
+    ...each,
+    squaredError: each.deviations + each.count * (each.mean - (fitted.outputs?.[at]?.mean ?? NaN)) ** 2,
+  }))
   // The absolute error around the pooled mean would need a second pass over the nodes.
   const errors = {
     count: sumBy(outputs, (each) => each.count),
     absolute: NaN,
-    squared: sumBy(outputs, (each) => each.deviations),
+    squared: sumBy(aroundMean, (each) => each.squaredError),
   }
-  const aroundMean = outputs.map((each) => ({ ...each, squaredError: each.deviations }))
   return { type: 'Mean', pooled: { target, errors, outputs: aroundMean } }
 }
 
 /** The lowest of equally frequent classes wins, as in scikit-learn's DummyClassifier. */
-function predictMostFrequent(classes: readonly ClassCounts[]): ClassCounts[] {
+function predictMostFrequent(classes: readonly ClassCounts[], fitted: readonly ClassCounts[]): ClassCounts[] {
+  const { index = 0 } = fitted.toSorted((a, b) => countLabels(b) - countLabels(a))[0] ?? {}
   const labeled = classes.filter((each) => countLabels(each) > 0)
-  const most = labeled.reduce((largest, each) => Math.max(largest, countLabels(each)), 0)
-  const winner = labeled.find((each) => countLabels(each) === most)
-  return labeled.map((each) => predictAlways(each, each === winner))
+  const constant = labeled.map((each) => predictAlways(each, each.index === index))
+  if (labeled.length === 0 || labeled.some((each) => each.index === index)) return constant
+  const falsePositives = sumBy(labeled, countLabels)
+  return [...constant, { index, truePositives: 0, falsePositives, falseNegatives: 0, trueNegatives: 0 }]
 }
 
-function predictMajority(counts: ClassCounts): ClassCounts {
-  return predictAlways(counts, countLabels(counts) > counts.trueNegatives + counts.falsePositives)
+function predictMajorities(classes: readonly ClassCounts[], fitted: readonly ClassCounts[]): ClassCounts[] {
+  const common = fitted.filter((each) => countLabels(each) > each.trueNegatives + each.falsePositives)
+  const indices = new Set(common.map(({ index }) => index))
+  return classes.map((each) => predictAlways(each, indices.has(each.index)))
 }
 
 function predictAlways(counts: ClassCounts, answer: boolean): ClassCounts {

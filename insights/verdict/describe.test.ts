@@ -66,7 +66,14 @@ describe('the sentence', () => {
     ],
     [
       verdict({ baseline: 0.5, federated: 0.9 }, { ...error, notCompared: 'Cluster' }),
-      'The model has rootMeanSquaredError 0.900, no better than the baseline (mean label, 0.500); on a cluster, no node trains alone for comparison.',
+      'The model has rootMeanSquaredError 0.900, against the baseline (mean label of the scored samples, 0.500); on a cluster, no node trains alone for comparison.',
+    ],
+    [
+      verdict(
+        { baseline: 0.5, federated: 0.9 },
+        { ...error, baselineType: 'NoChange', notCompared: 'Cluster' },
+      ),
+      'The model has rootMeanSquaredError 0.900, no better than the baseline (no change, 0.500); on a cluster, no node trains alone for comparison.',
     ],
     [
       verdict({ federated: 0.871 }, { notCompared: 'Private', metricError: 0.03 }),
@@ -98,7 +105,7 @@ describe('the table', () => {
       'north|200|50.0 %|48.0 %|70.0 %|90.0 %|+20.0 ± 4.0|helped',
       'south|||||||',
       'overall|200|50.0 %|48.0 %|88.0 %|90.0 %|+2.0 ± 3.0|noise',
-      'Baseline: most frequent class. Noise: within the paired 95 % interval (±).',
+      'Baseline: most frequent class in training. Noise: within the paired 95 % interval (±).',
       'Nodes left out of overall: south (never trained in the campaign); 5 more (at most 2 train alone).',
     ])
   })

@@ -69,6 +69,14 @@ const MAX_NAMES = 3
 export const formatBaselineType = (type: string): string =>
   Object.hasOwn(BASELINES, type) ? (BASELINES[type] ?? type) : type
 
+/** Only nodes that train alone report their training labels. A campaign's own baseline uses the scored ones. */
+export function describeBaseline({ baselineType = '', notCompared }: ShownVerdict): string {
+  const origin = notCompared ? ' of the scored samples' : ' in training'
+  return (
+    formatBaselineType(baselineType) + (['Mean', 'MostFrequentClass'].includes(baselineType) ? origin : '')
+  )
+}
+
 export function describeVerdict(verdict: ShownVerdict): VerdictText {
   const { metric, better, scoredOn, overall, nodes, notCompared } = verdict
   const direction = better ? ` (${better.toLowerCase()} is better)` : ''
@@ -100,8 +108,9 @@ function describeResult(verdict: ShownVerdict, reason: NotCompared): string {
   const { federated, baseline } = verdict.overall
   if (federated === undefined) return `There is no verdict: ${NOT_COMPARED[reason]}`
   const result = `The model has ${verdict.metric} ${formatResult(verdict, federated)}`
-  const against =
-    baseline === undefined ? '' : `, ${describeShortfall(verdict) ?? 'against'} ${nameBaseline(verdict)}`
+  // A baseline that knows the scored labels can beat a useful model, for example if the labels have a trend.
+  const shortfall = verdict.baselineType === 'NoChange' ? describeShortfall(verdict) : undefined
+  const against = baseline === undefined ? '' : `, ${shortfall ?? 'against'} ${nameBaseline(verdict)}`
   return `${result}${against}; ${NOT_COMPARED[reason]}`
 }
 
@@ -114,7 +123,7 @@ function describeShortfall(verdict: ShownVerdict): string | undefined {
 }
 
 function nameBaseline(verdict: ShownVerdict): string {
-  return `the baseline (${formatBaselineType(verdict.baselineType ?? '')}, ${formatScore(verdict, verdict.overall.baseline)})`
+  return `the baseline (${describeBaseline(verdict)}, ${formatScore(verdict, verdict.overall.baseline)})`
 }
 
 /** A model that does not beat the baseline is of no use, so that fact comes before any praise. */
@@ -158,7 +167,7 @@ function listNotes(verdict: ShownVerdict): string[] {
   const legend = [
     baselineType === undefined
       ? overall.overAlone && 'This metric has no baseline.'
-      : `Baseline: ${formatBaselineType(baselineType)}.`,
+      : `Baseline: ${describeBaseline(verdict)}.`,
     overall.overAlone?.margin !== undefined && 'Noise: within the paired 95 % interval (±).',
   ]
   const skipped = Object.entries(SKIPPED).flatMap(([reason, text]) => {

@@ -53,8 +53,10 @@ export interface AloneResult {
   readonly samples: number
   readonly arePeriods: boolean
   readonly ratesAnomalies: boolean
-  /** One evaluation for each block. */
-  readonly blocks: Readonly<Record<'start' | 'alone' | 'federated', readonly NodeEvaluation[]>>
+  /** One evaluation for each block. `unweighted` counts the samples of each class. */
+  readonly blocks: Readonly<Record<'start' | 'alone' | 'federated' | 'unweighted', readonly NodeEvaluation[]>>
+  /** Describes the labels of the training samples, for the baseline. */
+  readonly training: NodeEvaluation
   /** All metrics of the node's own model. */
   readonly metrics: Readonly<Record<string, number>>
   readonly warnings: readonly string[]
@@ -90,7 +92,7 @@ export class AloneTrainer {
   async run(job: AloneJob, signal: AbortSignal): Promise<AloneResult> {
     const { evaluation: settings } = this.#settings
     const shared = await (this.#shared ??= this.#prepare(signal))
-    const { compiled, start, federated, test } = shared
+    const { compiled, start, test } = shared
     const reading = { manifest: compiled.manifest, cache: this.#cache, signal }
     await using samples = await openNodeSamples(job.data, this.#settings, reading)
     const options = { kernels: loadKernels().kernels, featureCache: this.#featureCache }
@@ -99,10 +101,7 @@ export class AloneTrainer {
       const evaluator = { trainer, settings, signal }
       const { parameters, warnings } = await this.#train(job, samples, start, evaluator)
       const scored = test ?? samples.heldOut
-      const others = this.#onTestSet ?? {
-        start: await evaluateBlocks(scored, start, evaluator),
-        federated: await evaluateBlocks(scored, federated, evaluator),
-      }
+      const others = this.#onTestSet ?? (await evaluateShared(scored, shared, evaluator))
       if (test) this.#onTestSet = others
       const alone = await evaluateBlocks(scored, parameters, evaluator)
       const usual = scored.anomalies ? [await evaluateSamples(scored.source, parameters, evaluator)] : alone
@@ -113,6 +112,7 @@ export class AloneTrainer {
         arePeriods: scored.arePeriods,
         ratesAnomalies: scored.anomalies !== undefined,
         blocks: { ...others, alone },
+        training: await evaluateSamples(samples.training, start, evaluator),
         metrics: summarizeEvaluations(usual, settings).metrics,
         warnings: [...shared.warnings, ...warnings],
       }
@@ -178,6 +178,13 @@ export class AloneTrainer {
     }
     return { parameters: best?.parameters ?? parameters, warnings: [] }
   }
+}
+
+async function evaluateShared(scored: ScoredSamples, { start, federated }: Shared, evaluator: Evaluator) {
+  const { weights, ...source } = scored.source
+  const blocks = await evaluateBlocks(scored, federated, evaluator)
+  const unweighted = weights ? await evaluateBlocks({ ...scored, source }, federated, evaluator) : blocks
+  return { start: await evaluateBlocks(scored, start, evaluator), federated: blocks, unweighted }
 }
 
 const toFloats = (bytes: Uint8Array): Float32Array => new Float32Array(new Uint8Array(bytes).buffer)

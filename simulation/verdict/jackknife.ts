@@ -39,6 +39,7 @@ export function averageEstimates(all: readonly Estimate[]): Estimate {
 }
 
 export interface Sampling {
+  /** No single answer moves the score by much more than 1 / samples. */
   readonly samples: number
   /** Whether the score counts right and wrong answers, one for each sample. */
   readonly countsAnswers: boolean

@@ -62,9 +62,7 @@ export async function judgeCampaign(completed: CompletedCampaign, options: Judge
   const warnings = [...alone].flatMap(([node, result]) =>
     typeof result === 'string' ? `${node} could not train alone: ${result}` : result.warnings,
   )
-  const isTooSmall = [...alone.values()].every(
-    (result) => typeof result !== 'string' && hasTooFewSamples(result),
-  )
+  const isTooSmall = [...alone.values()].every(hasTooFewSamples)
   const verdict = obstacle ? undefined : buildVerdict(completed, alone, settings)
   return {
     verdict: verdict ?? withoutComparison(round, obstacle ?? (isTooSmall ? 'NoSamples' : 'Failed')),
@@ -132,16 +130,10 @@ function buildVerdict(
   alone: Judgment['alone'],
   { evaluation }: Pick<AloneSettings, 'evaluation'>,
 ): ShownVerdict | undefined {
-  const results = new Map(
-    [...alone].filter((entry): entry is [string, AloneResult] => typeof entry[1] !== 'string'),
-  )
-  const comparison = compareScores(results, spec, evaluation)
+  const comparison = compareScores(alone, spec, evaluation)
   if (!comparison) return undefined
   const nodes: NodeScores[] = [
     ...comparison.nodes,
-    ...[...alone.keys()]
-      .filter((name) => !results.has(name))
-      .map((name) => ({ name, skipped: 'Failed' as const })),
     ...all
       .filter((name) => !merges?.rounds.has(name))
       .map((name) => ({ name, skipped: 'NeverTrained' as const })),

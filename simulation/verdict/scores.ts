@@ -1,5 +1,8 @@
 // Turns the nodes' evaluated blocks into the scores of a verdict. Pure.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { deriveBaseline } from '#federation/metrics/baseline.ts'
+import { finalizeAll, Group } from '#federation/metrics/group.ts'
+import { countLabels } from '#federation/metrics/metric.ts'
 import { type EvaluationSettings, findDirection, findMetric } from '#federation/metrics/settings.ts'
 import { decodeTarget } from '#federation/metrics/statistics/index.ts'
 import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/summarize.ts'
@@ -18,104 +21,110 @@ import {
   toEstimate,
 } from './jackknife.ts'
 
-type Column = keyof AloneResult['blocks']
-type Estimates = Readonly<Record<Column | 'baseline', Estimate>>
 type Comparison = Pick<Verdict, 'metric' | 'better' | 'scoredOn' | 'baselineType' | 'overall' | 'nodes'>
+type Evaluations = readonly NodeEvaluation[]
 
-/** Returns undefined if no node has a score. */
+/** Returns undefined if no node has a score. A node's result is a string if it failed. */
 export function compareScores(
-  results: ReadonlyMap<string, AloneResult>,
+  alone: ReadonlyMap<string, AloneResult | string>,
   spec: FederatedRoundSpec,
   settings: EvaluationSettings,
 ): Comparison | undefined {
-  const [first] = results.values()
-  const all = [...results.values()].flatMap(({ blocks }) => blocks.federated)
+  const results = [...alone.values()].filter((result) => typeof result !== 'string')
+  const compared = results.filter(isComplete)
+  const [first] = compared
+  const all = compared.flatMap(({ blocks }) => blocks.federated)
   const { metrics } = summarizeEvaluations(all, settings)
   const metric = first?.ratesAnomalies ? 'auc' : chooseMetric(spec, Object.keys(metrics))
   if (!first || metric === undefined) return undefined
-  const [target] = all.flatMap(
-    ({ statistics }) => decodeTarget(readWeighted(statistics?.values ?? {}).vectors) ?? [],
-  )
-  const countsAnswers = findMetric(metric)?.appliesTo === 'Classes' && !target?.isMask
-  const nodes = [...results].map(([name, result]) => {
-    const estimates = estimateColumns(metric, (column) => result.blocks[column].map((block) => [block]))
-    return { name, result, estimates }
-  })
-  const compared = nodes.filter(({ result }) => isComplete(result))
-  const overall = scoreOverall(compared, metric, countsAnswers)
-  if (!overall?.overAlone) return undefined
-  const { baseline } = summarize(all, metric).details
+  // An autoencoder trains without marks, and every constant has the same auc.
+  const training = first.ratesAnomalies ? all : results.map((result) => result.training)
+  const findBaseline = fitBaseline(training, metric)
+  const score = (nodes: readonly AloneResult[]) => scoreNodes(nodes, metric, findBaseline)
+  const overall = score(compared)
+  if (!overall.overAlone) return undefined
+  const baselineType = first.ratesAnomalies ? 'Chance' : findBaseline(all).type
   return {
     metric,
     better: findDirection(metric),
     scoredOn: first.scoredOn,
-    baselineType:
-      overall.baseline === undefined ? undefined : first.ratesAnomalies ? 'Chance' : baseline?.type,
+    baselineType: overall.baseline === undefined ? undefined : baselineType,
     overall,
-    nodes: nodes.map(({ name, result, estimates }): NodeScores => {
-      const { samples } = result
-      if (!isComplete(result)) return { name, skipped: hasTooFewSamples(result) ? 'NoSamples' : 'Failed' }
-      return { name, ...toScores(estimates, { samples, countsAnswers }) }
+    nodes: [...alone].map(([name, result]): NodeScores => {
+      if (typeof result !== 'string' && isComplete(result)) return { name, ...score([result]) }
+      return { name, skipped: hasTooFewSamples(result) ? 'NoSamples' : 'Failed' }
     }),
   }
 }
 
-export function hasTooFewSamples({ scoredOn, samples }: AloneResult): boolean {
-  return scoredOn === 'HeldOut' && samples < MIN_HELD_OUT
+export function hasTooFewSamples(result: AloneResult | string): boolean {
+  return typeof result !== 'string' && result.scoredOn === 'HeldOut' && result.samples < MIN_HELD_OUT
 }
 
 function isComplete(result: AloneResult): boolean {
   return !hasTooFewSamples(result) && result.blocks.alone.length > 0 && result.blocks.federated.length > 0
 }
 
+function pool(evaluations: Evaluations): Group | undefined {
+  const all = evaluations.map(({ statistics }) => readWeighted(statistics?.values ?? {}).vectors)
+  const [target] = all.flatMap((vectors) => decodeTarget(vectors) ?? [])
+  const group = target && new Group(target)
+  for (const vectors of all) group?.add(vectors, 0)
+  return group
+}
+
+/** The baseline's constant comes from all nodes' training samples, so it knows nothing of the scored ones. */
+function fitBaseline(training: Evaluations, name: string) {
+  const [fitted, metric] = [pool(training)?.model.finish(), findMetric(name)]
+  return (scored: Evaluations): { type?: string; value?: number | undefined } => {
+    const group = pool(scored)
+    const found = group && fitted && deriveBaseline(group.model.finish(), group.noChange.finish(), fitted)
+    return found && metric
+      ? { type: found.type, value: finalizeAll([metric], found.pooled).values[name] }
+      : {}
+  }
+}
+
 /** Held-out samples are pooled, each with its own node's model. On a test set, the nodes' scores are averaged. */
-function scoreOverall(
-  nodes: readonly { readonly result: AloneResult; readonly estimates: Estimates }[],
+function scoreNodes(
+  nodes: readonly AloneResult[],
   metric: string,
-  countsAnswers: boolean,
-): Scores | undefined {
-  const [first] = nodes
-  if (!first) return undefined
-  if (first.result.scoredOn === 'TestSet') {
-    const alone = averageEstimates(nodes.map(({ estimates }) => estimates.alone))
-    return toScores({ ...first.estimates, alone }, { samples: first.result.samples, countsAnswers })
+  findBaseline: ReturnType<typeof fitBaseline>,
+): Scores {
+  const isTestSet = nodes[0]?.scoredOn === 'TestSet'
+  const pooled = isTestSet ? nodes.slice(0, 1) : nodes
+  const list = (column: keyof AloneResult['blocks'], from = pooled): NodeEvaluation[][] => {
+    const blocks = from.map((node) => node.blocks[column])
+    return blocks.some(({ length }) => length === 0) ? [] : joinBlocks(blocks, from[0]?.arePeriods ?? false)
   }
-  const results = nodes.map(({ result }) => result)
-  const estimates = estimateColumns(metric, (column) => {
-    const blocks = results.map((result) => result.blocks[column])
-    return blocks.some(({ length }) => length === 0) ? [] : joinBlocks(blocks, first.result.arePeriods)
-  })
-  return toScores(estimates, { samples: sumBy(results, ({ samples }) => samples), countsAnswers })
-}
-
-function summarize(evaluations: readonly NodeEvaluation[], metric: string) {
-  return summarizeEvaluations(evaluations, { metrics: [metric], minimumSamples: 0 })
-}
-
-function estimateColumns(
-  metric: string,
-  getBlocks: (column: Column) => readonly NodeEvaluation[][],
-): Estimates {
-  const summarizeSubsets = (column: Column) =>
-    listSubsets(getBlocks(column)).map((blocks) => summarize(blocks.flat(), metric))
-  const federated = summarizeSubsets('federated')
-  return {
-    baseline: toEstimate(federated.map(({ details }) => details.baseline?.metrics[metric])),
-    start: toEstimate([summarize(getBlocks('start').flat(), metric).metrics[metric]]),
-    alone: toEstimate(summarizeSubsets('alone').map(({ metrics }) => metrics[metric])),
-    federated: toEstimate(federated.map(({ metrics }) => metrics[metric])),
-  }
-}
-
-function toScores({ baseline, start, alone, federated }: Estimates, sampling: Sampling): Scores {
+  const score = (evaluations: Evaluations) =>
+    summarizeEvaluations(evaluations, { metrics: [metric], minimumSamples: 0 }).metrics[metric]
+  const estimate = (blocks: readonly Evaluations[], getScore = score): Estimate =>
+    toEstimate(listSubsets(blocks).map((subset) => getScore(subset.flat())))
+  const groups = isTestSet ? nodes.map((node) => [node]) : [nodes]
+  const alone = averageEstimates(groups.map((group) => estimate(list('alone', group))))
+  const federated = estimate(list('federated'))
+  const baseline = estimate(list('federated'), (scored) => findBaseline(scored).value)
+  const samples = sumBy(pooled, (node) => node.samples)
+  const sampling = describeSampling(list('unweighted').flat(), metric, samples)
   const read = ({ value }: Estimate): number | undefined => (Number.isFinite(value) ? value : undefined)
   return {
-    samples: sampling.samples,
+    samples,
     baseline: read(baseline),
-    start: read(start),
+    start: score(list('start').flat()),
     alone: read(alone),
     federated: read(federated),
     overAlone: subtract(federated, alone, sampling),
     overBaseline: subtract(federated, baseline, sampling),
   }
+}
+
+/** Except in accuracy, all classes weigh the same, so a sample of the rarest class moves the score most. */
+function describeSampling(unweighted: Evaluations, metric: string, samples: number): Sampling {
+  const { target, classes = [] } = pool(unweighted)?.model.finish() ?? {}
+  const countsAnswers = findMetric(metric)?.appliesTo === 'Classes' && !target?.isMask
+  if (!countsAnswers || metric === 'accuracy') return { samples, countsAnswers }
+  const sides = classes.flatMap((each) => [countLabels(each), each.trueNegatives + each.falsePositives])
+  const rarest = sides.reduce((least, size) => (size > 0 ? Math.min(least, size) : least), samples)
+  return { samples: Math.min(samples, classes.length * rarest), countsAnswers }
 }
