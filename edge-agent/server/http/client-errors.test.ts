@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib'
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 
-import { int64Tensor } from '#training/graph/graph.ts'
+import { floatTensor, int64Tensor } from '#training/graph/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 import { publish } from '../../testing/published-models.ts'
@@ -30,6 +30,11 @@ beforeAll(async () => {
     traffic: publish().model,
     digits: await readFile(new URL('../../../examples/digits/model.onnx', import.meta.url)),
     sum: modelBytes({ nodes: [node('Add', ['x', 'z'], 'y')], inputs: [x('n'), { ...x('n'), name: 'z' }] }),
+    lookup: modelBytes({
+      nodes: [node('Gather', ['table', 'x'], 'y')],
+      initializers: { table: floatTensor([1, 2, 3], [3]) },
+      inputs: [{ ...x('n'), type: 'int64' }],
+    }),
     // This model declares a dynamic batch size, but runs only with a batch size of 32.
     fixed: modelBytes({
       nodes: [node('Reshape', ['x', 's'], 'y')],
@@ -123,6 +128,13 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
     text: '[32]',
   },
   {
+    name: 'an index outside an embedding',
+    model: 'lookup',
+    init: { body: JSON.stringify({ inputs: [{ ...zeros('x', 2), datatype: 'INT64', data: [1, 99] }] }) },
+    status: 400,
+    text: 'input x has the index 99, which is out of range',
+  },
+  {
     name: 'a disconnected client',
     init: { ...binary([1, 1, 1]), signal: AbortSignal.abort() },
     status: 400,
@@ -134,7 +146,7 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
     const response = await app.request(`/v2/models/city.${model}/infer`, { method: 'POST', ...init })
     expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(text)])
     expect(catalog.all().map(({ manifest }) => catalog.counts.get(manifest, 'errorRate').total)).toEqual([
-      0, 0, 0, 0,
+      0, 0, 0, 0, 0,
     ])
     expect(budget.reservedBytes).toBe(0)
   },

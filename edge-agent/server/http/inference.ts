@@ -9,6 +9,7 @@ import { HttpError } from './errors.ts'
 import { respond } from './inference-response.ts'
 import {
   estimateTensorBytes,
+  findBadIndex,
   findBatchMismatch,
   findInputFlaw,
   estimateWorkingBytes,
@@ -44,7 +45,10 @@ export async function infer(c: Context, context: InferenceContext): Promise<Resp
     return response
   } catch (error) {
     if (!isModelFailure(error)) throw error
-    const cause = flaw ?? findBatchMismatch(request.inputs, thread.description.inputs)
+    const cause =
+      flaw ??
+      findBatchMismatch(request.inputs, thread.description.inputs) ??
+      findBadIndex(request.inputs, error.message)
     if (cause !== undefined) throw new HttpError(400, `${cause}; the model failed: ${error.message}`)
     counts.add(manifest, 'errorRate', { bad: 1, total: 1 })
     throw error

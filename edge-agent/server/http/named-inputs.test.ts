@@ -235,9 +235,24 @@ describe('padded lists', () => {
     [ids([1, 2, 3, 4]), 400, 'column "ids": list 0 has 4 values, but the model takes at most 3'],
     [ids([[1], 2], [2, 1]), 400, 'send one list per row'],
     [ids([1, 2, 3], [2, 2]), 400, '3 elements given, 4 expected'],
+    [ids([[1, 2, 3]], [1, 1]), 400, 'shape [1, 1] does not describe its data'],
+    [ids([[1, 2]], [1, 3]), 400, 'shape [1, 3] does not describe its data'],
     [ids([], [1e12, 0]), 413, 'memory'],
   ])('rejects lists that do not fit (%#)', async (lists, code, message) => {
     const { status, error } = await infer('tokens', [lists, gap])
     expect([status, error]).toEqual([code, expect.stringContaining(message)])
+  })
+
+  const mask = (...shape: [number, number]) =>
+    tensor('mask', 'BOOL', Array<boolean>(shape[0] * shape[1]).fill(true), shape)
+  const gaps = tensor('gaps', 'FP32', [1, 2, 3, 4], [2, 2])
+
+  it.each([
+    [[ids([1, 2], [1, 2]), mask(1, 1), gap], 'mask mask must have one value for each value of "ids"'],
+    [[ids([1, 2], [1, 2]), mask(1, 3), gap], 'mask mask must have one value for each value of "ids"'],
+    [[ids([1, 2, 3, 4, 5, 6], [2, 3]), mask(1, 3), gaps], 'different batch sizes: 2, 1'],
+  ])('rejects a mask that contradicts its lists (%#)', async (request, message) => {
+    const { status, error } = await infer('tokens', request)
+    expect([status, error]).toEqual([400, expect.stringContaining(message)])
   })
 })

@@ -9,7 +9,7 @@ interface PaddedValues {
   readonly values: number[]
   /** 1 for each value of a list, and 0 for its padding. */
   readonly mask: number[]
-  readonly isCut: boolean
+  readonly lengths: readonly number[]
 }
 
 /** A flat tensor with one axis is a single list. */
@@ -55,7 +55,7 @@ export function padLists(
     throw new InvalidTensorError(
       `column ${JSON.stringify(given.name)}: list ${tooLong} has ${lengths[tooLong]} values, but the model takes at most ${size}`,
     )
-  const padded = { values: new Array<number>(), mask: new Array<number>(), isCut: tooLong >= 0 }
+  const padded = { values: new Array<number>(), mask: new Array<number>(), lengths }
   let start = 0
   for (const length of lengths) {
     for (let at = 0; at < size; at++) {
@@ -71,17 +71,14 @@ function splitLists(given: RequestTensor): { flat: RequestTensor; lengths: numbe
   const { name, shape, data } = given
   const count = countLists(given)
   const isNested = Array.isArray(data) && Array.isArray(data[0])
-  if (
-    shape.length === 0 ||
-    shape.length > 2 ||
-    (isNested && (shape[0] !== count || !data.every(Array.isArray)))
-  )
+  const nested = isNested ? data.map((row) => (Array.isArray(row) ? row.length : NaN)) : undefined
+  const longest = nested?.reduce((most, length) => Math.max(most, length))
+  const fits = !nested || (shape[0] === count && (shape[1] ?? longest) === longest)
+  if (shape.length === 0 || shape.length > 2 || !fits)
     throw new InvalidTensorError(
       `column ${JSON.stringify(name)}: shape [${shape.join(', ')}] does not describe its data; send one list per row, with the shape [rows, longest list]`,
     )
-  const lengths = isNested
-    ? (data as unknown[][]).map(({ length }) => length)
-    : new Array<number>(count).fill(shape.at(-1) ?? 0)
+  const lengths = nested ?? new Array<number>(count).fill(shape.at(-1) ?? 0)
   const total = lengths.reduce((sum, length) => sum + length, 0)
   return { flat: { ...given, shape: [total], data: isNested ? data.flat() : data }, lengths }
 }

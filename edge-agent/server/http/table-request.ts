@@ -67,20 +67,25 @@ function padColumns(
   onCut: (() => void) | undefined,
 ): Map<string, number[]> {
   const padded = new Map<string, number[]>()
-  const pad = (column: DescribedColumn): number[] => {
+  const pad = (column: DescribedColumn) => {
     const encode = (tensor: RequestTensor) => encodeColumn(tensor, column)
-    const { values, mask, isCut } = padLists(tensors.get(column.name) as RequestTensor, column, encode)
-    if (isCut) onCut?.()
-    padded.set(column.name, values)
-    return mask
+    const lists = padLists(tensors.get(column.name) as RequestTensor, column, encode)
+    if (lists.lengths.some((length) => length > (column.size ?? 1))) onCut?.()
+    padded.set(column.name, lists.values)
+    return lists
   }
   for (const { padding, ...column } of inputs.flatMap(({ columns }) => columns)) {
     if (!padding || padded.has(column.name)) continue
-    const derived = pad({ ...column, padding })
+    const { mask, lengths } = pad({ ...column, padding })
     const { mask: name } = padding
     if (name === undefined || padded.has(name)) continue
-    if (tensors.has(name)) pad({ name, size: column.size, padding: { ...padding, value: 0 } })
-    else padded.set(name, derived)
+    if (!tensors.has(name)) padded.set(name, mask)
+    else if (
+      pad({ name, size: column.size, padding: { ...padding, value: 0 } }).lengths.join() !== lengths.join()
+    )
+      throw new InvalidTensorError(
+        `mask ${name} must have one value for each value of ${quoteName(column)}; omit it to have it derived`,
+      )
   }
   return padded
 }

@@ -76,6 +76,14 @@ export function findBatchMismatch(
   return sizes.size > 1 ? `the inputs have different batch sizes: ${[...sizes].join(', ')}` : undefined
 }
 
+/** Explains a failed lookup, as in an embedding, if the request itself holds the index. */
+export function findBadIndex(inputs: readonly TensorValue[], failure: string): string | undefined {
+  // eslint-disable-next-line tributary/no-message-parsing -- ONNX Runtime's errors have no code
+  const [, index] = /out of data bounds, idx=(-?\d+)/.exec(failure) ?? []
+  const input = index && inputs.find(({ data }) => data.some((value) => Number(value) === Number(index)))
+  return input ? `input ${input.name} has the index ${index}, which is out of range` : undefined
+}
+
 function findExtremeValue(
   data: TensorValue['data'],
   input: Pick<TensorDescription, 'columns' | 'window'>,
