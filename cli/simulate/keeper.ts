@@ -4,11 +4,14 @@ import { buildRecord } from '#crds/campaign-record/build.ts'
 import { diagnose } from '#insights/diagnosis/diagnose.ts'
 import { placeInRealTime } from '#local/runs/kept-campaign.ts'
 import type { Observation } from '#simulation/engine/observer.ts'
+import type { SimulationInput } from '#simulation/input.ts'
 import { getNotice } from '#simulation/report/notice.ts'
+import { printNote } from '../output/print.ts'
 import { type EndedCampaign, RunKeeper } from '../run/keeper.ts'
 
+/** Keeps only the folder's own campaigns. A copy without the guarantee has exact figures of the protected samples. */
 export function createSimulationKeeper(
-  folder: string,
+  { folder, campaign: { rounds } }: SimulationInput,
   startMs: number,
   signal: AbortSignal,
 ): { keeper: RunKeeper; onEnd: (observation: Observation) => void } {
@@ -21,6 +24,9 @@ export function createSimulationKeeper(
       listCampaigns: () => Promise.resolve(ended),
     }),
     onEnd: ({ campaign, record, now }) => {
+      const { name } = campaign.metadata
+      if (!rounds.some(({ metadata }) => metadata.name === name))
+        return printNote(`${name} is not kept with the run, because privacy does not protect its figures`)
       const spec = record?.spec ?? buildRecord(campaign, { nowMs: now(), rounds: [] })
       ended.push({
         campaign,

@@ -57,14 +57,19 @@ export async function simulateFolder(folder: string, options: Options): Promise<
   for (const name of SIGNALS) process.once(name, interrupt)
   ignoreClosedPipe()
   try {
-    const prepared = addComparisons(await prepare(folder, options, stop.signal))
+    const own = await prepare(folder, options, stop.signal)
+    const prepared = addComparisons(own)
     if (options.out !== undefined) await validateOutDir(options.out)
     print(formatIntro(prepared))
     await using dashboard = await openDashboard(options, print)
-    const { keeper, onEnd } = createSimulationKeeper(folder, options.now(), stop.signal)
+    const { keeper, onEnd } = createSimulationKeeper(own, options.now(), stop.signal)
     await using _kept = keeper
     const onObservation = dashboard && (await showSimulation(dashboard, prepared, keeper))
-    const { onVerdict, sections } = collectVerdicts(keeper, prepared.comparisons)
+    const sections: string[] = []
+    const onVerdict: OnVerdict = ({ metadata }, verdict) => {
+      keeper.setVerdict(metadata, verdict)
+      sections.push(formatVerdictSection(verdict, metadata.name, getOutputWidth()))
+    }
     const runs = await simulateWithProgress(
       prepared,
       { ...options, onObservation, onEnd, onVerdict },
@@ -101,21 +106,6 @@ async function prepare(
 }
 
 type OnVerdict = NonNullable<SimulationOptions['judge']>['onVerdict']
-
-function collectVerdicts(
-  keeper: RunKeeper,
-  comparisons: Comparisons,
-): { onVerdict: OnVerdict; sections: string[] } {
-  const sections: string[] = []
-  const onVerdict: OnVerdict = ({ metadata }, found) => {
-    // The campaign without the guarantee is scored on the samples that the guarantee protects.
-    const isProtected = [...comparisons.values()].includes(metadata.name) && found.scoredOn === 'HeldOut'
-    const verdict = isProtected && !found.notCompared ? { ...found, isStorable: false } : found
-    keeper.setVerdict(metadata, verdict)
-    sections.push(formatVerdictSection(verdict, metadata.name, getOutputWidth()))
-  }
-  return { onVerdict, sections }
-}
 
 /** Returns the exit status. */
 async function reportResults(
