@@ -161,13 +161,18 @@ function formatNotes({ withheld = {}, notes = [], evaluations, nodes }: Evaluati
 }
 
 export function formatWarnings(status: FederatedRoundStatus, test?: EvaluationStatus): string[] {
+  const conditions = listWarnings(status).map(({ reason, message }) => `${reason}: ${message}`)
+  const warnings = [...listResultWarnings(status, test), ...conditions].map((text) => `warning: ${text}`)
+  return [...(status.evaluation ? formatNotes(status.evaluation) : []), ...warnings]
+}
+
+/** The warnings that no condition reports. */
+export function listResultWarnings(status: FederatedRoundStatus, test?: EvaluationStatus): string[] {
   const { evaluation, outliers = [], rejections = [] } = status
-  const warnings = [
+  return [
     ...(evaluation ? formatMissedClasses(evaluation, 'held-out') : []),
     ...(test ? formatMissedClasses(test, 'test') : []),
     ...outliers.map(({ node, round, message }) => `${node} is an outlier in round ${round}: ${message}`),
     ...rejections.map((entry) => `${entry.node}: ${describeRejections(entry)}`),
-    ...listWarnings(status).map(({ reason, message }) => `${reason}: ${message}`),
   ]
-  return [...(evaluation ? formatNotes(evaluation) : []), ...warnings.map((warning) => `warning: ${warning}`)]
 }

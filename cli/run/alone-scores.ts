@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { getErrorMessage } from '#lib/errors.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
-import { getPodName } from '#operator/federated-round/participants/participants.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { getCandidates } from '#simulation/candidates.ts'
 import { readSharedData } from '#simulation/fleet/tables.ts'
@@ -32,12 +31,9 @@ export async function formatTestScores(
     if (result !== undefined) trained.push(`  ${node}: ${describeResult(result)}`)
     if (merges?.rounds.has(node)) continue
     const problem = await findDataProblem(join(getDiskDir(devices, node), dataset.hostPath), dataset)
-    const rejection = await readRejection(
-      devices,
-      node,
-      getPodName({ name: metadata.name, uid: metadata.uid ?? '' }, node),
-    )
-    if (problem === undefined && rejection !== undefined) trained.push(`  ${node}: failed: ${rejection}`)
+    const rejection = await readRejection(devices, node, metadata)
+    if (problem === undefined && rejection)
+      trained.push(`  ${node}: failed: ${rejection.reason}: ${rejection.detail}`)
     else skipped.push(`  ${node}: skipped: ${problem ?? 'it never trained in the campaign'}`)
   }
   const subject = folder.rounds.length > 1 ? `Baseline of ${metadata.name}` : 'Baseline'

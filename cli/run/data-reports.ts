@@ -14,6 +14,12 @@ interface LogLine {
   readonly detail?: string
 }
 
+interface Rejection {
+  readonly reason: string
+  /** May quote the data. */
+  readonly detail: string
+}
+
 /** Returns the warning lines, sorted by device. `devices` is a directory with one subdirectory per device. */
 export async function readDataReports(devices: string, campaigns: readonly KubeObject[]): Promise<string[]> {
   const lines = new Set<string>()
@@ -24,30 +30,34 @@ export async function readDataReports(devices: string, campaigns: readonly KubeO
     )
     const suffix = owner && campaigns.length > 1 ? ` (campaign ${owner.metadata.name})` : ''
     const { report, rejection } = await describeLog(join(devices, log))
-    for (const line of [...report, ...rejection])
+    for (const line of [...report, ...(rejection ? [`${rejection.reason}: ${rejection.detail}`] : [])])
       lines.add(`warning: ${device}: ${line.replaceAll(getDiskDir(devices, device), '')}${suffix}`)
   }
   return [...lines]
 }
 
-/**
- * Returns the last data report and data error. The status omits the error if the campaign completes without the device.
- */
-async function describeLog(log: string): Promise<Record<'report' | 'rejection', readonly string[]>> {
+/** Returns the last data report and data error. A campaign may complete before its status has the error. */
+async function describeLog(
+  log: string,
+): Promise<{ report: readonly string[]; rejection: Rejection | undefined }> {
   let report: readonly string[] = []
-  let rejection: readonly string[] = []
+  let rejection: Rejection | undefined
   for await (const line of createInterface({ input: createReadStream(log) })) {
     if (!line.endsWith(`"msg":"${DATA_READ}"}`) && !/^\{.*"reason":"Dataset\w+".*\}$/.test(line)) continue
     const { data, reason = '', detail } = JSON.parse(line) as LogLine
     if (data) report = describeData(data)
-    else if (detail !== undefined) rejection = [`${reason}: ${detail}`]
+    else if (detail !== undefined) rejection = { reason, detail }
   }
   return { report, rejection }
 }
 
-/** Returns why the node's pod rejected its data, if it did. `pod` is the pod's name. */
-export async function readRejection(devices: string, node: string, pod: string): Promise<string | undefined> {
-  const logs = globSync(`${node}/pods/${pod}*/log`, { cwd: devices })
+/** Returns why the node's pod rejected its data, if it did. */
+export async function readRejection(
+  devices: string,
+  node: string,
+  { name, uid = '' }: KubeObject['metadata'],
+): Promise<Rejection | undefined> {
+  const logs = globSync(`${node}/pods/${getPodName({ name, uid }, node)}*/log`, { cwd: devices })
   const described = await Promise.all(logs.map((log) => describeLog(join(devices, log))))
-  return described.flatMap(({ rejection }) => rejection)[0]
+  return described.find(({ rejection }) => rejection)?.rejection
 }

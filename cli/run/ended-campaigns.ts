@@ -4,6 +4,8 @@ import { diagnose, findingsFor } from '#insights/diagnosis/diagnose.ts'
 import type { Finding } from '#insights/finding.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
+import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { readRejection } from './data-reports.ts'
 import { type EndedCampaign, RunKeeper } from './keeper.ts'
 import type { LocalCampaign, LocalRuntime } from './local-campaign.ts'
 import { omitLogPointers } from './trainer-failures.ts'
@@ -13,8 +15,7 @@ export function createRunKeeper(
   folder: CampaignFolder,
   { root, runtime, signal }: { root: string; runtime: LocalRuntime; signal: AbortSignal },
 ): RunKeeper {
-  const listCampaigns = (): Promise<EndedCampaign[]> =>
-    listEndedCampaigns(local, runtime.clock.now(), (message) => toNodePaths(message, folder, root))
+  const listCampaigns = () => listEndedCampaigns(local, folder, root, runtime.clock.now())
   return new RunKeeper({ folder: folder.path, command: 'run', signal, listCampaigns })
 }
 
@@ -26,15 +27,15 @@ export function toNodePaths(text: string, { nodes }: CampaignFolder, root: strin
 
 async function listEndedCampaigns(
   local: LocalCampaign,
+  folder: CampaignFolder,
+  root: string,
   now: number,
-  asOnNode: (message: string) => string,
 ): Promise<EndedCampaign[]> {
   const { caches } = local
-  const [campaigns, models, profiles] = [
-    caches.campaigns.list(),
-    caches.models.list(),
-    caches.profiles.list(),
-  ]
+  const campaigns = await Promise.all(
+    caches.campaigns.list().map((each) => withRejections(each, folder, root)),
+  )
+  const [models, profiles] = [caches.models.list(), caches.profiles.list()]
   const all = diagnose({ now, campaigns, models, profiles, isLocal: true })
   const ended = campaigns.map(async (campaign) => {
     const { namespace = '', name } = campaign.metadata
@@ -47,7 +48,7 @@ async function listEndedCampaigns(
     // A run also fails if the agents cannot serve the campaign's model.
     const findings = new Set([...own, ...ofModel.filter(({ severity }) => severity !== 'Info')])
     const clean = (message: string): string =>
-      asOnNode(omitLogPointers(message, campaign, local.listTrainers()))
+      toNodePaths(omitLogPointers(message, campaign, local.listTrainers()), folder, root)
     return {
       campaign,
       record: await local.readRecord(campaign),
@@ -55,6 +56,17 @@ async function listEndedCampaigns(
     }
   })
   return await Promise.all(ended)
+}
+
+/** Adds the nodes whose data error has not reached the status. Only its reason may leave a node's log. */
+async function withRejections(campaign: FederatedRoundResource, { nodes }: CampaignFolder, root: string) {
+  const participants = [...(campaign.status?.participants ?? [])]
+  for (const node of nodes.map(({ metadata }) => metadata.name)) {
+    const { reason } = (await readRejection(join(root, 'devices'), node, campaign.metadata)) ?? {}
+    if (reason && !participants.some((each) => each.node === node && each.reason === reason))
+      participants.push({ node, reason, message: 'run the folder again to see the details' })
+  }
+  return { ...campaign, status: { ...campaign.status, participants } }
 }
 
 function mapMessages(finding: Finding, map: (message: string) => string): Finding {

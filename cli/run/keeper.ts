@@ -9,6 +9,7 @@ import type { KeptCampaign, KeptRun } from '#local/runs/format.ts'
 import { closeCampaign } from '#local/runs/kept-campaign.ts'
 import { getRunsDir, MAX_KEPT_RUNS, saveRun } from '#local/runs/store.ts'
 import { printNote } from '../output/print.ts'
+import { listResultWarnings } from '../output/results.ts'
 
 export interface EndedCampaign extends Pick<KeptCampaign, 'record' | 'findings' | 'notice'> {
   readonly campaign: NonNullable<CampaignSource['campaign']>
@@ -59,22 +60,22 @@ export class RunKeeper implements AsyncDisposable {
     const { folder, command, signal, listCampaigns } = this.#options
     const campaigns = (await listCampaigns()).map(({ campaign, ...ended }) => {
       const { namespace = '' } = campaign.metadata
+      const verdict = this.findVerdict({
+        campaign,
+        record: { metadata: campaign.metadata, spec: ended.record },
+      })
       return closeCampaign(
-        {
-          namespace,
-          ...ended,
-          verdict: this.findVerdict({
-            campaign,
-            record: { metadata: campaign.metadata, spec: ended.record },
-          }),
-        },
+        { namespace, ...ended, verdict },
         signal.aborted,
+        listResultWarnings(campaign.status ?? {}),
       )
     })
     if (campaigns.length === 0) return false
     const { number, pruned } = await saveRun(folder, { command, campaigns })
     const removed = `; only ${MAX_KEPT_RUNS} runs are kept, so run ${formatList(pruned.map(String), 3)} was removed`
-    printNote(`kept as run ${number} in ${getRunsDir(folder)}${pruned.length > 0 ? removed : ''}`)
+    // An interrupted run has just said that it saved nothing, which means its model.
+    const subject = signal.aborted ? 'a record of the progress, without a model, is ' : ''
+    printNote(`${subject}kept as run ${number} in ${getRunsDir(folder)}${pruned.length > 0 ? removed : ''}`)
     return true
   }
 }

@@ -109,6 +109,20 @@ describe('tributary run', () => {
     ])
   })
 
+  it('keeps the reason why a node never trained, but none of its cells', async () => {
+    writeCampaign(join(folder, 'campaign'), { rounds: 1, completion: { minUpdates: 1 } })
+    writeFileSync(
+      join(folder, 'campaign/data/b/rows.csv'),
+      `a,b,c,d,target,other\n${'Canary,0,0,0,0,0\n'.repeat(20)}`,
+    )
+    expect(await start('--skip-alone').ended, run?.errors).toBe(0)
+    const findings = (await readKept()).flatMap((source) => source.run?.findings ?? [])
+    expect(findings.flatMap(({ nodes }) => nodes)).toMatchObject([
+      { reason: 'DatasetUnreadable', nodes: ['b'] },
+    ])
+    expect(JSON.stringify(findings)).not.toContain('Canary')
+  })
+
   it('names TMPDIR if that directory is missing', async () => {
     run = new ProcessGroup([CLI_PROGRAM, 'run', 'campaign'], folder, { TMPDIR: join(folder, 'missing') })
     expect(await run.ended).toBe(1)
@@ -187,6 +201,7 @@ describe('tributary run', () => {
     run?.kill(signal)
     expect(await ended).toBe(status)
     expect(run?.output.includes('Nothing was saved')).toBe(signal === 'SIGINT')
+    expect(run?.errors.includes('progress, without a model, is kept as run 1')).toBe(signal === 'SIGINT')
     expect((await readKept()).map(({ record }) => record?.spec.reason)).toEqual(
       signal === 'SIGINT' ? ['Interrupted'] : [],
     )

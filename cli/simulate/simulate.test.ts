@@ -76,10 +76,18 @@ describe('tributary simulate', () => {
     const privacy = { guarantee: { type: 'Nodes', epsilon: 8, delta: 1e-5, maxRounds: 1 } }
     const rounds = { noised: { rounds: 1, aggregation, privacy } }
     writeTestFolder(folder, { rounds, data: { a: 100, b: 100 }, ...testSet })
-    expect(await start().ended, tool?.errors).toBe(0)
+    expect(await start('--out=out').ended, tool?.errors).toBe(0)
     expect(tool?.output).toMatch(/\nnode +samples .* alone /)
     const { sources } = await readRuns(folder)
-    expect(sources).toMatchObject([{ verdict }, { verdict }])
+    expect(sources).toMatchObject([{ verdict }])
+    expect(tool?.errors).toContain('noised-plain is not kept')
+    const readFigures = (file: string) =>
+      new Set(readFileSync(join(folder, file), 'utf8').match(/\d\.\d{4,}/g))
+    const exact = readFigures('out/noised-plain.status.json').difference(
+      readFigures('out/noised.status.json'),
+    )
+    expect(exact.size).toBeGreaterThan(5)
+    expect([...readFigures('.tributary/runs/1/campaigns.json').intersection(exact)]).toEqual([])
   })
 
   it('exits with 1 when a campaign fails, and ends its output with the reason', async () => {
@@ -108,6 +116,13 @@ describe('tributary simulate', () => {
     expect(tool?.output).toMatch(/\nVerdict of short:\n.*only one node trained/)
     expect(tool?.output).toMatch(/\nwarning: \S+: 30 samples; skipped: brokenLine 1\n/)
     expect(tool?.output).toContain('\n  warning: b: left out: DatasetMismatch: ')
+    const [kept] = (await readRuns(folder)).sources
+    expect(kept?.run?.findings).toContainEqual(
+      expect.objectContaining({
+        reason: 'DatasetMismatch',
+        nodes: [expect.objectContaining({ nodes: ['b'] })],
+      }),
+    )
   })
 
   it('finishes its work after a reader has closed the pipe', async () => {

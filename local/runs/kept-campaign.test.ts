@@ -18,6 +18,11 @@ it.each([
   expect(closed.findings.map(({ reason }) => reason)).toEqual(reasons)
 })
 
+it('keeps the warnings that no condition reports', () => {
+  const { findings } = closeCampaign(kept, false, ['north is an outlier in round 2'])
+  expect(findings).toMatchObject([{ severity: 'Warning', detail: 'north is an outlier in round 2' }])
+})
+
 it('moves a simulation to the time when it ran, and keeps its durations', () => {
   expect(placeInRealTime(kept.record, 'fresh', Date.parse('2030-05-05T12:00:00Z'))).toMatchObject({
     campaign: { uid: 'fresh', createdAt: '2030-05-05T12:00:00.000Z' },

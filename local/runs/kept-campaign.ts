@@ -1,8 +1,7 @@
 // Closes the record of a local campaign, which nothing will update later. Pure.
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
-import { critical, info } from '#crds/problems/advice.ts'
+import { type Advice, critical, info, warning } from '#crds/problems/advice.ts'
 import { toFinding } from '#insights/diagnosis/symptom.ts'
-import type { Finding } from '#insights/finding.ts'
 import type { KeptCampaign } from './format.ts'
 
 const INTERRUPTED = info('The run was interrupted.', 'Run the folder again. A local run always starts over.')
@@ -10,24 +9,31 @@ const RUN_FAILED = critical(
   'The run ended with an error before the campaign had finished.',
   'Run the folder again to see the error.',
 )
+const WARNED = warning('The run warned about its results.', 'Check the data and the nodes that it names.')
 
 /** A cluster would keep waiting where a local run fails. An interrupted campaign counts as removed before its end. */
-export function closeCampaign(kept: KeptCampaign, isInterrupted: boolean): KeptCampaign {
-  const { namespace, record, findings } = kept
-  if (record.outcome !== 'Running') return kept
+export function closeCampaign(
+  kept: KeptCampaign,
+  isInterrupted: boolean,
+  warnings: readonly string[] = [],
+): KeptCampaign {
+  const { namespace, record } = kept
   const object = { kind: 'FederatedRound', namespace, name: record.campaign.name } as const
-  const close = (outcome: CampaignRecordSpec['outcome'], { reason }: Finding, all: Finding[]) => ({
+  const find = (reason: string, advice: Advice, message?: string) =>
+    toFinding({ object, values: {} }, { reason, advice, message })
+  const findings = [
+    ...kept.findings,
+    ...(warnings.length > 0 ? [find('ResultWarnings', WARNED, warnings.join('; '))] : []),
+  ]
+  if (record.outcome !== 'Running') return { ...kept, findings }
+  const known = isInterrupted ? undefined : kept.findings.find(({ severity }) => severity !== 'Info')
+  const cause = known ?? (isInterrupted ? find('Interrupted', INTERRUPTED) : find('RunFailed', RUN_FAILED))
+  const outcome = isInterrupted ? 'Deleted' : 'Failed'
+  return {
     ...kept,
-    record: { ...record, outcome, reason: reason.slice(0, 64), endedAt: record.updatedAt },
-    findings: all,
-  })
-  const cause = findings.find(({ severity }) => severity !== 'Info')
-  if (cause && !isInterrupted) return close('Failed', cause, findings)
-  const problem = isInterrupted
-    ? { reason: 'Interrupted', advice: INTERRUPTED }
-    : { reason: 'RunFailed', advice: RUN_FAILED }
-  const own = toFinding({ object, values: {} }, problem)
-  return close(isInterrupted ? 'Deleted' : 'Failed', own, [own, ...findings])
+    record: { ...record, outcome, reason: cause.reason.slice(0, 64), endedAt: record.updatedAt },
+    findings: known ? findings : [cause, ...findings],
+  }
 }
 
 /** Every simulation of a folder has the same UID and virtual start. Durations stay virtual. */
