@@ -1,11 +1,8 @@
-import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
-import { isScratch } from '#lib/files/scratch.ts'
-import { chooseScratchDir, createScratchDir, estimateModelCopies } from './scratch.ts'
+import { chooseScratchDir, estimateModelCopies } from './scratch.ts'
 
 const copies = (spec: object): number =>
   estimateModelCopies(FederatedRoundSpec.parse(minimalRound({ ...spec }).spec), 500)
@@ -18,15 +15,4 @@ it('uses the participants and the strategy to estimate the peak number of model 
 
 it('uses the regular disk if the model copies do not fit on the RAM disk', async () => {
   expect(await chooseScratchDir(1000, 1_000_000)).toBe(tmpdir())
-})
-
-it('marks its directory as scratch, and removes both the mark and the directory at the end', async () => {
-  const dir = await createScratchDir(1, 1)
-  const observe = (): boolean[] => [existsSync(dir.path), isScratch(join(dir.path, 'file'))]
-  const before = observe()
-  await dir[Symbol.asyncDispose]()
-  expect([before, observe()]).toEqual([
-    [true, true],
-    [false, false],
-  ])
 })

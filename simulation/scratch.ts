@@ -1,9 +1,7 @@
-// Creates the scratch directory for hub and device files. Prefers a RAM disk, where small files cost least.
+// Chooses the scratch directory for hub and device files. Prefers a RAM disk, where small files cost least.
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm, statfs } from 'node:fs/promises'
+import { statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { markScratch } from '#lib/files/scratch.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 
 const RAM_DISK = '/dev/shm'
@@ -11,22 +9,6 @@ const RAM_DISK = '/dev/shm'
 const MAX_RAM_DISK_BYTES = 128 * 1024 * 1024
 /** Number of model-sized files that the hub keeps at once: merged parameters and strategy state. */
 const HUB_MODEL_COPIES = 40
-
-/** Disposal removes the directory. For the parameters, see `chooseScratchDir`. */
-export async function createScratchDir(
-  copies: number,
-  modelBytes: number,
-): Promise<{ readonly path: string } & AsyncDisposable> {
-  const path = await mkdtemp(join(await chooseScratchDir(copies, modelBytes), 'tributary-'))
-  const mark = markScratch(path)
-  return {
-    path,
-    async [Symbol.asyncDispose]() {
-      mark[Symbol.dispose]()
-      await rm(path, { recursive: true, force: true })
-    },
-  }
-}
 
 /** Returns a directory with space for `copies` files of `modelBytes` bytes each. */
 export async function chooseScratchDir(copies: number, modelBytes: number): Promise<string> {

@@ -1,11 +1,12 @@
 // Simulates a folder's FederatedRounds one after another. All of them use the same virtual devices.
+import { mkdtempDisposable } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Logger } from 'pino'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { describeData } from '#federation/wire/reports/data-report.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { rm } from '#lib/files/calls.ts'
+import { markScratch } from '#lib/files/scratch.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
@@ -19,66 +20,57 @@ import { getCandidates } from './candidates.ts'
 import { loadDeviceData, buildDevices } from './fleet-data.ts'
 import type { SimulationInput } from './input.ts'
 import { simulateCampaign, type RunResult, type RunPlan } from './engine/engine.ts'
-import { createScratchDir, estimateModelCopies } from './scratch.ts'
+import { chooseScratchDir, estimateModelCopies } from './scratch.ts'
 import { describeUndecoded, readTestSet, type TestSet } from './test-set.ts'
 import { type DeviceData, type SharedData, getReport } from './fleet/tables.ts'
 import { type CompletedCampaign, judgeCampaign, type JudgeOptions } from './verdict/judge.ts'
 
-export interface SimulationOptions {
+export interface SimulationOptions extends Pick<
+  RunPlan,
+  'log' | 'signal' | 'onObservation' | 'onEnd' | 'onWarning' | 'buildsModel'
+> {
   readonly pool: TrainerPoolOptions
   /** Whether a brief simulation uses only one of the pool's threads. */
   readonly savesThreads?: boolean
   /** `folder` receives the compiler's output. */
   readonly startCompiler: (folder: string) => ModelCompiler
-  readonly log: Logger
   readonly onRound: (campaign: string, round: FinishedRound) => void
-  /** Receives each new state of the running campaign. */
-  readonly onObservation?: RunPlan['onObservation']
-  readonly onEnd?: RunPlan['onEnd']
-  /** Receives warnings about the devices' data and the test set. */
-  readonly onWarning?: (warning: string) => void
-  /** Whether the results include the models that the campaigns would publish. */
-  readonly buildsModel?: boolean
   /** If set, each completed campaign is compared with training alone. */
   readonly judge?: Omit<JudgeOptions, 'signal'> & {
     readonly onVerdict: (campaign: RunResult['round'], verdict: ShownVerdict) => void
   }
-  readonly signal: AbortSignal
 }
 
 /** Rejects with the signal's reason if aborted, or with a FleetError if the data does not fit the fleet. */
 export async function simulate(prepared: SimulationInput, options: SimulationOptions): Promise<RunResult[]> {
   const { fleet, campaign } = prepared
-  const { log, signal, startCompiler, onRound, onObservation, onEnd, onWarning, buildsModel } = options
   const copies = Math.max(
     ...campaign.rounds.map(({ spec }) => estimateModelCopies(spec, campaign.nodes.length)),
   )
-  await using scratch = await createScratchDir(copies, getLargestModelBytes(prepared))
-  const compiler = startCompiler(scratch.path)
+  const parent = await chooseScratchDir(copies, getLargestModelBytes(prepared))
+  await using scratch = await mkdtempDisposable(join(parent, 'tributary-'))
+  using _marked = markScratch(scratch.path)
+  const compiler = options.startCompiler(scratch.path)
   const pools = new TrainerPoolCache(prepared, options, scratch.path)
   const { seed, startTime } = fleet
-  const shared = { seed, startTime, campaign, compiler, kernels: loadKernels().kernels, log, signal }
+  const shared = { ...options, seed, startTime, campaign, compiler, kernels: loadKernels().kernels }
   const outcomes: RunResult[] = []
   try {
     for (const round of campaign.rounds) {
       const { name } = round.metadata
       const directory = join(scratch.path, name)
-      const own = { round, ...getModelAndBytes(prepared, round), ...(await pools.acquire(round)) }
+      const own = { round, directory, ...getModelAndBytes(prepared, round), ...(await pools.acquire(round)) }
       const merges = new MergeLog()
+      const onRound = (finished: FinishedRound): void => options.onRound(name, finished)
       const outcome = await simulateCampaign({
         ...shared,
         ...own,
-        directory,
-        buildsModel,
-        onWarning,
-        onObservation,
-        onEnd,
+        onRound,
         onMerge: options.judge && merges.add,
-        onRound: (finished) => onRound(name, finished),
       })
       outcomes.push(pools.dropKnownWarnings(outcome))
       pools.warnAboutTestFiles()
-      await judgeRun(outcome, { ...own, directory, merges }, options)
+      await judgeRun(outcome, own, merges, options)
       await rm(directory, { recursive: true, force: true })
     }
     return outcomes
@@ -90,13 +82,8 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
 
 async function judgeRun(
   { round, final }: RunResult,
-  {
-    directory,
-    merges,
-    data,
-    test,
-    model,
-  }: Pick<RunPlan, 'directory' | 'model'> & LoadedPool & { merges: MergeLog },
+  { directory, data, test, model }: Pick<RunPlan, 'directory' | 'model'> & LoadedPool,
+  merges: MergeLog,
   { judge, signal, onWarning }: SimulationOptions,
 ): Promise<void> {
   if (!judge || !final) return

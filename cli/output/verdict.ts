@@ -8,18 +8,12 @@ import { wrap } from './findings.ts'
 
 const MIN_NAME_LENGTH = 8
 
-export interface VerdictLines {
-  readonly sentence: readonly string[]
-  /** With its caption and notes. Empty if nothing was scored. */
-  readonly table: readonly string[]
-}
-
-/** `campaign` is set if there are several. */
+/** `campaign` is set if there are several. The table has its caption and notes, and is empty if nothing was scored. */
 export function formatVerdict(
   verdict: ShownVerdict,
   campaign: string | undefined,
   width: number,
-): VerdictLines {
+): Record<'sentence' | 'table', string[]> {
   const { sentence, caption, columns, rows, notes } = describeVerdict(verdict)
   const wrapAll = (texts: readonly string[]): string[] => texts.flatMap((text) => wrap(sanitize(text), width))
   const lines = rows.map(({ cells }) => columns.map(({ key }) => sanitize(cells[key])))

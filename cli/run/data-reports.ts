@@ -14,11 +14,8 @@ interface LogLine {
   readonly detail?: string
 }
 
-interface Rejection {
-  readonly reason: string
-  /** May quote the data. */
-  readonly detail: string
-}
+/** The detail may quote the data. */
+type Rejection = Readonly<Record<'reason' | 'detail', string>>
 
 /** Returns the warning lines, sorted by device. `devices` is a directory with one subdirectory per device. */
 export async function readDataReports(devices: string, campaigns: readonly KubeObject[]): Promise<string[]> {

@@ -6,18 +6,9 @@ import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { readRejection } from './data-reports.ts'
-import { type EndedCampaign, RunKeeper } from './keeper.ts'
-import type { LocalCampaign, LocalRuntime } from './local-campaign.ts'
+import type { EndedCampaign } from './keeper.ts'
+import type { LocalCampaign } from './local-campaign.ts'
 import { omitLogPointers } from './trainer-failures.ts'
-
-export function createRunKeeper(
-  local: LocalCampaign,
-  folder: CampaignFolder,
-  { root, runtime, signal }: { root: string; runtime: LocalRuntime; signal: AbortSignal },
-): RunKeeper {
-  const listCampaigns = () => listEndedCampaigns(local, folder, root, runtime.clock.now())
-  return new RunKeeper({ folder: folder.path, command: 'run', signal, listCampaigns })
-}
 
 /** Strips the prefix of each local disk, so that paths appear as they would on a node. */
 export function toNodePaths(text: string, { nodes }: CampaignFolder, root: string): string {
@@ -25,7 +16,7 @@ export function toNodePaths(text: string, { nodes }: CampaignFolder, root: strin
   return disks.reduce((rest, disk) => rest.replaceAll(disk, ''), text)
 }
 
-async function listEndedCampaigns(
+export async function listEndedCampaigns(
   local: LocalCampaign,
   folder: CampaignFolder,
   root: string,
@@ -39,11 +30,8 @@ async function listEndedCampaigns(
   const all = diagnose({ now, campaigns, models, profiles, isLocal: true })
   const ended = campaigns.map(async (campaign) => {
     const { namespace = '', name } = campaign.metadata
-    const ofModel = findingsFor(all, {
-      kind: 'EdgeModel',
-      namespace,
-      name: campaign.spec.modelRef?.name ?? '',
-    })
+    const model = campaign.spec.modelRef?.name ?? ''
+    const ofModel = findingsFor(all, { kind: 'EdgeModel', namespace, name: model })
     const own = findingsFor(all, { kind: 'FederatedRound', namespace, name })
     // A run also fails if the agents cannot serve the campaign's model.
     const findings = new Set([...own, ...ofModel.filter(({ severity }) => severity !== 'Info')])

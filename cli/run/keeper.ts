@@ -8,6 +8,7 @@ import { formatList } from '#lib/text/shorten.ts'
 import type { KeptCampaign, KeptRun } from '#local/runs/format.ts'
 import { closeCampaign } from '#local/runs/kept-campaign.ts'
 import { getRunsDir, MAX_KEPT_RUNS, saveRun } from '#local/runs/store.ts'
+import { toKey } from '#operator/kube/types.ts'
 import { printNote } from '../output/print.ts'
 import { listResultWarnings } from '../output/results.ts'
 
@@ -21,8 +22,6 @@ interface KeeperOptions {
   readonly signal: AbortSignal
   readonly listCampaigns: () => Promise<readonly EndedCampaign[]>
 }
-
-const toKey = ({ namespace = '', name }: Metadata): string => `${namespace}/${name}`
 
 /** Disposal keeps the run if nothing else has, as after an error or Ctrl-C. */
 export class RunKeeper implements AsyncDisposable {

@@ -22,10 +22,10 @@ import { formatTable } from '../output/table.ts'
 import { getServingAgents } from './agent-results.ts'
 import { formatClusterCommands, formatMemoryNote, formatMissingData, CLUSTER_DIFFERENCES } from './notes.ts'
 import { readDataReports } from './data-reports.ts'
-import { createRunKeeper, toNodePaths } from './ended-campaigns.ts'
+import { listEndedCampaigns, toNodePaths } from './ended-campaigns.ts'
 import { type Ending, formatEnding, formatNextStep } from './ending.ts'
 import { endHopelessWaits } from './hopeless-waits.ts'
-import type { RunKeeper } from './keeper.ts'
+import { RunKeeper } from './keeper.ts'
 import type { LiveFlags } from './live/options.ts'
 import { describeConnections, planLive, validateLive } from './live/plan.ts'
 import { startLocalCampaign, type LocalCampaign, type LocalRuntime } from './local-campaign.ts'
@@ -108,7 +108,8 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
     await using _switches = followNodeSwitches(campaign, folder, options)
     using _hopeless = endHopelessWaits(campaign, folder, print)
     await using _attached = live?.attach(campaign)
-    await using keeper = createRunKeeper(campaign, folder, options)
+    const listCampaigns = () => listEndedCampaigns(campaign, folder, options.root, machine.clock.now())
+    await using keeper = new RunKeeper({ ...options, folder: folder.path, command: 'run', listCampaigns })
     await using _shown = dashboard && (await showRun(dashboard, campaign, keeper, options))
     const context = {
       ...options,

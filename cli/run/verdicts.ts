@@ -37,11 +37,8 @@ export async function judgeCampaigns(
     const completed = describeCampaign(local, round, context)
     if (!completed) continue
     const onProgress = (text: string) => screen?.showProgress(`${name}: ${text}`)
-    const judgment = await judgeCampaign(completed, {
-      ...context,
-      onProgress,
-      wantsTestScores: !screen,
-    }).finally(() => screen?.showProgress(''))
+    const options = { ...context, onProgress, wantsTestScores: !screen }
+    const judgment = await judgeCampaign(completed, options).finally(() => screen?.showProgress(''))
     if (!screen)
       for (const line of await formatTestScores(completed, judgment, { folder, round, root }))
         context.print(toNodePaths(line, folder, root))
@@ -70,10 +67,8 @@ function describeCampaign(
     nodes: [...nodes.keys()],
     getData: (node) => {
       const { dataset = { hostPath: '', labelColumns: [] } } = nodes.get(node) ?? {}
-      return toConfiguration(
-        join(getDiskDir(join(root, 'devices'), node), dataset.hostPath, dataset.files ?? ''),
-        dataset,
-      )
+      const disk = getDiskDir(join(root, 'devices'), node)
+      return toConfiguration(join(disk, dataset.hostPath, dataset.files ?? ''), dataset)
     },
     test: tests.get(round),
     isAutoencoder: findCampaignModel(folder, round)?.spec.outputs?.[0]?.reconstruct ?? false,

@@ -16,17 +16,15 @@ export function createSimulationKeeper(
   signal: AbortSignal,
 ): { keeper: RunKeeper; onEnd: (observation: Observation) => void } {
   const ended: EndedCampaign[] = []
+  const listCampaigns = () => Promise.resolve(ended)
   return {
-    keeper: new RunKeeper({
-      folder,
-      command: 'simulate',
-      signal,
-      listCampaigns: () => Promise.resolve(ended),
-    }),
+    keeper: new RunKeeper({ folder, command: 'simulate', signal, listCampaigns }),
     onEnd: ({ campaign, record, now }) => {
       const { name } = campaign.metadata
-      if (!rounds.some(({ metadata }) => metadata.name === name))
-        return printNote(`${name} is not kept with the run, because privacy does not protect its figures`)
+      if (!rounds.some(({ metadata }) => metadata.name === name)) {
+        printNote(`${name} is not kept with the run, because privacy does not protect its figures`)
+        return
+      }
       const spec = record?.spec ?? buildRecord(campaign, { nowMs: now(), rounds: [] })
       ended.push({
         campaign,

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
@@ -70,11 +70,8 @@ export async function simulateFolder(folder: string, options: Options): Promise<
       keeper.setVerdict(metadata, verdict)
       sections.push(formatVerdictSection(verdict, metadata.name, getOutputWidth()))
     }
-    const runs = await simulateWithProgress(
-      prepared,
-      { ...options, onObservation, onEnd, onVerdict },
-      stop.signal,
-    )
+    const hooks = { onObservation, onEnd, signal: stop.signal }
+    const runs = await simulateWithProgress(prepared, options, hooks, onVerdict)
     for (const line of await explainFailedStarts(prepared, runs, options.now())) print(line)
     const status = await reportResults(runs, prepared.comparisons, sections, options)
     await keeper.keep()
@@ -96,13 +93,10 @@ async function prepare(
   { environment, now }: Options,
   signal: AbortSignal,
 ): Promise<SimulationInput> {
-  const dir = await mkdtemp(join(tmpdir(), 'tributary-download-'))
-  try {
-    const downloader = { dir, fetch: withRetries(createFetch(environment)), environment, now, signal, print }
-    return await raceAbort(prepareSimulation(folder, downloader), signal)
-  } finally {
-    await rm(dir, { recursive: true, force: true })
-  }
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'tributary-download-'))
+  const fetch = withRetries(createFetch(environment))
+  const downloader = { dir: scratch.path, fetch, environment, now, signal, print }
+  return await raceAbort(prepareSimulation(folder, downloader), signal)
 }
 
 type OnVerdict = NonNullable<SimulationOptions['judge']>['onVerdict']
@@ -158,15 +152,9 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
 
 async function simulateWithProgress(
   prepared: SimulationInput,
-  {
-    entry,
-    out,
-    skipAlone,
-    onObservation,
-    onEnd,
-    onVerdict,
-  }: Options & Pick<SimulationOptions, 'onObservation' | 'onEnd'> & { onVerdict: OnVerdict },
-  signal: AbortSignal,
+  { entry, out, skipAlone }: Options,
+  hooks: Pick<SimulationOptions, 'onObservation' | 'onEnd' | 'signal'>,
+  onVerdict: OnVerdict,
 ): Promise<RunResult[]> {
   const { isTTY } = process.stderr
   const replaceLine = (text: string): void => {
@@ -183,18 +171,16 @@ async function simulateWithProgress(
       startCompiler: (compilerDir) => startModelCompiler({ entry, folder: compilerDir }),
       log,
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
-      onObservation,
-      onEnd,
+      ...hooks,
       onWarning: (warning) => {
         replaceLine('')
         print(`warning: ${warning}`)
       },
       judge: { entry, skipAlone, onVerdict, onProgress: replaceLine },
       buildsModel: out !== undefined,
-      signal,
     })
   } catch (error) {
-    if (!signal.aborted) process.stderr.write(lastError)
+    if (!hooks.signal.aborted) process.stderr.write(lastError)
     throw error
   } finally {
     replaceLine('')

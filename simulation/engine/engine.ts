@@ -58,6 +58,7 @@ export interface RunPlan {
   readonly directory: string
   readonly log: Logger
   readonly onRound: (round: FinishedRound) => void
+  /** Receives each new state of the running campaign. */
   readonly onObservation?: ((observation: Observation) => void) | undefined
   /** Receives the last state, also if the campaign is interrupted. */
   readonly onEnd?: RunPlan['onObservation']
@@ -157,11 +158,8 @@ async function runToCompletion(
   })
   const traffic = { sentBytes: 0, fetchedBytes: 0, dropped: 0 }
   const reports = new DeviceReports()
-  const folders = {
-    stateFolder: join(plan.directory, 'devices'),
-    updateFolder: join(plan.directory, 'updates'),
-  }
-  for (const folder of Object.values(folders)) await mkdir(folder, { recursive: true })
+  const [stateFolder, updateFolder] = [join(plan.directory, 'devices'), join(plan.directory, 'updates')]
+  for (const folder of [stateFolder, updateFolder]) await mkdir(folder, { recursive: true })
   const deviceContext: DeviceContext = {
     eventQueue,
     pool,
@@ -172,7 +170,8 @@ async function runToCompletion(
     protection: findPrivacy(round.spec),
     blobs: hub.blobs,
     ledger: hub.ledger,
-    ...folders,
+    stateFolder,
+    updateFolder,
     batchSize: round.spec.training?.batchSize ?? DEFAULT_BATCH_SIZE,
     destination: () => ({ campaign: hub.campaign(), kernels: plan.kernels, clock: eventQueue }),
     onChange: (device) => run.settle(device),

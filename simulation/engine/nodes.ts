@@ -13,14 +13,12 @@ export function getNodesAt(
 ): Node[] {
   return nodes.map((node) => {
     const { from } = absences.get(node.metadata.name)?.(nowMs) ?? NO_OUTAGE
-    const isUnreachable = from + NODE_GRACE_PERIOD_MS <= nowMs
-    const ready = isUnreachable
-      ? {
-          type: 'Ready',
-          status: 'Unknown' as const,
-          lastTransitionTime: formatTimestamp(from + NODE_GRACE_PERIOD_MS),
-        }
-      : { type: 'Ready', status: 'True' as const }
+    const sinceMs = from + NODE_GRACE_PERIOD_MS
+    const lost = sinceMs <= nowMs && {
+      status: 'Unknown' as const,
+      lastTransitionTime: formatTimestamp(sinceMs),
+    }
+    const ready = { type: 'Ready', status: 'True' as const, ...lost }
     return { ...node, status: { conditions: [ready] } }
   })
 }

@@ -137,14 +137,11 @@ export class AloneTrainer {
   }
 
   /** A node alone would take its class weights from its own labels. */
-  async #compileFor(
-    { labels = new Int32Array() }: SampleSource,
-    { model, compiled }: Shared,
-  ): Promise<CompiledModel> {
+  async #compileFor({ labels }: SampleSource, { model, compiled }: Shared): Promise<CompiledModel> {
     const { classWeights = 'Equal' } = this.#spec.training
     if (classWeights === 'Equal') return compiled
     const counts = new Array<number>(compiled.manifest.label.classes ?? 2).fill(0)
-    for (const label of labels) if (label in counts) counts[label] = (counts[label] ?? 0) + 1
+    for (const label of labels ?? []) if (label in counts) counts[label] = (counts[label] ?? 0) + 1
     return await compileCampaign(this.#spec, model, computeClassWeights(classWeights, counts))
   }
 

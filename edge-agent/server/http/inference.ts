@@ -45,10 +45,8 @@ export async function infer(c: Context, context: InferenceContext): Promise<Resp
     return response
   } catch (error) {
     if (!isModelFailure(error)) throw error
-    const cause =
-      flaw ??
-      findBatchMismatch(request.inputs, thread.description.inputs) ??
-      findBadIndex(request.inputs, error.message)
+    const { inputs } = request
+    const cause = flaw ?? findBatchMismatch(inputs, thread.description.inputs) ?? findBadIndex(inputs, error)
     if (cause !== undefined) throw new HttpError(400, `${cause}; the model failed: ${error.message}`)
     counts.add(manifest, 'errorRate', { bad: 1, total: 1 })
     throw error

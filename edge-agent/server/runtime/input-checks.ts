@@ -77,9 +77,9 @@ export function findBatchMismatch(
 }
 
 /** Explains a failed lookup, as in an embedding, if the request itself holds the index. */
-export function findBadIndex(inputs: readonly TensorValue[], failure: string): string | undefined {
+export function findBadIndex(inputs: readonly TensorValue[], { message }: Error): string | undefined {
   // eslint-disable-next-line tributary/no-message-parsing -- ONNX Runtime's errors have no code
-  const [, index] = /out of data bounds, idx=(-?\d+)/.exec(failure) ?? []
+  const [, index] = /out of data bounds, idx=(-?\d+)/.exec(message) ?? []
   const input = index && inputs.find(({ data }) => data.some((value) => Number(value) === Number(index)))
   return input ? `input ${input.name} has the index ${index}, which is out of range` : undefined
 }
