@@ -103,10 +103,14 @@ describe('tributary run', () => {
     const [baseline, first, , federated] = scores.map(Number)
     const read = (result?: { metrics: Record<string, number> }): unknown =>
       expect.closeTo(result?.metrics['rootMeanSquaredError'] ?? NaN, 2)
-    expect([Number(samples), baseline, first, federated]).toEqual([
+    expect([Number(samples), first, federated]).toEqual([
       40,
-      ...[status.evaluation?.baseline, status.initial, status.evaluation].map(read),
+      ...[status.initial, status.evaluation].map(read),
     ])
+    // No constant beats the mean of the held-out labels themselves, which the status uses.
+    expect(baseline).toBeGreaterThan(
+      (status.evaluation?.baseline?.metrics['rootMeanSquaredError'] ?? NaN) + 0.0005,
+    )
   })
 
   it('keeps the reason why a node never trained, but none of its cells', async () => {
