@@ -1,4 +1,5 @@
 // Keeps a run or a simulation in its campaign folder. A failure to do so is reported, and never fails the run.
+import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import type { CampaignSource } from '#insights/campaign-source.ts'
 import type { Metadata } from '#insights/snapshot.ts'
 import { summarizeCampaign, toStorable } from '#insights/verdict/from-campaign.ts'
@@ -63,11 +64,10 @@ export class RunKeeper implements AsyncDisposable {
         campaign,
         record: { metadata: campaign.metadata, spec: ended.record },
       })
-      return closeCampaign(
-        { namespace, ...ended, verdict },
-        signal.aborted,
-        listResultWarnings(campaign.status ?? {}),
-      )
+      const { status = {} } = campaign
+      const skipped = formatCounts(status.data?.skipped ?? {})
+      const warnings = [...listResultWarnings(status), ...(skipped ? [`the nodes skipped: ${skipped}`] : [])]
+      return closeCampaign({ namespace, ...ended, verdict }, signal.aborted, warnings)
     })
     if (campaigns.length === 0) return false
     const { number, pruned } = await saveRun(folder, { command, campaigns })

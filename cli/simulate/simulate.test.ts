@@ -117,6 +117,7 @@ describe('tributary simulate', () => {
     expect(tool?.output).toMatch(/\nwarning: \S+: 30 samples; skipped: brokenLine 1\n/)
     expect(tool?.output).toContain('\n  warning: b: left out: DatasetMismatch: ')
     const [kept] = (await readRuns(folder)).sources
+    expect(kept?.run?.findings.at(-1)?.detail).toContain('the nodes skipped: brokenLine 1')
     expect(kept?.run?.findings).toContainEqual(
       expect.objectContaining({
         reason: 'DatasetMismatch',
