@@ -57,7 +57,8 @@ export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<Dev
     const collecting = await waitForProfile(cluster, ref, 'Collecting', ROADS)
     const round = await readManifest('traffic', 'federated-round')
     // Class weights trade accuracy for recall, and the test compares the accuracy with that of unweighted training.
-    await apply(cluster, ref, withSpec(round, { training: { classWeights: undefined } }))
+    // Without them, one day teaches the rare jams only at the full learning rate.
+    await apply(cluster, ref, withSpec(round, { training: { classWeights: undefined, schedule: undefined } }))
     const completed = await waitForCompletion(cluster, ref, 10 * MINUTE_MS)
     await waitForRollout(cluster, { ...ref, name: MODEL }, 2 * MINUTE_MS, 'v2')
     await replaceCollectors(cluster, ref, withSignals(profile, broker.address))

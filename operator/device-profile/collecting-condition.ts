@@ -80,7 +80,7 @@ export function checkModelUse(
   const { user, model } = use
   const found = models.get(model)
   if (!found) return { status: 'False', ...profileProblem('ModelNotFound', model, namespace, user) }
-  if (!found.inputs)
+  if (!found.inputs?.length)
     return falseVerdict('ModelMismatch', `${user}: EdgeModel ${model} ${explainNoInputs(found)}`)
   const sensor = findSensor(use, spec)
   const problem =
