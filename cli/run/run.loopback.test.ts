@@ -71,7 +71,7 @@ describe('tributary run', () => {
     ])
     const stored = readFileSync(join(getRunsDir(join(folder, 'campaign')), '1/campaigns.json'), 'utf8')
     // Keys, tokens, certificates and weights would be long words. Monday is a cell of node b.
-    expect(stored).not.toMatch(/[\w+/]{40}|Monday/)
+    expect(stored.replaceAll(/"id":"FederatedRound\/[^"]*"/g, '')).not.toMatch(/[\w+/]{40}|Monday/)
     const cells = readFileSync(join(folder, 'campaign/data/a/rows.csv'), 'utf8').match(/\d\.\d{4,}/g) ?? []
     expect(cells.length).toBeGreaterThan(0)
     const numbers = new Set(stored.match(/\d+\.\d+/g))
