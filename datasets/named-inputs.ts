@@ -1,6 +1,6 @@
 // Arranges a table's columns for a model with named inputs. Each column is read once, with the longest window. A sample
 // then picks its values from those rows, input by input, in the order of the compiled model.
-import { product } from '#lib/sum.ts'
+import { product, sumBy } from '#lib/sum.ts'
 import { listWindowValues, type WindowShape } from '#training/data/windows.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
 
@@ -58,7 +58,7 @@ export function splitOffMedia(
   const at = parts.findIndex(({ name }) => inputs.some((each) => each.name === name && !each.columns))
   const shape = parts[at]?.shape
   if (!shape) return { shape: input.shape, first: 0, others: input }
-  const first = parts.slice(0, at).reduce((sum, part) => sum + product(part.shape), 0)
+  const first = sumBy(parts.slice(0, at), (part) => product(part.shape))
   const ranges = integers
     .filter((range) => range.first !== first)
     .map((range) => (range.first < first ? range : { ...range, first: range.first - product(shape) }))

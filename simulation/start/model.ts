@@ -11,6 +11,7 @@ import { compileTensors } from '#hub/compiler/compile-tensors.ts'
 import { compile } from '#hub/compiler/compile.ts'
 import { createOutputWriter, type WriteOutput } from '#hub/compiler/output.ts'
 import { rejectModel } from '#hub/compiler/reject-model.ts'
+import { sumBy } from '#lib/sum.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
 import { buildCampaignPlan } from '#operator/federated-round/plan.ts'
@@ -98,6 +99,6 @@ function toModelSize(compiled: CompiledTraining): ModelSize {
   return {
     parameterBytes: parameters.byteLength,
     trainableBytes: 4 * compiled.trainableCount,
-    setupBytes: setup.reduce((sum, file) => sum + (file?.byteLength ?? 0), 0),
+    setupBytes: sumBy(setup, (file) => file?.byteLength ?? 0),
   }
 }

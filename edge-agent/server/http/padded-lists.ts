@@ -1,4 +1,5 @@
 // Pads the lists of a table request as nodes pad those of their data, and derives their masks.
+import { sum, sumBy } from '#lib/sum.ts'
 import type { DescribedColumn } from '#training/data/data-description.ts'
 
 import type { TensorDescription } from '../runtime/messages.ts'
@@ -24,7 +25,7 @@ export function countPaddedValues(
   columns: readonly DescribedColumn[],
 ): number {
   const sizes = new Map(columns.map(({ name, size = 1, padding }) => [name, padding ? size : 0]))
-  return given.reduce((sum, tensor) => sum + countLists(tensor) * (sizes.get(tensor.name) ?? 0), 0)
+  return sumBy(given, (tensor) => countLists(tensor) * (sizes.get(tensor.name) ?? 0))
 }
 
 /** Whether the tensor is a padded column's lists, although it has the name and type of the model's input. */
@@ -79,6 +80,6 @@ function splitLists(given: RequestTensor): { flat: RequestTensor; lengths: numbe
       `column ${JSON.stringify(name)}: shape [${shape.join(', ')}] does not describe its data; send one list per row, with the shape [rows, longest list]`,
     )
   const lengths = nested ?? new Array<number>(count).fill(shape.at(-1) ?? 0)
-  const total = lengths.reduce((sum, length) => sum + length, 0)
+  const total = sum(lengths)
   return { flat: { ...given, shape: [total], data: isNested ? data.flat() : data }, lengths }
 }
