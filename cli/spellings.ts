@@ -25,6 +25,10 @@ function inheritVersionFlag(program: Command, command: Command): void {
   const printVersion = (): unknown => program.parse(['--version'], { from: 'user' })
   command.addOption(new Option('-V, --version').hideHelp()).on('option:version', printVersion)
   if (!isTaken) return
+  // Without a model's name, the flag can only ask for the program's version.
+  command.hook('preSubcommand', ({ args }) => {
+    if (args.length === 2 && args[1] === '--version') printVersion()
+  })
   for (const child of command.enablePositionalOptions().commands) {
     inheritVersionFlag(program, child)
     if (!child.options.some(({ short }) => short === '-V'))
