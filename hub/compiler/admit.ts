@@ -21,7 +21,7 @@ export async function admit(
 ): Promise<CompilerResults['admit']> {
   if ((await detectFileFormat(model)) === 'safetensors') return admitSafetensors(model, data)
   const described = await rewriteForServing(model, data, output)
-  collectLargeGarbage()
+  collectLargeGarbage(model)
   return { parameterCount: await checkServable(described?.path ?? model), ...(described && { described }) }
 }
 
@@ -54,7 +54,7 @@ async function rewriteForServing(
 /** Admission checks only that nodes can serve the model. Compilation reports whether a campaign can train it. */
 async function checkServable(path: string): Promise<number> {
   const parameterCount = await validateFile(path)
-  collectLargeGarbage()
+  collectLargeGarbage(path)
   await assertServable(path)
   return parameterCount
 }
@@ -65,6 +65,6 @@ async function validateFile(path: string): Promise<number> {
   assertLoadable(bytes)
   // Throws if the data description comes from a newer release, because agents would reject it.
   descriptionIn(bytes)
-  collectLargeGarbage()
+  collectLargeGarbage(path)
   return countParameters(bytes)
 }

@@ -22,7 +22,7 @@ export async function compileTensors(
   const isPublished = file.source === 'onnx' && !settings.evaluationOnly
   if (isPublished) assertScalesLearned(bytes, settings.unsurveyed)
   const thresholdWarnings = isPublished && descriptionIn(bytes)?.anomaly ? [STALE_THRESHOLD] : []
-  collectLargeGarbage()
+  collectLargeGarbage(path)
   const { descriptor, parameters, constants, warnings } = describeTensors(
     file,
     settings.trainer?.runningState ?? [],

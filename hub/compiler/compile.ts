@@ -82,7 +82,7 @@ async function compileFile(
   output: WriteOutput,
 ): Promise<CompiledTraining> {
   const model = await loadModel(path)
-  collectLargeGarbage()
+  collectLargeGarbage(path)
   const { shared, personal, podBytes, slowdown } = await compileModels(model, settings)
   if (settings.rejectsRunningStatistics) {
     const merged = shared.manifest.parameters.filter(({ trainable, local }) => !trainable && !local)

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { totalmem } from 'node:os'
 import { setFlagsFromString } from 'node:v8'
@@ -33,11 +33,11 @@ export function collectGarbage(): void {
 }
 
 /** A collection takes longer than most jobs on a small model, which have little to free. */
-const LARGE_BUFFER_BYTES = 4 * 1024 * 1024
+const LARGE_FILE_BYTES = 1024 * 1024
 
-/** Like collectGarbage(), but only if this thread's buffers, used or not, are large. */
-export function collectLargeGarbage(): void {
-  if (process.memoryUsage().arrayBuffers >= LARGE_BUFFER_BYTES) collectGarbage()
+/** Like collectGarbage(), but only if the file that a job has just read is large. */
+export function collectLargeGarbage(path: string): void {
+  if (statSync(path).size >= LARGE_FILE_BYTES) collectGarbage()
 }
 
 /** Clears the flag again: while it is set, V8 rejects all cached code, including that of Node.js's own modules. */

@@ -16,9 +16,9 @@ const MAX_LISTED = 5
 
 export async function compare(parts: CompareParts, output: WriteOutput): Promise<Comparison> {
   const current = await readSignature(parts.current)
-  collectLargeGarbage()
+  collectLargeGarbage(parts.current)
   const next = await readSignature(parts.next)
-  collectLargeGarbage()
+  collectLargeGarbage(parts.next)
   const differences = listDifferences(current, next)
   if (next.format !== 'ONNX')
     return differences.length > 0 ? { differences: formatClauses(differences, MAX_LISTED) } : {}
