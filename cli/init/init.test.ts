@@ -75,9 +75,19 @@ describe('reading', () => {
       'site: aaaab',
     ])
     expect(notes).toEqual([
-      expect.stringContaining('skipped 1 preamble'),
+      ...['preamble', 'units', 'repeatedHeader', 'comment'].map(
+        (reason) => expect.stringContaining(`skipped 1 ${reason}`) as string,
+      ),
       expect.stringContaining('left out "z"'),
     ])
+  })
+
+  it('keeps a first row without numbers, if it has a label like the others', async () => {
+    const path = write(
+      'rows.csv',
+      toCsv('x,y', (row) => `${row === 0 ? 'unknown' : row},${row % 2 ? 'a' : 'b'}`),
+    )
+    expect(await read(path, 200, 200)).toMatchObject({ rows: 60, notes: [] })
   })
 })
 

@@ -4,13 +4,13 @@ import { listFiles } from '#datasets/files/list-files.ts'
 import { readRows } from '#datasets/formats/read.ts'
 import { MismatchError, NoRowsError } from '#datasets/table/errors.ts'
 import { KeyColumn } from '#datasets/table/key-column.ts'
-import { isMissing } from '#datasets/table/missing.ts'
-import { isNumber } from '#datasets/table/parse-cell.ts'
 import type { TableSettings } from '#datasets/table/settings.ts'
 import { quote } from '#datasets/table/diagnosis.ts'
 import { SKIP_REASONS, type Skipped, type SkipReason, sumSkipped } from '#federation/wire/reports/skipped.ts'
+import { sum } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { type Source, withPath } from '../sources.ts'
+import { dropNonData } from './non-data.ts'
 import type { Location } from './locate.ts'
 import { type Cells, countValue, ELEMENT, type Table } from './table.ts'
 
@@ -33,7 +33,6 @@ const NO_COLUMNS = { featureColumns: [], labelColumns: [] }
 const MAX_COLUMNS = 4096
 /** The elements of a shorter list are columns of their own, each with its own scale. */
 const MAX_ELEMENTS = 256
-const MAX_UNIT_LINES = 3
 
 /** In rows. Columnar files fill one column after another, so reading stops when `all` taps are `full`. */
 type TapLimits = ReadOptions['budget'] & { readonly full: Set<Tap>; readonly all: number }
@@ -143,12 +142,13 @@ async function readFile(path: string, options: ReadOptions): Promise<Table & Fil
   for (const tap of taps) tap.flush(rows)
   const columns = new Map(named.map(({ name, size }, at) => [name, { ...(taps[at] as Tap).cells, size }]))
   const delimiter = read?.detected?.[0]?.delimiter
+  const dropped = dropNonData(columns)
   return {
-    rows: rows - dropNonData(columns),
+    rows: rows - sum(Object.values(dropped)),
     columns,
     isPartial: rows !== read?.rows,
     delimiter,
-    skipped: read?.skipped,
+    skipped: sumSkipped([read?.skipped, dropped]),
     names: all.map(({ name }) => name),
   }
 }
@@ -195,36 +195,6 @@ function groupArrays(names: readonly string[]): Named[] {
     if (isGrid || elements.length > MAX_ELEMENTS) return [{ name: stem, element, size: elements.length }]
     return elements.map(toNamed)
   })
-}
-
-/**
- * Drops repeated headers, separators and lines of units, and returns their number. The reader finds them only if it knows which
- * columns hold numbers.
- */
-function dropNonData(columns: ReadonlyMap<string, Cells>): number {
-  const all = [...columns.values()]
-  const numeric = all.filter(({ first }) => isNumber(first[MAX_UNIT_LINES] ?? ''))
-  const isUnits = (row: number): boolean =>
-    row < MAX_UNIT_LINES &&
-    !all.some(({ first }) => isNumber(first[row] ?? '')) &&
-    numeric.some(({ first }) => !isMissing(first[row] ?? ''))
-  const names = [...columns.keys()]
-  const isHeader = (row: number): boolean => all.every(({ first }, at) => first[row] === names[at])
-  const isBlank = (row: number): boolean => all.every(({ first }) => /^[-=_*]*$/.test(first[row] ?? ''))
-  const dropped = new Set(
-    [...(all[0]?.first.keys() ?? [])].filter((row) => isUnits(row) || isHeader(row) || isBlank(row)),
-  )
-  const hasHeaders = [...columns].every(([name, { counts }]) => counts.has(name))
-  for (const [name, { first, counts }] of columns) {
-    let kept = 0
-    for (const [row, text] of first.entries()) {
-      if (dropped.has(row)) countValue(counts, text, -1)
-      else first[kept++] = text
-    }
-    first.length = kept
-    for (const [text, count] of counts) if (count <= 0 || (hasHeaders && text === name)) counts.delete(text)
-  }
-  return dropped.size
 }
 
 function withConstants(table: Table, values: ReadonlyMap<string, string>): Table {

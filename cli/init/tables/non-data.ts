@@ -1,0 +1,42 @@
+// Finds repeated headers, separators and lines of units. The readers find them only if they know which columns hold numbers.
+import { isMissing } from '#datasets/table/missing.ts'
+import { isNumber } from '#datasets/table/parse-cell.ts'
+import { countSkipped, type Skipped, type SkipReason } from '#federation/wire/reports/skipped.ts'
+import { type Cells, countValue } from './table.ts'
+
+const MAX_UNIT_LINES = 3
+
+/** Removes these lines from the columns, and counts them. */
+export function dropNonData(columns: ReadonlyMap<string, Cells>): Skipped {
+  const [all, names] = [[...columns.values()], [...columns.keys()]]
+  const reasons = (all[0]?.first ?? []).map((_, row) => findReason(all, names, row))
+  const hasHeaders = [...columns].every(([name, { counts }]) => counts.has(name))
+  for (const [name, { first, counts }] of columns) {
+    let kept = 0
+    for (const [row, text] of first.entries()) {
+      if (reasons[row]) countValue(counts, text, -1)
+      else first[kept++] = text
+    }
+    first.length = kept
+    for (const [text, count] of counts) if (count <= 0 || (hasHeaders && text === name)) counts.delete(text)
+  }
+  const skipped: Skipped = {}
+  for (const reason of reasons) if (reason) countSkipped(skipped, reason)
+  return skipped
+}
+
+function findReason(all: readonly Cells[], names: readonly string[], row: number): SkipReason | undefined {
+  if (all.every(({ first }, at) => first[row] === names[at])) return 'repeatedHeader'
+  if (all.every(({ first }) => /^[-=_*]*$/.test(first[row] ?? ''))) return 'comment'
+  const isUnits =
+    row < MAX_UNIT_LINES &&
+    !all.some((cells) => looksLikeData(cells, row)) &&
+    all.some(({ first }) => isNumber(first[MAX_UNIT_LINES] ?? '') && !isMissing(first[row] ?? ''))
+  return isUnits ? 'units' : undefined
+}
+
+/** A unit is neither a number nor a value that the column has often. */
+function looksLikeData({ first, counts }: Cells, row: number): boolean {
+  const text = first[row] ?? ''
+  return isNumber(text) || (!isMissing(text) && (counts.get(text) ?? 0) > MAX_UNIT_LINES)
+}
