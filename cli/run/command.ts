@@ -8,7 +8,7 @@ import { addDashboardOptions } from '../dashboard/options.ts'
 import { runAndReportErrors } from '../errors.ts'
 import { warmCompileCache } from './compile-cache.ts'
 import { addLiveOptions } from './live/options.ts'
-import type { RunFlags } from './run.ts'
+import type { RunFlags } from './context.ts'
 import type { Dependencies } from '../dependencies.ts'
 
 export const SKIP_ALONE =

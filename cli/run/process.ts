@@ -12,7 +12,8 @@ import { createClock } from '#lib/clock.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { ignoreClosedPipe } from '../output/print.ts'
 import type { LocalRuntime } from './local-campaign.ts'
-import { type RunFlags, runFolder } from './run.ts'
+import type { RunFlags } from './context.ts'
+import { runFolder } from './run.ts'
 import { Screen } from './screen.ts'
 
 const EXIT = { completed: 0, failed: 1, refused: 2, interrupted: 130 }
