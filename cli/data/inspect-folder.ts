@@ -2,6 +2,7 @@ import { FileError } from '#lib/files/bounded.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { hasFiles } from '#simulation/fleet/tables.ts'
+import { ignoreClosedPipe } from '../output/print.ts'
 import { type Inspection, inspectDevice } from './inspect-device.ts'
 import { formatFilesInspection } from './media/format-files.ts'
 import { type FilesInspection, inspectFiles } from './media/inspect-files.ts'
@@ -19,8 +20,7 @@ export interface InspectFlags {
 
 /** Returns the exit status: 0 if all data was read, 1 if a device's data was rejected, 2 if the folder is invalid. */
 export async function inspectFolder(folder: string, flags: InspectFlags): Promise<number> {
-  // Ignore EPIPE: `| head` closes the pipe early.
-  process.stdout.on('error', () => {})
+  ignoreClosedPipe()
   try {
     const plan =
       (await planWithoutManifests(folder, flags.device)) ?? (await planInspection(folder, flags.device))
