@@ -1,4 +1,4 @@
-import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import fc from 'fast-check'
@@ -49,6 +49,16 @@ it.each<[MutationName, string, string, RegExp]>([
     wantedLine,
   ])
   expect(finding).toMatchObject({ message: expect.stringMatching(message) as string })
+})
+
+it.each([
+  ['data/a/rows.csv', /it is a link to \/moved\.csv, so/],
+  ['test.csv', /^test\.csv: not used as the test set; it is a broken symbolic link/],
+])('explains a broken link at %s', async (path, message) => {
+  using folder = createFolder([])
+  rmSync(join(folder.path, path), { force: true })
+  symlinkSync('/moved.csv', join(folder.path, path))
+  expect((await checkFolder(folder.path, NOW)).findings[0]?.message).toMatch(message)
 })
 
 /** A simulation runs the real operator, hub and training code. */

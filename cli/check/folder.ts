@@ -12,7 +12,7 @@ import { InvalidFolderError } from '#local/folder/errors.ts'
 import { readPrograms } from '#local/folder/programs.ts'
 import { validateReferences } from '#local/folder/references.ts'
 import { hasTrainer } from '#local/folder/trainers.ts'
-import { isBlocker, type StartFinding, toBlocker } from '#simulation/start/finding.ts'
+import { isBlocker, type StartFinding, toAdvice, toBlocker } from '#simulation/start/finding.ts'
 import { describeOutdatedSchema } from '../new/editor-schema.ts'
 
 export interface FolderReport {
@@ -92,6 +92,8 @@ async function checkCampaigns(
   for (const model of folder.models.filter((each) => !used.has(each)))
     findings.push(...(await checkModel(folder, model, { now })).findings)
   // A misspelled column is missing from the test set too, and is reported once.
-  if (starting.length > 0 && !isQuick) await readTestSets(folder)
+  const tests = starting.length > 0 && !isQuick ? await readTestSets(folder) : []
+  for (const { table, warnings } of tests.values())
+    if (!table) findings.push(...warnings.map((message) => toAdvice({ file: folder.path, message })))
   return findings.some(({ reason }) => reason === 'ModelRefused') ? [] : starting
 }

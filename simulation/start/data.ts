@@ -1,5 +1,5 @@
 // Finds the nodes that cannot use their data, and whether the others suffice for the survey and the quorum.
-import { existsSync, readdirSync, statSync } from 'node:fs'
+import { existsSync, lstatSync, readdirSync, readlinkSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { DatasetFailure, findAbsentColumn } from '#datasets/dataset-failure.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
@@ -134,6 +134,8 @@ function describeFailures({ folder, round }: Campaign, group: readonly Failure[]
 
 function advisePath({ candidate: { dataset }, path }: Failure): string {
   if (existsSync(path) || dataset.files !== undefined) return ''
+  if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink())
+    return `; it is a link to ${readlinkSync(path)}, so move the file back or link to its new place`
   if (dataset.collected) return '; to train on live readings, run with --collect'
   const isDir = statSync(dirname(path), { throwIfNoEntry: false })?.isDirectory()
   const others = isDir ? readdirSync(dirname(path)).filter((name) => name !== basename(path)) : []
