@@ -21,7 +21,7 @@ export function createInitCommand(): Command {
         .argParser(parseCount)
         .conflicts('splitBy'),
     )
-    .option('--draft', 'write the folder even if it cannot train yet, so that you can correct its manifests')
+    .option('--draft', 'write the proposed folder even if its check fails, so that you can correct it')
     .action((folder: string, flags: InitFlags) =>
       runAndReportErrors(async () => {
         const [{ init }, { askOnTerminal }] = await Promise.all([

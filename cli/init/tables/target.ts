@@ -41,6 +41,10 @@ export function findColumn<Column extends { readonly name: string }>(
   const names = listNames(columns)
   const found = columns[matchColumns([name], names).positions.get(name) ?? -1]
   if (found) return found
+  if (names.includes(`${name}.0`))
+    throw new Error(
+      `${flag} ${name}: it holds lists, which need manifests written by hand: see docs/kinds/edgemodel.md#padding`,
+    )
   const hint = suggestNames(name, names) || `; the columns are ${formatList(names, 20)}`
   throw new Error(`${flag} ${name}: the data has no such column${hint}`)
 }
