@@ -15,6 +15,11 @@ it('rejects an --out that is a file or below a file, and creates nothing', async
   expect(await readdir(dir.path)).toEqual(['file'])
 })
 
+it('rejects an --out that cannot be written, before any training', async () => {
+  // Not even root may write there.
+  await expect(validateOutDir('/proc/sys/new/below')).rejects.toThrow('not writable')
+})
+
 it('saves no model from an agent that has received none', async () => {
   await using dir = await mkdtempDisposable(join(tmpdir(), 'results-'))
   const models = join(dir.path, 'models')
