@@ -55,7 +55,16 @@ it.each([
       { type: 'SourceImported', ...source, message: 'the cause', lastTransitionTime: '2026-02-01T00:00:00Z' },
     ]
     const status = { observedGeneration: 1, conditions, versions: [{ createdAt }] }
-    const report = describeRollout({ metadata: { generation: 1 }, status } as EdgeModelResource)
+    const report = describeRollout({ metadata: { generation: 1 }, spec: {}, status } as EdgeModelResource)
     expect([report.outcome, report.text.includes('the cause')]).toEqual([outcome, source.status !== 'True'])
   },
 )
+
+it.each([
+  { spec: {}, outcome: 'succeeded' },
+  { spec: { rollout: { version: 1 } }, outcome: 'running' },
+])('waits until the hub has reported on the rollout of $spec', ({ spec, outcome }) => {
+  const conditions = [{ type: 'RolledOut', status: 'True', reason: 'AllAgentsUpdated', message: '' }]
+  const model = { metadata: { generation: 2 }, spec, status: { observedGeneration: 2, conditions } }
+  expect(describeRollout(model as EdgeModelResource).outcome).toBe(outcome)
+})

@@ -36,15 +36,19 @@ function isLater(time: string | undefined, other: string): boolean {
   return Date.parse(time ?? '') > Date.parse(other) + 1000
 }
 
-function describeVersions({ metadata, status }: EdgeModelResource): RolloutReport {
+/** Until the hub has seen a model's first spec.rollout, the status still describes the agents without it. */
+function isSpecPending({ metadata, spec, status }: EdgeModelResource, reason: string): boolean {
+  if (status?.observedGeneration !== metadata.generation) return true
+  return status?.rollout
+    ? status.rollout.specPending === true
+    : reason === 'AllAgentsUpdated' && !!spec.rollout
+}
+
+function describeVersions(model: EdgeModelResource): RolloutReport {
+  const { status } = model
   const find = (type: string) => status?.conditions?.find((each) => each.type === type)
   const rolledOut = find('RolledOut')
-  if (
-    !status ||
-    !rolledOut ||
-    status.observedGeneration !== metadata.generation ||
-    status.rollout?.specPending
-  )
+  if (!status || !rolledOut || isSpecPending(model, rolledOut.reason))
     return { text: 'Waiting for the operator and the hub to observe the spec', outcome: 'running' }
   const stalled = find('Stalled')
   const shown = stalled?.status === 'True' ? stalled : rolledOut
