@@ -80,8 +80,25 @@ it('names the round of a value that later rounds lack, and does not let it lead'
   const values = [{ last: 0.9, lastRound: 2 }, { last: 0.7 }, { last: 0.8 }]
   const [results] = createComparisonTables(compare([], [{ name: 'm', better: 'Higher', values }]))
   expect(results?.rows[0]?.cells).toEqual([
-    { text: '0.9 in round 2' },
+    { text: '0.9 in round 2', isBest: false },
     { text: '0.7', isBest: false },
     { text: '0.8', isBest: true },
+  ])
+})
+
+it('lets the published round lead, and adds the score on the test set', () => {
+  const values = [{ last: 0.7, published: { round: 2, value: 0.9 } }, { last: 0.8 }]
+  const facts = { formatVersion: 1, isStorable: true, metric: 'm', scoredOn: 'TestSet' } as const
+  const verdict = { ...facts, overall: { federated: 0.85, samples: 400 }, nodes: [] }
+  const campaigns = [{ ...createCampaign('a'), verdict }, createCampaign('b')]
+  const [results] = createComparisonTables(compare(campaigns, [{ name: 'm', better: 'Higher', values }]))
+  expect(results?.rows).toMatchObject([
+    {
+      cells: [
+        { text: '0.9 in round 2', isBest: true },
+        { text: '0.8', isBest: false },
+      ],
+    },
+    { title: 'm on the test set', cells: [{ text: '0.85 (400 samples)' }, {}] },
   ])
 })

@@ -58,9 +58,10 @@ export function createComparisonTables({ campaigns, metrics, settings }: Compari
   return [
     {
       title: 'Results',
-      description: 'The value of the last round; below it, that of the best round if it differs.',
+      description:
+        'The value of the published round, or else the last; below it, that of the best round if it differs.',
       subject: 'Metric',
-      rows: metrics.map(createMetricRow),
+      rows: [...metrics.map(createMetricRow), ...createTestRows(campaigns)],
       empty: 'No campaign has metrics yet.',
     },
     {
@@ -87,21 +88,43 @@ export function createComparisonTables({ campaigns, metrics, settings }: Compari
   ]
 }
 
-/** Marks the leading last value, unless all campaigns that have one are equal. An earlier round's value cannot lead. */
+/** Marks the leading result, unless all campaigns that have one are equal. A metric that ended early cannot lead. */
 function createMetricRow({ name, better, values }: ComparedMetric): ComparisonRow {
-  const lasts = values.flatMap((value) => (value && value.lastRound === undefined ? value.last : []))
+  const results = values.map(
+    (value) => value?.published?.value ?? (value?.lastRound ? undefined : value?.last),
+  )
+  const known = results.filter((result) => result !== undefined)
   const pick = better === 'Higher' ? Math.max : Math.min
-  const leading = better && new Set(lasts).size > 1 ? pick(...lasts) : undefined
+  const leading = better && new Set(known).size > 1 ? pick(...known) : NaN
   return {
     title: name,
     hint: better && `${better.toLowerCase()} is better`,
-    cells: values.map((value) => {
-      if (!value) return { text: NONE }
-      const { last, lastRound, best } = value
-      const note =
-        best && best.value !== last ? `${formatNumber(best.value)} in round ${best.round}` : undefined
-      if (lastRound !== undefined) return { text: `${formatNumber(last)} in round ${lastRound}`, note }
-      return { text: formatNumber(last), note, isBest: last === leading }
+    cells: values.map((summary, index) => {
+      if (!summary) return { text: NONE }
+      const { round, value } = summary.published ?? { round: summary.lastRound, value: summary.last }
+      const { best } = summary
+      return {
+        text: round === undefined ? formatNumber(value) : formatInRound({ round, value }),
+        note: best && best.value !== value ? formatInRound(best) : undefined,
+        isBest: results[index] === leading,
+      }
     }),
   }
+}
+
+const formatInRound = ({ round, value }: { round: number; value: number }): string =>
+  `${formatNumber(value)} in round ${round}`
+
+/** Only the verdicts of local runs have scores on a test set. */
+function createTestRows(campaigns: readonly ComparedCampaign[]): ComparisonRow[] {
+  const tested = campaigns.map(({ verdict }) => (verdict?.scoredOn === 'TestSet' ? verdict : undefined))
+  return [...new Set(tested.flatMap((verdict) => verdict?.metric ?? []))].map((metric) => ({
+    title: `${metric} on the test set`,
+    cells: tested.map((verdict) => {
+      const { federated, samples } = verdict?.metric === metric ? verdict.overall : {}
+      return {
+        text: federated === undefined ? NONE : `${formatNumber(federated)} (${formatCount(samples)} samples)`,
+      }
+    }),
+  }))
 }

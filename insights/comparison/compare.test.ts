@@ -63,6 +63,29 @@ it('pairs a record only with the campaign that it belongs to', () => {
 })
 
 describe('a comparison', () => {
+  it.each([
+    ['Completed', 1, { round: 1, value: 0.5 }],
+    ['Completed', 3, undefined],
+    ['Training', 1, undefined],
+  ] as const)(
+    'has the result of a campaign in phase %s that published round %i',
+    (phase, publishedRound, want) => {
+      const { metrics } = compareCampaigns([recorded(campaign({ phase, publishedRound }))])
+      expect(metrics.find(({ name }) => name === 'accuracy')?.values[0]?.published).toEqual(want)
+    },
+  )
+
+  it.each([
+    [0.7, 0],
+    [0.8, 1],
+  ])('notices from a starting loss of %d whether the folder has changed', (second, count) => {
+    const sources = [0.7, second].map((loss, number) => ({
+      ...recorded(campaign({ initial: { metrics: { loss }, evaluations: 3 } })),
+      run: { number, command: 'run' as const, findings: [] },
+    }))
+    expect(compareCampaigns(sources).notes.filter((note) => note.includes('other data'))).toHaveLength(count)
+  })
+
   it('warns if campaigns of one model started from different versions', () => {
     const sources = [1, 2].map((baseVersion) => recorded(campaign({ baseVersion }, {}, `try-${baseVersion}`)))
     expect(compareCampaigns(sources).notes).toEqual([

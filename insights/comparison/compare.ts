@@ -54,6 +54,7 @@ function describeCampaign(
     command: source.run?.command,
     task: getTaskType(spec),
     ...describeState(source),
+    publishedRound: findEarlierResult(source, curve),
     model: spec.modelRef?.name,
     startedAt: getStartTime(source),
     plannedRounds: getRounds(spec),
@@ -75,6 +76,11 @@ function describeState(
     modelVersion: modelVersion ?? record?.spec.modelVersion,
     baseline: evaluation?.baseline ?? record?.spec.baseline,
   }
+}
+
+function findEarlierResult(source: CampaignSource, { rounds }: Curve): number | undefined {
+  const { publishedRound = rounds } = source.campaign?.status ?? source.record?.spec ?? {}
+  return describeState(source).phase === 'Completed' && publishedRound < rounds ? publishedRound : undefined
 }
 
 function toLabel(source: CampaignSource, all: readonly CampaignIdentity[]): string {
@@ -111,12 +117,12 @@ function compareMetric(
 ): ComparedMetric {
   const directions = specs.map(({ spec }) => getMetricDirection(spec, name))
   const [better, other] = new Set(directions.filter((direction) => direction !== undefined))
-  const values = campaigns.map(({ curve }, index) => summarize(curve, name, directions[index]))
+  const values = campaigns.map((campaign, index) => summarize(campaign, name, directions[index]))
   return { name, better: other === undefined ? better : undefined, values }
 }
 
 function summarize(
-  { points, heldOutChangedIn }: Curve,
+  { curve: { points, heldOutChangedIn }, publishedRound }: ComparedCampaign,
   name: string,
   better: ComparedMetric['better'],
 ): MetricSummary | null {
@@ -130,6 +136,7 @@ function summarize(
   return {
     last: last.value,
     lastRound: last.round === points.at(-1)?.round ? undefined : last.round,
+    published: known.find(({ round }) => round === publishedRound),
     best:
       better && heldOutChangedIn === undefined
         ? known.reduce((a, b) => (sign * b.value > sign * a.value ? b : a))

@@ -21,6 +21,8 @@ export interface ComparedCampaign {
   baseVersion?: number | undefined
   /** The version that it published, such as v4. */
   modelVersion?: string | undefined
+  /** Set if a completed campaign has published another round than its last. */
+  publishedRound?: number | undefined
   /** RFC 3339. */
   startedAt?: string | undefined
   plannedRounds: number
@@ -39,6 +41,8 @@ export interface MetricSummary {
   last: number
   /** That round, if later rounds lack the metric. `last` is then not the campaign's result. */
   lastRound?: number | undefined
+  /** The value in the campaign's `publishedRound`, which is then its result. */
+  published?: { round: number; value: number } | undefined
   /** Among the curve's points. Absent if the metric's direction is unknown, or if the held-out samples changed. */
   best?: { round: number; value: number } | undefined
 }

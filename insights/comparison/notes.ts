@@ -24,6 +24,7 @@ export function listNotes(
       ? []
       : 'The data sets or losses differ, so equal metric names may not measure the same thing.',
     describeStarts(campaigns),
+    describeChangedFolder(campaigns),
     simulated.length > 0 ? `Simulated, with virtual times: ${simulated.join(', ')}.` : [],
     campaigns.flatMap((campaign, index) => describeGaps(campaign, metrics, index)),
     omitted.length > 0 ? `Not compared, because records omit them: ${omitted.join(', ')}.` : [],
@@ -42,6 +43,19 @@ function describeStarts(campaigns: readonly ComparedCampaign[]): string[] {
     )
 }
 
+/** A kept run holds neither its data nor its model file, but the scores before its training depend on them. */
+function describeChangedFolder(campaigns: readonly ComparedCampaign[]): string[] {
+  const runs = campaigns.filter(({ command, curve }) => command && curve.initial)
+  const starts = runs.map(({ curve, baseline, verdict }) =>
+    JSON.stringify([curve.initial?.['loss'], baseline?.metrics, verdict?.scoredOn, verdict?.overall.samples]),
+  )
+  return new Set(starts).size > 1
+    ? [
+        'The scores before training differ, so these runs had other data, other held-out samples or another model.',
+      ]
+    : []
+}
+
 function describeGaps(
   campaign: ComparedCampaign,
   metrics: readonly ComparedMetric[],
@@ -53,6 +67,9 @@ function describeGaps(
   const lacking = metrics.filter(({ values }) => values[index] === null).map(({ name }) => name)
   const ended = metrics.filter(({ values }) => values[index]?.lastRound).map(({ name }) => name)
   return [
+    campaign.publishedRound === undefined
+      ? []
+      : `${label} published round ${campaign.publishedRound} of ${rounds}.`,
     lacking.length > 0 ? `${label} has no ${lacking.join(', ')}.` : [],
     ended.length > 0
       ? `The later rounds of ${label} lack ${ended.join(', ')}: it was not evaluated, or not finite.`
