@@ -239,21 +239,25 @@ function checkIntegers(
   ranges: IntegerRanges = [],
   ignores = false,
 ): void {
-  for (const { first, count, minimum, maximum } of ranges) {
-    const isWrong = (value: number) =>
-      Number.isInteger(value) ? value < minimum || value > maximum : !(ignores && Number.isNaN(value))
-    // Checking all values once is much faster than checking each of the windows that share them.
-    if (!values.some(isWrong)) continue
-    for (let row = 0; row < table.rows; row++) {
-      const wrong = read(row)
-        .subarray(first, first + count)
-        .findIndex(isWrong)
+  const isWrong = (value: number, { minimum, maximum }: { minimum: number; maximum: number }) =>
+    Number.isInteger(value) ? value < minimum || value > maximum : !(ignores && Number.isNaN(value))
+  // Checking all values once is much faster than checking each of the windows that share them.
+  const doubtful = ranges.filter((range) => values.some((value) => isWrong(value, range)))
+  for (let row = 0; doubtful.length > 0 && row < table.rows; row++) {
+    const sample = read(row)
+    for (const range of doubtful) {
+      const { first, count, minimum, maximum } = range
+      const wrong = sample.subarray(first, first + count).findIndex((value) => isWrong(value, range))
       if (wrong < 0) continue
       const where = `${getRowNoun(table)} ${row + 1}, ${kind} ${first + wrong + 1}`
-      throw mismatchError(table, `${where} is not an integer from ${minimum} to ${maximum}`)
+      const remedy = minimum === -maximum - 1 && kind === 'feature' ? EMBEDDING_REMEDY : ''
+      throw mismatchError(table, `${where} is not an integer from ${minimum} to ${maximum}${remedy}`)
     }
   }
 }
+
+const EMBEDDING_REMEDY =
+  "; if the model looks it up in an embedding, check the order of the EdgeModel's columns, their categories and padding.value"
 
 function createLabelReader({ labels, rows }: Table): (row: number) => Float32Array {
   const width = labels.length / rows

@@ -43,6 +43,35 @@ async function evaluateLoss(trainer: LocalTrainer, samples: Samples, parameters:
 }
 
 describe('several inputs', () => {
+  it('limits each column to the table that it indexes', async () => {
+    const trainer = await loadTrainer({
+      inputs: [input('features', 'float32', 1), input('categories', 'int64', 2)],
+      nodes: [
+        node('Slice', ['categories', 'zero', 'end', 'zero'], 'whole'),
+        ...['first', 'last'].flatMap((column) => [
+          node('Gather', [column === 'first' ? 'categories' : 'whole', column], `${column}.index`, {
+            axis: int(1),
+          }),
+          node('Gather', [`${column}.table`, `${column}.index`], `${column}.value`),
+        ]),
+        node('Sum', ['features', 'first.value', 'last.value'], 'y'),
+      ],
+      initializers: {
+        first: { ...int64Tensor([0]), shape: [] },
+        last: { ...int64Tensor([-1]), shape: [] },
+        zero: int64Tensor([0]),
+        end: int64Tensor([1000]),
+        'first.table': weight(3, 1),
+        'last.table': weight(5, 1),
+      },
+    })
+    expect(trainer.manifest.input.integers?.slice(1)).toEqual([
+      { first: 1, count: 1, minimum: -3, maximum: 2 },
+      { first: 2, count: 1, minimum: -5, maximum: 4 },
+    ])
+    await trainer.close()
+  })
+
   it('reads the inputs from one row in graph order', async () => {
     const trainer = await loadTrainer(SIDE_BY_SIDE)
     expect(trainer.manifest.input).toEqual({

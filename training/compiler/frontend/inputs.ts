@@ -11,6 +11,7 @@ import { elementCount, type TrainingManifest } from '../../manifest.ts'
 import type { Model } from '../../onnx/read.ts'
 import { findUnusedInputs } from '../../onnx/transforms/unused-inputs.ts'
 import { toDataType } from '../../onnx/proto/tensor-proto.ts'
+import type { Discovered } from './discover.ts'
 
 type InputDescription = TrainingManifest['input']
 type IntegerRange = NonNullable<InputDescription['integers']>[number]
@@ -87,7 +88,7 @@ export function emitInputs(
   builder: GraphBuilder,
   inputs: readonly ValueInfo[],
   nodes: readonly Node[],
-  { dataDescription }: Pick<Model, 'dataDescription'>,
+  { dataDescription, constants }: Pick<Model, 'dataDescription'> & Pick<Discovered, 'constants'>,
 ): InputDescription {
   const [only] = inputs
   const axes = findBatchAxes(inputs)
@@ -107,6 +108,7 @@ export function emitInputs(
     const numbers = inputs.length === 1 ? name : sliceColumns(builder, name, [first, first + count])
     appendInput(builder, input, { numbers, order: orders[index] ?? [] })
     if (input.type !== 'float32') integers.push({ first, count, ...getIntegerRange(input, nodes, builder) })
+    integers.push(...listColumnRanges(input, first, { nodes, constants, builder }, axes[index]))
     first += count
   }
   const parts = inputs.map((input, index) => ({ name: input.name, shape: shapes[index]?.slice(1) ?? [] }))
@@ -146,6 +148,40 @@ export function appendInput(
     outputs: [name],
     attributes: { to: int(toDataType(type)) },
   })
+}
+
+interface Forward extends Pick<Discovered, 'constants'> {
+  readonly nodes: readonly Node[]
+  readonly builder: GraphBuilder
+}
+
+/** Each column of an input may index a table of its own, which PyTorch exports as a Gather of that column. */
+function listColumnRanges(
+  input: ValueInfo,
+  first: number,
+  forward: Forward,
+  batchAxis?: number,
+): IntegerRange[] {
+  const { nodes, constants, builder } = forward
+  const [, width = 0, ...others] = builder.shape(input.name)
+  if (input.type === 'float32' || others.length > 0 || batchAxis !== 0) return []
+  const copies = nodes.filter((node) => node.inputs[0] === input.name && isWholeSlice(node, forward))
+  const sources = new Set([input.name, ...copies.map(({ outputs }) => outputs[0])])
+  const picks = nodes.filter(({ op, inputs }) => op === 'Gather' && sources.has(inputs[0]))
+  return picks.flatMap(({ inputs, outputs: [name = ''], attributes: { axis } }) => {
+    const column = constants.get(inputs[1] ?? '')?.data
+    if (axis?.kind !== 'int' || Math.abs(axis.value) !== 1 || column?.length !== 1) return []
+    const range = getIntegerRange({ name, type: 'int64', shape: [] }, nodes, builder)
+    const at = first + ((Number(column[0]) + width) % width)
+    return range.maximum < MAX_EXACT_INTEGER ? { first: at, count: 1, ...range } : []
+  })
+}
+
+/** PyTorch exports the colon of x[:, 0] as such a Slice. */
+function isWholeSlice({ op, inputs, outputs }: Node, { constants, builder }: Forward): boolean {
+  if (op !== 'Slice' || String(builder.shape(inputs[0] ?? '')) !== String(builder.shape(outputs[0] ?? '')))
+    return false
+  return !inputs[4] || String(constants.get(inputs[4])?.data) === '1'
 }
 
 /** Returns the valid integer range of an input. Gather indices must be within the bounds of their tables. */

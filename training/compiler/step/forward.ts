@@ -56,7 +56,7 @@ export function emitForward(given: PreparedModel, found: Discovered, mode: Emitt
     builder,
     inputs.filter(({ name }) => !ownLoss?.labels.includes(name)),
     nodes,
-    model,
+    { ...model, constants: discovered.constants },
   )
   const batchSize = input.shape[0] ?? 1
   const sampleWeight = builder.input('sample_weight', [batchSize])
