@@ -15,6 +15,8 @@ export interface Head {
   readonly warning?: string
 }
 
+export const DECLARE_PROBABILITIES = "set holds: Probabilities in the EdgeModel's outputs"
+
 const ACTIVATIONS = ['Softmax', 'LogSoftmax', 'Sigmoid']
 
 /**
@@ -68,7 +70,7 @@ function probabilitiesProblem(endings: ActivationMatcher, output: string, loss: 
   return (
     source &&
     `output ${quote(output)} is computed from the probabilities of ${describeNode(source)}, but loss ${loss.type} ` +
-      `needs the logits: let the model end in ${getLossActivation(loss)}, or before it`
+      `needs the logits: let the model end in ${getLossActivation(loss)}, or before it, or ${DECLARE_PROBABILITIES}`
   )
 }
 

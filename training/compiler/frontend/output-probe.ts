@@ -10,7 +10,7 @@ import { ActivationMatcher, LAYOUT_OPS } from '../../onnx/final-activation.ts'
 import { Random } from '../../random.ts'
 import { drawSamples, type Probe, withProbe } from '../probe.ts'
 import type { Discovered } from './discover.ts'
-import type { Head } from './head.ts'
+import { DECLARE_PROBABILITIES, type Head } from './head.ts'
 import type { PreparedModel } from './prepare.ts'
 
 /** The scale of the real samples is unknown. Logits leave the range from 0 to 1 at one of these. */
@@ -57,13 +57,18 @@ async function probeOutput(
     throw contradictionError('Logits', `${output} sums to 1 on test values`, 'declare Probabilities')
   }
   if (whole.parameters.length > 0) {
-    const warning = `${output} holds probabilities, but training treats it as logits: ${remedy}, or before it`
-    return isCertain ? { warning, ...head } : head
+    const warning = describeUndeclared(output, remedy, isCertain)
+    return isCertain || outputs.flat().some((value) => value > 0) ? { warning, ...head } : head
   }
   if (isCertain) return { prepared: converted }
   if (LINEAR.includes(findLastOperator(whole))) return head
   const warning = `${output} is read as probabilities, because it stays between 0 and 1 on test values; if it holds logits, ${remedy}`
   return { prepared: converted, warning }
+}
+
+function describeUndeclared(output: string, remedy: string, isCertain: boolean): string {
+  const fact = isCertain ? 'holds probabilities' : 'stays between 0 and 1 on test values'
+  return `${output} ${fact}, but training treats it as logits: ${remedy}, or before it, or ${DECLARE_PROBABILITIES}`
 }
 
 export async function leavesUnitRange(whole: PreparedModel, discovered: Discovered): Promise<boolean> {

@@ -29,13 +29,14 @@ const ENDINGS = {
   Softmax: [node('Softmax', ['z'], 'y')],
   LogSoftmax: [node('LogSoftmax', ['z'], 'y')],
   'the logarithm of a Sigmoid': [node('Sigmoid', ['z'], 'p'), node('Log', ['p'], 'y')],
-  // These two equal Sigmoid and Softmax, in forms that the compiler does not recognize.
+  // These are Sigmoid and Softmax, in forms that the compiler does not recognize.
   'a shifted Tanh': [
     node('Mul', ['z', 'half'], 'a'),
     node('Tanh', ['a'], 'b'),
     node('Mul', ['b', 'half'], 'c'),
     node('Add', ['c', 'half'], 'y'),
   ],
+  'a quotient': [node('Exp', ['z'], 'a'), node('Add', ['a', 'half'], 'b'), node('Div', ['a', 'b'], 'y')],
   'a mean of Softmaxes': [
     node('Softmax', ['z'], 'a'),
     node('Softmax', ['z'], 'b'),
@@ -84,6 +85,14 @@ describe('a declared output', () => {
     expect(maxError(declared.numbers, want.numbers)).toBeLessThan(1e-5)
     expect(declared.warnings).toEqual([])
     expect(maxError((await run(build(ending, width))).numbers, want.numbers)).toBeGreaterThan(0.01)
+  })
+
+  it.each([
+    ['a quotient', 1, 'BinaryCrossEntropy'],
+    ['a mean of Softmaxes', 2, 'SoftmaxCrossEntropy'],
+  ] as const)('is suggested for the probabilities of %s', async (ending, width, type) => {
+    const { warnings } = await compile(build(ending, width), { loss: { type } })
+    expect(warnings).toEqual([expect.stringContaining('set holds: Probabilities')])
   })
 
   it.each<[Ending, number, OutputKind | undefined, string | undefined]>([
