@@ -167,7 +167,10 @@ function describeModel({ spec, status }: EdgeModelResource): Partial<ModelView> 
 function listUnscaledColumns({ inputs }: EdgeModelResource['spec']): string[] | undefined {
   const names = (inputs ?? [])
     .flatMap(({ columns = [] }) => columns)
-    .filter(({ scale, categories, size }) => (scale?.type ?? 'None') === 'None' && !categories && !size)
+    .filter(
+      ({ scale, categories, size, padding }) =>
+        (scale?.type ?? 'None') === 'None' && !(categories ?? size ?? padding),
+    )
     .map(({ name }) => name)
   return inputs && names.length === 0 ? undefined : names
 }

@@ -8,6 +8,7 @@ import { PAD_LISTS } from '../../table/diagnosis.ts'
 import { UnreadableError } from '../../table/errors.ts'
 import { type TimeType, convertTime } from '../../time/convert-ticks.ts'
 import { type Field, listLeafFields, isContainer, getAtPath, getCellAtPath } from './nested-fields.ts'
+import { withReport } from '../../table/report.ts'
 import { PaddedLists } from './padded-lists.ts'
 import { TypedColumns } from './typed-columns.ts'
 import { checkColumnCount } from './typed-layout.ts'
@@ -87,7 +88,7 @@ export async function readColumnar(
   })
   for await (const read of file.batches(new Set(usedColumns.map(getRoot))))
     for (const { root, fill } of steps) for await (const part of read(root)) fill(part)
-  return { ...table.end(), ...lists.report }
+  return withReport({ ...table.end(), ...lists.report }, { notes: lists.notes })
 }
 
 function combineFills<Part>(fills: readonly ((part: Part) => void)[]): (part: Part) => void {

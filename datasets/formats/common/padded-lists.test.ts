@@ -63,7 +63,16 @@ describe.each(Object.entries(FORMATS))('lists of different lengths in %s', (_, w
     })
     expect([...table.features]).toEqual([9, 9, 9, 0, 0, 0, 9, 0, 5, 1, 1, 1, 4, 9, 9, 1, 0, 0])
     expect([...table.labels]).toEqual([1, NaN, NaN, 1, 0, 1, 0, 1, NaN])
-    expect(table.notes).toBeUndefined()
+    expect(getNoteTexts(table.notes)).toEqual([
+      expect.stringContaining('column "x" has an empty list'),
+      expect.stringContaining('the lists of "x" and "y" differ in length'),
+    ])
+  })
+
+  it('has no note if each position has its label', async () => {
+    const options = { ...masked, padding: { ...masked.padding, y: { size: 3 } }, ignoredLabels: [-100] }
+    const { notes } = await read(write({ x: [[9, 0], [4]], y: [[1, 0], [0]] }), ['y'], options)
+    expect(notes).toBeUndefined()
   })
 
   it('uses a mask that the file holds', async () => {

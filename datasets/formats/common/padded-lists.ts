@@ -32,10 +32,14 @@ export class PaddedLists<Own extends Field> {
   readonly fields: readonly (PaddedField & Partial<Own>)[]
   readonly paths: (readonly string[])[] = []
   #cutLists = 0
+  /** For each list: how many values all its rows have, and whether one is empty. */
+  readonly #seen = new Map<string, { values: number; hasEmpty: boolean }>()
+  readonly #settings: TableSettings
   readonly #unit: Unit
 
   constructor(own: readonly Own[], settings: TableSettings, unit: Unit) {
     this.#unit = unit
+    this.#settings = settings
     const named = new Set(settings.padding && listNamedColumns(settings))
     const lists = Object.entries(settings.padding ?? {}).filter(([name]) => named.has(name))
     const masks = new Set<string>()
@@ -58,6 +62,26 @@ export class PaddedLists<Own extends Field> {
 
   get report(): { readonly cutLists?: number } {
     return this.#cutLists > 0 ? { cutLists: this.#cutLists } : {}
+  }
+
+  /** Such lists are valid, but they usually spoil the training in a way that points to another cause. */
+  get notes(): string[] {
+    const { padding = {}, labelColumns } = this.#settings
+    const [labels, masked] = [
+      [...this.#seen].filter(([name]) => labelColumns.includes(name)),
+      [...this.#seen].filter(([name]) => padding[name]?.mask !== undefined),
+    ]
+    return masked.flatMap(([name, { values, hasEmpty }]) => [
+      ...(hasEmpty
+        ? [`column ${quote(name)} has an empty list, for which a model that divides by the mask returns NaN`]
+        : []),
+      ...labels
+        .filter(([label, seen]) => seen.values !== values && padding[label]?.size === padding[name]?.size)
+        .map(
+          ([label]) =>
+            `the lists of ${quote(name)} and ${quote(label)} differ in length, so their positions may not match`,
+        ),
+    ])
   }
 
   #withList(fields: readonly PaddedField[], list: Field, padding: ListPadding): PaddedField[] {
@@ -84,6 +108,8 @@ export class PaddedLists<Own extends Field> {
       )
     if (!Array.isArray(cell) || isContainer(cell[0]))
       throw fail('is not a list of single values, which its padding in the EdgeModel requires')
+    const { values = 0, hasEmpty = false } = this.#seen.get(name) ?? {}
+    this.#seen.set(name, { values: values + cell.length, hasEmpty: hasEmpty || cell.length === 0 })
     if (cell.length <= size) return
     if (cut) this.#cutLists += 1
     else

@@ -111,6 +111,7 @@ export class JsonLinesReader {
       ...table.columns.report,
       ...toNotesField([
         ...this.#uncovered,
+        ...table.columns.notes,
         ...Object.values(this.#notes),
         ...this.#noteLastMessages(rows.rows),
         ...(rows.notes ?? []),
