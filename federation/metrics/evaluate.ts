@@ -8,7 +8,8 @@ import type { Statistics } from '../wire/generated/tributary.ts'
 import { StatisticsAccumulator, withhold } from './accumulator.ts'
 import type { Target } from './metric.ts'
 import type { EvaluationSettings } from './settings.ts'
-import { blurWeights } from './weights.ts'
+import { toDense } from './statistics/statistic.ts'
+import { blurWeights, isRough } from './weights.ts'
 
 export interface StatisticsRequest extends Pick<EvaluateRequest, 'parameters' | 'samplingSeed' | 'signal'> {
   /** May be empty. Forecasts have `lastKnown`: each sample's last known value of each label column. */
@@ -60,16 +61,19 @@ export async function evaluateWithStatistics(
     const { first, rows } = batch
     accumulator?.add({ ...batch, lastKnown: lastKnown?.subarray(first * columns, (first + rows) * columns) })
   }
-  const weighted = withWeights(
-    request.samples,
-    settings && weights && blurWeights(weights, settings.minimumSamples),
-  )
+  const blurred = settings && weights && blurWeights(weights, settings.minimumSamples)
   const { samples, sums, metrics } = await trainer.evaluate({
     ...request,
-    samples: weighted,
+    samples: withWeights(request.samples, blurred),
     ...(accumulator && { onBatch }),
   })
   // Every label is ignored, so the means are 0 / 0.
   if (sums.weight === 0) return nothing
-  return { samples, metrics, ...(accumulator && { statistics: accumulator.finish(sums.weight) }) }
+  if (!accumulator) return { samples, metrics }
+  return { samples, metrics, statistics: markRough(accumulator.finish(sums.weight), weights, blurred) }
+}
+
+function markRough(statistics: Statistics, weights?: Float32Array, blurred?: Float32Array): Statistics {
+  if (statistics.withheld !== '' || !weights || !blurred || !isRough(weights, blurred)) return statistics
+  return { ...statistics, values: { ...statistics.values, roughWeights: toDense([1]) } }
 }

@@ -13,6 +13,8 @@ export class Group {
   samples = 0
   /** Whether a node has sample weights. The samples of the others have weight 1. */
   isWeighted = false
+  /** The number of nodes whose weights have changed much by blurring. */
+  roughNodes = 0
   #weight = 0
 
   constructor(target: Target) {
@@ -28,6 +30,7 @@ export class Group {
   add(vectors: Vectors, samples: number, meanWeight?: number): void {
     this.isWeighted ||= meanWeight !== undefined
     this.#weight += samples * (meanWeight ?? 1)
+    this.roughNodes += Number('roughWeights' in vectors)
     this.nodes += 1
     this.samples += samples
     this.model.add(vectors)

@@ -46,8 +46,12 @@ export function explainMissingSenders({ name, needs }: Metric, { nodes, model }:
   return [`${name}: ${effect}, because ${causes.join(', or ')}`]
 }
 
-export function explainWeights({ isWeighted }: Group, minimumSamples: number): string[] {
+export function explainWeights({ isWeighted, roughNodes, nodes }: Group, minimumSamples: number): string[] {
   if (!isWeighted) return []
+  if (roughNodes > 0)
+    return [
+      `all metrics and class counts: may be far off, because ${roughNodes} of ${nodes} nodes have few heavy rows, whose sample weights they average with lighter ones; hold out more rows, or lower survey.minSamples`,
+    ]
   const blurred = `, which each node averages over ${minimumSamples} or more rows of similar weight (survey.minSamples)`
   return [`all metrics and class counts: use the sample weights${minimumSamples > 1 ? blurred : ''}`]
 }

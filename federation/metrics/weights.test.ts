@@ -62,6 +62,16 @@ describe('a node with sample weights', () => {
     expect(sent.samples).toBe(ROWS)
   })
 
+  it.each([
+    { weights: [24, 1, 1, 1, 1, 1], note: /^all metrics and class counts: may be far off, because 1 of 1 / },
+    { weights: [24, 24, 23, 1, 1, 1], note: /^all metrics and class counts: use the sample weights/ },
+  ])('says whether averaging distorts the weights $weights', async ({ weights, note }) => {
+    const settings = { minimumSamples: 3 }
+    const sent = { participant: 'a', ...(await evaluate(weights, settings)) }
+    expect(sent.statistics && validateStatistics(sent.statistics)).toBeUndefined()
+    expect(summarizeEvaluations([sent], settings).details.notes).toContainEqual(expect.stringMatching(note))
+  })
+
   it('counts rows, not weights, toward the minimum', async () => {
     const send = async (weight: number, minimumSamples: number) =>
       (await evaluate(Array<number>(ROWS).fill(weight), { minimumSamples })).statistics?.withheld

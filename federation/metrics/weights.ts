@@ -27,6 +27,15 @@ export function blurWeights(weights: Float32Array, minimum: number): Float32Arra
   return blurred
 }
 
+/** No share of the weight, such as an accuracy, can change by more than the share that has moved to other rows. */
+const MAX_MOVED_SHARE = 0.1
+
+/** Whether blurring has moved so much weight that the metrics may be far from the exact ones. */
+export function isRough(weights: Float32Array, blurred: Float32Array): boolean {
+  const moved = sum(weights.map((weight, row) => Math.max(0, weight - (blurred[row] ?? 0))))
+  return moved > MAX_MOVED_SHARE * sum(weights)
+}
+
 /** Marks vectors whose counts are sums of weights. */
 export function markWeighted(vectors: Vectors, meanWeight: number): Vectors {
   const marked = Object.entries(vectors).map(([name, vector]) => [WEIGHTED + name, vector] as const)
