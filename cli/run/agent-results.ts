@@ -22,12 +22,13 @@ export interface AgentResultsOptions extends RunOutput {
   /** The campaign that published the served version. Set only if the folder has several. */
   readonly publisher: string | undefined
   readonly test: AgentTest | undefined
+  readonly signal: AbortSignal
 }
 
 /** Returns true if all agents serve the latest version. */
 export async function printAgentResults(
   campaign: LocalCampaign,
-  { folder, model, publisher, test, ...output }: AgentResultsOptions,
+  { folder, model, publisher, test, signal, ...output }: AgentResultsOptions,
 ): Promise<boolean> {
   const agents = getServingAgents(campaign, folder, model)
   if (agents.length === 0) return true
@@ -40,6 +41,8 @@ export async function printAgentResults(
   let allServeLatest = true
   const evaluations = new Map<string, EvaluationStatus>()
   for await (const { device, version, text, evaluation, problem } of queryAgents(agents, model, test)) {
+    // Ctrl-C has also stopped the agents, which is no fault of theirs.
+    signal.throwIfAborted()
     const isLatest = `v${version}` === latest
     const stale = `error: ${device} serves version ${version} of ${model.metadata.name}, not the latest`
     if (!isLatest) output.screen?.print(stale)

@@ -40,6 +40,18 @@ it('stores and shows only the released score if privacy protects the others', as
   }
 })
 
+it.each([
+  ['Training', 'Unfinished'],
+  ['Completed', 'Interrupted'],
+] as const)('says why an interrupted run has no comparison in the phase %s', (phase, notCompared) => {
+  const evaluation = { round: 1, evaluations: 3, nodes: 3, samples: 0, metrics: { accuracy: 0.777 } }
+  const listCampaigns = () => Promise.resolve([])
+  const keeper = new RunKeeper({ folder: '', command: 'run', signal: AbortSignal.abort(), listCampaigns })
+  expect(keeper.findVerdict({ campaign: recordedCampaign({ phase, evaluation }) })).toMatchObject({
+    notCompared,
+  })
+})
+
 it('says once that nothing was kept if the folder cannot be written', async () => {
   using folder = createFolder()
   // Permissions would not stop root.

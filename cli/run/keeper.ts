@@ -45,7 +45,9 @@ export class RunKeeper implements AsyncDisposable {
   /** What a record or a page may show of the campaign's verdict. */
   readonly findVerdict = (source: CampaignSource): Verdict | undefined => {
     const verdict = source.campaign && this.#verdicts.get(toKey(source.campaign.metadata))
-    return verdict ? toStorable(verdict, source) : summarizeCampaign(source, 'Unfinished')
+    if (verdict) return toStorable(verdict, source)
+    const isCutShort = this.#options.signal.aborted && source.campaign?.status?.phase === 'Completed'
+    return summarizeCampaign(source, isCutShort ? 'Interrupted' : 'Unfinished')
   }
 
   /** Returns whether the run was kept. Only the first call writes. */

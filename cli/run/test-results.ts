@@ -48,7 +48,7 @@ export async function readTestSets(folder: CampaignFolder): Promise<TestSets> {
 
 /** Returns true if all agents serve the latest version. */
 export async function printTestResults(campaign: LocalCampaign, context: TestContext): Promise<boolean> {
-  const { folder, print, screen } = context
+  const { folder, print, screen, signal } = context
   let allServeLatest = true
   for (const model of folder.models) {
     const round = chooseServedRound(campaign, folder, model)
@@ -57,7 +57,7 @@ export async function printTestResults(campaign: LocalCampaign, context: TestCon
     const test = await prepareAgentTest(round, resource, context)
     const publisher =
       folder.rounds.length > 1 && resource?.status?.modelVersion ? round.metadata.name : undefined
-    if (!(await printAgentResults(campaign, { folder, model, publisher, test, print, screen })))
+    if (!(await printAgentResults(campaign, { folder, model, publisher, test, print, screen, signal })))
       allServeLatest = false
   }
   if (folder.rounds.some(hasTrainer))

@@ -44,11 +44,11 @@ describe('the sentence', () => {
     ],
     [
       verdict(scores(0.8, 0.03), mixed),
-      'Federating helped overall, but hurt south: accuracy is 90.0 % federated and 80.0 % alone.',
+      'Federating helped overall (accuracy is 90.0 % federated and 80.0 % alone), but hurt south.',
     ],
     [
       verdict(scores(0.88, 0.03), mixed),
-      'Federating made no clear difference overall, but helped north and hurt south: accuracy is 90.0 % federated and 88.0 % alone.',
+      'Federating made no clear difference overall (accuracy is 90.0 % federated and 88.0 % alone), but helped north and hurt south.',
     ],
     [
       verdict(scores(0.5, undefined)),
@@ -105,9 +105,19 @@ describe('the table', () => {
       'north|200|50.0 %|48.0 %|70.0 %|90.0 %|+20.0 ± 4.0|helped',
       'south|||||||',
       'overall|200|50.0 %|48.0 %|88.0 %|90.0 %|+2.0 ± 3.0|noise',
-      'Baseline: most frequent class in training. Noise: within the paired 95 % interval (±).',
+      'Baseline: most frequent class in training. Noise: within the paired 95 % interval (±). Another training.seed can change the result by more.',
+      'Each node is scored only on its own data; a test set also shows other cases.',
       'Nodes left out of overall: south (never trained in the campaign); 5 more (at most 2 train alone).',
     ])
+  })
+
+  it.each<[Partial<ShownVerdict>, RegExp]>([
+    [{ weights: 'Used' }, /^weighted accuracy/],
+    [{ weights: 'Rough' }, /may be far off/],
+    [{ withheldNodes: 2 }, /leaves out 2 of the nodes/],
+  ])('says what %j means for the scores', (facts, text) => {
+    const { caption, notes } = describeVerdict(verdict(scores(0.88, 0.03), facts))
+    expect([caption, ...notes]).toContainEqual(expect.stringMatching(text))
   })
 
   it('shows a narrow interval with one more digit', () => {

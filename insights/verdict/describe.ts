@@ -41,6 +41,7 @@ const BASELINES: Readonly<Record<string, string>> = {
 const NOT_COMPARED: Readonly<Record<NotCompared, string>> = {
   Cluster: 'on a cluster, no node trains alone for comparison',
   Unfinished: 'nodes train alone for comparison only after the campaign has completed',
+  Interrupted: 'the run ended before the nodes had trained alone for comparison',
   Skipped: 'no node trained alone for comparison, because of --skip-alone',
   OneNode: 'only one node trained, so nothing was federated',
   NoTraining: 'the campaign only evaluates, so nothing was federated',
@@ -86,7 +87,7 @@ export function describeVerdict(verdict: ShownVerdict): VerdictText {
   })
   return {
     sentence: `${notCompared ? describeResult(verdict, notCompared) : describeComparison(verdict)}.`,
-    caption: `${metric}${direction} on ${SAMPLES[scoredOn]}`,
+    caption: `${verdict.weights ? 'weighted ' : ''}${metric}${direction} on ${SAMPLES[scoredOn]}`,
     columns: COLUMNS.filter((key) => rows.some(({ cells }) => cells[key] !== '')).map((key) => ({
       key,
       title: key === 'federated' && notCompared === 'NoTraining' ? 'model' : key,
@@ -131,22 +132,24 @@ function describeComparison(verdict: ShownVerdict): string {
   const { federated, alone } = verdict.overall
   const metric = verdict.isReconstruction ? `the reconstruction's ${verdict.metric}` : verdict.metric
   const scores = `${metric} is ${formatScore(verdict, federated)} federated and ${formatScore(verdict, alone)} alone`
-  const effect = `${describeEffect(verdict)}: ${scores}`
+  const effect = describeEffect(verdict, scores)
   const shortfall = describeShortfall(verdict)
   if (shortfall === undefined) return effect.charAt(0).toUpperCase() + effect.slice(1)
   return `The federated model is ${shortfall} ${nameBaseline(verdict)}; compared with training alone, ${effect}`
 }
 
-function describeEffect(verdict: ShownVerdict): string {
+/** The scores come before the exceptions, so that nobody takes them for those of a named node. */
+function describeEffect(verdict: ShownVerdict, scores: string): string {
   const effect = findEffect(verdict.overall.overAlone, verdict) ?? 'Unknown'
-  if (effect === 'Unknown') return 'there are too few independent samples to tell whether federating helped'
+  if (effect === 'Unknown')
+    return `there are too few independent samples to tell whether federating helped: ${scores}`
   const exceptions = (['Helped', 'Hurt'] as const).flatMap((other) => {
     const nodes = verdict.nodes.filter(({ overAlone }) => findEffect(overAlone, verdict) === other)
     const names = nodes.map(({ name }) => name)
     return other === effect || names.length === 0 ? [] : [`${EFFECTS[other]} ${formatList(names, MAX_NAMES)}`]
   })
   const overall = effect === 'Noise' ? 'made no clear difference' : EFFECTS[effect]
-  return `federating ${overall}${exceptions.length > 0 ? ` overall, but ${exceptions.join(' and ')}` : ''}`
+  return `federating ${overall}${exceptions.length > 0 ? ` overall (${scores}), but ${exceptions.join(' and ')}` : `: ${scores}`}`
 }
 
 function formatCells(verdict: ShownVerdict, line: NodeScores, effect: Effect | undefined) {
@@ -168,7 +171,8 @@ function listNotes(verdict: ShownVerdict): string[] {
     baselineType === undefined
       ? overall.overAlone && 'This metric has no baseline.'
       : `Baseline: ${describeBaseline(verdict)}.`,
-    overall.overAlone?.margin !== undefined && 'Noise: within the paired 95 % interval (±).',
+    overall.overAlone?.margin !== undefined &&
+      'Noise: within the paired 95 % interval (±). Another training.seed can change the result by more.',
   ]
   const skipped = Object.entries(SKIPPED).flatMap(([reason, text]) => {
     const names = nodes.filter((node) => node.skipped === reason).map(({ name }) => name)
@@ -180,12 +184,24 @@ function listNotes(verdict: ShownVerdict): string[] {
   ]
   return [
     legend.filter(Boolean).join(' '),
+    ...listSampleNotes(verdict),
     verdict.isPersonal && "Federated is each node's personal model.",
     verdict.isReconstruction && 'To compare how well anomalies are found, mark some in a test set.',
     verdict.hasGrown && 'The data grew during the campaign, and the nodes alone trained on all of it.',
     leftOut.length > 0 && `Nodes left out of overall: ${leftOut.join('; ')}.`,
     !verdict.isStorable && 'Privacy does not protect these scores, so they are not stored.',
   ].filter((note): note is string => typeof note === 'string' && note !== '')
+}
+
+function listSampleNotes({ weights, withheldNodes, scoredOn, overall }: ShownVerdict): (string | false)[] {
+  return [
+    scoredOn === 'HeldOut' &&
+      overall.overAlone !== undefined &&
+      'Each node is scored only on its own data; a test set also shows other cases.',
+    weights === 'Rough' && 'The scores may be far off, because a few samples have most of the weight.',
+    withheldNodes !== undefined &&
+      `The baseline, and any metric that needs statistics, leaves out ${withheldNodes} of the nodes, which sent none.`,
+  ]
 }
 
 function formatResult(verdict: ShownVerdict, value: number | undefined): string {

@@ -3,12 +3,15 @@ import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import { getContainerTrainer, getTaskType } from '#crds/federated-round/spec-access.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
+import { sum } from '#lib/sum.ts'
 import type { CampaignSource } from '../campaign-source.ts'
 import { getMetric } from '../curve.ts'
 import type { NotCompared, ShownVerdict, Verdict } from './verdict.ts'
 
 type Spec = Partial<FederatedRoundSpec>
-type Result = Pick<EvaluationStatus, 'metrics' | 'metricError' | 'baseline'> & { samples?: number }
+type Result = Pick<EvaluationStatus, 'metrics' | 'metricError' | 'baseline' | 'withheld'> & {
+  samples?: number
+}
 
 /** A loss comes late, because it has no baseline and no unit that a user knows. */
 const USUAL_METRICS = ['accuracy', 'rootMeanSquaredError', 'meanSquaredError', 'loss']
@@ -41,6 +44,8 @@ export function summarizeCampaign(
     ...describeTask(spec, notCompared),
     baselineType: baseline === undefined ? undefined : result.baseline?.type,
     metricError: result.metricError,
+    withheldNodes:
+      baseline === undefined ? undefined : sum(Object.values(result.withheld ?? {})) || undefined,
     overall: {
       samples: result.samples === 0 ? undefined : result.samples,
       baseline,

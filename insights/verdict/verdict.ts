@@ -53,6 +53,10 @@ export const Verdict = z.object({
   isReconstruction: z.boolean().optional(),
   /** Collectors added samples during the campaign, and the nodes alone had them from their first round. */
   hasGrown: z.boolean().optional(),
+  /** Set if the scores use sample weights. Rough: averaging the weights of held-out samples has changed them much. */
+  weights: z.enum(['Used', 'Rough']).optional(),
+  /** Nodes that sent no statistics to the campaign. Its baseline leaves them out, and so do some metrics. */
+  withheldNodes: count.optional(),
   /** The standard deviation of the noise that a guarantee has added to the federated score. */
   metricError: z.number().optional(),
   overall: Scores,
@@ -64,6 +68,7 @@ export const Verdict = z.object({
     .enum([
       'Cluster',
       'Unfinished',
+      'Interrupted',
       'Skipped',
       'OneNode',
       'NoTraining',

@@ -9,6 +9,7 @@ import { readManifestFile } from '#edge-agent/trainer/onnx/load-trainers.ts'
 import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
 import { type EvaluationSettings, isBetter } from '#federation/metrics/settings.ts'
 import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/summarize.ts'
+import type { Verdict } from '#insights/verdict/verdict.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { RecordCache } from '#lib/cache/record-cache.ts'
 import { getErrorMessage } from '#lib/errors.ts'
@@ -53,6 +54,7 @@ export interface AloneResult {
   readonly samples: number
   readonly arePeriods: boolean
   readonly ratesAnomalies: boolean
+  readonly weights?: Verdict['weights']
   /** One evaluation for each block. `unweighted` counts the samples of each class. */
   readonly blocks: Readonly<Record<'start' | 'alone' | 'federated' | 'unweighted', readonly NodeEvaluation[]>>
   /** Describes the labels of the training samples, for the baseline. */
@@ -111,6 +113,7 @@ export class AloneTrainer {
         samples: scored.source.count,
         arePeriods: scored.arePeriods,
         ratesAnomalies: scored.anomalies !== undefined,
+        weights: scored.source.weights && (scored.hasRoughWeights ? 'Rough' : 'Used'),
         blocks: { ...others, alone },
         training: await evaluateSamples(samples.training, start, evaluator),
         metrics: summarizeEvaluations(usual, settings).metrics,

@@ -11,7 +11,7 @@ import { pickRows } from '#datasets/windows/select.ts'
 import { evaluateWithStatistics } from '#federation/metrics/evaluate.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { NodeEvaluation } from '#federation/metrics/summarize.ts'
-import { blurWeights } from '#federation/metrics/weights.ts'
+import { blurWeights, isRough } from '#federation/metrics/weights.ts'
 import type { RecordCache } from '#lib/cache/record-cache.ts'
 import type { LocalTrainer, SampleSource, TrainingManifest } from '#training/index.ts'
 import { selectRows } from '#training/runtime/sample-source.ts'
@@ -31,6 +31,7 @@ export interface ScoredSamples extends Blocks {
   readonly source: LabeledSource
   /** For an autoencoder: 1 for each anomaly, 0 for each normal sample. */
   readonly anomalies?: Float32Array | undefined
+  readonly hasRoughWeights?: boolean | undefined
 }
 
 export interface NodeSamples extends AsyncDisposable {
@@ -71,6 +72,7 @@ export async function openNodeSamples(
     training,
     heldOut: {
       source: { ...heldOut, resident: undefined, weights },
+      hasRoughWeights: heldOut.weights && weights && isRough(heldOut.weights, weights),
       ...divideIntoBlocks(heldOut.count, dependence),
     },
     [Symbol.asyncDispose]: async () => await set.close?.(),

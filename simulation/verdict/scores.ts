@@ -21,7 +21,10 @@ import {
   toEstimate,
 } from './jackknife.ts'
 
-type Comparison = Pick<Verdict, 'metric' | 'better' | 'scoredOn' | 'baselineType' | 'overall' | 'nodes'>
+type Comparison = Pick<
+  Verdict,
+  'metric' | 'better' | 'scoredOn' | 'baselineType' | 'weights' | 'overall' | 'nodes'
+>
 type Evaluations = readonly NodeEvaluation[]
 
 /** Returns undefined if no node has a score. A node's result is a string if it failed. */
@@ -49,6 +52,7 @@ export function compareScores(
     better: findDirection(metric),
     scoredOn: first.scoredOn,
     baselineType: overall.baseline === undefined ? undefined : baselineType,
+    weights: (['Rough', 'Used'] as const).find((kind) => compared.some(({ weights }) => weights === kind)),
     overall,
     nodes: [...alone].map(([name, result]): NodeScores => {
       if (typeof result !== 'string' && isComplete(result)) return { name, ...score([result]) }
