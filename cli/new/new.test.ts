@@ -1,12 +1,12 @@
 import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { readPrograms } from '#local/folder/programs.ts'
 import { describeOutdatedSchema } from './editor-schema.ts'
 import { DEVICES, EXAMPLES } from './examples.ts'
-import { writeCity, writeExample } from './new.ts'
+import { createFolder, writeCity, writeExample } from './new.ts'
 
 let parent: string
 beforeEach(() => {
@@ -35,10 +35,11 @@ it('lowers the quorum to the number of nodes, and refers to a schema that kubect
   expect(describeOutdatedSchema(parent)).toContain('to update it, run cp ')
 })
 
-it('writes no privacy example with too few nodes for secure aggregation', async () => {
-  const request = { example: 'privacy' as const, folder: parent, devices: ['a', 'b'], seed: 1 }
-  await expect(writeExample(request)).rejects.toThrow('needs at least 3 nodes, but got 2')
-  expect(globSync(join(parent, '*'))).toEqual([])
+it('warns if the privacy example has too few nodes for secure aggregation', async () => {
+  using _output = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
+  using errors = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  await createFolder('privacy', parent, ['a', 'b'])
+  expect(errors).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('needs at least 3 nodes'))
 })
 
 it('writes the city with its nodes, its programs, and every file that they import', async () => {

@@ -59,6 +59,11 @@ export async function createFolder(
     const rows = sumBy(nodes.values(), (file) => file.rows)
     contents = `manifests, a model, and ${rows} ${getUnit(test)} on ${nodes.size} devices`
   }
+  const { minValue } = BOUNDS.minMembers
+  if (example === 'privacy' && devices.length < (minValue ?? 0))
+    process.stderr.write(
+      `warning: the campaign cannot start, because secure aggregation needs at least ${minValue} nodes; name more in --devices\n`,
+    )
   process.stdout.write(`${folder}: ${contents}. ${formatNextSteps(example, folder)}\n`)
 }
 
@@ -77,10 +82,6 @@ function formatNextSteps(example: Example | typeof CITY, folder: string): string
 /** Rejects before writing anything if the directory is not empty. */
 export async function writeExample({ example, folder, devices, seed }: NewRequest): Promise<PreparedData> {
   checkEmpty(folder)
-  if (example === 'privacy' && devices.length < (BOUNDS.minMembers.minValue ?? 0))
-    throw new Error(
-      `--devices: secure aggregation needs at least ${BOUNDS.minMembers.minValue} nodes, but got ${devices.length}`,
-    )
   const prepared = await PREPARE[example]({ nodes: devices, outDir: join(folder, 'data'), seed })
   renameSync(prepared.test.path, join(folder, basename(prepared.test.path)))
   writeManifests(example, folder, devices.length)
