@@ -5,13 +5,20 @@
 import { parseDescription } from '../../data/data-description.ts'
 import { findBatchAxes, batchFirst } from '../../onnx/batch-axis.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
-import { int, ints, NARROW_RANGES, type Node, quote, type ValueInfo } from '../../graph/graph.ts'
+import {
+  int,
+  ints,
+  NARROW_RANGES,
+  type Node,
+  quote,
+  type TensorValue,
+  type ValueInfo,
+} from '../../graph/graph.ts'
 import { FLATTENED_INPUT } from '../../flattened-name.ts'
 import { elementCount, type TrainingManifest } from '../../manifest.ts'
 import type { Model } from '../../onnx/read.ts'
 import { findUnusedInputs } from '../../onnx/transforms/unused-inputs.ts'
 import { toDataType } from '../../onnx/proto/tensor-proto.ts'
-import type { Discovered } from './discover.ts'
 
 type InputDescription = TrainingManifest['input']
 type IntegerRange = NonNullable<InputDescription['integers']>[number]
@@ -88,7 +95,7 @@ export function emitInputs(
   builder: GraphBuilder,
   inputs: readonly ValueInfo[],
   nodes: readonly Node[],
-  { dataDescription, constants }: Pick<Model, 'dataDescription'> & Pick<Discovered, 'constants'>,
+  { dataDescription, constants }: Pick<Model, 'dataDescription'> & Pick<Forward, 'constants'>,
 ): InputDescription {
   const [only] = inputs
   const axes = findBatchAxes(inputs)
@@ -150,7 +157,8 @@ export function appendInput(
   })
 }
 
-interface Forward extends Pick<Discovered, 'constants'> {
+interface Forward {
+  readonly constants: ReadonlyMap<string, TensorValue>
   readonly nodes: readonly Node[]
   readonly builder: GraphBuilder
 }
