@@ -55,9 +55,14 @@ it('decodes images with the packaged decoder', async () => {
   expect(output).toContain('40 × 48 pixels')
 })
 
-it('runs a campaign in child processes', async () => {
-  await tributary('new', 'traffic')
-  expect(await tributary('run', 'traffic')).toMatch(/^traffic +Completed +10\/10 +4\/4/m)
+it('writes a campaign for a table, runs it in child processes, and trains its nodes alone', async () => {
+  const table = ['x,y', ...Array.from({ length: 120 }, (_, x) => `${(x * 37) % 101},${(x * 37) % 101 > 50}`)]
+  await writeFile(path.join(home, 'table.csv'), `${table.join('\n')}\n`)
+  await tributary('init', 'own', '--data', 'table.csv', '--nodes', '2', '--label', 'y')
+  await shorten(path.join(home, 'own'))
+  const output = await tributary('run', 'own')
+  expect(output).toMatch(/^own +Completed +2\/2 +2\/2/m)
+  expect(output).toMatch(/^node +samples .* alone /m)
 })
 
 it("starts the city's collector, replay and application without npm install", async () => {
@@ -82,7 +87,7 @@ it("starts the city's collector, replay and application without npm install", as
 
 it('simulates a campaign in worker threads', async () => {
   const dir = await createSimulationDir()
-  expect(await tributary('simulate', dir)).toContain('8 virtual devices')
+  expect(await tributary('simulate', dir, '--skip-alone')).toContain('8 virtual devices')
 })
 
 it('simulates a campaign when the sources are under node_modules, as after an installation from git', async () => {
@@ -94,17 +99,26 @@ it('simulates a campaign when the sources are under node_modules, as after an in
   await run('tar', ['--extract', `--file=${tarball}`, `--directory=${packageDir}`, '--strip-components=1'])
   await symlink(path.join(checkoutFolder, 'node_modules'), path.join(packageDir, 'node_modules'))
   const launcher = path.join(packageDir, 'bin', 'tributary.mjs')
-  const text = await run(process.execPath, [launcher, 'simulate', dir], { timeoutMs: TIMEOUT_MS })
+  const text = await run(process.execPath, [launcher, 'simulate', dir, '--skip-alone'], {
+    timeoutMs: TIMEOUT_MS,
+  })
   expect(text).toContain('8 virtual devices')
 })
 
 async function createSimulationDir(): Promise<string> {
   const dir = await mkdtemp(path.join(home, 'simulated-'))
   await chown(dir, NOBODY, NOBODY)
-  await tributary('new', 'traffic', dir)
+  await tributary('new', 'digits', dir)
+  await shorten(dir)
   const fleet = { devices: 8, data: { file: 'test.csv', split: { type: 'Even' } } }
   await writeFile(path.join(dir, 'fleet.yaml'), JSON.stringify(fleet))
   return dir
+}
+
+/** Two rounds load every part that more would. */
+async function shorten(folder: string): Promise<void> {
+  const file = path.join(folder, 'manifests/federated-round.yaml')
+  await writeFile(file, (await readFile(file, 'utf8')).replace(/^ {2}rounds: \d+/m, '  rounds: 2'))
 }
 
 async function tributary(...args: string[]): Promise<string> {

@@ -77,7 +77,9 @@ async function trainAndServe(
   await writeFiles(path.join(folder, 'manifests'), Object.fromEntries(manifests))
   await writeFiles(folder, { 'model.onnx': LAMP_MODEL })
   await cp(path.join(dir, 'readings'), path.join(folder, 'data', NODE), { recursive: true })
-  const run = new ProcessGroup([CLI_PROGRAM, 'run', folder, '--serve', '--out=out'], dir, { TMPDIR: dir })
+  const run = new ProcessGroup([CLI_PROGRAM, 'run', folder, '--serve', '--out=out', '--skip-alone'], dir, {
+    TMPDIR: dir,
+  })
   onTestFinished(() => {
     run.killAll()
   })

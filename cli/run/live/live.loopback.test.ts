@@ -73,7 +73,7 @@ function writePlant(address: string): void {
 }
 
 const start = (...flags: string[]): ProcessGroup =>
-  new ProcessGroup([CLI_PROGRAM, 'run', folder, ...flags], temp, { TMPDIR: temp })
+  new ProcessGroup([CLI_PROGRAM, 'run', folder, '--skip-alone', ...flags], temp, { TMPDIR: temp })
 const readData = () =>
   readdirSync(join(folder, 'data/a')).map((name) => [
     name,
