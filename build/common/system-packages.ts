@@ -25,12 +25,6 @@ export const clusterPackages: readonly Requirement[] = [
   { file: '/usr/bin/ps', package: 'procps' },
 ]
 
-export const imagePackages: readonly Requirement[] = [
-  { file: '/usr/bin/buildah', package: 'buildah' },
-  { file: '/usr/bin/strip', package: 'binutils' },
-  { file: '/etc/ssl/certs/ca-certificates.crt', package: 'ca-certificates' },
-]
-
 export async function ensurePackages(
   requirements: readonly Requirement[],
   progress: Progress,

@@ -1,19 +1,26 @@
 // Builds both container images as OCI archives and prints their sizes: `node build/images/build.ts [amd64|arm64]`.
-// Needs no registry. Fails if an image exceeds the size limit; skips images whose inputs are unchanged.
-import { cp, mkdir, rm, stat } from 'node:fs/promises'
+// Needs no registry. Fails if an image exceeds the size limit.
+import { cp, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { ensurePackages, imagePackages } from '../common/system-packages.ts'
-import { checkoutFolder, imagesFolder } from '../common/paths.ts'
+import { imagesFolder } from '../common/paths.ts'
 import { createProgress, type Progress, step, type Step } from '../common/progress.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 import { addKernels } from './native-kernels.ts'
 import { copyOnnxRuntime, makeBase } from './base-layer.ts'
-import { buildImage, withImageStore } from './buildah.ts'
 import { bundleImages, bundlePath, images, type ImageName } from './bundle.ts'
+import { type Image, type Layer, layerFile, packLayer, withImageLock, writeImage } from './oci.ts'
 import { toImageArchitecture, type Architecture } from './platform.ts'
 import { copySharp } from './sharp.ts'
 
 const maxImageBytes = 80_000_000
+
+const CONFIG: Image['config'] = {
+  User: '65532:65532',
+  // ONNX Runtime sends telemetry by default.
+  Env: ['NODE_ENV=production', 'ORT_DISABLE_TELEMETRY=1'],
+  Entrypoint: ['/usr/local/bin/node', '/app/main.mjs'],
+  WorkingDir: '/app',
+}
 
 export function imageReference(image: ImageName): string {
   return `docker.io/tributary/${image}:${packageDescription.version}`
@@ -26,49 +33,42 @@ export function imageArchive(image: ImageName, architecture: Architecture): stri
 }
 
 export async function buildImages(architecture: Architecture, progress: Progress): Promise<void> {
-  await ensurePackages(imagePackages, progress)
-  await withImageStore(() =>
+  await withImageLock(() =>
     step(progress, `images for linux/${architecture}`, (line) => buildAll(architecture, progress, line)),
   )
 }
 
 async function buildAll(architecture: Architecture, progress: Progress, line: Step): Promise<void> {
-  const contexts = path.join(imagesFolder, `context-${architecture}`)
-  try {
-    await rm(contexts, { recursive: true, force: true })
-    line.update('bundles')
-    await bundleImages()
-    line.update('base')
-    const base = path.join(contexts, 'base')
-    const root = path.join(base, `rootfs-${architecture}`)
+  const staged = path.join(imagesFolder, 'staged')
+  const buildLayer = async (name: string, fill: (root: string) => Promise<void>): Promise<Layer> => {
+    line.update(name)
+    try {
+      await rm(staged, { recursive: true, force: true })
+      await fill(staged)
+      return await packLayer(staged, layerFile(`${name}-${architecture}`))
+    } finally {
+      await rm(staged, { recursive: true, force: true })
+    }
+  }
+  line.update('bundles')
+  await bundleImages()
+  // Both images have this layer, so a node that runs both stores it once.
+  const base = await buildLayer('base', async (root) => {
     await makeBase(root, architecture)
     await copyOnnxRuntime(path.join(root, 'app', 'node_modules'), architecture)
     await addKernels(path.join(root, 'app'), architecture, progress)
-    for (const image of images) {
-      line.update(image)
-      await buildOne(image, architecture, { base, context: path.join(contexts, image) })
-    }
-  } finally {
-    await rm(contexts, { recursive: true, force: true })
+  })
+  const sharp = await buildLayer('sharp', (root) => copySharp(path.join(root, 'app'), architecture))
+  for (const image of images) {
+    const bundle = path.dirname(bundlePath(image))
+    const program = await buildLayer(image, (root) => cp(bundle, path.join(root, 'app'), { recursive: true }))
+    await buildOne(image, architecture, image === 'edge-agent' ? [base, sharp, program] : [base, program])
   }
 }
 
-async function buildOne(
-  image: ImageName,
-  architecture: Architecture,
-  dirs: { readonly base: string; readonly context: string },
-): Promise<void> {
-  await mkdir(path.dirname(dirs.context), { recursive: true })
-  await cp(dirs.base, dirs.context, { recursive: true, preserveTimestamps: true })
-  await cp(path.dirname(bundlePath(image)), dirs.context, { recursive: true })
-  if (image === 'edge-agent') await copySharp(path.join(dirs.context, `sharp-${architecture}`), architecture)
-  await buildImage({
-    reference: imageReference(image),
-    containerfile: path.join(checkoutFolder, image, 'Containerfile'),
-    context: dirs.context,
-    archive: imageArchive(image, architecture),
-    platform: `linux/${architecture}`,
-  })
+async function buildOne(image: ImageName, architecture: Architecture, layers: Layer[]): Promise<void> {
+  const reference = imageReference(image)
+  await writeImage(imageArchive(image, architecture), { reference, architecture, layers, config: CONFIG })
   const { size } = await stat(imageArchive(image, architecture))
   if (size > maxImageBytes) {
     throw new Error(

@@ -2,15 +2,15 @@
 import { copyFile, mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { imagesFolder } from '../common/paths.ts'
-import { buildImage, withImageStore } from './buildah.ts'
 import { unpackPackages } from './debian.ts'
+import { layerFile, packLayer, withImageLock, writeImage } from './oci.ts'
 import { toImageArchitecture } from './platform.ts'
 
 export const busyboxReference = 'docker.io/tributary/busybox:dev'
 
-/** Builds the archive if it is missing or outdated, and returns its path. */
+/** Builds the archive and returns its path. */
 export async function ensureBusyboxArchive(): Promise<string> {
-  return await withImageStore(build)
+  return await withImageLock(build)
 }
 
 async function build(): Promise<string> {
@@ -19,15 +19,11 @@ async function build(): Promise<string> {
   const context = path.join(imagesFolder, 'busybox-context')
   const archive = path.join(imagesFolder, 'busybox.tar')
   await rm(context, { recursive: true, force: true })
-  await mkdir(path.join(context, 'files', 'bin'), { recursive: true })
-  await copyFile(path.join(files, 'bin', 'busybox'), path.join(context, 'files', 'bin', 'busybox'))
-  await buildImage({
-    reference: busyboxReference,
-    containerfile: path.join(import.meta.dirname, 'busybox.Containerfile'),
-    context,
-    archive,
-    platform: `linux/${architecture}`,
-  })
+  await mkdir(path.join(context, 'bin'), { recursive: true })
+  await copyFile(path.join(files, 'bin', 'busybox'), path.join(context, 'bin', 'busybox'))
+  const layers = [await packLayer(context, layerFile('busybox'))]
+  const config = { Entrypoint: ['/bin/busybox'] }
+  await writeImage(archive, { reference: busyboxReference, architecture, layers, config })
   await rm(context, { recursive: true, force: true })
   return archive
 }

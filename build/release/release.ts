@@ -5,8 +5,8 @@ import { computeFileDigest, digestHex } from '#lib/digest.ts'
 import { checkoutFolder } from '../common/paths.ts'
 import type { Progress } from '../common/progress.ts'
 import { run } from '../common/run.ts'
+import { writeTarGz } from '../common/tar.ts'
 import { buildImages, imageArchive, imageReference } from '../images/build.ts'
-import { REPRODUCIBLE_TAR_FLAGS } from '../images/buildah.ts'
 import { images, type ImageName } from '../images/bundle.ts'
 import type { Architecture } from '../images/platform.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
@@ -65,9 +65,7 @@ async function readCleanCommit(): Promise<Commit> {
 
 /** Equivalent to `helm package`, but reproducible: Helm writes timestamps into the archive. */
 export async function packChart(file: string, parent = path.join(checkoutFolder, 'charts')): Promise<void> {
-  const source = [`--directory=${parent}`, 'tributary']
-  const compressed = ['--use-compress-program=gzip --no-name', `--file=${file}`]
-  await run('tar', ['--create', ...compressed, ...REPRODUCIBLE_TAR_FLAGS, ...source])
+  await writeTarGz(file, path.join(parent, 'tributary'), 'tributary')
 }
 
 async function concatenateCrds(): Promise<string> {

@@ -4,10 +4,8 @@ import { chmod, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import packageDescription from '../../../package.json' with { type: 'json' }
 import { type Progress, step } from '../../common/progress.ts'
-import { run } from '../../common/run.ts'
-import { ensurePackages } from '../../common/system-packages.ts'
+import { writeTarGz } from '../../common/tar.ts'
 import { copyOnnxRuntime, ensureNodeBinary, unpackBasePackages } from '../../images/base-layer.ts'
-import { REPRODUCIBLE_TAR_FLAGS } from '../../images/buildah.ts'
 import { bundleCli } from '../../images/bundle.ts'
 import { addKernels } from '../../images/native-kernels.ts'
 import { copyInto } from '../../images/npm-modules.ts'
@@ -19,7 +17,6 @@ import { measureRequirements } from './requirements.ts'
 /** Small root file systems often have no C++ runtime. */
 const GCC_LIBRARIES = ['libstdc++.so.6', 'libgcc_s.so.1']
 const UNIT = 'tributary-serve.service'
-const TAR_TIMEOUT_MS = 10 * 60_000
 
 function getArchiveName(architecture: Architecture): string {
   return `tributary-${packageDescription.version}-linux-${toNodeArchitecture(architecture)}.tar.gz`
@@ -35,11 +32,7 @@ export async function buildArchive(
   await using staged = await mkdtempDisposable(path.join(folder, 'archive-'))
   await step(progress, path.basename(archive), async () => {
     await stageArchive(path.join(staged.path, 'tributary'), architecture, progress)
-    const compressed = ['--use-compress-program=gzip --no-name', `--file=${archive}`]
-    const source = [`--directory=${staged.path}`, 'tributary']
-    await run('tar', ['--create', ...compressed, ...REPRODUCIBLE_TAR_FLAGS, ...source], {
-      timeoutMs: TAR_TIMEOUT_MS,
-    })
+    await writeTarGz(archive, staged.path)
   })
   return archive
 }
@@ -50,7 +43,6 @@ export async function stageArchive(
   architecture: Architecture,
   progress: Progress,
 ): Promise<void> {
-  await ensurePackages([{ file: '/usr/bin/readelf', package: 'binutils' }], progress)
   const into = (...parts: string[]): string => path.join(root, ...parts)
   const program = into('program')
   await bundleCli(program)

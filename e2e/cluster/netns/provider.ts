@@ -3,12 +3,11 @@
 import { mkdir, statfs, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { ensurePauseArchive } from '#build/images/pause.ts'
-import { toImageArchitecture } from '#build/images/platform.ts'
 import { addressBlock, type AddressBlock } from './addresses.ts'
 import { readImageArchive } from '../image-archive.ts'
 import type { Cluster, ClusterProvider, ClusterSettings } from '../cluster.ts'
 import { withLock } from '#build/common/lock.ts'
-import { clusterPackages, ensurePackages, imagePackages } from '#build/common/system-packages.ts'
+import { clusterPackages, ensurePackages } from '#build/common/system-packages.ts'
 import { tryRun } from '#build/common/run.ts'
 import { netnsTools } from '#build/tools/tool-list.ts'
 import { ensureTools } from '#build/tools/tools.ts'
@@ -51,7 +50,7 @@ export const netnsProvider: ClusterProvider = {
     const fault = validateTopology(settings.topology)
     if (fault !== undefined) throw new Error(`topology of cluster "${settings.name}": ${fault}`)
     const layout = netnsLayout(settings.name)
-    await ensurePackages([...clusterPackages, ...imagePackages], settings.progress)
+    await ensurePackages(clusterPackages, settings.progress)
     await ensureTools(netnsTools, { cacheFolder: settings.toolCacheFolder, progress: settings.progress })
     return withLock(lockFile(layout), `cluster "${settings.name}"`, () => up(layout, settings))
   },
@@ -133,7 +132,7 @@ async function ensureSandboxImage(layout: NetnsLayout, node: NodeLayout): Promis
   const images = ['ctr', '--address', containerdSocket, '--namespace', 'k8s.io', 'images']
   const present = await runInNode(layout, node, [...images, 'list', '--quiet'])
   if (present.split('\n').includes(sandboxImage)) return
-  const archive = await ensurePauseArchive(sandboxImage, `linux/${toImageArchitecture(process.arch)}`)
+  const archive = await ensurePauseArchive(sandboxImage)
   await importImage(layout, node, await readImageArchive(archive))
 }
 

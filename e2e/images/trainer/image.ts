@@ -4,11 +4,9 @@ import { existsSync } from 'node:fs'
 import { cp, mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
 import path from 'node:path'
 import { checkoutFolder, imagesFolder } from '#build/common/paths.ts'
-import { silentProgress } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
-import { ensurePackages, imagePackages } from '#build/common/system-packages.ts'
-import { buildImage, withImageStore } from '#build/images/buildah.ts'
 import { unpackPackages } from '#build/images/debian.ts'
+import { type Image, layerFile, packLayer, withImageLock, writeImage } from '#build/images/oci.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
 import { ensureVenv, readRequirements } from '#e2e/clients/python-venv.ts'
 import { ensureVenvModule } from '#e2e/clients/python.ts'
@@ -38,6 +36,12 @@ const LIBRARIES = [
   'libsqlite3-0',
   'libuuid1',
 ]
+const CONFIG: Image['config'] = {
+  User: '65532:65532',
+  Env: ['PATH=/usr/local/bin', 'PYTHONPATH=/app', 'PYTHONUNBUFFERED=1', 'OPENBLAS_NUM_THREADS=1'],
+  Entrypoint: ['python', '/app/digits_trainer.py'],
+  WorkingDir: '/app',
+}
 const PIP_OPTIONS = ['--no-compile', '--only-binary=:all:']
 const TIMEOUT_MS = 10 * 60_000
 
@@ -52,21 +56,24 @@ export async function ensureTrainerPython(pip: readonly string[] = []): Promise<
   return await ensureVenv([...PIP_OPTIONS, ...pinned, ...pip])
 }
 
-/** Builds the OCI archive if it is missing or outdated, and returns its path. */
+/** Builds the OCI archive and returns its path. */
 export async function ensureTrainerArchive(image = TEST_TRAINER): Promise<string> {
   if (!/^\w[\w.-]{0,127}$/.test(image.tag))
     throw new Error(`tag "${image.tag}": use letters, digits, _, . and -`)
-  await ensurePackages(imagePackages, silentProgress)
-  return await withImageStore(async () => {
+  return await withImageLock(async () => {
     const context = await ensureBase(await ensureTrainerPython(image.pip))
     await copyApplication(path.join(context, 'app', 'app'), image.files)
     const archive = path.join(imagesFolder, `trainer-${image.tag}.tar`)
-    await buildImage({
+    const layers = [
+      await packLayer(path.join(context, 'base'), layerFile(path.basename(context))),
+      await packLayer(path.join(context, 'app'), layerFile(`trainer-${image.tag}`)),
+    ]
+    const architecture = toImageArchitecture(process.arch)
+    await writeImage(archive, {
       reference: trainerReference(image.tag),
-      containerfile: path.join(import.meta.dirname, 'Containerfile'),
-      context,
-      archive,
-      platform: `linux/${toImageArchitecture(process.arch)}`,
+      architecture,
+      layers,
+      config: CONFIG,
     })
     return archive
   })
@@ -122,5 +129,4 @@ async function copyApplication(folder: string, files: readonly string[]): Promis
     const target = path.join(folder, path.basename(path.resolve(file)))
     await cp(file, target, { recursive: true, dereference: true, filter: isNeeded })
   }
-  await run('chmod', ['--recursive', 'a+rX', folder])
 }
