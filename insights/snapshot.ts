@@ -31,7 +31,13 @@ export type Profile = Resource<DeviceProfileSpec, DeviceProfileStatus>
 /** A pod of the hub or the operator, which its label `app.kubernetes.io/component` tells apart. */
 export interface SystemPod {
   metadata: Metadata
-  spec?: { nodeName?: string | undefined } | undefined
+  spec?:
+    | {
+        nodeName?: string | undefined
+        nodeSelector?: Record<string, string> | undefined
+        volumes?: readonly PodVolume[] | undefined
+      }
+    | undefined
   status?:
     | {
         phase?: string | undefined
@@ -39,6 +45,19 @@ export interface SystemPod {
         containerStatuses?: readonly ContainerStatus[] | undefined
       }
     | undefined
+}
+
+export interface PodVolume {
+  name: string
+  hostPath?: object | undefined
+  persistentVolumeClaim?: { claimName: string } | undefined
+}
+
+/** A volume on the disk of one node. */
+export interface PinnedVolume {
+  node: string
+  /** The storage class, `HostPath`, or `local` for a volume without a class. */
+  storage: string
 }
 
 interface PodCondition {
@@ -76,6 +95,8 @@ export interface SystemState {
   unreadyNodes?: readonly { name: string; since?: string | undefined }[] | undefined
   /** Whether any agent pod exists. */
   hasAgents?: boolean | undefined
+  /** Set if the hub's volume is known to tie it to one node. */
+  pinnedVolume?: PinnedVolume | undefined
   lease?: OperatorLease | undefined
   /** Unix milliseconds when the lease was read, if earlier than the snapshot's `now`. */
   readAt?: number | undefined

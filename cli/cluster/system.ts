@@ -1,13 +1,33 @@
-// Reads Tributary's own pods, their nodes and the operator's lease, as far as the user may. They refine the diagnosis,
-// which also works without them, so no failure here is an error.
+// Reads Tributary's own pods, their nodes, the hub's volume and the operator's lease, as far as the user may. They refine
+// the diagnosis, which also works without them, so no failure here is an error.
 import { LABELS } from '#crds/common/names.ts'
+import {
+  type Claim,
+  findDataVolume,
+  findPinnedVolume,
+  type PersistentVolume,
+} from '#insights/diagnosis/hub-volume.ts'
 import { DEFAULT_SYSTEM_NAMESPACE, type SystemState } from '#insights/snapshot.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { type Lease, leases, nodes, type Pod, pods } from '#operator/kube/resources.ts'
+import { type KubeObject, resourceType } from '#operator/kube/types.ts'
 
 const LEASE_NAME = 'tributary-operator'
 const labelSelector = `app.kubernetes.io/name=tributary,${LABELS.component} in (hub,operator)`
 const AGENT_SELECTOR = `app.kubernetes.io/name=tributary,${LABELS.component}=agent`
+
+const claims = resourceType<KubeObject & Claim>({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  plural: 'persistentvolumeclaims',
+  namespaced: true,
+})
+const volumes = resourceType<KubeObject & PersistentVolume>({
+  apiVersion: 'v1',
+  kind: 'PersistentVolume',
+  plural: 'persistentvolumes',
+  namespaced: false,
+})
 
 export async function readSystem(client: KubeClient): Promise<SystemState> {
   const lease = await findLease(client)
@@ -15,13 +35,28 @@ export async function readSystem(client: KubeClient): Promise<SystemState> {
   const found = await orUndefined(client.listAll(pods, { namespace, labelSelector }))
   // Without a lease, an empty list may only mean that the chart is installed in another namespace.
   if (!lease && !found?.length) return {}
-  const [agents, unreadyNodes] = await Promise.all([
+  const [agents, unreadyNodes, pinnedVolume] = await Promise.all([
     orUndefined(client.list(pods, { namespace, labelSelector: AGENT_SELECTOR, limit: 1 })),
     listUnreadyNodes(client, found ?? []),
+    readPinnedVolume(client, found ?? []),
   ])
   // A filtered page may be empty although later ones are not.
   const hasAgents = agents && (agents.items.length > 0 || agents.continueToken !== undefined)
-  return { namespace, lease, pods: found, unreadyNodes, hasAgents }
+  return { namespace, lease, pods: found, unreadyNodes, hasAgents, pinnedVolume }
+}
+
+async function readPinnedVolume(
+  client: KubeClient,
+  found: readonly Pod[],
+): Promise<SystemState['pinnedVolume']> {
+  const hub = found.find(({ metadata }) => metadata.labels?.[LABELS.component] === 'hub')
+  if (!hub) return undefined
+  const { namespace } = hub.metadata
+  const name = findDataVolume(hub)?.persistentVolumeClaim?.claimName
+  const claim = name ? await orUndefined(client.get(claims, { namespace, name })) : undefined
+  const bound = claim?.spec?.volumeName
+  const volume = bound ? await orUndefined(client.get(volumes, { name: bound })) : undefined
+  return findPinnedVolume(hub, claim, volume)
 }
 
 async function listUnreadyNodes(

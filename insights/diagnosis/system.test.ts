@@ -96,6 +96,25 @@ describe('the hub', () => {
     ])
   })
 
+  const onNode = (pod: typeof pending) => ({ ...pod, spec: { nodeName: 'cloud-1' } })
+
+  it.each([
+    [
+      'its node is down',
+      onNode(systemPod('hub')),
+      [{ name: 'cloud-1' }],
+      /^Check power.*local-path volume is on node cloud-1/,
+    ],
+    ['it cannot be scheduled', pending, [], /local-path volume is on node cloud-1/],
+    ['it crashes', onNode(crashed('Error')), [], /^Read the log of its last run\.$/],
+  ])('mentions a volume on one node only if that matters (case: %s)', (_, pod, unreadyNodes, expected) => {
+    const pinnedVolume = { node: 'cloud-1', storage: 'local-path' }
+    const state = system({ pods: [pod, systemPod('operator')], unreadyNodes, pinnedVolume })
+    const [finding] = diagnose(fleet({ system: state }))
+    expect(finding?.next).toMatch(expected)
+    expect(finding?.next).not.toContain('out-of-service')
+  })
+
   it('names its node to a user who may not read nodes', () => {
     const pods = [{ ...systemPod('hub', {}), spec: { nodeName: 'cloud-1' } }, systemPod('operator')]
     expect(diagnose(fleet({ system: system({ pods }) }))).toMatchObject([

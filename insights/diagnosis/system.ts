@@ -9,6 +9,7 @@ import {
   type SystemPod,
   type SystemState,
 } from '../snapshot.ts'
+import { describePinnedVolume } from './hub-volume.ts'
 import { type Problem, type Scope, toFinding } from './symptom.ts'
 
 export interface SystemDiagnosis {
@@ -131,9 +132,8 @@ function checkHub(system: SystemState, isOperatorDown: boolean): Problem | undef
   const cause = describeOutage('down')
   if (pod) {
     const state = checkPod(pod, system)
-    return (
-      state && { reason: 'HubUnreachable', ...state, advice: { ...base, ...chooseHubStep(state), cause } }
-    )
+    const step = state && chooseHubStep(state, pod, system)
+    return state && { reason: 'HubUnreachable', ...state, advice: { ...base, ...step, cause } }
   }
   // If an operator leads without a pod, both programs may be running outside the cluster.
   if (!system.pods || (!isOperatorDown && listPods(system, 'operator').length === 0)) return undefined
@@ -142,11 +142,18 @@ function checkHub(system: SystemState, isOperatorDown: boolean): Problem | undef
   return { reason: 'HubUnreachable', advice, message: 'the hub has no pod' }
 }
 
-function chooseHubStep({ exit, nodes }: PodState): Partial<Advice> {
+function chooseHubStep(
+  { exit, nodes }: PodState,
+  pod: SystemPod,
+  { pinnedVolume }: SystemState,
+): Partial<Advice> {
+  const pinned = pinnedVolume && describePinnedVolume(pinnedVolume)
   if (nodes) {
-    const next = `${CHECK_NODE} If it stays off, move the hub with the out-of-service taint (docs/guides/operations.md).`
-    return { next, command: DESCRIBE_NODE }
+    const move = 'If it stays off, move the hub with the out-of-service taint (docs/guides/operations.md).'
+    return { next: `${CHECK_NODE} ${pinned ?? move}`, command: DESCRIBE_NODE }
   }
+  if (pinned && !pod.spec?.nodeName)
+    return { next: `Check that the volume's node can run the hub. ${pinned}` }
   if (exit === undefined) return {}
   const command = `${HUB_LOG} --previous`
   return exit === 'OOMKilled'

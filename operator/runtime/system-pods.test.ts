@@ -42,7 +42,8 @@ describe('diagnoseHub', () => {
       pod: aPod('hub', 'cloud-1'),
       node: aNode('cloud-1', 'Unknown'),
       want:
-        'its pod hub-cloud-1 is on node cloud-1, not Ready since 2026-01-01T00:00:00Z. If that node is permanently down, ' +
+        'its pod hub-cloud-1 is on node cloud-1, not Ready since 2026-01-01T00:00:00Z. If that node is permanently down ' +
+        "and the hub's volume is not on its disk, " +
         'reschedule the pod with: kubectl taint node cloud-1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
     },
     {

@@ -51,7 +51,7 @@ export function diagnoseHub(pods: ReadonlyCache<Pod>, nodes: ReadonlyCache<Node>
 /** Kubernetes never replaces a StatefulSet pod on a lost node, because the pod may still be writing to its volume. */
 function rescheduleHint(node: string): string {
   return (
-    `If that node is permanently down, reschedule the pod with: kubectl taint node ${node} ` +
+    `If that node is permanently down and the hub's volume is not on its disk, reschedule the pod with: kubectl taint node ${node} ` +
     'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute'
   )
 }
