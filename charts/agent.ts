@@ -12,7 +12,6 @@ import {
   resourceName,
   podValues,
   probe,
-  restrictedContainer,
   selectorLabels,
   tokenMount,
   tokenVolume,
@@ -36,7 +35,6 @@ const daemonSetFields = {
 
 const common = {
   ...imageFields('edgeAgent'),
-  securityContext: { ...restrictedContainer, runAsUser: 0 },
   // FallbackToLogsOnError would copy the log tail into the pod status. The agent writes its own termination message.
   terminationMessagePolicy: 'File',
 }
@@ -123,7 +121,6 @@ export class AgentChart extends TemplateChart {
             automountServiceAccountToken: false,
             enableServiceLinks: false,
             dnsPolicy: 'Default',
-            securityContext: { seccompProfile: { type: 'RuntimeDefault' } },
             terminationGracePeriodSeconds: 30,
             containers: [container],
             volumes: [...volumes, { name: 'store', hostPath: store }],

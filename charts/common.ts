@@ -1,4 +1,4 @@
-// Names, labels and pod security settings shared by all components.
+// Names, labels and pod settings shared by all components.
 import { k8s } from 'cdk8s-plus-27'
 import { EDGE_TOKEN_SECONDS, TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import { action, block, blockFrom, onlyIf, text } from './helm.ts'
@@ -23,9 +23,6 @@ export const CREATED_BY_OPERATOR = {
 
 export const HUB_PORT = 8443
 export const HEALTH_PORT = 8080
-
-/** UID of the operator and hub containers; must match the images. */
-export const NON_ROOT_USER = 65532
 
 export const SECRET_MODE = 0o440
 
@@ -71,6 +68,8 @@ export const podValues = (component: Component): Record<string, unknown> => ({
     `.Values.${component}.priorityClassName`,
     text(`${component}.priorityClassName`),
   ),
+  [`${TEMPLATE}/spec/securityContext`]: block(`${component}.podSecurityContext`),
+  [`${TEMPLATE}/spec/containers/0/securityContext`]: block(`${component}.securityContext`),
   [`${TEMPLATE}/spec/containers/0/resources`]: block(`${component}.resources`),
 })
 
@@ -104,23 +103,6 @@ export const healthProbes: Pick<k8s.Container, 'livenessProbe' | 'readinessProbe
     httpGet: { path: '/readyz', port: k8s.IntOrString.fromString('health') },
     periodSeconds: 5,
   },
-}
-
-/** Together with restrictedPod, satisfies the `restricted` Pod Security level. */
-export const restrictedContainer: k8s.SecurityContext = {
-  allowPrivilegeEscalation: false,
-  readOnlyRootFilesystem: true,
-  capabilities: { drop: ['ALL'] },
-}
-
-export const restrictedPod: k8s.PodSecurityContext = {
-  runAsNonRoot: true,
-  runAsUser: NON_ROOT_USER,
-  runAsGroup: NON_ROOT_USER,
-  fsGroup: NON_ROOT_USER,
-  // Avoids a recursive chown of a large volume on every start.
-  fsGroupChangePolicy: 'OnRootMismatch',
-  seccompProfile: { type: 'RuntimeDefault' },
 }
 
 const projectedToken = (expirationSeconds: number): k8s.Volume => ({

@@ -12,8 +12,6 @@ import {
   metadata,
   resourceName,
   podValues,
-  restrictedContainer,
-  restrictedPod,
   SECRET_MODE,
   selectorLabels,
   variable,
@@ -63,7 +61,6 @@ const container: k8s.Container = {
     { name: 'health', containerPort: HEALTH_PORT },
   ],
   ...healthProbes,
-  securityContext: restrictedContainer,
   terminationMessagePolicy: 'FallbackToLogsOnError',
   volumeMounts: [
     { name: 'tls', mountPath: TLS_DIR, readOnly: true },
@@ -150,7 +147,6 @@ export class HubChart extends TemplateChart {
           spec: {
             serviceAccountName: resourceName('hub'),
             automountServiceAccountToken: true,
-            securityContext: restrictedPod,
             terminationGracePeriodSeconds: 30,
             containers: [container],
             volumes,

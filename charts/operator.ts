@@ -14,8 +14,6 @@ import {
   metadata,
   resourceName,
   podValues,
-  restrictedContainer,
-  restrictedPod,
   selectorLabels,
   TOKEN_FILE,
   tokenMount,
@@ -65,7 +63,6 @@ const container: k8s.Container = {
   env: environment,
   ports: [{ name: 'health', containerPort: HEALTH_PORT }],
   ...healthProbes,
-  securityContext: restrictedContainer,
   terminationMessagePolicy: 'FallbackToLogsOnError',
   volumeMounts: [tokenMount],
 }
@@ -82,7 +79,6 @@ export class OperatorChart extends TemplateChart {
           spec: {
             serviceAccountName: resourceName('operator'),
             automountServiceAccountToken: true,
-            securityContext: restrictedPod,
             terminationGracePeriodSeconds: 30,
             containers: [container],
             volumes: [operatorTokenVolume],

@@ -55,6 +55,28 @@ describe('helm template', () => {
     expect(objects).toHaveLength(31)
   })
 
+  it('merges security contexts over the defaults', async () => {
+    const podSecurityContext = { seLinuxOptions: { level: 's0:c1,c2' } }
+    const securityContext = { readOnlyRootFilesystem: false, capabilities: { add: ['NET_BIND_SERVICE'] } }
+    const values = {
+      podSecurityContext,
+      securityContext: { ...securityContext, allowPrivilegeEscalation: null },
+    }
+    const objects = await renderChart(withAddress({ operator: values, hub: values, agent: values }))
+    for (const workload of ['operator', 'hub', 'agent', 'agent-fetcher'] as const) {
+      const pod = getPodSpec(objects, workload)
+      expect(pod['securityContext']).toMatchObject({
+        ...podSecurityContext,
+        seccompProfile: { type: 'RuntimeDefault' },
+      })
+      expect(pod.containers[0]?.securityContext).toMatchObject({
+        allowPrivilegeEscalation: false,
+        readOnlyRootFilesystem: false,
+        capabilities: { add: ['NET_BIND_SERVICE'], drop: ['ALL'] },
+      })
+    }
+  })
+
   it('exposes the hub as a NodePort by default, or as a LoadBalancer', async () => {
     expect((await service(withAddress())).spec).toMatchObject({
       type: 'NodePort',

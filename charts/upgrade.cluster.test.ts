@@ -60,7 +60,10 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
 
   it('applies defaults to the unset fields of a new value, in this upgrade and the next', async () => {
     const added = {
-      operator: { leaderElection: { leaseDurationSeconds: 90 } },
+      operator: {
+        leaderElection: { leaseDurationSeconds: 90 },
+        podSecurityContext: { seLinuxOptions: { level: 's0:c1,c2' } },
+      },
       agent: { tls: { secretName: 'agent-tls' }, fetcher: { resources: { limits: { memory: '99Mi' } } } },
       collector: { hostNetwork: false },
       proxy: { edge: 'http://site:3128' },

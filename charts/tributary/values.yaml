@@ -72,6 +72,22 @@ operator:
                 operator: DoesNotExist
   # PriorityClass of the pods. Empty: the cluster's default.
   priorityClassName: ""
+  # Security context of the pod. Fields that are missing or null keep their defaults.
+  podSecurityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    fsGroup: 65532
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile:
+      type: RuntimeDefault
+  # Security context of the container. Fields that are missing or null keep their defaults.
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities:
+      drop:
+        - ALL
   # Annotations of the pod.
   podAnnotations: {}
   # The service account that the chart creates.
@@ -181,6 +197,22 @@ hub:
                 operator: DoesNotExist
   # PriorityClass of the pods. Empty: the cluster's default.
   priorityClassName: ""
+  # Security context of the pod. Fields that are missing or null keep their defaults.
+  podSecurityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    fsGroup: 65532
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile:
+      type: RuntimeDefault
+  # Security context of the container. Fields that are missing or null keep their defaults.
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities:
+      drop:
+        - ALL
   # Annotations of the pod.
   podAnnotations: {}
   # The service account that the chart creates.
@@ -241,6 +273,18 @@ agent:
   affinity: {}
   # PriorityClass of the pods. Empty: the cluster's default.
   priorityClassName: ""
+  # Security context of the pod. Fields that are missing or null keep their defaults.
+  podSecurityContext:
+    seccompProfile:
+      type: RuntimeDefault
+  # Security context of the container. Fields that are missing or null keep their defaults.
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities:
+      drop:
+        - ALL
+    runAsUser: 0
   # Annotations of the pod.
   podAnnotations: {}
   # The service account that the chart creates.

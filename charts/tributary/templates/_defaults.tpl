@@ -8,6 +8,20 @@ operator:
   requestTimeoutSeconds: 60
   campaignRecordLimit: 50
   priorityClassName: ""
+  podSecurityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    fsGroup: 65532
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile:
+      type: RuntimeDefault
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities:
+      drop:
+        - ALL
 api:
   enabled: true
 twins:
@@ -28,6 +42,20 @@ hub:
     s3Secret: ""
   orphanGraceSeconds: 3600
   priorityClassName: ""
+  podSecurityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    fsGroup: 65532
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile:
+      type: RuntimeDefault
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities:
+      drop:
+        - ALL
 agent:
   tls:
     secretName: ""
@@ -38,6 +66,16 @@ agent:
   runtimeClassName: ""
   updateStrategy: RollingUpdate
   priorityClassName: ""
+  podSecurityContext:
+    seccompProfile:
+      type: RuntimeDefault
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities:
+      drop:
+        - ALL
+    runAsUser: 0
   fetcher:
     resources:
       requests:

@@ -85,13 +85,6 @@ spec:
               scheme: HTTPS
               {{- end }}
             periodSeconds: 10
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-                - ALL
-            readOnlyRootFilesystem: true
-            runAsUser: 0
           terminationMessagePolicy: File
           volumeMounts:
             - mountPath: /var/lib/tributary
@@ -106,15 +99,16 @@ spec:
               mountPath: /etc/tributary/agent-tokens
               readOnly: true
             {{- end }}
+          {{- with .Values.agent.securityContext }}
+          securityContext:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           {{- with .Values.agent.resources }}
           resources:
             {{- toYaml . | nindent 12 }}
           {{- end }}
       dnsPolicy: Default
       enableServiceLinks: false
-      securityContext:
-        seccompProfile:
-          type: RuntimeDefault
       serviceAccountName: tributary-agent
       terminationGracePeriodSeconds: 30
       volumes:
@@ -155,6 +149,10 @@ spec:
       {{- end }}
       {{- if .Values.agent.priorityClassName }}
       priorityClassName: {{ .Values.agent.priorityClassName | quote }}
+      {{- end }}
+      {{- with .Values.agent.podSecurityContext }}
+      securityContext:
+        {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- if .Values.agent.runtimeClassName }}
       runtimeClassName: {{ .Values.agent.runtimeClassName | quote }}
@@ -215,13 +213,6 @@ spec:
           image: {{ include "tributary.image" (list .Values.image.edgeAgent .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.edgeAgent.pullPolicy }}
           name: fetcher
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-                - ALL
-            readOnlyRootFilesystem: true
-            runAsUser: 0
           terminationMessagePolicy: File
           volumeMounts:
             - mountPath: /var/run/secrets/tributary
@@ -229,15 +220,16 @@ spec:
               readOnly: true
             - mountPath: /var/lib/tributary
               name: store
+          {{- with .Values.agent.securityContext }}
+          securityContext:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           {{- with .Values.agent.fetcher.resources }}
           resources:
             {{- toYaml . | nindent 12 }}
           {{- end }}
       dnsPolicy: Default
       enableServiceLinks: false
-      securityContext:
-        seccompProfile:
-          type: RuntimeDefault
       serviceAccountName: tributary-agent
       terminationGracePeriodSeconds: 30
       volumes:
@@ -273,6 +265,10 @@ spec:
       {{- end }}
       {{- if .Values.agent.priorityClassName }}
       priorityClassName: {{ .Values.agent.priorityClassName | quote }}
+      {{- end }}
+      {{- with .Values.agent.podSecurityContext }}
+      securityContext:
+        {{- toYaml . | nindent 8 }}
       {{- end }}
   {{- with (include "tributary.agentUpdateStrategy" . | fromYaml) }}
   updateStrategy:

@@ -129,12 +129,6 @@ spec:
               path: /readyz
               port: health
             periodSeconds: 5
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-                - ALL
-            readOnlyRootFilesystem: true
           terminationMessagePolicy: FallbackToLogsOnError
           volumeMounts:
             {{- if .Values.authorities.configMap }}
@@ -170,18 +164,14 @@ spec:
               mountPath: /etc/tributary/twins-tls
               readOnly: true
             {{- end }}
+          {{- with .Values.hub.securityContext }}
+          securityContext:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           {{- with .Values.hub.resources }}
           resources:
             {{- toYaml . | nindent 12 }}
           {{- end }}
-      securityContext:
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        runAsGroup: 65532
-        runAsNonRoot: true
-        runAsUser: 65532
-        seccompProfile:
-          type: RuntimeDefault
       serviceAccountName: tributary-hub
       terminationGracePeriodSeconds: 30
       volumes:
@@ -258,6 +248,10 @@ spec:
       {{- end }}
       {{- if .Values.hub.priorityClassName }}
       priorityClassName: {{ .Values.hub.priorityClassName | quote }}
+      {{- end }}
+      {{- with .Values.hub.podSecurityContext }}
+      securityContext:
+        {{- toYaml . | nindent 8 }}
       {{- end }}
   {{- if eq .Values.hub.persistence.type "PersistentVolumeClaim" }}
   persistentVolumeClaimRetentionPolicy:
