@@ -62,6 +62,7 @@ export function chartFiles(): Record<string, string> {
     ...dashboardFiles(),
     'templates/_monitoring.tpl': read('text/_monitoring.tpl'),
     'templates/_helpers.tpl': read('text/_helpers.tpl'),
+    'templates/_hub-address.tpl': read('text/_hub-address.tpl'),
     'templates/_defaults.tpl': GENERATED_TEMPLATE + laterDefaultsTemplate(),
     'templates/_trainers.tpl': GENERATED_TEMPLATE + imagePatternTemplate(),
     'templates/NOTES.txt': APPLY_DEFAULTS + read('text/NOTES.txt'),

@@ -7,7 +7,7 @@ import { toolPath } from '#build/tools/tools.ts'
 export const CHART = fileURLToPath(new URL('../tributary', import.meta.url))
 export const NAMESPACE = 'tributary-system'
 
-/** For hub.address, the only required value. */
+/** For hub.address, which is required without a cluster. */
 export const ADDRESS = '203.0.113.10:30843'
 
 export interface PodSpec {

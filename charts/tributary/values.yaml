@@ -120,8 +120,9 @@ twins:
 
 # The hub, which receives and merges updates, and stores and distributes model versions.
 hub:
-  # Required. The host:port at which edge nodes reach the Service tributary-hub, such as 203.0.113.10:30843.
-  # Edge nodes are given no other address outside their zone.
+  # The host:port at which edge nodes reach the Service tributary-hub, such as 203.0.113.10:30843. Empty: the
+  # address that the installation already uses, or else the node port on the only node that is not an edge
+  # node.
   address: ""
   # The Service tributary-hub, port 8443.
   service:

@@ -8,17 +8,6 @@
 {{- end -}}
 {{- end -}}
 
-{{/* The hub address for edge nodes. Validated here rather than in the schema, whose error would only quote the
-pattern. */}}
-{{- define "tributary.hubAddress" -}}
-{{- $right := "host:port at which edge nodes reach the Service tributary-hub, for example --set hub.address=203.0.113.10:30843" -}}
-{{- $address := required (printf "hub.address is required: %s" $right) .Values.hub.address -}}
-{{- if not (regexMatch "^(\\[[0-9A-Fa-f:.]+\\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):[1-9][0-9]{0,4}$" $address) -}}
-{{- fail (printf "hub.address is %q: it must be the %s" $address $right) -}}
-{{- end -}}
-{{- $address -}}
-{{- end -}}
-
 {{/* With --reuse-values, Helm uses the defaults of the installed chart, which lacks newer values. This adds them to
 .Values. Every template includes it first, so the order of rendering does not matter. */}}
 {{- define "tributary.applyDefaults" -}}
