@@ -11,6 +11,7 @@ import { images, type ImageName } from '../images/bundle.ts'
 import type { Architecture } from '../images/platform.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 import { buildArchive } from './archive/archive.ts'
+import { writeK3sBundles } from './k3s.ts'
 import { validateReleaseUrl, writeKrewManifest } from './krew.ts'
 import { generateSbom, type Commit } from './sbom.ts'
 import { buildNpmPackage } from './npm-package.ts'
@@ -35,10 +36,13 @@ export async function buildRelease(folder: string, progress: Progress, url = '')
   await rm(folder, { recursive: true, force: true })
   await mkdir(folder, { recursive: true })
   const into = (name: string): string => path.join(folder, name)
+  const chart = into(releaseFiles.chart)
+  await packChart(chart)
   const archives = new Map<Architecture, string>()
   for (const architecture of architectures) {
     await buildImages(architecture, progress)
     archives.set(architecture, await buildArchive(folder, architecture, progress))
+    await writeK3sBundles({ folder, architecture, chart, mtime: new Date(commit.time) })
     for (const image of images) {
       await copyFile(imageArchive(image, architecture), into(releaseFiles.image(image, architecture)))
     }
@@ -46,7 +50,6 @@ export async function buildRelease(folder: string, progress: Progress, url = '')
   await writeKrewManifest(folder, archives, url)
   await writeFile(into(releaseFiles.images), images.map((image) => `${imageReference(image)}\n`).join(''))
   await rename(await buildNpmPackage(folder, progress), into(releaseFiles.tool))
-  await packChart(into(releaseFiles.chart))
   await writeFile(into(releaseFiles.definitions), await concatenateCrds())
   await writeFile(into(releaseFiles.materials), await generateSbom(commit))
   await writeFile(into(releaseFiles.sums), await computeChecksums(folder))

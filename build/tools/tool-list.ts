@@ -1,7 +1,7 @@
 // The cluster tools, in build order. They come from conda-forge if possible, and are otherwise built from Go modules.
 // Each module's go.mod pins the version of that build. Editing an entry forces a rebuild.
 
-/** These packages have every tool but kind. */
+/** These packages have every tool but kind and K3s' Helm controller. */
 export const toolPackages = [
   'kubernetes-server==1.34.3',
   'kubernetes-node==1.34.3',
@@ -61,6 +61,11 @@ export const tools = {
     },
   },
   kind: { name: 'kind', module: 'kind', package: 'sigs.k8s.io/kind' },
+  'helm-controller': {
+    name: 'helm-controller',
+    module: 'helm-controller',
+    package: 'github.com/k3s-io/helm-controller',
+  },
 } as const satisfies Record<string, Tool>
 
 export type ToolName = keyof typeof tools
