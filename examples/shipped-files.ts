@@ -19,7 +19,7 @@ export const SCHEMA_FILE = 'crds/generated/tributary.schema.json'
 /** Relative to the checkout. */
 export const SHIPPED_FILES = [
   SCHEMA_FILE,
-  'examples/*/{manifests/*,data/*,model.onnx,model.safetensors}',
+  'examples/*/{manifests/*,data/*,model.onnx,model.safetensors,kustomization.yaml}',
   ...TRAINER_FILES.map((glob) => `examples/{flower,detection}/${glob}`),
   ...CITY_FILES.map((glob) => `examples/city/${glob}`),
   ...PYTHON_PACKAGE_FILES.map((glob) => `python/${glob}`),

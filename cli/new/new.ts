@@ -85,7 +85,7 @@ export async function writeExample({ example, folder, devices, seed }: NewReques
   const prepared = await PREPARE[example]({ nodes: devices, outDir: join(folder, 'data'), seed })
   renameSync(prepared.test.path, join(folder, basename(prepared.test.path)))
   writeManifests(example, folder, devices.length)
-  copyFiles(['model.{onnx,safetensors}'], getExampleDir(example), folder)
+  copyFiles(['model.{onnx,safetensors}', 'kustomization.yaml'], getExampleDir(example), folder)
   if (TRAINER_EXAMPLES.includes(example)) writeTrainer(example, folder)
   return prepared
 }
