@@ -4,6 +4,7 @@ import { HOST_PATH } from '#crds/common/kubernetes.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { DEFAULT_RECORD_LIMIT } from './campaign-record/controller.ts'
 import { AllowedTrainer } from './federated-round/allowed-trainers.ts'
+import type { PodSettings } from './federated-round/training-pod/training-pod.ts'
 import { ObjectMetricsSettings } from './metrics/settings.ts'
 import { CollectorSettings } from './pods/collector-settings.ts'
 import { COMMON_SETTINGS, type Environment, parseEnvironment, parseJson, port } from '#lib/settings.ts'
@@ -88,4 +89,19 @@ export type OperatorEnvironment = z.output<typeof OperatorEnvironment>
 
 export function parseOperatorEnvironment(environment: Environment): OperatorEnvironment {
   return parseEnvironment(OperatorEnvironment, environment)
+}
+
+export function toPodSettings(
+  environment: OperatorEnvironment,
+  hubCertificateAuthority: string,
+): PodSettings {
+  return {
+    image: environment.TRIBUTARY_EDGE_AGENT_IMAGE,
+    imagePullPolicy: environment.TRIBUTARY_EDGE_AGENT_PULL_POLICY,
+    hubAddress: environment.TRIBUTARY_HUB_ADDRESS,
+    proxy: environment.TRIBUTARY_EDGE_PROXY,
+    hubCertificateAuthority,
+    campaignsFolder: environment.TRIBUTARY_CAMPAIGNS_FOLDER,
+    agentFolder: environment.TRIBUTARY_AGENT_FOLDER,
+  }
 }

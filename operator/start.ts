@@ -12,7 +12,6 @@ import {
   type TrustOptions,
 } from './bootstrap/trust.ts'
 import { Certifier } from './federated-round/certificates/certifier.ts'
-import type { PodSettings } from './federated-round/training-pod/training-pod.ts'
 import { createControlClient } from './hub-client/hub-client.ts'
 import { createSubresourceClient } from './hub-client/subresource-client.ts'
 import { diagnoseHub } from './runtime/system-pods.ts'
@@ -28,7 +27,7 @@ import { listCaches, startCaches } from './runtime/caches.ts'
 import type { Caches, OperatorCaches } from './runtime/caches.ts'
 import { startControllers } from './controllers.ts'
 import type { OperatorOptions } from './controllers.ts'
-import type { OperatorEnvironment } from './settings.ts'
+import { type OperatorEnvironment, toPodSettings } from './settings.ts'
 
 export interface RunningOperator {
   /** Resolves with the reason when leadership is lost. Writes have stopped by then, and the process should exit. */
@@ -77,7 +76,7 @@ export async function startOperator(
     metrics,
     instance: environment.POD_NAME,
     installation: { namespace, ownerReferences },
-    podSettings: podSettings(environment, trust.hubAuthority),
+    podSettings: toPodSettings(environment, trust.hubAuthority),
     certifier: new Certifier(await ensureCertificateKey(bootstrap)),
     collectors: collectorSettings(environment),
     agentLimitBytes: environment.TRIBUTARY_AGENT_RESOURCES,
@@ -166,18 +165,6 @@ function collectorSettings(environment: OperatorEnvironment): OperatorOptions['c
     collector: environment.TRIBUTARY_COLLECTOR,
     agentPort: environment.TRIBUTARY_AGENT_PORT,
     agentProtection: (tlsFolder ?? tokensFolder) ? { tlsFolder, tokensFolder } : undefined,
-  }
-}
-
-function podSettings(environment: OperatorEnvironment, hubCertificateAuthority: string): PodSettings {
-  return {
-    image: environment.TRIBUTARY_EDGE_AGENT_IMAGE,
-    imagePullPolicy: environment.TRIBUTARY_EDGE_AGENT_PULL_POLICY,
-    hubAddress: environment.TRIBUTARY_HUB_ADDRESS,
-    proxy: environment.TRIBUTARY_EDGE_PROXY,
-    hubCertificateAuthority,
-    campaignsFolder: environment.TRIBUTARY_CAMPAIGNS_FOLDER,
-    agentFolder: environment.TRIBUTARY_AGENT_FOLDER,
   }
 }
 

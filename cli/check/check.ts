@@ -1,6 +1,6 @@
 // `tributary check` prints validation errors and a summary. It also warns if a valid manifest cannot work.
 import { existsSync, statSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { API_VERSION } from '#crds/common/names.ts'
 import { KINDS } from '#crds/definition.ts'
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
@@ -9,18 +9,12 @@ import type { Fields } from '#crds/validation/schema.ts'
 import { detectFormat, isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { formatFinding } from '#local/folder/finding.ts'
-import {
-  DATA_DIR,
-  findManifests,
-  formatWarning,
-  MANIFESTS_DIR,
-  readAndValidate,
-} from '#local/folder/manifests.ts'
+import { DATA_DIR, formatWarning, MANIFESTS_DIR, readAndValidate } from '#local/folder/manifests.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { checkAgentMemory } from '#operator/runtime/agent-memory.ts'
 import { isBlocker, type StartFinding, toBlocker } from '#simulation/start/finding.ts'
 import { ignoreClosedPipe } from '../output/print.ts'
-import { type Checked, listOfKind } from './checked.ts'
+import { type Checked, listFiles, listModelDirs, listOfKind } from './checked.ts'
 import type { FolderReport } from './folder.ts'
 import { checkPrivacy, findPrivacyBlockers } from './privacy.ts'
 import { checkRanking } from './ranking.ts'
@@ -129,15 +123,6 @@ function formatChartValues(values: string | undefined): string {
   return values === undefined
     ? ''
     : `On a cluster, the chart must allow the trainer. Add this entry to those that \`helm get values\` shows, because Helm replaces the whole list:\n\n${values}\n\n`
-}
-
-async function listFiles(path: string): Promise<readonly string[]> {
-  return existsSync(path) && statSync(path).isDirectory() ? (await findManifests(path)).files : [path]
-}
-
-function listModelDirs(file: string): string[] {
-  const dir = dirname(file)
-  return basename(dir) === MANIFESTS_DIR ? [dir, dirname(dir)] : [dir]
 }
 
 /** Warns about the model and memory of each campaign whose EdgeModel is among the objects. Prefers one in the same directory. */

@@ -1,5 +1,8 @@
+import { existsSync, statSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
 import type { Fields } from '#crds/validation/schema.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
+import { findManifests, MANIFESTS_DIR } from '#local/folder/manifests.ts'
 
 /** A valid object and the file that contains it. */
 export interface Checked {
@@ -16,4 +19,13 @@ export function listOfKind<Spec>(valid: readonly Checked[], kind: string): (Chec
       const { namespace = 'default' } = manifest.metadata
       return { ...manifest, ...checked, metadata: { ...manifest.metadata, namespace } }
     })
+}
+
+export async function listFiles(path: string): Promise<readonly string[]> {
+  return existsSync(path) && statSync(path).isDirectory() ? (await findManifests(path)).files : [path]
+}
+
+export function listModelDirs(file: string): string[] {
+  const dir = dirname(file)
+  return basename(dir) === MANIFESTS_DIR ? [dir, dirname(dir)] : [dir]
 }

@@ -14,7 +14,7 @@ export interface EdgePodSettings {
 }
 
 /** User and group that the image runs as. */
-const USER = 65532
+export const USER = 65532
 export const PREPARE_CONTAINER = 'prepare-folder'
 export const TOKEN_DIR = '/var/run/secrets/tributary'
 

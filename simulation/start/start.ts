@@ -59,7 +59,7 @@ export async function checkStart(
   return [...findings, ...situation, ...data]
 }
 
-function checkSituation(round: Round, observed: Observation): StartFinding[] {
+export function checkSituation(round: Round, observed: Observation): StartFinding[] {
   const situation = assessSituation(observed)
   if (!('reason' in situation) || situation.reason === 'ModelCompiling') return []
   const { reason } = situation

@@ -43,7 +43,7 @@ export interface PodSettings extends EdgePodSettings {
 }
 
 export const WORK_DIR = '/work'
-const CAMPAIGNS_DIR = '/campaigns'
+export const CAMPAIGNS_DIR = '/campaigns'
 
 export function buildTrainingPod(
   campaign: FederatedRound,
