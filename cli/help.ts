@@ -25,6 +25,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Topic>>>> = {
       'model pack exported.onnx --out model.onnx',
     ),
     plan: topic('estimate the time and bytes of a round', 'plan churn'),
+    preflight: topic("check a cluster's nodes for a campaign", 'preflight churn -n plant'),
   },
   'Train on this machine:': {
     run: topic('train and serve a campaign folder', 'run churn', 'run churn --out trained --serve'),

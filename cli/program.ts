@@ -13,6 +13,7 @@ import { createModelCommand } from './model/command.ts'
 import { createNewCommand } from './new/command.ts'
 import { createNodeCommand } from './node/command.ts'
 import { createPlanCommand } from './plan/command.ts'
+import { createPreflightCommand } from './preflight/command.ts'
 import { createPullCommand } from './pull/command.ts'
 import { createPushCommand } from './push/command.ts'
 import { createReplayCommand } from './replay/command.ts'
@@ -41,6 +42,7 @@ export function createProgram(dependencies: Dependencies): Command {
     createReplayCommand(dependencies),
     createSimulateCommand(dependencies),
     createPlanCommand(),
+    createPreflightCommand(dependencies),
     createStatusCommand(dependencies),
     createWhyCommand(dependencies),
     createCompareCommand(),

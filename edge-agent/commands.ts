@@ -59,6 +59,7 @@ export interface OverrideFlags {
 
 export interface Actions {
   readonly train: (flags: TrainFlags) => Promise<void>
+  readonly preflight: (flags: TrainFlags) => Promise<void>
   readonly prepare: (flags: PrepareFlags) => Promise<void>
   readonly serve: (flags: ServeFlags) => Promise<void>
   readonly fetch: (flags: FetchFlags) => Promise<void>
@@ -105,7 +106,7 @@ export function createCli(version: string, actions: Actions): Command {
   return edge
 }
 
-function addCampaignCommands(edge: Command, { train, prepare, aggregate }: Actions): void {
+function addCampaignCommands(edge: Command, { train, preflight, prepare, aggregate }: Actions): void {
   edge
     .command('train')
     .description("train on this node's data for one campaign, then exit")
@@ -130,6 +131,13 @@ function addCampaignCommands(edge: Command, { train, prepare, aggregate }: Actio
       'clipping, privacy guarantee and secure aggregation, which the hub cannot override (default: none)',
     )
     .action(train)
+  edge
+    .command('preflight')
+    .description('check this node for `tributary preflight`, and write the result to the termination log')
+    .option(...TOKEN_FILE)
+    .option('--data-folder <path>', 'directory that contains the data set', '/data')
+    .option('--work-folder <path>', 'directory whose free space is measured', '/work')
+    .action(preflight)
   edge
     .command('prepare-folder')
     .description(

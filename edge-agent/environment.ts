@@ -80,6 +80,8 @@ export const TrainSettings = HubSettings.extend(CampaignSettings.shape)
   })
 export type TrainSettings = z.infer<typeof TrainSettings>
 
+export const PreflightSettings = TrainSettings.extend({ TRIBUTARY_PREFLIGHT: z.string() })
+
 const nodeAddress = z.string().refine((value) => isIP(value) !== 0, 'expected an IP address')
 
 /** 0 selects any free port. */

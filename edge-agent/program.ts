@@ -31,6 +31,7 @@ import {
   AgentSettings,
   CollectSettings,
   FetchSettings,
+  PreflightSettings,
   PrepareSettings,
   ServingSettings,
   TrainSettings,
@@ -74,6 +75,7 @@ export async function runEdgeProgram(args: readonly string[], dependencies: Depe
     }
   const program = createCli(softwareVersion, {
     train: toAction(train),
+    preflight: toAction(preflight),
     prepare: toAction(prepare),
     serve: toAction(serve),
     fetch: toAction(fetchModels),
@@ -139,6 +141,14 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
   }
   const work = async () => await runTraining(options)
   return await withExclusiveDir(flags.workFolder, { log, signal, now }, work)
+}
+
+async function preflight(flags: TrainFlags, context: Context): Promise<void> {
+  const settings = readSettings(PreflightSettings, context.environment)
+  const { runProbe } = await import('./preflight/probe.ts')
+  const { TRIBUTARY_PREFLIGHT: request, TRIBUTARY_DATASET: dataset } = settings
+  const hub = createHubEndpoint(settings, flags.tokenFile, context)
+  await runProbe(flags, { hub, request, dataset, now: context.now })
 }
 
 async function prepare(flags: PrepareFlags, context: Context): Promise<string> {

@@ -43,3 +43,8 @@ export function redactGraphError(error: unknown): string {
   return operator + text.slice(operator.length).replaceAll(NUMBER, '…')
   /* eslint-enable tributary/no-message-parsing -- end of ONNX Runtime's message */
 }
+
+/** Replaces counts and positions with N. Names in double quotes and words such as float32 stay. */
+export function redactNumbers(text: string): string {
+  return text.replaceAll(/("(?:[^"\\]|\\.)*")|\b\d+(?:[.,]\d+)*/g, (_, quoted?: string) => quoted ?? 'N')
+}

@@ -55,7 +55,7 @@ export async function listFolder(
   }
 }
 
-function splitPath({ path, files }: DatasetConfiguration): { root: string; pattern: string } {
+export function splitPath({ path, files }: DatasetConfiguration): { root: string; pattern: string } {
   if (files !== undefined && path.endsWith(`/${files}`))
     return { root: path.slice(0, -files.length - 1), pattern: files }
   const [, root = dirname(path), pattern = basename(path)] = /^([^*?]+)\/([^/]*[*?].*)$/s.exec(path) ?? []

@@ -23,6 +23,8 @@ export interface WalkOptions {
   readonly isExcluded?: (name: string) => boolean
   /** Whether a directory is read last, so that a symlink to it can give its files a better path. */
   readonly isLastResort?: ((path: string) => boolean) | undefined
+  /** Throws instead of skipping an entry that cannot be read. */
+  readonly isStrict?: boolean
 }
 
 interface Directory {
@@ -104,7 +106,7 @@ class Walk {
     try {
       return readdirSync(toBytes(real), 'latin1').sort()
     } catch (error) {
-      if (depth === 0) throw error
+      if (depth === 0 || (this.#options.isStrict && !isAbsent(error))) throw error
       if (!isAbsent(error)) this.#unreadableDirs += 1
       return []
     }
@@ -148,6 +150,7 @@ class Walk {
       return isInside ? { stats: statSync(toBytes(real)), real, isLink } : 'brokenLink'
     } catch (error) {
       if (isLink) return 'brokenLink'
+      if (this.#options.isStrict && !isAbsent(error)) throw error
       return isAbsent(error) ? 'deletedFile' : 'unreadableFile'
     }
   }

@@ -15,9 +15,9 @@ const accessReviews = resourceType<AccessReview>({
 })
 
 /** Rejects if the API server cannot decide, such as when its authorization webhook is down. */
-export async function reviewAccess(client: KubeClient, spec: object): Promise<boolean> {
-  const { apiVersion, kind } = accessReviews
-  const { status = {} } = await client.create(accessReviews, {
+export async function reviewAccess(client: KubeClient, spec: object, type = accessReviews): Promise<boolean> {
+  const { apiVersion, kind } = type
+  const { status = {} } = await client.create(type, {
     apiVersion,
     kind,
     metadata: { name: '' },
@@ -25,4 +25,10 @@ export async function reviewAccess(client: KubeClient, spec: object): Promise<bo
   })
   if (!status.allowed && !status.denied && status.evaluationError) throw new Error(status.evaluationError)
   return status.allowed === true
+}
+
+/** Every user may ask this about themselves. */
+export function reviewOwnAccess(client: KubeClient, resourceAttributes: object): Promise<boolean> {
+  const type = { ...accessReviews, kind: 'SelfSubjectAccessReview', plural: 'selfsubjectaccessreviews' }
+  return reviewAccess(client, { resourceAttributes }, type)
 }

@@ -36,7 +36,13 @@ export interface Node extends KubeObject {
     | {
         conditions?: NodeCondition[] | undefined
         allocatable?: Record<string, string> | undefined
-        nodeInfo?: { architecture?: string | undefined; operatingSystem?: string | undefined } | undefined
+        nodeInfo?:
+          | {
+              architecture?: string | undefined
+              operatingSystem?: string | undefined
+              kubeletVersion?: string
+            }
+          | undefined
       }
     | undefined
 }

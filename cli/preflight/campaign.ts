@@ -1,0 +1,73 @@
+// Selects the nodes of one campaign, and checks each of them.
+import { randomUUID } from 'node:crypto'
+import { forEachConcurrent } from '#lib/for-each-concurrent.ts'
+import { findCandidates, sampleParticipants } from '#operator/federated-round/participants/participants.ts'
+import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
+import { type Node, nodes } from '#operator/kube/resources.ts'
+import { toDataProfile, toNodeViews } from '#operator/runtime/views.ts'
+import { allowPrivileged } from './fixes.ts'
+import { judgeFromApi, judgeNode, type Probe, type Row } from './judge.ts'
+import { planProbes } from './plan.ts'
+import { buildProbePod } from './probe-pod.ts'
+import { mayProbe, removeLeftovers, runProbe } from './probes.ts'
+import type { Input, Plan, Session, Subject } from './types.ts'
+
+export interface CampaignReport extends Pick<Plan, 'memoryBytes' | 'diskBytes' | 'blockers'> {
+  readonly namespace: string
+  readonly name: string
+  readonly leftOut: number
+  readonly nodes: { name: string; checks: Row }[]
+  readonly notes: string[]
+}
+
+const SAMPLE = 20
+
+export async function checkCampaign(input: Input, session: Session): Promise<CampaignReport> {
+  const { round, profiles, model, protection } = input
+  const { items, problem } = await session.reader.listIfAvailable(nodes, {})
+  const plan = await planProbes(input, problem ? undefined : items, session)
+  const { campaign, memoryBytes, diskBytes, blockers } = plan
+  const offers = profiles.map((profile) => toDataProfile(profile, session.readingsDir))
+  const selected = findCandidates(campaign, offers, toNodeViews(items), getModelDataConfig(model?.spec ?? {}))
+  // A sample has the nodes that the campaign's status complains about.
+  const keep = [...new Set(round.status?.participants?.map(({ node }) => node))].slice(0, SAMPLE)
+  const places = session.all ? Infinity : SAMPLE
+  const names = new Set(sampleParticipants(campaign, selected, { round: 0, attempt: 0, keep, places }))
+  const byName = new Map(items.map((node) => [node.metadata.name, node]))
+  const subjects = selected
+    .filter(({ node }) => names.has(node.name))
+    .map(({ node, dataset }) => ({ ...plan, dataset, node: byName.get(node.name) as Node }))
+  const { namespace = '', name } = round.metadata
+  const leftOut = selected.length - subjects.length
+  const notes = [
+    problem && 'no node was checked, because you may not list nodes',
+    leftOut > 0 && `${leftOut} of ${selected.length} nodes were left out; --all checks them too`,
+    protection && `only permissions and column names are checked, because ${protection}`,
+    plan.request.depth === 'Access' && "the container trainer's own image and resources are not checked",
+    plan.level === 'Absent' &&
+      `the pods use namespace ${plan.system}; before you apply, run: kubectl create namespace ${namespace} && ${allowPrivileged(namespace)}`,
+  ].filter((note) => typeof note === 'string')
+  const rows = await checkNodes(plan, subjects, session)
+  return { namespace, name, memoryBytes, diskBytes, leftOut, nodes: rows, blockers, notes }
+}
+
+async function checkNodes({ campaign, settings }: Plan, subjects: readonly Subject[], session: Session) {
+  const [{ reader, system, signal, now }, { namespace }, run] = [session, campaign, randomUUID()]
+  const isAllowed = await mayProbe(reader.client, namespace)
+  if (isAllowed) await removeLeftovers(reader.client, namespace, now)
+  const probe = async (subject: Subject): Promise<Probe> => {
+    const { node, arch } = judgeFromApi(subject)
+    if (node?.reason ?? arch?.reason) return { skipped: 'the node cannot run the pod' }
+    if (!isAllowed) return { skipped: `you may not create, read and delete pods in namespace ${namespace}` }
+    if (!settings) return { skipped: `you may not read the operator's settings in namespace ${system}` }
+    return await runProbe(buildProbePod(subject, settings, run), subject, session)
+  }
+  const rows: CampaignReport['nodes'] = []
+  const check = async ([index, subject]: [number, Subject]): Promise<void> => {
+    rows[index] = { name: subject.node.metadata.name, checks: judgeNode(subject, await probe(subject)) }
+  }
+  const shouldStop = (): boolean => signal.aborted
+  await forEachConcurrent([...subjects.entries()], check, { concurrency: SAMPLE, shouldStop })
+  signal.throwIfAborted()
+  return rows
+}

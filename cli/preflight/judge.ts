@@ -1,0 +1,160 @@
+// Makes a node's row from the manifests, the node and its probe. Pure. A check passes only on evidence.
+import { parseQuantity } from '#crds/common/quantity.ts'
+import { classifyReadiness } from '#crds/problems/nodes/classify.ts'
+import { toStatusCause } from '#crds/problems/nodes/describe.ts'
+import { PreflightResult as Result } from '#federation/wire/reports/preflight.ts'
+import { tryParseJson } from '#lib/attempt.ts'
+import { formatBinaryBytes as formatSize } from '#lib/text/bytes.ts'
+import { checkMemory } from '#operator/federated-round/memory.ts'
+import type { Node, Pod } from '#operator/kube/resources.ts'
+import { USER } from '#operator/pods/edge-pod.ts'
+import { findObstacle } from '#operator/pods/taints.ts'
+import { toNodeView, toPodView } from '#operator/runtime/views.ts'
+import { getFix, type Reason } from './fixes.ts'
+import type { Subject } from './types.ts'
+
+const OF_POD = ['node', 'arch', 'security', 'image'] as const
+export const CHECKS = [...OF_POD, 'hub', 'trust', 'clock', 'memory', 'disk', 'access', 'data'] as const
+export type Row = Record<(typeof CHECKS)[number], Outcome>
+type Some = Partial<Record<keyof Row, Outcome | undefined>>
+export interface Outcome extends Partial<ReturnType<typeof getFix>> {
+  readonly status: 'Passed' | 'Failed' | 'NotRun'
+  readonly reason?: Reason
+  /** What was measured, what is wrong, or why the check was not run. */
+  readonly message?: string | undefined
+}
+
+/** The last state of the pod and its node, the API server's error, or why no pod was created. */
+export type Probe = Partial<{ pod: Pod; node: Node; error: string; skipped: string }>
+
+const MAX_SKEW_SECONDS = 30
+
+const pass = (message?: string): Outcome => ({ status: 'Passed', message })
+const skip = (message: string): Outcome => ({ status: 'NotRun', message })
+const fail = (reason: Reason, message: string): Outcome => ({ status: 'Failed', reason, message })
+const FORBIDDEN = fail('PodSecurity', "the namespace's Pod Security level forbids host paths")
+const NO_ESTIMATE = skip('there is no estimate without a model file')
+
+export function judgeNode(subject: Subject, probe: Probe): Row {
+  const known = judgeFromApi({ ...subject, node: probe.node ?? subject.node })
+  const probed = probe.pod ? judgePod(subject, probe.pod) : judgeError(probe.error)
+  const entries = CHECKS.map((check) => {
+    // The API server's verdict on the pod counts more than the namespace's label.
+    const found =
+      (known[check]?.reason && check !== 'security' ? known[check] : probed[check]) ?? known[check]
+    const outcome = found ?? skip(probe.skipped ?? 'the pod did not get that far')
+    return [check, { ...outcome, ...(outcome.reason && getFix(outcome.reason, subject)) }]
+  })
+  const elsewhere = subject.level === 'Absent' && { security: skip('the namespace does not exist') }
+  return { ...Object.fromEntries(entries), ...elsewhere } as Row
+}
+
+/** The checks that need no pod. */
+export function judgeFromApi(subject: Subject): Some {
+  const { node, campaign, level = '', memoryBytes } = subject
+  const { architecture: arch = 'an unknown processor' } = node.status?.nodeInfo ?? {}
+  const limit = checkMemory(campaign.spec, { podBytes: memoryBytes })
+  const memory = limit ? fail('MemoryLimitLow', limit.message) : judgeMemory(subject, Infinity)
+  return {
+    node: judgeState(subject),
+    arch: ['amd64', 'arm64'].includes(arch) ? pass(arch) : fail('NodeUnsuitable', `${arch} has no image`),
+    security: { privileged: pass(), baseline: FORBIDDEN, restricted: FORBIDDEN }[level],
+    memory: memory.reason && memory,
+  }
+}
+
+function judgeState({ node, campaign }: Subject): Outcome {
+  const offline = classifyReadiness(toNodeView(node))
+  if (offline) return fail('NodeOffline', toStatusCause(offline).message)
+  const obstacle = findObstacle(toNodeView(node), campaign.spec.template.tolerations)
+  if (!obstacle) return pass()
+  const { message } = toStatusCause({ reason: 'NodeNotReady', ...obstacle })
+  return fail('isCordoned' in obstacle ? 'NodeCordoned' : 'NodeUnsuitable', message)
+}
+
+/* eslint-disable tributary/no-message-parsing -- Kubernetes and the runtime give these causes only in their messages */
+function judgeError(error: string | undefined): Some {
+  if (error === undefined) return {}
+  return error.includes('violates PodSecurity')
+    ? { security: FORBIDDEN }
+    : { node: fail('PodRejected', error) }
+}
+
+function judgePod(subject: Subject, pod: Pod): Some {
+  const exit = pod.status?.containerStatuses?.[0]?.state?.terminated
+  const { data: result } = Result.safeParse(tryParseJson(exit?.message ?? ''))
+  const found = { security: pass(), ...(result && judgeResult(subject, result)) }
+  return result && exit?.exitCode === 0 ? found : { ...found, ...judgeUnfinished(subject, pod) }
+}
+
+function judgeUnfinished({ settings }: Subject, pod: Pod): Some {
+  const { name, reason, message } = toPodView(pod)
+  if (reason === 'OOMKilled') return { memory: fail('MemoryLimitLow', 'the pod ran out of memory') }
+  if (reason === 'OutOfmemory' || message.includes('Insufficient memory'))
+    return { memory: fail('NodeMemoryLow', "too little memory is left for the pod's request") }
+  const unusable = message.includes('exec format error') ? 'it is for another processor' : reason
+  if (unusable !== reason || reason.includes('Image'))
+    return { image: fail('ImageUnusable', `the node cannot run ${settings?.image}: ${unusable}`) }
+  return {
+    node: fail('PodFailed', `pod ${name} did not finish: ${reason ? `${reason}: ${message}` : 'no result'}`),
+  }
+}
+/* eslint-enable tributary/no-message-parsing -- end of their messages */
+
+function judgeResult(subject: Subject, result: Result): Some {
+  const [memory, disk] = [judgeMemory(subject, result.freeMemoryBytes), judgeDisk(subject, result)]
+  return { image: pass(), memory, disk, ...judgeHub(subject, result), ...judgeAccess(subject, result) }
+}
+
+function judgeHub({ settings }: Subject, { hub, hubError, skewSeconds: skew }: Result): Some {
+  const rest = skip('it needs a response of the hub')
+  const row = { hub: pass(), trust: rest, clock: rest }
+  const at = `at ${settings?.hubAddress} (${hubError})`
+  if (hub === 'Unreachable') return { ...row, hub: fail('HubUnreachable', `pods cannot reach the hub ${at}`) }
+  if (hubError === 'CERT_NOT_YET_VALID')
+    return { ...row, clock: fail('ClockWrong', "the node's clock is before the hub's certificate") }
+  if (hub === 'Untrusted')
+    return { ...row, trust: fail('HubUntrusted', `pods do not trust the server ${at}`) }
+  const trust = hub === 'Rejected' ? fail('TokenRejected', `the hub ${at} rejects the pod's token`) : pass()
+  if (skew === undefined) return { ...row, trust }
+  const wrong = fail('ClockWrong', `the node's clock differs from the hub's by ${skew} s`)
+  return { ...row, trust, clock: Math.abs(skew) > MAX_SKEW_SECONDS ? wrong : pass() }
+}
+
+function judgeMemory({ node, campaign, memoryBytes, isRunning }: Subject, available: number): Outcome {
+  const request = parseQuantity(campaign.spec.template.resources.requests?.['memory']) ?? 0
+  const allocatable = parseQuantity(node.status?.allocatable?.['memory']) ?? Infinity
+  const [needed, free] = [Math.max(memoryBytes ?? 0, request), Math.min(available, allocatable)]
+  if (isRunning && needed <= allocatable) return skip("the campaign's own pods may be using the memory")
+  if (free < needed)
+    return fail('NodeMemoryLow', `${formatSize(free)} is free, but a pod needs ${formatSize(needed)}`)
+  return memoryBytes === undefined ? NO_ESTIMATE : pass(formatSize(free))
+}
+
+function judgeDisk({ diskBytes, settings }: Subject, { freeDiskBytes: free }: Result): Outcome {
+  if (free > (diskBytes ?? 0)) return diskBytes === undefined ? NO_ESTIMATE : pass(formatSize(free))
+  return fail('DiskLow', `only ${formatSize(free)} can be written to ${settings?.campaignsFolder}`)
+}
+
+function judgeAccess(subject: Subject, result: Result): Some {
+  const { hostPath, files, collected } = subject.dataset
+  const [path, data] = [files ? `${hostPath}/${files}` : hostPath, skip('the data cannot be opened')]
+  if (result.access === 'Denied')
+    return { access: fail('DataDenied', `user ${USER} may not read ${path}`), data }
+  if (result.access !== 'Missing')
+    return { access: result.access && pass(), data: judgeData(subject, result, path) }
+  const missing = fail('DataMissing', `no file is at ${path}, or it links out of its directory`)
+  return { access: collected ? skip('the sensor has stored no readings yet') : missing, data }
+}
+
+function judgeData({ request, campaign }: Subject, result: Result, path: string): Outcome | undefined {
+  const { access, fits, missingColumns, dataError = 'it cannot be read or decoded' } = result
+  if (missingColumns)
+    return fail('ColumnsMissing', `${path} lacks the columns ${JSON.stringify(missingColumns)}`)
+  if (fits === undefined) return access && skip('the files may not be read')
+  if (!fits) return fail('DataUnusable', `${path}: ${dataError}`)
+  if (request.depth === 'Names') return pass('names')
+  return request.model || !campaign.spec.modelRef
+    ? pass()
+    : skip('it is readable, but the model file is absent')
+}

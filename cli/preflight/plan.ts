@@ -1,0 +1,57 @@
+// Gathers what all probes of a campaign share, and what the operator and the hub would say about the campaign.
+import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { formatFinding, locate } from '#local/folder/finding.ts'
+import { formatCommand } from '#local/folder/trainers.ts'
+import { namespaces, type Node } from '#operator/kube/resources.ts'
+import type { KubeObject } from '#operator/kube/types.ts'
+import { hasEnded, toObserved } from '#operator/runtime/views.ts'
+import { checkModel } from '#simulation/start/check-model.ts'
+import { isBlocker } from '#simulation/start/finding.ts'
+import type { CompiledLocally } from '#simulation/start/model.ts'
+import { observeStart } from '#simulation/start/observe.ts'
+import { checkSituation } from '#simulation/start/start.ts'
+import type { Input, Plan, Session } from './types.ts'
+
+/** A node stores the parameters of two rounds, its update and the strategy's state. */
+const PARAMETER_COPIES = 4
+
+/** @param nodes absent if the caller may not list them */
+export async function planProbes(input: Input, nodes: Node[] | undefined, session: Session): Promise<Plan> {
+  const { profiles, model, sources } = input
+  const { reader, now, ...shared } = session
+  const round = { ...input.round, spec: { ...input.round.spec, suspend: false } }
+  const { findings = [], compiled } = model && sources ? await checkModel(sources, model, { round, now }) : {}
+  const objects = nodes && { models: model ? [model] : [], profiles, nodes }
+  if (objects) findings.push(...checkSituation(round, await observeStart(objects, round, now, compiled)))
+  const campaign = toObserved(round)
+  const level = await reader.client.get(namespaces, { name: campaign.namespace }).then(
+    (found) => (found ? found.metadata.labels?.['pod-security.kubernetes.io/enforce'] : 'Absent'),
+    () => undefined,
+  )
+  return {
+    ...shared,
+    level,
+    // Until the campaign's namespace exists, the probes run in Tributary's.
+    campaign: level === 'Absent' ? { ...campaign, namespace: shared.system } : campaign,
+    blockers: findings.filter(isBlocker).map((finding) => formatFinding(finding)),
+    request: buildRequest(input, compiled),
+    isRunning: round.status !== undefined && !hasEnded(round) && !input.round.spec.suspend,
+    memoryBytes: compiled?.podBytes,
+    diskBytes: compiled && compiled.size.setupBytes + PARAMETER_COPIES * compiled.size.parameterBytes,
+    edit: { campaign: formatEdit([round]), profile: formatEdit(profiles) },
+  }
+}
+
+function buildRequest({ round, protection }: Input, compiled?: CompiledLocally): Plan['request'] {
+  if (getContainerTrainer(round.spec)) return { depth: 'Access' }
+  if (protection) return { depth: 'Names' }
+  const { input, label, loss, scoring } = compiled?.manifest ?? {}
+  return { depth: 'Samples', model: input && { input, label, loss, scoring } }
+}
+
+function formatEdit(objects: readonly KubeObject[]): string {
+  const files = objects.flatMap((object) => locate(object, 'spec', '').file ?? [])
+  if (files.length > 0) return `\${EDITOR:-vi} ${formatCommand([...new Set(files)])}`
+  const names = objects.map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`)
+  return `kubectl edit -n ${objects[0]?.metadata.namespace} ${names.join(' ')}`
+}
