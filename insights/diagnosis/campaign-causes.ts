@@ -118,8 +118,7 @@ export function findProfileCause(problem: NodeProblem, subject: Case): Finding |
   const path = profile.spec.datasets.find((entry) => entry.name === dataset)?.hostPath
   const object = { ...scope.object, kind: 'DeviceProfile', name } as const
   const cause = 'Nodes cannot read data set {dataset}.'
-  const values = { ...scope.values, profile: name }
-  const finding = toFinding({ object, values }, { ...problem, advice: { ...advice, cause } })
+  const finding = toFinding({ ...scope, object }, { ...problem, advice: { ...advice, cause } })
   const next = `On these nodes, check that ${path ?? ''} exists, is readable and has valid rows, or correct the profile's spec.datasets.`
   return { ...finding, id: `${finding.id}/${dataset}`, ...(path !== undefined && { next }) }
 }

@@ -214,7 +214,10 @@ describe('failing nodes', () => {
         spec: { ...failing.spec, participants: { ...failing.spec.participants, ...participants } },
       },
     ]
-    expect(diagnose(fleet({ campaigns }))[0]?.command).toContain('devprof -n city gateway')
+    expect(diagnose(fleet({ campaigns }))[0]?.object).toMatchObject({
+      kind: 'DeviceProfile',
+      name: 'gateway',
+    })
   })
 
   it('prefers one failure to many nodes that were only late', () => {

@@ -1,6 +1,6 @@
 // The reasons that describe a campaign's rounds, edge controllers and end.
 import { critical, info, warning } from '../advice.ts'
-import { DESCRIBE_CAMPAIGN, LIST_NODES, LIST_PODS, LIST_VERSIONS, WHY_MODEL } from '../commands.ts'
+import { DESCRIBE_CAMPAIGN, LIST_NODES, LIST_PODS, LIST_VERSIONS, PREFLIGHT, WHY_MODEL } from '../commands.ts'
 import { HUB_ADVICE } from '../hub.ts'
 import type { Rows } from '../row.ts'
 
@@ -155,7 +155,7 @@ export const PROGRESS = {
     advice: critical(
       "The API server rejects the campaign's pods.",
       "Change the namespace's quota or Pod Security level, or spec.template.resources. The operator retries.",
-      'kubectl describe namespace {namespace}',
+      PREFLIGHT,
     ),
   },
   Suspended: {

@@ -2,8 +2,8 @@
 // classify.ts, and has the advice for status.participants and for status.agents. Rows without advice are the API's.
 import { HOLD_LABEL } from '../../common/names.ts'
 import { info, warning } from '../advice.ts'
-import { DESCRIBE_NODE } from '../commands.ts'
-import { DESCRIBE_POD, FETCHER_LOG, needsPod, type NodeAdvice, ON_NODE, POD_LOG, type Trait } from './row.ts'
+import { DESCRIBE_NODE, PREFLIGHT } from '../commands.ts'
+import { DESCRIBE_POD, FETCHER_LOG, needsPod, type NodeAdvice, ON_NODE, type Trait } from './row.ts'
 
 /** The statuses and the `nodes` API word some facts differently. */
 export type Wording = 'Status' | 'Api'
@@ -168,7 +168,7 @@ export const OBSERVED = {
     participant: info(
       'The training pod is running, but is not connected to the hub.',
       "If the pod has just started, as after a resume, wait. Otherwise check that the node reaches the chart's hub.address, and that no proxy inspects TLS.",
-      POD_LOG,
+      PREFLIGHT,
     ),
     agent: warning(
       'The agent is not connected to the hub.',

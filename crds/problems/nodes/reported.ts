@@ -1,6 +1,6 @@
 // The reasons of a node whose message comes from elsewhere: a training pod, an agent, the kubelet or the planner.
 import { info, warning } from '../advice.ts'
-import { DESCRIBE_CAMPAIGN, DESCRIBE_NODE, HUB_LOG, VERSIONS } from '../commands.ts'
+import { DESCRIBE_CAMPAIGN, DESCRIBE_NODE, HUB_LOG, PREFLIGHT, VERSIONS } from '../commands.ts'
 import {
   AGENT_LOG,
   DELETE_POD,
@@ -100,11 +100,12 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
   DatasetUnreadable: warning(
     'Data set {dataset} cannot be read.',
     "On the node, check that the path in the profile's spec.datasets exists, is readable and has valid rows.",
-    'kubectl get devprof -n {namespace} {profile} -o jsonpath={.spec.datasets}',
+    PREFLIGHT,
   ),
   DatasetMismatch: warning(
     'Data set {dataset} does not fit the model.',
     "Make the columns and labels in the profile's spec.datasets agree with spec.inputs and spec.outputs of EdgeModel {model}. To change spec.inputs or spec.outputs, create another EdgeModel.",
+    PREFLIGHT,
   ),
   TrainingDiverged: {
     ...warning(
