@@ -83,17 +83,18 @@ export function diagnoseCampaign(campaign: Campaign, context: Context, successor
     ...[...warnings, ...clamping].map((each) => (isCurrent ? each : withSeverity(each, 'Info'))),
     ...checkRecord(campaign, context.now - endedMs),
   ].map((problem) => toSymptom(subject.scope, problem))
-  if (outcome.type === 'Complete') return [...symptoms, ...(context.isLocal ? diagnoseLeftOut(subject) : [])]
+  if (outcome.type === 'Complete') return [...symptoms, ...diagnoseLeftOut(subject, isCurrent)]
   return [
     ...diagnoseFailure(subject, outcome, { isOld, successor: isSuperseded ? successor : undefined }),
     ...symptoms,
   ]
 }
 
-/** A local run is over once its campaigns are, so nothing else would report a node that failed in the last round. */
-function diagnoseLeftOut({ campaign, scope }: Case): Symptom[] {
+/** Once a campaign is complete, nothing else would report a node that failed in the last round. */
+function diagnoseLeftOut({ campaign, scope, context }: Case, isCurrent: boolean): Symptom[] {
   return listParticipantProblems(campaign)
     .filter(({ advice }) => advice.severity !== 'Info')
+    .map((problem) => (isCurrent || context.isLocal ? problem : withSeverity(problem, 'Info')))
     .map((problem) => toSymptom(scope, { ...problem, advice: withoutPod(problem.advice) }))
 }
 

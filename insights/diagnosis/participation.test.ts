@@ -83,3 +83,23 @@ it('blames a failed round on the node that failed, and counts all nodes that are
     { reason: 'TooSlow', severity: 'Info', cause: expect.stringContaining('On 400 nodes') as string },
   ])
 })
+
+it.each([
+  { hours: 0, severity: 'Warning' },
+  { hours: 25, severity: 'Info' },
+])(
+  'reports a node without data as $severity, $hours hours after the campaign completed',
+  ({ hours, severity }) => {
+    const complete = campaign({
+      participants: [
+        { node: 'a', reason: 'DatasetUnreadable', message: '' },
+        { node: 'b', reason: 'Late', message: '' },
+      ],
+      conditions: [condition('Complete', 'True', 'RoundsDone')],
+    })
+    const command = 'kubectl tributary preflight -n city fr/digits'
+    expect(diagnose(fleet({ campaigns: [complete], now: T0 + hours * HOUR_MS }))).toMatchObject([
+      { reason: 'DatasetUnreadable', severity, command, nodes: [{ nodes: ['a'] }] },
+    ])
+  },
+)
