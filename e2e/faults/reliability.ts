@@ -137,6 +137,11 @@ export const RELIABILITY: Page = {
         'Pretrained ResNet-18 reaches four nodes by four routes, and their answers are compared with PyTorch’s. The hub is ' +
         'killed during a second push. The operator is then stopped, and the aggregated API is turned off.',
     },
+    preflight: {
+      text:
+        'Ten mistakes are seeded on three nodes before a campaign exists, and [`tributary preflight`](../guides/install.md#check-the-nodes) runs ' +
+        'before and after their repair. A foreign certificate, a full disk and a stopped kubelet are repaired without the printed command.',
+    },
     transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },
     upgrade: { text: 'A campaign runs while Helm upgrades the cluster from 0.1.0 to the current release.' },
     'older-agents': { text: 'The current operator and hub roll out and pin versions on 0.1.0 agents.' },

@@ -23,6 +23,7 @@ import { replaceInstallation } from './reinstall-scenario.ts'
 import { loseVolumeThenObjects } from './restore-scenario.ts'
 import { runLocally } from './local-run.ts'
 import { servePersonalized } from './personal-scenario.ts'
+import { findDataMistakes } from './preflight-scenario.ts'
 import { trainWithinBudget } from './privacy-scenario.ts'
 import { deleteNamespaceWithoutHub, pushToNodes } from './push-scenario.ts'
 import { trainBehindSlowLink } from './slow-link-scenario.ts'
@@ -117,6 +118,17 @@ describe.concurrent('side by side', () => {
           'TrainerNotAllowed',
         )
         expect(result.forbidden.pods).toEqual([])
+      }))
+  })
+
+  describe('tributary preflight', () => {
+    it('names the mistakes in the data of three nodes before a campaign exists, and its commands repair them', () =>
+      withNamespace('e2e-preflight', async ({ namespace }) => {
+        const { before, after, pods } = await findDataMistakes(cluster, namespace)
+        const failures = ['edge-a1 DataMissing', 'edge-a2 DataDenied', 'edge-b1 ColumnsMissing']
+        expect(before).toMatchObject({ exitCode: 1, failures })
+        expect(after).toMatchObject({ exitCode: 0, failures: [], notRun: 0 })
+        expect(pods).toBe(0)
       }))
   })
 
