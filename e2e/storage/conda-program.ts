@@ -10,6 +10,8 @@ const PROGRAMS = {
   oras: { name: 'oras', version: '1.2.3', plugins: [], probe: 'version' },
   // Debian's build cannot discover Kubernetes pods.
   prometheus: { name: 'prometheus', version: '2.34.0', plugins: [], probe: '--version' },
+  // The language version of Argo CD's interpreter.
+  lua: { name: 'lua', version: '5.1.5', plugins: [], probe: '-v' },
   duckdb: { name: 'duckdb-cli', version: '1.5.1', plugins: ['duckdb-extension-httpfs'], probe: '-version' },
 }
 
