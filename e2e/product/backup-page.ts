@@ -6,7 +6,6 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { binFolder, checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 import { ensureBusyboxArchive, busyboxReference } from '#build/images/busybox.ts'
-import { cloudNode } from './install.ts'
 
 /** The headings of the sections that contain commands. */
 export const SECTIONS = [
@@ -15,6 +14,7 @@ export const SECTIONS = [
   'Restore the volume',
   'Restore the objects',
   'Restore the Secrets',
+  'Move the hub',
   'Restore into a new cluster',
   'Adopt or discard earlier versions',
   'Skip lost versions',
@@ -39,10 +39,24 @@ export async function runSection(
   section: Section,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  const commands = await readCommands()
-  const script = ['PATH=$TOOLS:$PATH', commands.get('Prepare the shell'), commands.get(section)].join('\n')
+  await runCommands(
+    cluster,
+    directory,
+    { name: section, commands: (await readCommands()).get(section) ?? '' },
+    variables,
+  )
+}
+
+/** Runs commands with the page's functions. */
+export async function runCommands(
+  cluster: Cluster,
+  directory: string,
+  { name, commands }: { name: string; commands: string },
+  variables: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const script = ['PATH=$TOOLS:$PATH', (await readCommands()).get('Prepare the shell'), commands].join('\n')
   // Pass the script on stdin, so that an error names the section instead of quoting the script.
-  await run('bash', ['--norc', '-eu', '-c', 'eval "$(cat)"', section], {
+  await run('bash', ['--norc', '-eu', '-c', 'eval "$(cat)"', name], {
     input: script,
     cwd: directory,
     timeoutMs: 15 * 60_000,
@@ -57,7 +71,10 @@ export async function runSection(
 
 /** Preloads the BusyBox image that the page uses, because test clusters have no registry. */
 export async function loadBusybox(cluster: Cluster): Promise<void> {
-  await cluster.loadImage(await ensureBusyboxArchive(), [cloudNode(cluster)])
+  await cluster.loadImage(
+    await ensureBusyboxArchive(),
+    cluster.nodes.filter(({ role }) => role === 'cloud').map(({ name }) => name),
+  )
 }
 
 /** Takes a backup as the page describes, and removes its directory after `use`. */
