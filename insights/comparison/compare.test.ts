@@ -86,6 +86,24 @@ describe('a comparison', () => {
     expect(compareCampaigns(sources).notes.filter((note) => note.includes('other data'))).toHaveLength(count)
   })
 
+  it.each([
+    ['HeldOut', 60, 0],
+    ['TestSet', 200, 0],
+    ['TestSet', 60, 1],
+  ] as const)('compares 200 test samples only with test samples (%s, %d)', (scoredOn, samples, count) => {
+    const facts = { formatVersion: 1, isStorable: true, metric: 'loss', nodes: [] as [] } as const
+    const verdicts = [
+      { ...facts, scoredOn: 'TestSet' as const, overall: { samples: 200 } },
+      { ...facts, scoredOn, overall: { samples } },
+    ]
+    const sources = verdicts.map((verdict, number) => ({
+      ...recorded(campaign({ initial: { metrics: { loss: 0.7 }, evaluations: 3 } })),
+      run: { number, command: 'run' as const, findings: [] },
+      verdict,
+    }))
+    expect(compareCampaigns(sources).notes.filter((note) => note.includes('other data'))).toHaveLength(count)
+  })
+
   it('warns if campaigns of one model started from different versions', () => {
     const sources = [1, 2].map((baseVersion) => recorded(campaign({ baseVersion }, {}, `try-${baseVersion}`)))
     expect(compareCampaigns(sources).notes).toEqual([

@@ -6,12 +6,13 @@ import type { ComparableSpec } from './settings.ts'
 /** In a large fleet, a few nodes are missing from every round. */
 const COMPARABLE_SHARE = 0.9
 
+const differ = (values: unknown[]): boolean => values.some((value) => value !== values[0])
+
 export function listNotes(
   campaigns: readonly ComparedCampaign[],
   metrics: readonly ComparedMetric[],
   specs: readonly ComparableSpec[],
 ): string[] {
-  const differ = (values: unknown[]): boolean => values.some((value) => value !== values[0])
   const tasks = campaigns.map(({ task }) => task)
   const isMeasuredAlike = !differ(
     specs.map(({ spec }) => `${spec.dataset ?? ''} ${spec.training?.loss?.type ?? ''}`),
@@ -46,10 +47,13 @@ function describeStarts(campaigns: readonly ComparedCampaign[]): string[] {
 /** A kept run holds neither its data nor its model file, but the scores before its training depend on them. */
 function describeChangedFolder(campaigns: readonly ComparedCampaign[]): string[] {
   const runs = campaigns.filter(({ command, curve }) => command && curve.initial)
-  const starts = runs.map(({ curve, baseline, verdict }) =>
-    JSON.stringify([curve.initial?.['loss'], baseline?.metrics, verdict?.scoredOn, verdict?.overall.samples]),
+  const starts = runs.map(({ curve, baseline }) =>
+    JSON.stringify([curve.initial?.['loss'], baseline?.metrics]),
   )
-  return new Set(starts).size > 1
+  // With --skip-alone, a verdict counts the held-out samples even if the folder has a test set.
+  const scoredAlike = [...Map.groupBy(runs, ({ verdict }) => verdict?.scoredOn).values()]
+  return differ(starts) ||
+    scoredAlike.some((group) => differ(group.map(({ verdict }) => verdict?.overall.samples)))
     ? [
         'The scores before training differ, so these runs had other data, other held-out samples or another model.',
       ]
