@@ -45,6 +45,7 @@ function describeCampaign(
   const identity = identifyCampaign(source)
   const { namespace, name, uid } = identity
   const curve = buildCurve(source)
+  const state = describeState(source)
   return {
     label: toLabel(source, all),
     namespace,
@@ -53,8 +54,8 @@ function describeCampaign(
     deleted: !source.campaign && !source.run,
     command: source.run?.command,
     task: getTaskType(spec),
-    ...describeState(source),
-    publishedRound: findEarlierResult(source, curve),
+    ...state,
+    publishedRound: state.phase === 'Completed' ? findEarlierResult(source, curve) : undefined,
     model: spec.modelRef?.name,
     startedAt: getStartTime(source),
     plannedRounds: getRounds(spec),
@@ -80,7 +81,7 @@ function describeState(
 
 function findEarlierResult(source: CampaignSource, { rounds }: Curve): number | undefined {
   const { publishedRound = rounds } = source.campaign?.status ?? source.record?.spec ?? {}
-  return describeState(source).phase === 'Completed' && publishedRound < rounds ? publishedRound : undefined
+  return publishedRound < rounds ? publishedRound : undefined
 }
 
 function toLabel(source: CampaignSource, all: readonly CampaignIdentity[]): string {
