@@ -1,10 +1,9 @@
 // Finds repeated headers, separators and lines of units. The readers find them only if they know which columns hold numbers.
+import { MAX_UNIT_LINES } from '#datasets/formats/csv/bad-lines.ts'
 import { isMissing } from '#datasets/table/missing.ts'
 import { isNumber } from '#datasets/table/parse-cell.ts'
 import { countSkipped, type Skipped, type SkipReason } from '#federation/wire/reports/skipped.ts'
 import { type Cells, countValue } from './table.ts'
-
-const MAX_UNIT_LINES = 3
 
 /** Removes these lines from the columns, and counts them. */
 export function dropNonData(columns: ReadonlyMap<string, Cells>): Skipped {

@@ -23,7 +23,7 @@ const OTHER_HEADERS = {
 const DECIMAL_COMMAS = 'a number with a decimal comma needs quotes where commas separate cells'
 
 /** Loggers write units, the aggregation type and sometimes a description below the header. */
-const MAX_UNIT_LINES = 3
+export const MAX_UNIT_LINES = 3
 
 export class BadLines {
   readonly #header: Header
