@@ -75,7 +75,7 @@ function countClasses(classes: ReadonlyMap<string, number>): number {
   return count
 }
 
-/** Use only for names from a manifest. */
+/** In a message that leaves the node, use this only for names from a manifest. */
 export function quote(name: string): string {
   return JSON.stringify(truncate(name, 80, { keep: 80 }))
 }

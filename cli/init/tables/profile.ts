@@ -1,5 +1,6 @@
 // Decides what each column holds, from the cells of all nodes.
 import { normalizeClass } from '#datasets/table/classes.ts'
+import { quote } from '#datasets/table/diagnosis.ts'
 import { toLooseName } from '#datasets/table/match-columns.ts'
 import { isMissing } from '#datasets/table/missing.ts'
 import { parseNumber } from '#datasets/table/parse-cell.ts'
@@ -57,7 +58,6 @@ const ID_NAME = /(?:^|[\W_])(?:id|uuid|guid)$|^id[\W_]|^(?:index|row[\W_]?(?:num
 const CAMEL_ID_NAME = /[a-z]I[Dd]$/
 const TIME_NAME = /time|date|^(?:ts|t|epoch|step)$/i
 
-const quote = (text: string): string => JSON.stringify(text)
 export const hasIdName = (name: string): boolean => ID_NAME.test(name) || CAMEL_ID_NAME.test(name)
 export const listNames = (columns: readonly { name: string }[]): string[] => columns.map(({ name }) => name)
 export const formatNames = (columns: readonly Profile[]): string => formatCells(listNames(columns))
