@@ -75,7 +75,7 @@ export class StatisticsAccumulator {
   }
 
   /** @param weight the denominator of the means that the node reports, if labels are ignored */
-  finish(weight = this.#weight): Statistics {
+  finish(weight = this.#weight, hasRoughWeights = false): Statistics {
     if (this.#rows === 0) return withhold('NoPredictions')
     if (!this.#isFinite) return withhold('NotFinite')
     // More samples would not help a model that has only a loss, and its target reveals nothing about the data.
@@ -87,7 +87,7 @@ export class StatisticsAccumulator {
     const values = {
       target: encodeTarget(this.#target),
       ...(this.#target.ignores && { weight: toDense([weight]) }),
-      ...this.#finishCollectors(minimum),
+      ...this.#finishCollectors(minimum, hasRoughWeights),
       ...(this.#anomalies && { anomalyScores: this.#anomalies.finish() }),
     }
     return { values, withheld: '' }
@@ -98,14 +98,14 @@ export class StatisticsAccumulator {
     return this.#target.ignores || this.#anomalies !== undefined || this.#sampleWeights !== undefined
   }
 
-  #finishCollectors(minimum: number): Vectors {
+  #finishCollectors(minimum: number, hasRoughWeights: boolean): Vectors {
     const vectors = {
       ...finishAll(this.#model, ''),
       ...(this.#forecastRows >= minimum && finishAll(this.#noChange ?? [], NO_CHANGE)),
     }
     return this.#sampleWeights === undefined
       ? vectors
-      : markWeighted(vectors, this.#sampleWeights / this.#rows)
+      : markWeighted(vectors, this.#sampleWeights / this.#rows, hasRoughWeights)
   }
 
   #addScores(scores: Numbers): void {

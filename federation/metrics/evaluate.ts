@@ -8,7 +8,6 @@ import type { Statistics } from '../wire/generated/tributary.ts'
 import { StatisticsAccumulator, withhold } from './accumulator.ts'
 import type { Target } from './metric.ts'
 import type { EvaluationSettings } from './settings.ts'
-import { toDense } from './statistics/statistic.ts'
 import { blurWeights, isRough } from './weights.ts'
 
 export interface StatisticsRequest extends Pick<EvaluateRequest, 'parameters' | 'samplingSeed' | 'signal'> {
@@ -70,10 +69,6 @@ export async function evaluateWithStatistics(
   // Every label is ignored, so the means are 0 / 0.
   if (sums.weight === 0) return nothing
   if (!accumulator) return { samples, metrics }
-  return { samples, metrics, statistics: markRough(accumulator.finish(sums.weight), weights, blurred) }
-}
-
-function markRough(statistics: Statistics, weights?: Float32Array, blurred?: Float32Array): Statistics {
-  if (statistics.withheld !== '' || !weights || !blurred || !isRough(weights, blurred)) return statistics
-  return { ...statistics, values: { ...statistics.values, roughWeights: toDense([1]) } }
+  const hasRoughWeights = weights && blurred && isRough(weights, blurred)
+  return { samples, metrics, statistics: accumulator.finish(sums.weight, hasRoughWeights) }
 }

@@ -2,6 +2,7 @@
 import type { Metric, Pooled, Target } from './metric.ts'
 import { selectNoChange, StatisticsPool } from './statistics/index.ts'
 import { addCounts, type Vectors } from './statistics/statistic.ts'
+import type { Weighting } from './weights.ts'
 
 export class Group {
   readonly target: Target
@@ -27,10 +28,10 @@ export class Group {
     return this.#weight > 0 ? this.#weight / this.samples : 1
   }
 
-  add(vectors: Vectors, samples: number, meanWeight?: number): void {
+  add(vectors: Vectors, samples: number, { meanWeight, hasRoughWeights = false }: Weighting = {}): void {
     this.isWeighted ||= meanWeight !== undefined
     this.#weight += samples * (meanWeight ?? 1)
-    this.roughNodes += Number('roughWeights' in vectors)
+    this.roughNodes += Number(hasRoughWeights)
     this.nodes += 1
     this.samples += samples
     this.model.add(vectors)

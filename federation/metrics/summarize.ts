@@ -103,8 +103,8 @@ export class EvaluationAggregator {
       this.#nodes.push(entry)
       return
     }
-    const { vectors: values, meanWeight } = readWeighted(statistics.values)
-    group.add(values, samples, meanWeight)
+    const { vectors: values, meanWeight, hasRoughWeights } = readWeighted(statistics.values)
+    group.add(values, samples, { meanWeight, hasRoughWeights })
     const own = new StatisticsPool(group.target).add(values).finish()
     const derived = finalizeAll(
       select({ settings: this.#settings, declared: this.#declared }, group.target),

@@ -36,17 +36,32 @@ export function isRough(weights: Float32Array, blurred: Float32Array): boolean {
   return moved > MAX_MOVED_SHARE * sum(weights)
 }
 
-/** Marks vectors whose counts are sums of weights. */
-export function markWeighted(vectors: Vectors, meanWeight: number): Vectors {
-  const marked = Object.entries(vectors).map(([name, vector]) => [WEIGHTED + name, vector] as const)
-  return { ...Object.fromEntries(marked), meanWeight: toDense([meanWeight]) }
+export interface Weighting {
+  /** Undefined for a node without weights, and NaN if it is malformed. */
+  readonly meanWeight?: number | undefined
+  /** See `isRough`. */
+  readonly hasRoughWeights?: boolean | undefined
 }
 
-/** Undoes `markWeighted`. `meanWeight` is undefined for a node without weights, and NaN if it is malformed. */
-export function readWeighted(vectors: Vectors): { vectors: Vectors; meanWeight?: number } {
+/** Marks vectors whose counts are sums of weights. */
+export function markWeighted(vectors: Vectors, meanWeight: number, hasRoughWeights = false): Vectors {
+  const marked = Object.entries(vectors).map(([name, vector]) => [WEIGHTED + name, vector] as const)
+  return {
+    ...Object.fromEntries(marked),
+    meanWeight: toDense([meanWeight]),
+    ...(hasRoughWeights && { roughWeights: toDense([1]) }),
+  }
+}
+
+/** Undoes `markWeighted`. */
+export function readWeighted(vectors: Vectors): { vectors: Vectors } & Weighting {
   if (!('meanWeight' in vectors)) return { vectors }
   const plain = Object.entries(vectors).map(
     ([name, vector]) => [name.startsWith(WEIGHTED) ? name.slice(WEIGHTED.length) : name, vector] as const,
   )
-  return { vectors: Object.fromEntries(plain), meanWeight: readDense(vectors['meanWeight'])[0] ?? NaN }
+  return {
+    vectors: Object.fromEntries(plain),
+    meanWeight: readDense(vectors['meanWeight'])[0] ?? NaN,
+    hasRoughWeights: 'roughWeights' in vectors,
+  }
 }
