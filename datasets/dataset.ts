@@ -242,7 +242,8 @@ function checkIntegers(
   const isWrong = (value: number, { minimum, maximum }: { minimum: number; maximum: number }) =>
     Number.isInteger(value) ? value < minimum || value > maximum : !(ignores && Number.isNaN(value))
   // Checking all values once is much faster than checking each of the windows that share them.
-  const doubtful = ranges.filter((range) => values.some((value) => isWrong(value, range)))
+  const extremes = ranges.length > 0 ? findExtremes(values, ignores) : []
+  const doubtful = ranges.filter((range) => extremes.some((value) => isWrong(value, range)))
   for (let row = 0; doubtful.length > 0 && row < table.rows; row++) {
     const sample = read(row)
     for (const range of doubtful) {
@@ -254,6 +255,18 @@ function checkIntegers(
       throw mismatchError(table, `${where} is not an integer from ${minimum} to ${maximum}${remedy}`)
     }
   }
+}
+
+/** Returns the first value that is not an integer, or else the lowest and the highest. */
+function findExtremes(values: Float32Array, ignores: boolean): number[] {
+  let [lowest, highest] = [Infinity, -Infinity]
+  for (const value of values) {
+    if (ignores && Number.isNaN(value)) continue
+    if (!Number.isInteger(value)) return [value]
+    lowest = Math.min(lowest, value)
+    highest = Math.max(highest, value)
+  }
+  return lowest <= highest ? [lowest, highest] : []
 }
 
 const EMBEDDING_REMEDY =
