@@ -10,33 +10,35 @@ import { readSharedData } from '#simulation/fleet/tables.ts'
 import type { AloneResult } from '#simulation/verdict/alone-trainer.ts'
 import type { CompletedCampaign, Judgment } from '#simulation/verdict/judge.ts'
 import { formatScores } from '../output/scores.ts'
-import { readRejection } from './data-reports.ts'
+import { isOfCampaign, type PodLog } from './data-reports.ts'
 
 interface Place {
   readonly folder: CampaignFolder
   readonly round: CampaignFolder['rounds'][number]
   readonly root: string
+  readonly logs: readonly PodLog[]
 }
 
 export async function formatTestScores(
-  { round: { metadata }, test, merges }: CompletedCampaign,
+  { round: campaign, test, merges }: CompletedCampaign,
   { alone }: Judgment,
-  { folder, round, root }: Place,
+  { folder, round, root, logs }: Place,
 ): Promise<string[]> {
   if (!test?.table || alone.size === 0) return []
   const devices = join(root, 'devices')
+  const rejected = logs.filter((log) => log.rejection && isOfCampaign(log, campaign))
   const [skipped, trained]: [string[], string[]] = [[], []]
   for (const [node, { dataset }] of getCandidates(folder, round)) {
     const result = alone.get(node)
     if (result !== undefined) trained.push(`  ${node}: ${describeResult(result)}`)
     if (merges?.rounds.has(node)) continue
     const problem = await findDataProblem(join(getDiskDir(devices, node), dataset.hostPath), dataset)
-    const rejection = await readRejection(devices, node, metadata)
+    const { rejection } = rejected.find(({ device }) => device === node) ?? {}
     if (problem === undefined && rejection)
       trained.push(`  ${node}: failed: ${rejection.reason}: ${rejection.detail}`)
     else skipped.push(`  ${node}: skipped: ${problem ?? 'it never trained in the campaign'}`)
   }
-  const subject = folder.rounds.length > 1 ? `Baseline of ${metadata.name}` : 'Baseline'
+  const subject = folder.rounds.length > 1 ? `Baseline of ${campaign.metadata.name}` : 'Baseline'
   const unit = 'folders' in test.table ? 'files' : 'rows'
   return [
     `\n${subject}, each device training only on its own ${unit}, scored on the same test ${unit}:`,

@@ -1,6 +1,7 @@
 // What the steps of a run share.
 import { type CampaignFolder } from '#local/folder/campaign-folder.ts'
 import type { DashboardFlags } from '../dashboard/options.ts'
+import type { PodLog } from './data-reports.ts'
 import { RunKeeper } from './keeper.ts'
 import type { LiveFlags } from './live/options.ts'
 import { type LocalRuntime } from './local-campaign.ts'
@@ -31,6 +32,8 @@ export interface RunContext extends Omit<RunOptions, 'folder'> {
   readonly folder: CampaignFolder
   readonly tests: TestSets
   readonly keeper: RunKeeper
+  /** The first call reads the pods' logs, so call it only after the campaigns have ended. */
+  readonly readLogs: () => Promise<readonly PodLog[]>
   readonly incidents: TrainerIncidents
   readonly isLive: boolean
   readonly hasDashboard: boolean

@@ -5,7 +5,7 @@ import { noteGap, prefixNote, toNotesField, toReportedNotes } from '#datasets/ta
 import { createDataLog } from '#edge-agent/trainer/data/data-log.ts'
 import { restrictLog } from '#edge-agent/trainer/privacy/disclosure.ts'
 import { UNCOVERED } from '#federation/privacy/uncovered.ts'
-import { readDataReports } from './data-reports.ts'
+import { formatDataReports, readPodLogs } from './data-reports.ts'
 
 it("shows a gap in the guarantee from a private pod's log, which has nothing else about the data", async () => {
   const lines: string[] = []
@@ -28,5 +28,7 @@ it("shows a gap in the guarantee from a private pod's log, which has nothing els
     { level: 40, reason: 'DatasetNotCovered', detail, msg: 'data set warning' },
   ])
   const devices = createFolder({ 'a/pods/train/log': lines.join('') })
-  expect(await readDataReports(devices, [])).toEqual([`warning: a: DatasetNotCovered: ${detail}`])
+  expect(formatDataReports(await readPodLogs(devices), devices, [])).toEqual([
+    `warning: a: DatasetNotCovered: ${detail}`,
+  ])
 })

@@ -17,16 +17,38 @@ interface LogLine {
 /** The detail may quote the data. */
 type Rejection = Readonly<Record<'reason' | 'detail', string>>
 
-/** Returns the warning lines, sorted by device. `devices` is a directory with one subdirectory per device. */
-export async function readDataReports(devices: string, campaigns: readonly KubeObject[]): Promise<string[]> {
-  const lines = new Set<string>()
+export interface PodLog {
+  readonly device: string
+  readonly podDir: string
+  readonly report: readonly string[]
+  readonly rejection: Rejection | undefined
+}
+
+/** Sorted by device. `devices` is a directory with one subdirectory per device. */
+export async function readPodLogs(devices: string): Promise<PodLog[]> {
+  const logs: PodLog[] = []
   for (const log of globSync('*/pods/*/log', { cwd: devices }).sort()) {
     const [device = '', , podDir = ''] = log.split(sep)
-    const owner = campaigns.find(({ metadata: { name, uid = '' } }) =>
-      podDir.startsWith(getPodName({ name, uid }, device)),
-    )
+    logs.push({ device, podDir, ...(await describeLog(join(devices, log))) })
+  }
+  return logs
+}
+
+export const isOfCampaign = (
+  { device, podDir }: PodLog,
+  { metadata: { name, uid = '' } }: Pick<KubeObject, 'metadata'>,
+): boolean => podDir.startsWith(getPodName({ name, uid }, device))
+
+export function formatDataReports(
+  logs: readonly PodLog[],
+  devices: string,
+  campaigns: readonly KubeObject[],
+): string[] {
+  const lines = new Set<string>()
+  for (const log of logs) {
+    const { device, report, rejection } = log
+    const owner = campaigns.find((campaign) => isOfCampaign(log, campaign))
     const suffix = owner && campaigns.length > 1 ? ` (campaign ${owner.metadata.name})` : ''
-    const { report, rejection } = await describeLog(join(devices, log))
     for (const line of [...report, ...(rejection ? [`${rejection.reason}: ${rejection.detail}`] : [])])
       lines.add(`warning: ${device}: ${line.replaceAll(getDiskDir(devices, device), '')}${suffix}`)
   }
@@ -34,9 +56,7 @@ export async function readDataReports(devices: string, campaigns: readonly KubeO
 }
 
 /** Returns the last data report and data error. A campaign may complete before its status has the error. */
-async function describeLog(
-  log: string,
-): Promise<{ report: readonly string[]; rejection: Rejection | undefined }> {
+async function describeLog(log: string): Promise<Pick<PodLog, 'report' | 'rejection'>> {
   let report: readonly string[] = []
   let rejection: Rejection | undefined
   for await (const line of createInterface({ input: createReadStream(log) })) {
@@ -46,15 +66,4 @@ async function describeLog(
     else if (detail !== undefined) rejection = { reason, detail }
   }
   return { report, rejection }
-}
-
-/** Returns why the node's pod rejected its data, if it did. */
-export async function readRejection(
-  devices: string,
-  node: string,
-  { name, uid = '' }: KubeObject['metadata'],
-): Promise<Rejection | undefined> {
-  const logs = globSync(`${node}/pods/${getPodName({ name, uid }, node)}*/log`, { cwd: devices })
-  const described = await Promise.all(logs.map((log) => describeLog(join(devices, log))))
-  return described.find(({ rejection }) => rejection)?.rejection
 }

@@ -5,7 +5,7 @@ import type { Finding } from '#insights/finding.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
-import { readRejection } from './data-reports.ts'
+import { isOfCampaign, type PodLog } from './data-reports.ts'
 import type { EndedCampaign } from './keeper.ts'
 import type { LocalCampaign } from './local-campaign.ts'
 import { omitLogPointers } from './trainer-failures.ts'
@@ -19,13 +19,11 @@ export function toNodePaths(text: string, { nodes }: CampaignFolder, root: strin
 export async function listEndedCampaigns(
   local: LocalCampaign,
   folder: CampaignFolder,
-  root: string,
+  { root, logs }: { root: string; logs: readonly PodLog[] },
   now: number,
 ): Promise<EndedCampaign[]> {
   const { caches } = local
-  const campaigns = await Promise.all(
-    caches.campaigns.list().map((each) => withRejections(each, folder, root)),
-  )
+  const campaigns = caches.campaigns.list().map((each) => withRejections(each, logs))
   const [models, profiles] = [caches.models.list(), caches.profiles.list()]
   const all = diagnose({ now, campaigns, models, profiles, isLocal: true })
   const ended = campaigns.map(async (campaign) => {
@@ -47,10 +45,10 @@ export async function listEndedCampaigns(
 }
 
 /** Adds the nodes whose data error has not reached the status. Only its reason may leave a node's log. */
-async function withRejections(campaign: FederatedRoundResource, { nodes }: CampaignFolder, root: string) {
+function withRejections(campaign: FederatedRoundResource, logs: readonly PodLog[]) {
   const participants = [...(campaign.status?.participants ?? [])]
-  for (const node of nodes.map(({ metadata }) => metadata.name)) {
-    const { reason } = (await readRejection(join(root, 'devices'), node, campaign.metadata)) ?? {}
+  for (const { device: node, rejection } of logs.filter((log) => isOfCampaign(log, campaign))) {
+    const reason = rejection?.reason
     if (reason && !participants.some((each) => each.node === node && each.reason === reason))
       participants.push({ node, reason, message: 'run the folder again to see the details' })
   }

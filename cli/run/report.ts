@@ -9,7 +9,7 @@ import { formatFailure, summarizeFailure } from '../output/failure.ts'
 import { formatTable } from '../output/table.ts'
 import { getServingAgents } from './agent-results.ts'
 import { formatClusterCommands, formatMissingData, CLUSTER_DIFFERENCES } from './notes.ts'
-import { readDataReports } from './data-reports.ts'
+import { formatDataReports } from './data-reports.ts'
 import { toNodePaths } from './ended-campaigns.ts'
 import { type Ending, formatEnding, formatNextStep } from './ending.ts'
 import { type LocalCampaign } from './local-campaign.ts'
@@ -84,7 +84,8 @@ async function printVerdicts(
 async function printResults(campaign: LocalCampaign, context: RunContext): Promise<void> {
   const { folder, root, print } = context
   const rounds = campaign.caches.campaigns.list()
-  for (const line of await readDataReports(join(root, 'devices'), rounds)) printDetail(context, line, [line])
+  for (const line of formatDataReports(await context.readLogs(), join(root, 'devices'), rounds))
+    printDetail(context, line, [line])
   for (const round of rounds) {
     const asOnNode = (text: string): string => toNodePaths(text, folder, root)
     const lines = formatLocalResults(round, campaign.listTrainers()).map(asOnNode)

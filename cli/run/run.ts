@@ -1,4 +1,5 @@
 // `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
+import { join } from 'node:path'
 import type { Dashboard } from '#dashboard/server/http/server.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { formatList } from '#lib/text/shorten.ts'
@@ -9,6 +10,7 @@ import { readPrograms } from '#local/folder/programs.ts'
 import { keepOpen, openDashboard } from '../dashboard/open.ts'
 import { validateOutDir } from '../output/files.ts'
 import { formatMemoryNote } from './notes.ts'
+import { type PodLog, readPodLogs } from './data-reports.ts'
 import { listEndedCampaigns } from './ended-campaigns.ts'
 import { endHopelessWaits } from './hopeless-waits.ts'
 import { RunKeeper } from './keeper.ts'
@@ -60,7 +62,15 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
     await using _switches = followNodeSwitches(campaign, folder, options)
     using _hopeless = endHopelessWaits(campaign, folder, print)
     await using _attached = live?.attach(campaign)
-    const listCampaigns = () => listEndedCampaigns(campaign, folder, options.root, machine.clock.now())
+    let logs: Promise<PodLog[]> | undefined
+    const readLogs = () => (logs ??= readPodLogs(join(options.root, 'devices')))
+    const listCampaigns = async () =>
+      listEndedCampaigns(
+        campaign,
+        folder,
+        { root: options.root, logs: await readLogs() },
+        machine.clock.now(),
+      )
     await using keeper = new RunKeeper({ ...options, folder: folder.path, command: 'run', listCampaigns })
     await using _shown = dashboard && (await showRun(dashboard, campaign, keeper, options))
     const context = {
@@ -68,6 +78,7 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
       folder,
       tests,
       keeper,
+      readLogs,
       incidents: new TrainerIncidents(),
       addresses: live?.addresses,
       isLive: plan !== undefined,

@@ -10,6 +10,7 @@ import { type CompletedCampaign, judgeCampaign } from '#simulation/verdict/judge
 import { getOutputWidth } from '../output/findings.ts'
 import { formatVerdictSection } from '../output/verdict.ts'
 import { formatTestScores } from './alone-scores.ts'
+import type { PodLog } from './data-reports.ts'
 import { toNodePaths } from './ended-campaigns.ts'
 import type { RunKeeper } from './keeper.ts'
 import type { LocalCampaign } from './local-campaign.ts'
@@ -20,6 +21,7 @@ type Round = CampaignFolder['rounds'][number]
 
 export interface VerdictContext extends TestContext {
   readonly keeper: Pick<RunKeeper, 'setVerdict'>
+  readonly readLogs: () => Promise<readonly PodLog[]>
   readonly skipAlone?: boolean | undefined
   /** Whether collectors are running. */
   readonly isLive: boolean
@@ -39,8 +41,9 @@ export async function judgeCampaigns(
     const onProgress = (text: string) => screen?.showProgress(`${name}: ${text}`)
     const options = { ...context, onProgress, wantsTestScores: !screen }
     const judgment = await judgeCampaign(completed, options).finally(() => screen?.showProgress(''))
+    const place = { folder, round, root, logs: await context.readLogs() }
     if (!screen)
-      for (const line of await formatTestScores(completed, judgment, { folder, round, root }))
+      for (const line of await formatTestScores(completed, judgment, place))
         context.print(toNodePaths(line, folder, root))
     for (const warning of judgment.warnings) printWarning(context, toNodePaths(warning, folder, root))
     const { verdict } = judgment
