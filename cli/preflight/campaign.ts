@@ -1,5 +1,6 @@
 // Selects the nodes of one campaign, and checks each of them.
 import { randomUUID } from 'node:crypto'
+import { describePinnedVolume } from '#insights/diagnosis/hub-volume.ts'
 import { forEachConcurrent } from '#lib/for-each-concurrent.ts'
 import { findCandidates, sampleParticipants } from '#operator/federated-round/participants/participants.ts'
 import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
@@ -46,6 +47,7 @@ export async function checkCampaign(input: Input, session: Session): Promise<Cam
     plan.request.depth === 'Access' && "the container trainer's own image and resources are not checked",
     plan.level === 'Absent' &&
       `the pods use namespace ${plan.system}; before you apply, run: kubectl create namespace ${namespace} && ${allowPrivileged(namespace)}`,
+    session.pinnedVolume && describePinnedVolume(session.pinnedVolume),
   ].filter((note) => typeof note === 'string')
   const rows = await checkNodes(plan, subjects, session)
   return { namespace, name, memoryBytes, diskBytes, leftOut, nodes: rows, blockers, notes }

@@ -25,7 +25,7 @@ export async function awaitInstallation(session: Omit<Session, 'system' | 'now'>
 
 /** Returns what is awaited, if Tributary is not up. */
 async function readInstallation(reader: Session['reader']): Promise<Installation | string> {
-  const { namespace: system = DEFAULT_SYSTEM_NAMESPACE, pods } = await readSystem(reader.client)
+  const { namespace: system = DEFAULT_SYSTEM_NAMESPACE, pods, pinnedVolume } = await readSystem(reader.client)
   const selection = { namespace: system, fieldSelector: `metadata.name=${TRUST_CONFIG_MAP}` }
   const { items, problem } = await reader.listIfAvailable(configMaps, selection)
   const authority = items[0]?.data?.['ca.crt']
@@ -37,7 +37,7 @@ async function readInstallation(reader: Session['reader']): Promise<Installation
   const fromPod = { POD_NAME: operator.metadata.name, POD_NAMESPACE: system }
   const values = parseOperatorEnvironment({ ...Object.fromEntries(variables ?? []), ...fromPod })
   const readingsDir = values.TRIBUTARY_COLLECTOR.storePath
-  return { system, settings: toPodSettings(values, authority), readingsDir }
+  return { system, settings: toPodSettings(values, authority), readingsDir, pinnedVolume }
 }
 
 /** Takes the newest pod, because an upgrade may have changed the settings. */

@@ -64,9 +64,21 @@ async function install(): Promise<void> {
     metadata: { name: 'tributary-trust', namespace: SYSTEM },
     data,
   })
+  const annotations = {
+    'volume.kubernetes.io/storage-provisioner': 'rancher.io/local-path',
+    'volume.kubernetes.io/selected-node': 'cloud-1',
+  }
+  const storage = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  await create({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'data', namespace: SYSTEM, annotations },
+    spec: { ...storage, storageClassName: 'local-path', volumeName: 'pvc-1' },
+  })
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
   for (const name of ['operator', 'hub']) {
     const labels = { 'app.kubernetes.io/name': 'tributary', 'app.kubernetes.io/component': name }
-    const spec = { containers: [{ name, image: name, env }] }
+    const spec = { containers: [{ name, image: name, env }], volumes }
     const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: SYSTEM, labels }, spec }
     await create(pod)
     const status = { containerStatuses: [{ name, ready: true }] }
@@ -104,6 +116,7 @@ it('waits for the chart and says so, then samples 20 nodes and gives offline one
   expect(await tool.ended).toBe(1)
   expect(tool.output.match(/^dark-\d+ +FAIL +amd64( +-){9}$/gm)).toHaveLength(20)
   expect(tool.output).toContain('Note: 3 of 23 nodes were left out; --all checks them too')
+  expect(tool.output).toContain("Note: The hub's local-path volume is on node cloud-1")
   expect((await run('fr/dark', '--all')).match(/^dark-\d+ +FAIL/gm)).toHaveLength(23)
 })
 

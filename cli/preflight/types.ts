@@ -1,5 +1,6 @@
 // What the steps of `tributary preflight` pass to each other.
 import type { PreflightRequest } from '#federation/wire/reports/preflight.ts'
+import type { SystemState } from '#insights/snapshot.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { PodSettings } from '#operator/federated-round/training-pod/training-pod.ts'
@@ -9,7 +10,8 @@ import type { FederatedRound } from '#operator/runtime/types.ts'
 import type { ClusterReader } from '../cluster/reader.ts'
 
 /** Has only the namespace `system` if the caller may not read it. */
-export type Installation = { system: string } & Partial<{ settings: PodSettings; readingsDir: string }>
+export type Installation = { system: string } & Partial<{ settings: PodSettings; readingsDir: string }> &
+  Pick<SystemState, 'pinnedVolume'>
 
 export interface Session extends Installation {
   readonly reader: ClusterReader
