@@ -165,6 +165,13 @@ describe('train', () => {
     await expect.poll(accepted).toBe(true)
   })
 
+  it("makes itself the OOM killer's first choice before it trains", async () => {
+    campaign.assignTraining()
+    const { pid } = await startPod()
+    await expect.poll(accepted).toBe(true)
+    expect(await readFile(`/proc/${pid}/oom_score_adj`, 'utf8')).toBe('1000\n')
+  })
+
   // Only root can create the root-owned directory that a container runtime leaves behind.
   it.runIf(process.getuid?.() === 0)(
     'asks for a new pod if only root can write to its directory',

@@ -9,6 +9,7 @@ import { destination, type Logger, pino } from 'pino'
 
 import { LOG_FORMAT } from '#lib/log.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { raiseOomScore } from '#lib/process/oom-score.ts'
 import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts'
 import { PodToken } from '#federation/wire/token.ts'
 
@@ -112,6 +113,7 @@ function createHubEndpoint(
 async function train(flags: TrainFlags, context: Context): Promise<string> {
   const { entry, log, random, now } = context
   const { signal } = context.shutdown
+  raiseOomScore()
   const settings = readSettings(TrainSettings, context.environment)
   const { runTraining } = await import('./trainer/trainer.ts')
   const { withExclusiveDir } = await import('./state-dir/exclusive.ts')
@@ -223,6 +225,7 @@ async function agent(flags: ServeFlags & FetchFlags, context: Context): Promise<
 async function aggregate(flags: AggregateFlags, context: Context): Promise<string> {
   const { log, random, now } = context
   const { signal } = context.shutdown
+  raiseOomScore()
   const settings = readSettings(AggregateSettings, context.environment)
   const { runAggregation } = await import('./aggregator/aggregator.ts')
   const { loadKernels } = await import('#kernels/native-kernels.ts')

@@ -1,8 +1,9 @@
 // The child side of runInChild(): receives the task, replies, and waits to be killed.
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
 import { Worker } from 'node:worker_threads'
 import { dieWithParent, limitData } from '#kernels/native-kernels.ts'
+import { raiseOomScore } from './oom-score.ts'
 
 export type Reply =
   | { readonly ok: true; readonly result: unknown }
@@ -11,6 +12,7 @@ export type Reply =
 /** Call this before loading any memory-intensive module. */
 export async function serveParent(perform: (work: unknown) => Promise<unknown>): Promise<void> {
   const [bytes, parent] = process.argv.slice(4).map(Number)
+  raiseOomScore()
   limitMemory(Number(bytes) + WATCH_BYTES)
   exitWithParent(Number(parent))
   // Exit if the parent is no longer waiting for the result.
@@ -59,10 +61,9 @@ function watchParent(parent: number): void {
   new Worker(watch, { eval: true, resourceLimits }).unref()
 }
 
-/** Also makes this process the OOM killer's first choice. Without the add-on, only the JS heap is limited. */
+/** Without the add-on, only the JS heap is limited. */
 function limitMemory(bytes: number): void {
   try {
-    writeFileSync('/proc/self/oom_score_adj', '1000')
     const status = readFileSync('/proc/self/status', 'utf8')
     const field = (name: string): number =>
       1024 * Number(new RegExp(`^${name}:\\s*(\\d+) kB`, 'm').exec(status)?.[1])

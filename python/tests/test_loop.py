@@ -208,6 +208,11 @@ def test_logs_at_once_and_ends_on_sigterm_as_pid_1(tributary: Tributary) -> None
             process.kill()
 
 
+def test_makes_the_trainer_and_its_children_the_first_choice_of_the_oom_killer(tributary: Tributary) -> None:
+    with tributary.start("import os; os.system('cat /proc/self/oom_score_adj')") as process:
+        assert process.communicate(timeout=120)[0] == "1000\n"
+
+
 def test_refuses_a_state_that_is_not_bytes(tributary: Tributary) -> None:
     task = take(tributary)
     state: Any = {"a": 1}

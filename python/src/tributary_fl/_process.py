@@ -1,11 +1,13 @@
-"""Makes the process behave well in a container: its log is not delayed, and SIGTERM ends it."""
+"""Makes the process behave well in a container: its log is not delayed, SIGTERM ends it, and serving outlives it."""
 
 from __future__ import annotations
 
+import contextlib
 import io
 import os
 import signal
 import sys
+from pathlib import Path
 
 MAX_REMEMBERED = 1024
 already_logged: set[str] = set()
@@ -38,6 +40,9 @@ def prepare_process() -> None:
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(line_buffering=True)
+    # When the node runs out of memory, Linux then kills the trainer or its children rather than the agent.
+    with contextlib.suppress(OSError):
+        Path("/proc/self/oom_score_adj").write_text("1000")
     if os.getpid() == 1 and signal.getsignal(signal.SIGTERM) == signal.SIG_DFL:
         exit_on_sigterm()
 
