@@ -18,6 +18,8 @@ export function toClientOptions(address: string, secret: Secret): IClientOptions
   }
   return {
     protocol,
+    // Otherwise MQTT.js keeps a Buffer for each of the 65,536 packet identifiers, about 7 MB.
+    writeCache: false,
     port: port === '' ? PORTS[protocol] : Number(port),
     // MQTT.js builds a URL for WebSockets, in which an IPv6 address keeps its brackets.
     ...(protocol.startsWith('ws')
