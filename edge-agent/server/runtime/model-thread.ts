@@ -75,6 +75,8 @@ interface Running {
   job: Job | undefined
 }
 
+/** Loading ONNX Runtime on the HTTP thread too would prolong an agent's start by a fifth, so the model serves first. */
+const INLINE_DELAY_MS = 1_000
 const OUT_OF_MEMORY = /alloc|out of memory/i
 
 export class ModelThread {
@@ -119,7 +121,7 @@ export class ModelThread {
       const reply = await thread.#enqueue({ body, timeoutMs: limits.loadMs, isOrdinary: true })
       const toError = ({ message }: { message: string }) => new InferenceError('failed', message, true)
       thread.#description = expectReply(reply, 'loaded', toError).description
-      if (copy && thread.#description.isTiny) thread.#inline = await InlineModel.load(copy)
+      if (copy && thread.#description.isTiny) thread.#loadInlineSoon(copy)
       return thread
     } catch (error) {
       await thread.terminate()
@@ -185,6 +187,16 @@ export class ModelThread {
     await this.#inline?.release()
     if (this.#running) this.#worker.unref()
     else await this.#stopWorker()
+  }
+
+  #loadInlineSoon(model: Uint8Array): void {
+    const load = async () => {
+      if (!this.alive) return
+      this.#inline = await InlineModel.load(model)
+      if (this.#closedError) await this.#inline.release()
+    }
+    // Without the second session, the thread keeps computing every request.
+    setTimeout(() => void load().catch(() => undefined), INLINE_DELAY_MS).unref()
   }
 
   async #stopWorker(): Promise<void> {
