@@ -49,11 +49,14 @@ const serving: k8s.Container = {
   env: [
     fromTrustConfigMap('TRIBUTARY_SIGNING_PUBLIC_KEY', 'signing.pub'),
     fromPod('TRIBUTARY_POD_UID', 'metadata.uid'),
+    // With less, concurrent requests outlive V8's young generation and take a fifth more CPU time.
+    variable('NODE_OPTIONS', '--max-semi-space-size=4'),
   ],
   // With hostNetwork, the API server defaults hostPort to containerPort.
   ports: [{ name: 'predict', containerPort: 8000 }],
   livenessProbe: probe('/v2/health/live', 'predict'),
-  readinessProbe: probe('/v2/health/ready', 'predict'),
+  // Services and the next nodes of a rolling update wait for this probe.
+  readinessProbe: { ...probe('/v2/health/ready', 'predict'), periodSeconds: 2, failureThreshold: 30 },
   volumeMounts: [storeMount],
 }
 
@@ -71,6 +74,7 @@ const fetching: k8s.Container = {
     fromTrustConfigMap('TRIBUTARY_HUB_CA', 'ca.crt'),
     fromPod('TRIBUTARY_POD_UID', 'metadata.uid'),
     variable('HTTPS_PROXY', text('proxy.edge')),
+    variable('NODE_OPTIONS', '--max-semi-space-size=1'),
   ],
   volumeMounts: [tokenMount, storeMount],
 }

@@ -41,6 +41,7 @@ import {
   readPublicKeys,
   readSettings,
 } from './environment.ts'
+import { disableOptimizers, returnUnusedMemory } from './footprint.ts'
 import type { TrainOptions } from './trainer/trainer.ts'
 import { SettingsError } from './settings-error.ts'
 import { checkPrepared } from './state-dir/deleted-dir.ts'
@@ -69,6 +70,7 @@ export async function runEdgeProgram(args: readonly string[], dependencies: Depe
   const toAction =
     <Flags extends CommonFlags>(command: (flags: Flags, context: Context) => Promise<unknown>) =>
     async (flags: Flags): Promise<void> => {
+      returnUnusedMemory()
       const { terminationLog } = flags
       const work = async (shutdown: AbortController) =>
         await command(flags, { ...dependencies, log, shutdown })
@@ -204,6 +206,7 @@ async function serve(flags: ServeFlags, context: Context): Promise<never> {
 }
 
 async function fetchModels(flags: FetchFlags, context: Context): Promise<never> {
+  disableOptimizers()
   const settings = readSettings(FetchSettings, context.environment)
   const hub = createHubEndpoint(settings, flags.tokenFile, context)
   const { runFetcher } = await import('./fetcher/start.ts')

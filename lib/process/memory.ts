@@ -32,6 +32,18 @@ export function collectGarbage(): void {
   trimMemory()
 }
 
+const SHRINK_DELAY_MS = 5_000
+let shrinking: NodeJS.Timeout | undefined
+
+/**
+ * Collects garbage once, five seconds after this thread's last call. Loading code leaves garbage and a large young
+ * generation, which a thread with little work would keep forever.
+ */
+export function shrinkHeapSoon(): void {
+  clearTimeout(shrinking)
+  shrinking = setTimeout(collectGarbage, SHRINK_DELAY_MS).unref()
+}
+
 /** A collection takes longer than most jobs on a small model, which have little to free. */
 const LARGE_FILE_BYTES = 1024 * 1024
 

@@ -57,6 +57,8 @@ spec:
             - name: TRIBUTARY_GPU
               value: "true"
             {{- end }}
+            - name: NODE_OPTIONS
+              value: --max-semi-space-size=4
             {{- if .Values.agent.tfliteDownloads }}
             - name: TRIBUTARY_TFLITE_DOWNLOADS
               value: {{ join "," .Values.agent.tfliteDownloads | quote }}
@@ -77,14 +79,14 @@ spec:
             - containerPort: {{ .Values.agent.port }}
               name: predict
           readinessProbe:
-            failureThreshold: 6
+            failureThreshold: 30
             httpGet:
               path: /v2/health/ready
               port: predict
               {{- if .Values.agent.tls.secretName }}
               scheme: HTTPS
               {{- end }}
-            periodSeconds: 10
+            periodSeconds: 2
           terminationMessagePolicy: File
           volumeMounts:
             - mountPath: /var/lib/tributary
@@ -210,6 +212,8 @@ spec:
                   fieldPath: metadata.uid
             - name: HTTPS_PROXY
               value: {{ .Values.proxy.edge | quote }}
+            - name: NODE_OPTIONS
+              value: --max-semi-space-size=1
           image: {{ include "tributary.image" (list .Values.image.edgeAgent .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.edgeAgent.pullPolicy }}
           name: fetcher

@@ -2,7 +2,7 @@
 import { type MessagePort, isMainThread, parentPort, workerData } from 'node:worker_threads'
 
 import { getErrorMessage } from '#lib/errors.ts'
-import { collectGarbage } from '#lib/process/memory.ts'
+import { collectGarbage, shrinkHeapSoon } from '#lib/process/memory.ts'
 import { ownRole } from '#lib/process/role.ts'
 import { serveRequests } from '#lib/worker-requests.ts'
 
@@ -20,6 +20,7 @@ function serveModel(port: MessagePort, settings: SessionSettings): void {
     async handle(request: ModelRequest): Promise<ModelReply> {
       if (request.kind === 'load') {
         session = await Session.load(request.bytes, settings)
+        shrinkHeapSoon()
         return { kind: 'loaded', description: session.description }
       }
       if (!session) throw new Error('no model is loaded')

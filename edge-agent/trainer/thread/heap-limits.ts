@@ -7,10 +7,10 @@ import { tryParseJson } from '#lib/attempt.ts'
 const TakesFiles = z.union([z.object({ image: z.object({}) }), z.object({ audio: z.object({}) })])
 
 /**
- * Streaming files allocates steadily, so V8 would grow its young generation by over 100 MB in a long epoch. Tables keep
- * the default.
+ * Streaming files allocates steadily, so V8 would grow its young generation by over 100 MB in a long epoch. A table's
+ * garbage dies at once, so the smallest size costs no time.
  * @param dataset the value of TRIBUTARY_DATASET; the thread reports it if it is invalid
  */
-export function chooseHeapLimits(dataset: string): ResourceLimits | undefined {
-  return TakesFiles.safeParse(tryParseJson(dataset)).success ? { maxYoungGenerationSizeMb: 24 } : undefined
+export function chooseHeapLimits(dataset: string): ResourceLimits {
+  return { maxYoungGenerationSizeMb: TakesFiles.safeParse(tryParseJson(dataset)).success ? 24 : 3 }
 }
