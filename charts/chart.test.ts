@@ -59,11 +59,13 @@ describe('the committed chart', () => {
     expect([...new Set(actions)].sort()).toEqual([
       '{{ .Release.Name | quote }}',
       '{{ .Release.Service | quote }}',
+      '{{ .Values.training.defaultMemoryLimit }}',
       '{{- /* Generated from charts/ by `make generate`. Do not edit. */}}',
       '{{- end }}',
       '{{- if .Values.crds.install }}',
       '{{- if .Values.crds.keep }}',
       '{{- include "tributary.applyDefaults" . -}}',
+      '{{- include "tributary.checkTrainingLimit" . -}}',
     ])
   })
 })

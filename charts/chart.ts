@@ -10,6 +10,7 @@ import { laterDefaultsTemplate } from './later-defaults.ts'
 import { dashboardFiles, monitoringTemplate } from './monitoring/templates.ts'
 import { NetworkPolicyChart } from './network-policies.ts'
 import { OperatorChart } from './operator.ts'
+import { priorityClassTemplate } from './priority-class.ts'
 import { RbacChart } from './rbac.ts'
 import { readmeFile } from './readme.ts'
 import { imagePatternTemplate } from './trainer-values.ts'
@@ -48,6 +49,7 @@ function workloadTemplates(): Record<string, string> {
     'twins.yaml': `{{- if ${ARE_TWINS_ENABLED} }}\n${new TwinsChart(app, 'twins').templates()}{{- end }}\n`,
     'network-policies.yaml': `{{- if .Values.networkPolicy.enabled }}\n${new NetworkPolicyChart(app, 'policies').templates()}{{- end }}\n`,
     'monitoring.yaml': monitoringTemplate(),
+    'priority-class.yaml': `{{- if .Values.priorityClass.create }}\n${priorityClassTemplate()}{{- end }}\n`,
     'agent.yaml': `{{- if .Values.agent.enabled }}\n${new AgentChart(app, 'agent').templates()}{{- end }}\n`,
   }
 }
@@ -58,6 +60,7 @@ export function chartFiles(): Record<string, string> {
     'Chart.yaml': chartFile(),
     'README.md': readmeFile(),
     'values.yaml': valuesFile(),
+    'values-1gb.yaml': GENERATED + read('text/values-1gb.yaml'),
     'values.schema.json': valuesSchemaFile(),
     ...dashboardFiles(),
     'templates/_monitoring.tpl': read('text/_monitoring.tpl'),

@@ -1,4 +1,5 @@
 // Emits the CRDs as ordinary templates, because Helm never upgrades files in a chart's crds/ directory.
+import { JsonPatch } from 'cdk8s'
 import { customResourceDefinition, KINDS, type Kind } from '#crds/definition.ts'
 import { GROUP } from '#crds/common/names.ts'
 import { action, onlyIf, renderTemplate } from './helm.ts'
@@ -8,8 +9,19 @@ interface Manifest {
   [field: string]: unknown
 }
 
-function renderCrdTemplate(kind: Kind): string {
+const TRAINING_LIMIT =
+  '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/template/properties/resources/default/limits/memory'
+
+/** The API server writes the default into each campaign, so the operator's estimates and the user see the real limit. */
+function withChartDefaults(kind: Kind): Manifest {
   const definition = customResourceDefinition(kind) as unknown as Manifest
+  if (kind.plural !== 'federatedrounds') return definition
+  const limit = JsonPatch.replace(TRAINING_LIMIT, action('.Values.training.defaultMemoryLimit'))
+  return JsonPatch.apply(definition, limit) as Manifest
+}
+
+function renderCrdTemplate(kind: Kind): string {
+  const definition = withChartDefaults(kind)
   const metadata = {
     ...definition.metadata,
     labels: {
@@ -19,7 +31,8 @@ function renderCrdTemplate(kind: Kind): string {
     },
     annotations: onlyIf('.Values.crds.keep', { 'helm.sh/resource-policy': 'keep' }),
   }
-  return `{{- if .Values.crds.install }}\n${renderTemplate({ ...definition, metadata })}{{- end }}\n`
+  const check = kind.plural === 'federatedrounds' ? '{{- include "tributary.checkTrainingLimit" . -}}\n' : ''
+  return `${check}{{- if .Values.crds.install }}\n${renderTemplate({ ...definition, metadata })}{{- end }}\n`
 }
 
 export const definitionTemplates = (): Record<string, string> =>

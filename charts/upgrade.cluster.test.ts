@@ -66,6 +66,7 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
       },
       agent: { tls: { secretName: 'agent-tls' }, fetcher: { resources: { limits: { memory: '99Mi' } } } },
       collector: { hostNetwork: false },
+      priorityClass: { create: true },
       proxy: { edge: 'http://site:3128' },
     }
     await installRelease(commit, { hub, crds })

@@ -155,6 +155,13 @@ const Training = z
       .describe(
         'Host directory with one subdirectory per campaign, for finished updates, strategy state and updates accepted by an edge controller. Created if missing; kept on uninstall. Must not be inside agent.storePath.',
       ),
+    defaultMemoryLimit: z
+      .string()
+      .regex(/^[1-9][0-9]{0,5}(Mi|Gi)$/)
+      .default('1Gi')
+      .describe(
+        'Memory limit of training pods, in Mi or Gi, for new FederatedRounds that do not set spec.template.resources. At least 256Mi, which these pods request. It becomes the default in the CRD, so it needs crds.install.',
+      ),
   })
   .prefault({})
   .describe('The training pods, which the operator creates in the namespaces of FederatedRounds.')
@@ -185,6 +192,17 @@ export const Values = z.strictObject({
   training: Training,
   trainers: Trainers,
   collector: CollectorSettings,
+  priorityClass: z
+    .strictObject({
+      create: z
+        .boolean()
+        .default(false)
+        .describe(
+          'If true, the chart creates the PriorityClass tributary-serving, which preempts no pod. Name it in agent.priorityClassName and collector.priorityClassName.',
+        ),
+    })
+    .prefault({})
+    .describe('A PriorityClass that ranks serving above training when pods are scheduled or evicted.'),
   proxy: Proxy,
   authorities: Authorities,
   networkPolicy: NetworkPolicy,

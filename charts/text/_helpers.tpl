@@ -61,6 +61,16 @@ so a missing one was removed with null. */}}
 {{- $deadline -}}
 {{- end -}}
 
+{{- define "tributary.checkTrainingLimit" -}}
+{{- $limit := .Values.training.defaultMemoryLimit -}}
+{{- if and (hasSuffix "Mi" $limit) (lt (trimSuffix "Mi" $limit | int) 256) -}}
+{{- fail (printf "training.defaultMemoryLimit is %s: it must be at least 256Mi, which training pods request" $limit) -}}
+{{- end -}}
+{{- if and (ne $limit "1Gi") (not .Values.crds.install) -}}
+{{- fail (printf "training.defaultMemoryLimit is %s, but crds.install is false: set it to 1Gi, and set spec.template.resources in each FederatedRound" $limit) -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "tributary.roundExportUri" -}}
 {{- if and .Values.hub.roundExport.storageUri (not .Values.hub.roundExport.s3Secret) -}}
 {{- fail "hub.roundExport.storageUri is set, but hub.roundExport.s3Secret is empty: name the Secret with the bucket's keys" -}}

@@ -313,6 +313,10 @@ training:
   # accepted by an edge controller. Created if missing; kept on uninstall. Must not be inside
   # agent.storePath.
   storePath: /var/lib/tributary-campaigns
+  # Memory limit of training pods, in Mi or Gi, for new FederatedRounds that do not set
+  # spec.template.resources. At least 256Mi, which these pods request. It becomes the default in the CRD, so
+  # it needs crds.install.
+  defaultMemoryLimit: 1Gi
 
 # Users' own training programs, which run beside Tributary's container in training pods.
 trainers:
@@ -347,6 +351,12 @@ collector:
   priorityClassName: ""
   # Image pull Secrets. They must exist in the namespace of each DeviceProfile with sensors.
   imagePullSecrets: []
+
+# A PriorityClass that ranks serving above training when pods are scheduled or evicted.
+priorityClass:
+  # If true, the chart creates the PriorityClass tributary-serving, which preempts no pod. Name it in
+  # agent.priorityClassName and collector.priorityClassName.
+  create: false
 
 # Proxies for outbound connections. The API server is always reached directly.
 proxy:

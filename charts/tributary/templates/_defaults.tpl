@@ -84,6 +84,8 @@ agent:
       limits:
         memory: 256Mi
     podAnnotations: {}
+training:
+  defaultMemoryLimit: 1Gi
 trainers:
   allowed: []
 collector:
@@ -100,6 +102,8 @@ collector:
       operator: Exists
   priorityClassName: ""
   imagePullSecrets: []
+priorityClass:
+  create: false
 proxy:
   edge: ""
   hub: ""

@@ -1,5 +1,6 @@
 {{- /* Generated from charts/ by `make generate`. Do not edit. */}}
 {{- include "tributary.applyDefaults" . -}}
+{{- include "tributary.checkTrainingLimit" . -}}
 {{- if .Values.crds.install }}
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -2221,7 +2222,7 @@ spec:
                           cpu: 250m
                           memory: 256Mi
                         limits:
-                          memory: 1Gi
+                          memory: {{ .Values.training.defaultMemoryLimit }}
                       type: object
                       properties:
                         requests:
