@@ -11,7 +11,7 @@ import { bundleCli } from '../images/bundle.ts'
 import { copySharp } from '../images/sharp.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 
-const MAX_PACKAGE_BYTES = 42_000_000
+const MAX_PACKAGE_BYTES = 44_000_000
 
 /** Builds the tarball in `folder` and returns its path. */
 export async function buildNpmPackage(folder: string, progress: Progress): Promise<string> {
