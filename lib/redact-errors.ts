@@ -46,5 +46,8 @@ export function redactGraphError(error: unknown): string {
 
 /** Replaces counts and positions with N. Names in double quotes and words such as float32 stay. */
 export function redactNumbers(text: string): string {
-  return text.replaceAll(/("(?:[^"\\]|\\.)*")|\b\d+(?:[.,]\d+)*/g, (_, quoted?: string) => quoted ?? 'N')
+  return text.replaceAll(
+    /("(?:[^"\\]|\\.)*")|\b\d+(?:[.,]\d+|e-?\d+)*/g,
+    (_, quoted?: string) => quoted ?? 'N',
+  )
 }

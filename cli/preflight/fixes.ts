@@ -26,7 +26,8 @@ const FIXES = {
   DataMissing: "Copy the node's data there, or correct the DeviceProfile's hostPath.",
   DataDenied: 'Grant it access. With SELinux, also label the files.',
   ColumnsMissing: "Correct the file's header, or set the data set's rename or csv.header.",
-  DataUnusable: 'Correct the data or the data set. `tributary data inspect` on a copy shows the details.',
+  DataUnusable:
+    'Correct the data or the data set. `tributary data inspect` on a copy shows the numbers that N hides.',
 }
 export type Reason = keyof typeof FIXES
 
