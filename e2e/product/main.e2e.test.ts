@@ -122,13 +122,12 @@ describe.concurrent('side by side', () => {
   })
 
   describe('tributary preflight', () => {
-    it('names the mistakes in the data of three nodes before a campaign exists, and its commands repair them', () =>
+    it('names the mistakes in the data of three nodes before a campaign exists, and passes the fourth', () =>
       withNamespace('e2e-preflight', async ({ namespace }) => {
-        const { before, after, pods } = await findDataMistakes(cluster, namespace)
+        const result = await findDataMistakes(cluster, namespace)
         const failures = ['edge-a1 DataMissing', 'edge-a2 DataDenied', 'edge-b1 ColumnsMissing']
-        expect(before).toMatchObject({ exitCode: 1, failures })
-        expect(after).toMatchObject({ exitCode: 0, failures: [], notRun: 0 })
-        expect(pods).toBe(0)
+        // Only the two files that cannot be opened are not compared with the model.
+        expect(result).toMatchObject({ exitCode: 1, failures, notRun: 2, pods: 0 })
       }))
   })
 

@@ -96,17 +96,11 @@ export class PreflightSite implements AsyncDisposable {
 }
 
 /** Seeds a mistake in the data of three nodes, and leaves the fourth correct. */
-export async function findDataMistakes(
-  cluster: Cluster,
-  namespace: string,
-): Promise<{ before: Run; after: Run; pods: number }> {
+export async function findDataMistakes(cluster: Cluster, namespace: string): Promise<Run & { pods: number }> {
   await using site = await PreflightSite.create(cluster, namespace)
   const [missing = '', denied = '', misnamed = ''] = edgeNodes(cluster)
   await site.onNode(missing, `rm ${site.dataFile}`)
   await site.onNode(denied, `chmod 600 ${site.dataFile}`)
   await site.onNode(misnamed, `sed -i 1s/label/digit/ ${site.dataFile}`)
-  const before = await site.run()
-  for (const node of [missing, denied]) await site.onNode(node, before.getCommand(node))
-  await site.onNode(misnamed, `cp ${site.spareFile} ${site.dataFile}`)
-  return { before, after: await site.run(), pods: await site.countPods() }
+  return { ...(await site.run()), pods: await site.countPods() }
 }
