@@ -148,6 +148,7 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
 }
 
 async function preflight(flags: TrainFlags, context: Context): Promise<void> {
+  raiseOomScore()
   const settings = readSettings(PreflightSettings, context.environment)
   const { runProbe } = await import('./preflight/probe.ts')
   const { TRIBUTARY_PREFLIGHT: request, TRIBUTARY_DATASET: dataset } = settings
