@@ -73,7 +73,7 @@ export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<Dev
   }
 }
 
-const readSensorProfile = async (): Promise<Manifest> =>
+export const readSensorProfile = async (): Promise<Manifest> =>
   parse(
     await readFile(path.join(exampleFolder('traffic'), 'sensors/device-profile.yaml'), 'utf8'),
   ) as Manifest
@@ -83,7 +83,7 @@ export async function apply(cluster: Cluster, { namespace }: Ref, manifest: obje
   await cluster.kubectl(['apply', ...flags, '--filename=-'], { input: JSON.stringify(manifest) })
 }
 
-function withBroker(profile: Manifest, address: string): Manifest {
+export function withBroker(profile: Manifest, address: string): Manifest {
   const text = JSON.stringify(profile).replaceAll(/mqtt:\/\/[^"]+/g, address)
   return JSON.parse(text) as Manifest
 }

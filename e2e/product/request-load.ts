@@ -12,7 +12,7 @@ import { ResponseLog, type ResponseCounts } from './response-log.ts'
 const SAMPLE = Array.from({ length: 784 }, (_, pixel) => pixel % 2)
 const PAUSE_MS = 200
 
-async function infer(cluster: Cluster, node: string, ref: Ref): Promise<Prediction> {
+export async function infer(cluster: Cluster, node: string, ref: Ref): Promise<Prediction> {
   return predict(`http://${await cluster.agentAddress(node)}`, qualifiedName(ref), [SAMPLE])
 }
 
