@@ -6,6 +6,11 @@ export interface NodeTopology {
   readonly role: 'cloud' | 'edge'
   /** Value of topology.kubernetes.io/zone. */
   readonly zone?: string
+  /**
+   * The kubelet sees this much memory, and limits all its pods together to `podsMiB`. It evicts no pod for lack of
+   * memory. Only the netns provider has this.
+   */
+  readonly memory?: { readonly totalMiB: number; readonly podsMiB: number }
 }
 
 export interface Topology {

@@ -10,6 +10,7 @@ export const gpuRuntime = { handler: 'vulkan', driverFolder: '/srv/vulkan' }
 /** containerd trusts the CA in HOST/ca.crt under this directory when it pulls from HOST. */
 export const registryHostsFolder = '/var/lib/containerd/certs.d'
 const cniPlugins = '/usr/lib/cni'
+const DISK_EVICTION = { 'nodefs.available': '1%', 'imagefs.available': '1%' }
 
 export interface ContainerdSettings {
   readonly cniFolder: string
@@ -113,10 +114,18 @@ export function kubeletConfig(node: NodeLayout, credentialsFolder: string, setti
     // Disable image garbage collection, because there is no registry to pull a deleted image from.
     imageGCHighThresholdPercent: 100,
     imageGCLowThresholdPercent: 99,
-    evictionHard: { 'memory.available': '50Mi', 'nodefs.available': '1%', 'imagefs.available': '1%' },
+    evictionHard: { 'memory.available': '50Mi', ...DISK_EVICTION },
     logging: { format: 'text' },
+    ...limitPods(node),
     ...settings,
   })
+}
+
+/** The kubelet would compare the small node's memory with what the whole machine uses, so it must not evict. */
+function limitPods({ node: { memory } }: NodeLayout): object {
+  if (!memory) return {}
+  const reserved = `${String(memory.totalMiB - memory.podsMiB)}Mi`
+  return { systemReserved: { memory: reserved }, evictionHard: DISK_EVICTION }
 }
 
 export function kubeProxyConfig(node: NodeLayout, block: AddressBlock): string {

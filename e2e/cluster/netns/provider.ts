@@ -1,6 +1,6 @@
 // Cluster provider for Linux hosts with root and no Docker. Each node is a network and mount namespace with its own
 // container runtime and kubelet. Every step of `up` is idempotent.
-import { mkdir, statfs, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, statfs, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { ensurePauseArchive } from '#build/images/pause.ts'
 import { addressBlock, type AddressBlock } from './addresses.ts'
@@ -124,6 +124,7 @@ async function ensureNode(layout: NetnsLayout, node: NodeLayout): Promise<void> 
   )
   await ensureContainerd(layout, node)
   await ensureSandboxImage(layout, node)
+  await showMemory(layout, node)
   await ensureKubelet(layout, node)
   if (node.node.role === 'cloud') await ensureKubeProxy(layout, node)
 }
@@ -145,4 +146,14 @@ async function chooseSnapshotter(node: NodeLayout): Promise<'overlayfs' | 'nativ
 
 function lockFile(layout: NetnsLayout): string {
   return `${layout.folder}.lock`
+}
+
+/** The kubelet derives its capacity, and from it each container's OOM score, from the node's /proc/meminfo. */
+async function showMemory(layout: NetnsLayout, node: NodeLayout): Promise<void> {
+  const { memory } = node.node
+  if (!memory) return
+  const file = path.join(node.configFolder, 'meminfo')
+  const real = await readFile('/proc/meminfo', 'utf8')
+  await writeFile(file, real.replace(/(?<=^MemTotal:\s+)\d+/, String(memory.totalMiB * 1024)))
+  await runInNode(layout, node, ['mount', '--bind', file, '/proc/meminfo'])
 }
