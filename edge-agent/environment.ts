@@ -1,5 +1,5 @@
 // Reads a command's settings from environment variables. Reports all invalid or missing variables at once.
-import { createPublicKey, type KeyObject } from 'node:crypto'
+import type { KeyObject } from 'node:crypto'
 import { isIP } from 'node:net'
 
 import * as z from 'zod'
@@ -9,8 +9,8 @@ import { type Protection, readProtection } from '#federation/privacy/settings.ts
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { isCertificate, parseHubAddress } from '#federation/wire/endpoint.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
-import { tryCall } from '#lib/attempt.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { parsePublicKeys } from '#lib/pem.ts'
 import { SettingsError } from './settings-error.ts'
 
 const authority = z.string().refine(isCertificate, "expected the X.509 certificate of the hub's CA, in PEM")
@@ -193,14 +193,13 @@ export function readProxy(hub: { host: string; port: number }, environment: Envi
   )
 }
 
-const PUBLIC_KEY = /-----BEGIN PUBLIC KEY-----[^-]+-----END PUBLIC KEY-----/g
-
 export function readPublicKeys(
   pem: string,
   origin = 'environment: TRIBUTARY_SIGNING_PUBLIC_KEY',
 ): KeyObject[] {
-  const keys = (pem.match(PUBLIC_KEY) ?? []).map((block) => tryCall(() => createPublicKey(block)))
-  const validKeys = keys.filter((key) => key?.asymmetricKeyType === 'ed25519') as KeyObject[]
-  if (validKeys.length > 0 && validKeys.length === keys.length) return validKeys
-  throw new SettingsError(`${origin}: expected Ed25519 public keys in PEM`)
+  try {
+    return parsePublicKeys(pem)
+  } catch (error) {
+    throw new SettingsError(`${origin}: ${getErrorMessage(error)}`)
+  }
 }

@@ -1,17 +1,16 @@
 // Opens the server's HTTP or HTTPS port, with timeouts for slow clients and a connection limit.
-import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { createSecureContext } from 'node:tls'
 
 import { getRequestListener } from '@hono/node-server'
 import type { Hono } from 'hono'
 import type { Logger } from 'pino'
 
-import { readFileBounded } from '#lib/files/bounded.ts'
+import { followFiles } from '#lib/files/follow.ts'
+import { parseKeyPair } from '#lib/pem.ts'
 import { limitConnections } from './connection-limit.ts'
 import { SettingsError } from '../../settings-error.ts'
 
@@ -25,7 +24,6 @@ const TIMEOUTS = {
 /** Timeout for a client that stops reading its response. */
 const INACTIVITY_MS = 60_000
 const DRAIN_INTERVAL_MS = 20
-const MAX_PEM_BYTES = 1024 * 1024
 
 export interface PortOptions {
   /** Address to listen on; defaults to all interfaces. */
@@ -78,36 +76,14 @@ async function createHttpsServer(
   dir: string,
   log: Logger,
 ): Promise<{ server: Server } & Pick<Port, 'reloadCertificate'>> {
-  let current = await readKeyPair(dir).catch((error: unknown) => {
-    const expected = 'expected a certificate in tls.crt and its key in tls.key, as PEM'
-    throw new SettingsError(`--tls-folder ${dir}: ${expected}: ${String(error)}`)
-  })
-  const server = createTlsServer({ ...TIMEOUTS, ...current, handshakeTimeout: TIMEOUTS.headersTimeout })
-  let lastError = ''
-  const reloadCertificate = async () => {
-    try {
-      const next = await readKeyPair(dir)
-      lastError = ''
-      if (next.cert === current.cert) return
-      server.setSecureContext(next)
-      current = next
-      log.info('reloaded the TLS certificate')
-    } catch (error) {
-      if (String(error) === lastError) return
-      lastError = String(error)
-      log.error({ error: lastError }, 'failed to reload the TLS certificate; keeping the previous one')
-    }
-  }
-  return { server, reloadCertificate }
-}
-
-async function readKeyPair(dir: string): Promise<{ cert: string; key: string }> {
-  const read = async (name: string) =>
-    Buffer.from(await readFileBounded(join(dir, name), MAX_PEM_BYTES)).toString()
-  const pair = { cert: await read('tls.crt'), key: await read('tls.key') }
-  // createSecureContext() alone accepts empty files and a key of the wrong type.
-  if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
-    throw new Error('the key does not match the certificate')
-  createSecureContext(pair)
-  return pair
+  const paths = [join(dir, 'tls.crt'), join(dir, 'tls.key')]
+  const pair = await followFiles({ what: 'the TLS certificate', paths, parse: parseKeyPair, log }).catch(
+    (error: unknown) => {
+      const expected = 'expected a certificate in tls.crt and its key in tls.key, as PEM'
+      throw new SettingsError(`--tls-folder ${dir}: ${expected}: ${String(error)}`)
+    },
+  )
+  const server = createTlsServer({ ...TIMEOUTS, ...pair.get(), handshakeTimeout: TIMEOUTS.headersTimeout })
+  pair.onChange = (next) => server.setSecureContext(next)
+  return { server, reloadCertificate: pair.reload }
 }
