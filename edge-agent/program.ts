@@ -3,13 +3,16 @@
 import { mkdir } from 'node:fs/promises'
 import { flushCompileCache } from 'node:module'
 import { isIP } from 'node:net'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 
 import { destination, type Logger, pino } from 'pino'
 
 import { LOG_FORMAT } from '#lib/log.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { raiseOomScore } from '#lib/process/oom-score.ts'
+import { followFiles } from '#lib/files/follow.ts'
+import { parseCertificates, parsePublicKeys } from '#lib/pem.ts'
+import { HUB_CA_FILE } from '#federation/wire/protocol.ts'
 import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts'
 import { PodToken } from '#federation/wire/token.ts'
 
@@ -90,12 +93,20 @@ export async function runEdgeProgram(args: readonly string[], dependencies: Depe
   await program.parseAsync(args, { from: 'user' })
 }
 
-function createHubEndpoint(
+async function createHubEndpoint(
   settings: Pick<TrainSettings, 'TRIBUTARY_HUB_ADDRESS' | 'TRIBUTARY_HUB_CA' | 'TRIBUTARY_POD_UID'>,
   tokenFile: string,
   { environment, log, shutdown }: Context,
-): HubEndpoint {
-  const { TRIBUTARY_HUB_ADDRESS: address, TRIBUTARY_HUB_CA: authority } = settings
+): Promise<HubEndpoint> {
+  const address = settings.TRIBUTARY_HUB_ADDRESS
+  const authorities = await followFiles({
+    what: "the list of the hub's CAs",
+    paths: [join(dirname(tokenFile), HUB_CA_FILE)],
+    parse: (pem) => parseCertificates(pem).join(''),
+    fallback: settings.TRIBUTARY_HUB_CA,
+    log,
+    signal: shutdown.signal,
+  })
   const token = new PodToken(tokenFile, { podUid: settings.TRIBUTARY_POD_UID })
   const onRefused = async () => {
     const reason = await token.reasonToExit()
@@ -103,7 +114,9 @@ function createHubEndpoint(
   }
   return {
     ...address,
-    authority,
+    get authority() {
+      return authorities.get()
+    },
     proxy: readProxy(address, environment),
     readToken: async () => await token.read(),
     onTokenRejected: () => {
@@ -124,7 +137,7 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
   const modelUid = settings.TRIBUTARY_HANDOVER_MODEL
   const everyRound = settings.TRIBUTARY_HANDOVER_EVERY_ROUND === 'true'
   const options: TrainOptions = {
-    hub: createHubEndpoint(settings, flags.tokenFile, context),
+    hub: await createHubEndpoint(settings, flags.tokenFile, context),
     campaign: settings.TRIBUTARY_CAMPAIGN,
     node: settings.TRIBUTARY_NODE_NAME,
     pod: settings.TRIBUTARY_POD_UID,
@@ -181,10 +194,21 @@ async function prepareFolder(
   return await prepareCampaignDir({ campaignsFolder, campaign, deleted, owner, keepDays, now: now(), log })
 }
 
-function readServerOptions(flags: ServeFlags, { entry, environment, log, shutdown }: Context): ServerOptions {
+async function readServerOptions(
+  flags: ServeFlags,
+  { entry, environment, log, shutdown }: Context,
+): Promise<ServerOptions> {
   const settings = readSettings(ServingSettings, environment)
+  const keys = await followFiles({
+    what: 'the list of signing keys',
+    paths: [settings.TRIBUTARY_SIGNING_PUBLIC_KEY_FILE ?? []].flat(),
+    parse: parsePublicKeys,
+    fallback: readPublicKeys(settings.TRIBUTARY_SIGNING_PUBLIC_KEY),
+    log,
+    signal: shutdown.signal,
+  })
   return {
-    keys: readPublicKeys(settings.TRIBUTARY_SIGNING_PUBLIC_KEY),
+    keys: keys.get,
     pod: settings.TRIBUTARY_POD_UID,
     gpu: settings.TRIBUTARY_GPU === 'true',
     tfliteDownloads: settings.TRIBUTARY_TFLITE_DOWNLOADS?.split(','),
@@ -201,7 +225,7 @@ function readServerOptions(flags: ServeFlags, { entry, environment, log, shutdow
 }
 
 async function serve(flags: ServeFlags, context: Context): Promise<never> {
-  const options = readServerOptions(flags, context)
+  const options = await readServerOptions(flags, context)
   const { runServer } = await import('./server/start.ts')
   return await runServer(options)
 }
@@ -209,7 +233,7 @@ async function serve(flags: ServeFlags, context: Context): Promise<never> {
 async function fetchModels(flags: FetchFlags, context: Context): Promise<never> {
   disableOptimizers()
   const settings = readSettings(FetchSettings, context.environment)
-  const hub = createHubEndpoint(settings, flags.tokenFile, context)
+  const hub = await createHubEndpoint(settings, flags.tokenFile, context)
   const { runFetcher } = await import('./fetcher/start.ts')
   const dirs = { stateFolder: flags.stateFolder, powerSupplyDir: settings.TRIBUTARY_POWER_SUPPLY_DIR }
   const { log, random, shutdown } = context
@@ -218,12 +242,12 @@ async function fetchModels(flags: FetchFlags, context: Context): Promise<never> 
 
 async function agent(flags: ServeFlags & FetchFlags, context: Context): Promise<never> {
   const settings = readSettings(AgentSettings, context.environment)
-  const hub = createHubEndpoint(settings, flags.tokenFile, context)
+  const hub = await createHubEndpoint(settings, flags.tokenFile, context)
   const { runAgent } = await import('./fetcher/single-process.ts')
   // In a local run, the training pods start next and load much of the same code.
   flushCompileCache()
   const fetching = { hub, random: context.random, powerSupplyDir: settings.TRIBUTARY_POWER_SUPPLY_DIR }
-  return await runAgent({ ...readServerOptions(flags, context), ...fetching })
+  return await runAgent({ ...(await readServerOptions(flags, context)), ...fetching })
 }
 
 async function aggregate(flags: AggregateFlags, context: Context): Promise<string> {
@@ -235,7 +259,7 @@ async function aggregate(flags: AggregateFlags, context: Context): Promise<strin
   const { loadKernels } = await import('#kernels/native-kernels.ts')
   const { withExclusiveDir } = await import('./state-dir/exclusive.ts')
   const options = {
-    hub: createHubEndpoint(settings, flags.tokenFile, context),
+    hub: await createHubEndpoint(settings, flags.tokenFile, context),
     campaign: settings.TRIBUTARY_CAMPAIGN,
     pod: settings.TRIBUTARY_POD_UID,
     zone: settings.TRIBUTARY_TIER,
@@ -272,7 +296,7 @@ async function collect(flags: CollectFlags, context: Context): Promise<never> {
     configuration: parseCollectorConfig(settings.TRIBUTARY_COLLECTION),
     profile: settings.TRIBUTARY_PROFILE,
     node: settings.TRIBUTARY_NODE_NAME,
-    hub: createHubEndpoint(settings, tokenFile, context),
+    hub: await createHubEndpoint(settings, tokenFile, context),
     agent: `http://${formatHubAddress({ host: settings.TRIBUTARY_NODE_ADDRESS, port: settings.TRIBUTARY_AGENT_PORT })}`,
     readingsFolder,
     secretsFolder,

@@ -16,13 +16,20 @@ export function parseCertificates(pem: string): X509Certificate[] {
 }
 
 export function parsePublicKeys(pem: string): KeyObject[] {
-  return parseBlocks(pem, 'PUBLIC KEY', (block) => requireEd25519(createPublicKey(block)), 'Ed25519 public keys')
+  return parseBlocks(
+    pem,
+    'PUBLIC KEY',
+    (block) => requireEd25519(createPublicKey(block)),
+    'Ed25519 public keys',
+  )
 }
 
 export function parseSigningKey(pem: string): KeyObject {
   const key = tryCall(() => requireEd25519(createPrivateKey(pem)))
   if (key) return key
-  throw new Error('expected an unencrypted Ed25519 private key in PEM, as from: openssl genpkey -algorithm ed25519')
+  throw new Error(
+    'expected an unencrypted Ed25519 private key in PEM, as from: openssl genpkey -algorithm ed25519',
+  )
 }
 
 function requireEd25519(key: KeyObject): KeyObject {

@@ -4,15 +4,18 @@ import type { Logger } from 'pino'
 
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { Backoff } from '#lib/backoff.ts'
+import { tryCall } from '#lib/attempt.ts'
+import { parseCertificates } from '#lib/pem.ts'
 import { sleep } from '#lib/sleep.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
-import type { HubEndpoint } from '#federation/wire/endpoint.ts'
+import { certificateId, type HubEndpoint } from '#federation/wire/endpoint.ts'
 import {
   type AgentReport,
   type DesiredModel,
   type DesiredModels,
   DistributionClient,
   type ServedModel,
+  type Trust,
 } from '#federation/wire/generated/tributary.ts'
 import { keepStreamOpen } from '#federation/wire/stream.ts'
 
@@ -37,6 +40,8 @@ export interface ModelServer {
   readonly install: (desired: () => readonly InstallTarget[], signal: AbortSignal) => Promise<boolean>
   /** Returns the loaded models. `hubSeenSecondsAgo` is undefined before the first contact with the hub. */
   readonly report: (hubSeenSecondsAgo: number | undefined) => Promise<readonly ServedModel[]>
+  /** The keys as of the last report. Undefined if the server is too old to report them. */
+  readonly getKeys?: () => Omit<Trust, 'authorities'> | undefined
 }
 
 export interface HubFollowerOptions {
@@ -135,13 +140,16 @@ export class HubFollower {
     const { softwareVersion, node } = this.#options
     const poll = ++this.#pollsStarted
     const served = await node.report(this.#getSecondsSinceContact())
-    const loaded = served.map((model) => `${modelKey(model)} ${model.version} ${model.digest}`).join()
+    const trust = this.#getTrust()
+    const versions = served.map((model) => `${modelKey(model)} ${model.version} ${model.digest}`)
+    // A new signature changes the stored manifests too.
+    const loaded = [...versions, ...trust.signers].join()
     const envelopes = loaded === this.#listedFor ? undefined : await this.#listEnvelopes()
     const power = await this.#options.power?.get()
     if (poll < this.#lastCompletedPoll) return
     this.#lastCompletedPoll = poll
     const models = this.#counts.apply(served, this.#isMeasuring())
-    const report = JSON.stringify([models, power])
+    const report = JSON.stringify([models, power, trust])
     // A new stream opened during this poll. Its first report must list the stored versions, so let the new stream's
     // poll send that report.
     if (!envelopes && this.#options.uploads && loaded !== this.#listedFor) return
@@ -151,9 +159,16 @@ export class HubFollower {
     this.#send({
       softwareVersion,
       models,
+      trust,
       ...(power && { power }),
       ...(envelopes && { stored: { envelopes } }),
     })
+  }
+
+  #getTrust(): Trust {
+    const { hub, node } = this.#options
+    const authorities = tryCall(() => parseCertificates(hub.authority).map(certificateId)) ?? []
+    return { authorities, signingKeys: [], signers: [], ...node.getKeys?.() }
   }
 
   #getSecondsSinceContact(): number | undefined {

@@ -37,6 +37,7 @@ export interface ServerClientOptions {
 export class ServerClient implements ModelServer {
   readonly #options: ServerClientOptions
   #lastReported: readonly ServedModel[] = []
+  #keys: z.output<typeof Report>['keys']
   #desired: readonly InstallTarget[] = []
 
   constructor(options: ServerClientOptions) {
@@ -54,11 +55,17 @@ export class ServerClient implements ModelServer {
   async report(hubSeenSecondsAgo?: number): Promise<readonly ServedModel[]> {
     try {
       const query = hubSeenSecondsAgo === undefined ? '' : `?${HUB_SEEN_PARAM}=${hubSeenSecondsAgo}`
-      this.#lastReported = (await this.#request(PATHS.report + query, Report)).models
+      const { models, keys } = await this.#request(PATHS.report + query, Report)
+      this.#lastReported = models
+      this.#keys = keys
       return this.#lastReported
     } catch (error) {
       return this.#reportUnresponsive(String(error))
     }
+  }
+
+  getKeys(): z.output<typeof Report>['keys'] {
+    return this.#keys
   }
 
   async install(getDesired: () => readonly InstallTarget[], signal: AbortSignal): Promise<boolean> {

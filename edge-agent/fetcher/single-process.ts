@@ -43,6 +43,7 @@ function createLocalServer(context: ServerContext, source: BlobSource): ModelSer
         await syncOnce(context, { models: [...getDesired()], failures }, signal)
       return await installWhileFetching(pass, download, signal)
     },
+    getKeys: () => context.catalog.reportKeys(),
     report: async (hubSeenSecondsAgo) => {
       if (hubSeenSecondsAgo !== undefined) context.silence.recordContact(hubSeenSecondsAgo)
       return await Promise.resolve(context.catalog.report())

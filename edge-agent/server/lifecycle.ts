@@ -1,6 +1,5 @@
 // Starts and stops the model server: restores the installed models, opens the HTTP port and runs periodic maintenance.
 // Needs neither the hub nor its token.
-import type { KeyObject } from 'node:crypto'
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -26,7 +25,7 @@ import { IsolatedLoader } from './runtime/loader.ts'
 import { MediaDecoder } from './media/decoder.ts'
 import { AgentMetrics } from './monitoring/metrics.ts'
 import { ModelStore } from './store/store.ts'
-import type { ModelName } from './store/verify.ts'
+import type { ModelName, TrustedKeys } from './store/verify.ts'
 import { TfliteFiles } from './store/tflite-files.ts'
 import { createInferenceApi } from './http/api.ts'
 import { openPort, type Port } from './http/listener.ts'
@@ -37,7 +36,7 @@ import type { ServerContext } from './install/shadow-models.ts'
 import { ShadowTrials } from './install/shadow-trials.ts'
 
 export interface ServerOptions {
-  readonly keys: readonly KeyObject[]
+  readonly keys: TrustedKeys
   /** UID of this pod. */
   readonly pod?: string | undefined
   /** Whether to use a GPU if a working one is available. */
@@ -178,7 +177,7 @@ function createContext(
   const { stateFolder, keys, threadEntry: entry, softwareVersion, pod, log } = options
   const memoryBytes = memoryLimit()
   const store = new ModelStore(join(stateFolder, 'models'), log)
-  const catalog = new Catalog(drift)
+  const catalog = new Catalog(drift, keys)
   const circumstances = `${memoryBytes} ${softwareVersion} ${pod}`
   const onLoaded = (reason: string | undefined): void =>
     reason === undefined

@@ -75,6 +75,8 @@ const Details = z.object({
 })
 
 export const Report = z.object({
+  /** Mirrors the proto message Trust. */
+  keys: z.object({ signingKeys: z.array(z.string()), signers: z.array(z.string()) }).optional(),
   models: z.array(
     z.object({
       namespace: z.string(),

@@ -51,7 +51,7 @@ function createSyncApp(context: ServerContext): Hono {
   app.get(PATHS.report, (c) => {
     const hubSeen = c.req.query(HUB_SEEN_PARAM)
     if (hubSeen !== undefined) context.silence.recordContact(Number(hubSeen))
-    return c.json({ models: context.catalog.report() })
+    return c.json({ models: context.catalog.report(), keys: context.catalog.reportKeys() })
   })
   app.post(PATHS.wish, bodyLimit({ maxSize: MAXIMUM_MESSAGE_BYTES }), async (c) => {
     const desired = DesiredState.parse(await c.req.json())

@@ -3,7 +3,7 @@
 // library that cosign and in-toto use.
 import { createHash, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
 import * as z from 'zod'
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryCall, tryParseJson } from '#lib/attempt.ts'
 
 /** A typical manifest is a few hundred bytes, and its metrics are bounded. */
 export const MAX_ENVELOPE_BYTES = 256 * 1024
@@ -78,19 +78,24 @@ export function verifyEnvelope(
     )
   }
   const payload = Buffer.from(envelope.payload, 'base64')
-  const signed = preAuthenticationEncoding(payloadType, payload)
-  // DSSE key IDs are unauthenticated hints, so try every trusted key.
-  for (const key of trusted) {
-    requireEd25519(key)
-    const isValid = envelope.signatures.some(({ sig }) =>
-      verify(null, signed, key, Buffer.from(sig, 'base64')),
-    )
-    if (isValid) return payload
-  }
+  if (trusted.some((key) => hasSigned(key, envelope))) return payload
   const signers = envelope.signatures.map((signature) => signature.keyid ?? 'unnamed').join(', ')
   throw new EnvelopeError(
     `no signature (by ${signers}) verifies with a trusted key (${trusted.map(keyId).join(', ') || 'none'})`,
   )
+}
+
+/** Returns the first of the keys that signed the envelope, if any. */
+export function findSigner(bytes: Uint8Array, keys: readonly KeyObject[]): KeyObject | undefined {
+  const envelope = tryCall(() => parseEnvelope(bytes))
+  return envelope && keys.find((key) => hasSigned(key, envelope))
+}
+
+/** Ignores the key IDs, which DSSE does not authenticate. */
+function hasSigned(key: KeyObject, { payloadType, payload, signatures }: z.infer<typeof Envelope>): boolean {
+  requireEd25519(key)
+  const signed = preAuthenticationEncoding(payloadType, Buffer.from(payload, 'base64'))
+  return signatures.some(({ sig }) => verify(null, signed, key, Buffer.from(sig, 'base64')))
 }
 
 function parseEnvelope(bytes: Uint8Array): z.infer<typeof Envelope> {

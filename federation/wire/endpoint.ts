@@ -11,7 +11,10 @@ const MAX_CERTIFICATE_LENGTH = 64 * 1024
 export interface HubEndpoint {
   readonly host: string
   readonly port: number
-  /** The only trusted certificate, as PEM: the CA or, if pinned, the server's own certificate. */
+  /**
+   * The only trusted certificates, as PEM: the CAs or, if pinned, the server's own certificate. Read for each new
+   * connection, so a getter can follow a rotation.
+   */
   readonly authority: string
   /** The name to verify in the server's certificate, whatever the address. Defaults to the hub's name. */
   readonly serverName?: string
@@ -62,6 +65,10 @@ export function serverIdentity({ authority, serverName, pinned }: HubEndpoint): 
 
 export function isCertificate(pem: string): boolean {
   return tryCall(() => new X509Certificate(pem)) !== undefined
+}
+
+export function certificateId({ fingerprint256 }: X509Certificate): string {
+  return fingerprint256.replaceAll(':', '').toLowerCase().slice(0, 32)
 }
 
 /** Parses `host:port`. IPv6 addresses must be in brackets. */

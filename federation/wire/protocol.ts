@@ -81,3 +81,6 @@ export function updatePath(campaign: string, round: number, participant: string,
   const scope = group === undefined ? '' : `/groups/${group}`
   return `/v1alpha1/campaigns/${encodeURIComponent(campaign)}/rounds/${round}${scope}/updates/${encodeURIComponent(participant)}`
 }
+
+/** The file beside a pod's token with the hub's current CAs. It takes precedence over TRIBUTARY_HUB_CA. */
+export const HUB_CA_FILE = 'hub-ca.crt'

@@ -25,7 +25,8 @@ it.each<[string, number | undefined, (string | null)[], number[], number]>([
   ['reports an invalid file that it has a fallback for', 9, ['x'], [9], 1],
 ])('%s', async (_, fallback, steps, expected, errorCount) => {
   const path = join(dir, 'value')
-  const write = (text: string | null = null) => (text === null ? rm(path, { force: true }) : writeFile(path, text))
+  const write = (text: string | null = null) =>
+    text === null ? rm(path, { force: true }) : writeFile(path, text)
   const errors: string[] = []
   const log = { info: () => {}, error: (_fields: object, message: string) => errors.push(message) }
   await write(steps[0])

@@ -1,7 +1,9 @@
 // Tracks the served models and the reasons why desired versions are not loaded. Version switches are atomic.
 import { qualifiedName } from '#federation/model-name.ts'
-import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
+import type { ServedDetails, ServedModel, Trust } from '#federation/wire/generated/tributary.ts'
 
+import { findSigner, keyId } from '#federation/artifact/dsse.ts'
+import { resolveLive } from '#lib/live.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import { InferenceStats } from '../monitoring/inference-stats.ts'
@@ -9,10 +11,12 @@ import type { PredictionDrift } from '../monitoring/prediction-drift.ts'
 import type { PersonalOutcome } from '../personal/personal-models.ts'
 import type { ModelRuntime } from '../runtime/no-runtime.ts'
 import type { ModelRejectedError, RejectionReason } from '../store/rejections.ts'
-import { type ModelIdentity, type ModelName, modelKey } from '../store/verify.ts'
+import { type ModelIdentity, type ModelName, modelKey, type TrustedKeys } from '../store/verify.ts'
 
 export interface ActiveModel {
   readonly manifest: ModelVersionManifest
+  /** The signed manifest as it is stored. */
+  readonly envelope?: Uint8Array
   /** Digest of the signed envelope. */
   readonly manifestDigest: string
   readonly thread: ModelRuntime
@@ -40,14 +44,16 @@ const NO_DETAILS: ReportDetails = { heldSinceUnixMs: 0, preparedVersion: 0, floo
 export class Catalog {
   readonly counts = new InferenceStats()
   readonly #drift: Pick<PredictionDrift, 'getIndex'> | undefined
+  readonly #keys: TrustedKeys | undefined
   readonly #entries = new Map<string, Entry>()
   readonly #details = new Map<string, ReportDetails>()
   /** The paths that match a model. Cleared when the set of models changes. */
   readonly #matches = new Map<string, ModelName[]>()
   #expected: readonly ModelName[] = []
 
-  constructor(drift?: Pick<PredictionDrift, 'getIndex'>) {
+  constructor(drift?: Pick<PredictionDrift, 'getIndex'>, keys?: TrustedKeys) {
     this.#drift = drift
+    this.#keys = keys
   }
 
   names(): ModelName[] {
@@ -56,6 +62,24 @@ export class Catalog {
 
   serving(model: ModelName): ActiveModel | undefined {
     return this.#entries.get(modelKey(model))?.serving
+  }
+
+  /**
+   * The active version, unless its key was retired since it was loaded. Such a version still answers requests, but
+   * counts as absent, so that the hub replaces it and a forged one cannot block that.
+   */
+  trusted(model: ModelName): ActiveModel | undefined {
+    const serving = this.serving(model)
+    if (!serving?.envelope || !this.#keys) return serving
+    return findSigner(serving.envelope, resolveLive(this.#keys)) && serving
+  }
+
+  reportKeys(): Omit<Trust, 'authorities'> {
+    const keys = resolveLive(this.#keys ?? [])
+    const signers = new Set(
+      this.all().flatMap(({ envelope }) => (envelope && findSigner(envelope, keys)) ?? []),
+    )
+    return { signingKeys: keys.map(keyId), signers: [...signers].map(keyId) }
   }
 
   all(): ActiveModel[] {
@@ -167,7 +191,7 @@ export class Catalog {
         ...toPersonalField(entry.serving),
         ...toThreadsField(entry.serving),
       }
-      return { ...toServedModel(entry), details }
+      return { ...toServedModel(entry, this.trusted(entry.model)), details }
     })
   }
 
@@ -188,7 +212,7 @@ function formatNameHint(path: string): string {
   return path.includes('.') ? '; a name with a dot is read as <namespace>.<name>' : ''
 }
 
-function toServedModel({ model, serving, failure }: Entry): ServedModel {
+function toServedModel({ model, failure }: Entry, serving: ActiveModel | undefined): ServedModel {
   const loaded = serving?.thread.alive ? serving.manifest : undefined
   return {
     ...model,

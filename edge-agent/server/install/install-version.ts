@@ -74,8 +74,8 @@ export async function installVersion(
   catalog.updateDetails(model, { floorUnixMs: last ? Date.parse(last.created) : 0 })
   if (!model.mayDowngrade) assertNoDowngrade(last, manifest)
   await applyRolloutRules(context, manifest, model.rules)
-  const serving = catalog.serving(model)
-  if (await refreshManifestIfLoaded(context, serving, { manifest, envelope })) return
+  if (await refreshManifestIfLoaded(context, catalog.serving(model), { manifest, envelope })) return
+  const serving = catalog.trusted(model)
   await crashGuard.assertAllowed(model, manifest.model.digest)
   const downloadedPath = await fetchAndSmokeTest(context, manifest, { ...model, signal })
   const isRollback = serving !== undefined && isEarlierVersion(serving.manifest, manifest)
@@ -106,7 +106,7 @@ export async function findInstalledManifest(
   { catalog, store, keys }: LoadingContext,
   model: ModelName,
 ): Promise<ModelVersionManifest | undefined> {
-  const serving = catalog.serving(model)
+  const serving = catalog.trusted(model)
   if (serving) return serving.manifest
   const { namespace, name } = model
   for (const candidate of await store.candidates(model)) {
@@ -149,10 +149,11 @@ async function refreshManifestIfLoaded(
   if (!serving?.thread.alive || serving.manifest.version !== version) return false
   if (serving.manifest.model.digest !== model.digest || !(await store.find(manifest))) return false
   const manifestDigest = computeDigest(envelope)
-  if (isSignedLater(serving.manifest, manifest)) catalog.activate({ ...serving, manifestDigest })
+  if (isSignedLater(serving.manifest, manifest) && catalog.trusted(manifest))
+    catalog.activate({ ...serving, manifestDigest })
   else {
     await store.activate(manifest, envelope)
-    catalog.activate({ ...serving, manifest, manifestDigest })
+    catalog.activate({ ...serving, manifest, envelope, manifestDigest })
   }
   return true
 }

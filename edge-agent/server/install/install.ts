@@ -57,7 +57,7 @@ async function ensureInstalled(
     signal.throwIfAborted()
     const localOverride = await readOverride(store, model)
     catalog.updateDetails(model, { heldSinceUnixMs: localOverride.heldSinceUnixMs ?? 0 })
-    const serving = catalog.serving(model)
+    const serving = catalog.trusted(model)
     if (serving?.thread.alive && isSame(serving, model)) {
       await applyRolloutRules(context, serving.manifest, model.rules)
       await store.discardStaged(model)

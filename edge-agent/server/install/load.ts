@@ -1,6 +1,4 @@
 // Loads a verified model into a thread, and maps load errors to rejection reasons.
-import type { KeyObject } from 'node:crypto'
-
 import type { Logger } from 'pino'
 
 import { computeDigest } from '#lib/digest.ts'
@@ -18,12 +16,12 @@ import { NO_RUNTIME } from '../runtime/no-runtime.ts'
 import { ModelRejectedError, type RejectionReason } from '../store/rejections.ts'
 import { readThreads } from '../store/serving-settings.ts'
 import type { ShadowTrials } from './shadow-trials.ts'
-import { checkWeights, type VerifiedModel } from '../store/verify.ts'
+import { checkWeights, type TrustedKeys, type VerifiedModel } from '../store/verify.ts'
 
 export interface LoadingContext {
   readonly store: ModelStore
   readonly catalog: Catalog
-  readonly keys: readonly KeyObject[]
+  readonly keys: TrustedKeys
   readonly downloadFolder: string
   readonly loader: ModelLoader
   readonly crashGuard: CrashLoopGuard
@@ -53,13 +51,14 @@ export async function loadModel(
   const manifestDigest = computeDigest(envelope)
   if (isWeightsOnly(manifest)) {
     await checkWeights(manifest, modelFile)
-    return { manifest, manifestDigest, thread: NO_RUNTIME }
+    return { manifest, envelope, manifestDigest, thread: NO_RUNTIME }
   }
   const threads = await readThreads(context.store, manifest)
   const loadGlobal = async () => await mapLoadErrors(loader.load((await read()).bytes, threads))
   const { thread, personal } = (await context.personal?.load(manifest, modelFile, { threads })) ?? {}
   return {
     manifest,
+    envelope,
     manifestDigest,
     thread: thread ?? (await loader.runGuarded(manifest.model.digest, loadGlobal)),
     personal,

@@ -35,7 +35,7 @@ async function rollBack(
   const state = await readRolloutState(store, canary)
   if (!state.candidate || (await readOverride(store, canary)).heldSinceUnixMs !== undefined) return
   const { namespace, name, version } = canary
-  const previous = await findPrevious(context, canary)
+  const previous = await findPrevious(context, canary).catch(() => undefined)
   // Reset the counts, so that a failed rollback is not retried until more requests have failed.
   catalog.counts.resetRecent(canary)
   // Unload the shadow model to free its memory.

@@ -1,13 +1,12 @@
 // Derives the .tflite form of a stored version. Stored files are untrusted: the manifest is returned only with a
 // trusted signature, and the .tflite file only with its signed digest.
-import type { KeyObject } from 'node:crypto'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { extractTflite } from '#federation/artifact/tflite-form.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 
 import type { ModelStore, StoredDir } from './store.ts'
-import { checkManifest, checkModel } from './verify.ts'
+import { checkManifest, checkModel, type TrustedKeys } from './verify.ts'
 
 /** The file is held in memory. This is also the most that CoAP can number in its smallest blocks. */
 export const MAX_TFLITE_BYTES = 16 * 1024 * 1024
@@ -20,12 +19,12 @@ export class NoTfliteError extends Error {
 
 export class TfliteFiles {
   readonly #store: ModelStore
-  readonly #keys: readonly KeyObject[]
+  readonly #keys: TrustedKeys
   readonly #queue = new SerialQueue()
   /** Concurrent downloads share one copy, which is freed after the last. */
   readonly #files = new WeakMap<ModelVersionManifest, WeakRef<Uint8Array>>()
 
-  constructor({ store, keys }: { store: ModelStore; keys: readonly KeyObject[] }) {
+  constructor({ store, keys }: { store: ModelStore; keys: TrustedKeys }) {
     this.#store = store
     this.#keys = keys
   }

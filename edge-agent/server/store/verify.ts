@@ -3,6 +3,7 @@
 import type { KeyObject } from 'node:crypto'
 import { open } from 'node:fs/promises'
 
+import { type Live, resolveLive } from '#lib/live.ts'
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
 import { computeDigest, computeFileDigest } from '#lib/digest.ts'
@@ -10,6 +11,8 @@ import { readHeader } from '#lib/safetensors/file.ts'
 import { SafetensorsError } from '#lib/safetensors/header.ts'
 
 import { ModelRejectedError } from './rejections.ts'
+
+export type TrustedKeys = Live<readonly KeyObject[]>
 
 export interface ModelName {
   readonly namespace: string
@@ -34,9 +37,9 @@ export interface VerifiedModel<Manifest = ModelVersionManifest> {
 export function checkManifest(
   envelope: Uint8Array,
   expected: ModelIdentity,
-  keys: readonly KeyObject[],
+  keys: TrustedKeys,
 ): ModelVersionManifest {
-  const manifest = verifySignature(envelope, keys)
+  const manifest = verifySignature(envelope, resolveLive(keys))
   for (const field of ['namespace', 'name', 'version'] as const) {
     if (manifest[field] === expected[field]) continue
     throw new ModelRejectedError(

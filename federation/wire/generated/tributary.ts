@@ -986,7 +986,20 @@ export interface AgentReport {
     | StoredVersions
     | undefined;
   /** absent: the node has no battery, or a fetcher of 0.2.0 or older */
-  power?: Power | undefined;
+  power?:
+    | Power
+    | undefined;
+  /** absent: a fetcher of 0.3.0 or older */
+  trust?: Trust | undefined;
+}
+
+/** The IDs of the keys that a program has loaded. A list is empty if the program that has those keys reports none. */
+export interface Trust {
+  /** the hub's CAs */
+  authorities: string[];
+  signingKeys: string[];
+  /** the signing keys that the served versions depend on */
+  signers: string[];
 }
 
 /** The state of a node that has a battery or a UPS. */
@@ -999,6 +1012,23 @@ export interface Power {
 /** The signed manifests (DSSE envelopes) of the versions on the node's disk. */
 export interface StoredVersions {
   envelopes: Buffer[];
+}
+
+export interface TrustRequest {
+}
+
+export interface TrustState {
+  /** ID of the key that has signed all of the hub's versions */
+  signingKey: string;
+  /** ID of the certificate that new connections get */
+  certificate: string;
+  /** each node's last report since the hub started */
+  groups: TrustGroup[];
+}
+
+export interface TrustGroup {
+  trust: Trust | undefined;
+  nodes: string[];
 }
 
 export interface ServedModel {
@@ -10252,7 +10282,7 @@ export const OfferAnswer: MessageFns<OfferAnswer> = {
 };
 
 function createBaseAgentReport(): AgentReport {
-  return { softwareVersion: "", models: [], stored: undefined, power: undefined };
+  return { softwareVersion: "", models: [], stored: undefined, power: undefined, trust: undefined };
 }
 
 export const AgentReport: MessageFns<AgentReport> = {
@@ -10268,6 +10298,9 @@ export const AgentReport: MessageFns<AgentReport> = {
     }
     if (message.power !== undefined) {
       Power.encode(message.power, writer.uint32(34).fork()).join();
+    }
+    if (message.trust !== undefined) {
+      Trust.encode(message.trust, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -10317,6 +10350,14 @@ export const AgentReport: MessageFns<AgentReport> = {
             message.power = Power.decode(reader, reader.uint32());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.trust = Trust.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10340,6 +10381,86 @@ export const AgentReport: MessageFns<AgentReport> = {
       ? StoredVersions.fromPartial(object.stored)
       : undefined;
     message.power = (object.power !== undefined && object.power !== null) ? Power.fromPartial(object.power) : undefined;
+    message.trust = (object.trust !== undefined && object.trust !== null) ? Trust.fromPartial(object.trust) : undefined;
+    return message;
+  },
+};
+
+function createBaseTrust(): Trust {
+  return { authorities: [], signingKeys: [], signers: [] };
+}
+
+export const Trust: MessageFns<Trust> = {
+  encode(message: Trust, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.authorities) {
+      writer.uint32(10).string(v!);
+    }
+    for (const v of message.signingKeys) {
+      writer.uint32(18).string(v!);
+    }
+    for (const v of message.signers) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Trust {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrust();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.authorities.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.signingKeys.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.signers.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Trust>): Trust {
+    return Trust.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Trust>): Trust {
+    const message = createBaseTrust();
+    message.authorities = object.authorities?.map((e) => e) || [];
+    message.signingKeys = object.signingKeys?.map((e) => e) || [];
+    message.signers = object.signers?.map((e) => e) || [];
     return message;
   },
 };
@@ -10462,6 +10583,195 @@ export const StoredVersions: MessageFns<StoredVersions> = {
   fromPartial(object: DeepPartial<StoredVersions>): StoredVersions {
     const message = createBaseStoredVersions();
     message.envelopes = object.envelopes?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseTrustRequest(): TrustRequest {
+  return {};
+}
+
+export const TrustRequest: MessageFns<TrustRequest> = {
+  encode(_: TrustRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrustRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrustRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrustRequest>): TrustRequest {
+    return TrustRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<TrustRequest>): TrustRequest {
+    const message = createBaseTrustRequest();
+    return message;
+  },
+};
+
+function createBaseTrustState(): TrustState {
+  return { signingKey: "", certificate: "", groups: [] };
+}
+
+export const TrustState: MessageFns<TrustState> = {
+  encode(message: TrustState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.signingKey !== "") {
+      writer.uint32(10).string(message.signingKey);
+    }
+    if (message.certificate !== "") {
+      writer.uint32(18).string(message.certificate);
+    }
+    for (const v of message.groups) {
+      TrustGroup.encode(v!, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrustState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrustState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.signingKey = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.certificate = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.groups.push(TrustGroup.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrustState>): TrustState {
+    return TrustState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrustState>): TrustState {
+    const message = createBaseTrustState();
+    message.signingKey = object.signingKey ?? "";
+    message.certificate = object.certificate ?? "";
+    message.groups = object.groups?.map((e) => TrustGroup.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseTrustGroup(): TrustGroup {
+  return { trust: undefined, nodes: [] };
+}
+
+export const TrustGroup: MessageFns<TrustGroup> = {
+  encode(message: TrustGroup, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.trust !== undefined) {
+      Trust.encode(message.trust, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.nodes) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrustGroup {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrustGroup();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.trust = Trust.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.nodes.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrustGroup>): TrustGroup {
+    return TrustGroup.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrustGroup>): TrustGroup {
+    const message = createBaseTrustGroup();
+    message.trust = (object.trust !== undefined && object.trust !== null) ? Trust.fromPartial(object.trust) : undefined;
+    message.nodes = object.nodes?.map((e) => e) || [];
     return message;
   },
 };
@@ -24585,6 +24895,16 @@ export const ControlService = {
     responseSerialize: (value: RoundsPage): Buffer => Buffer.from(RoundsPage.encode(value).finish()),
     responseDeserialize: (value: Buffer): RoundsPage => RoundsPage.decode(value),
   },
+  /** Which keys the hub uses and the agents have loaded. */
+  readTrust: {
+    path: "/tributary.v1alpha1.Control/ReadTrust" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: TrustRequest): Buffer => Buffer.from(TrustRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): TrustRequest => TrustRequest.decode(value),
+    responseSerialize: (value: TrustState): Buffer => Buffer.from(TrustState.encode(value).finish()),
+    responseDeserialize: (value: Buffer): TrustState => TrustState.decode(value),
+  },
   /**
    * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known
    * object.
@@ -24625,6 +24945,8 @@ export interface ControlServer extends UntypedServiceImplementation {
   applyTwinPlan: handleUnaryCall<TwinPlan, PlanTaken>;
   /** A page of a campaign's finished rounds. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
   readRounds: handleUnaryCall<RoundsRequest, RoundsPage>;
+  /** Which keys the hub uses and the agents have loaded. */
+  readTrust: handleUnaryCall<TrustRequest, TrustState>;
   /**
    * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known
    * object.
@@ -24821,6 +25143,22 @@ export interface ControlClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RoundsPage) => void,
+  ): ClientUnaryCall;
+  /** Which keys the hub uses and the agents have loaded. */
+  readTrust(
+    request: TrustRequest,
+    callback: (error: ServiceError | null, response: TrustState) => void,
+  ): ClientUnaryCall;
+  readTrust(
+    request: TrustRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: TrustState) => void,
+  ): ClientUnaryCall;
+  readTrust(
+    request: TrustRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: TrustState) => void,
   ): ClientUnaryCall;
   /**
    * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known

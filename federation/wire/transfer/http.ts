@@ -65,7 +65,8 @@ export class HubHttp {
     this.#hub = hub
     this.#pacer = pacer
     this.#downloadLimit = downloadBytesPerSecond ?? pacer?.bytesPerSecond
-    const identity = serverIdentity(hub)
+    // The CAs go with each request instead, because they change during a rotation.
+    const { ca: _, ...identity } = serverIdentity(hub)
     this.#serverName = identity.servername
     const pool = { keepAlive: true, keepAliveMsecs: PROBE_IDLE_MS, maxSockets: 4 }
     this.#agent = createAgent(
@@ -82,6 +83,7 @@ export class HubHttp {
       host: this.#hub.host,
       port: this.#hub.port,
       agent: this.#agent,
+      ca: this.#hub.authority,
       method: hubRequest.method,
       path: hubRequest.path,
       signal: hubRequest.signal,
