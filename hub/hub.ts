@@ -1,5 +1,9 @@
 // Wires the hub together: loads its volume, resumes every campaign, and serves training pods, agents and the operator
 // on one TLS port. It writes no Kubernetes objects and connects out only through injected dependencies.
+import { X509Certificate } from 'node:crypto'
+import { certificateId } from '#federation/wire/endpoint.ts'
+import { resolveLive } from '#lib/live.ts'
+import { NodeTrust } from './fleet/node-trust.ts'
 import { BlobServer } from '#federation/coordinator/server/blob-server.ts'
 import { ChangeNotifier } from './api/change-notifier.ts'
 import { createCollectionService, registerCollectionMetrics } from './api/collection.ts'
@@ -72,6 +76,10 @@ export async function runHub(options: HubOptions): Promise<RunningHub> {
     port: server.port,
     healthPort: health.port,
     twinsPort: twins?.port,
+    applyKeys: async () => {
+      server.setCertificate(resolveLive(options.tls))
+      await hub.models.applyKeys()
+    },
     close: async () => {
       ready = false
       await twins?.close()
@@ -84,17 +92,18 @@ export async function runHub(options: HubOptions): Promise<RunningHub> {
 
 class Hub {
   readonly twins: Twins
+  readonly models: Models
   readonly #options: HubOptions
   readonly #blobs: BlobStore
   readonly #spares: SpareFiles
-  readonly #changes = new ChangeNotifier(() => this.#models.recovery.onOperatorConnected())
+  readonly #changes = new ChangeNotifier(() => this.models.recovery.onOperatorConnected())
   readonly #agents = new AgentStreams()
   readonly #collectors = new Collectors(() => this.#options.clock.now())
+  readonly #trust = new NodeTrust()
   readonly #identities: Authenticator
   readonly #metrics: HubMetrics
   readonly #fleet: Fleet
   readonly #ledger: NodeLedger
-  readonly #models: Models
   readonly #campaigns: Campaigns
   readonly #pushes: Pushes
   readonly #mirrors = new Mirrors(() => this.#campaigns.all())
@@ -111,17 +120,17 @@ class Hub {
     await hub.#ledger.load()
     // Campaigns resume as they load. Pause garbage collection to protect the blobs of campaigns not loaded yet.
     await hub.#blobs.hold(async () => {
-      await hub.#models.load()
+      await hub.models.load()
       await hub.#campaigns.load()
     })
     await hub.#pushes.load()
     await hub.twins.load()
     const { roundTable: table } = options
-    const sources = { campaigns: hub.#campaigns, models: hub.#models }
+    const sources = { campaigns: hub.#campaigns, models: hub.models }
     hub.#roundExport = table && (await RoundExport.start({ ...options, ...sources, table }))
     hub.#sweep()
     hub.#stopRetention = startRetention(options, {
-      models: hub.#models,
+      models: hub.models,
       campaigns: hub.#campaigns,
       blobs: hub.#blobs,
       sweep: () => hub.#sweep(),
@@ -150,15 +159,16 @@ class Hub {
       logger,
       findMirror: (uid, node) => this.#mirrors.find(uid, node),
       onAgentChange: (model) => this.#notifyModelChange(model),
-      onStaleManifest: (model, node) => this.#models.renewManifestFor(model, node),
+      onStaleManifest: (model, node) => this.models.renewManifestFor(model, node),
     })
     this.#reserveMemory()
-    this.#models = new Models(directory, {
+    this.models = new Models(directory, {
       blobs: this.#blobs,
       source: options.modelSource,
       compiler,
       exporter: options.exporter,
       signingKey: options.signingKey,
+      trustedKeys: options.trustedKeys,
       clock,
       logger,
       sweep,
@@ -171,9 +181,9 @@ class Hub {
         this.#campaigns.modelChanged(model.plan.uid)
       },
     })
-    this.#pushes = new Pushes(directory, { blobs: this.#blobs, models: this.#models, clock, logger, sweep })
+    this.#pushes = new Pushes(directory, { blobs: this.#blobs, models: this.models, clock, logger, sweep })
     const baseVersion = (uid: string, wanted: number): BaseVersion | undefined =>
-      this.#models.baseVersion(uid, wanted)
+      this.models.baseVersion(uid, wanted)
     const shared = { spares: this.#spares, clock, logger, metrics: this.#metrics }
     const { kernels, threadEntry, onMerge } = options
     const stages = new HubStages({
@@ -184,7 +194,7 @@ class Hub {
       threadEntry,
       onMerge,
       baseVersion,
-      published: ({ uid, plan }) => this.#models.get(plan.modelUid)?.findNewestVersion(uid),
+      published: ({ uid, plan }) => this.models.get(plan.modelUid)?.findNewestVersion(uid),
     })
     this.#campaigns = new Campaigns(directory, { ...shared, stages, sweep }, (campaign) => {
       this.#changes.notify(toCampaignChange(campaign), getProgressKey(campaign))
@@ -195,7 +205,7 @@ class Hub {
   async listen(host: string | undefined): Promise<MuxServer> {
     const { tls, port, keepaliveMs, logger, clock, memory } = this.#options
     return startMuxServer({
-      ...tls,
+      ...resolveLive(tls),
       host,
       port,
       keepaliveMs: keepaliveMs ?? DEFAULT_KEEPALIVE_MS,
@@ -215,7 +225,7 @@ class Hub {
     await this.#pushes.stop()
     await this.twins.stop()
     await this.#campaigns.stop()
-    await this.#models.stop()
+    await this.models.stop()
     await this.#fleet.stop()
     await this.#ledger.stop()
     await this.#options.compiler.close()
@@ -230,8 +240,13 @@ class Hub {
       clock,
       ledger: this.#ledger,
     }
-    const [models, campaigns] = [this.#models, this.#campaigns]
+    const [models, campaigns] = [this.models, this.#campaigns]
     const [collectors, twins, changes] = [this.#collectors, this.twins, this.#changes]
+    const readTrust = () => ({
+      signingKey: models.signedWith,
+      certificate: certificateId(new X509Certificate(resolveLive(this.#options.tls).certificate)),
+      groups: this.#trust.group(),
+    })
     const control = { ...shared, models, campaigns, collectors, twins, changes, operatorUsername, instance }
     const collection = {
       ...shared,
@@ -242,6 +257,7 @@ class Hub {
     const distribution = {
       ...shared,
       fleet: this.#fleet,
+      trust: this.#trust,
       agentUsername,
       agents: this.#agents,
       recovery: models.recovery,
@@ -258,7 +274,11 @@ class Hub {
     return [
       { definition: AggregationService, implementation: aggregationService(aggregation) },
       { definition: CollectionService, implementation: createCollectionService(collection) },
-      { definition: ControlService, implementation: createControlService(control), bypassesLimit: true },
+      {
+        definition: ControlService,
+        implementation: createControlService({ ...control, readTrust }),
+        bypassesLimit: true,
+      },
       { definition: DistributionService, implementation: createDistributionService(distribution) },
       { definition: RecoveryService, implementation: createRecoveryService(uploads) },
       { definition: SubresourcesService, implementation: createSubresourcesService(files) },
@@ -271,7 +291,7 @@ class Hub {
     const onTransfer = ({ nodeName }: ReviewedIdentity, bytes: number) =>
       this.#ledger.addBytes(nodeName, bytes)
     const shared = { metrics: this.#metrics, idleMs, onTransfer }
-    const access = createBlobAccess(this.#models, this.#campaigns, this.#options.agentUsername)
+    const access = createBlobAccess(this.models, this.#campaigns, this.#options.agentUsername)
     const blobs = new BlobServer({ ...shared, ...access, blobs: this.#blobs })
     const [campaigns, spares] = [this.#campaigns, this.#spares]
     const uploads = new Uploads({ ...shared, campaigns, clock, kernels, spares })
@@ -300,7 +320,7 @@ class Hub {
     this.#blobs.sweep(
       () =>
         new Set([
-          ...this.#models.all().flatMap((model) => model.referencedBlobs()),
+          ...this.models.all().flatMap((model) => model.referencedBlobs()),
           ...this.#campaigns.all().flatMap((campaign) => campaign.referencedBlobs()),
         ]),
     )

@@ -1,13 +1,14 @@
 // The hub's injected dependencies and settings. The hub does not read the environment, wall clock or RNG itself.
-import type { KeyObject } from 'node:crypto'
 import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
+import type { Live } from '#lib/live.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
 import type { TokenReviewer } from '#federation/coordinator/server/identity.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import type { WallClock } from '#lib/clock.ts'
 import type { HubMemory } from './memory.ts'
+import type { SigningKeys } from './models/signing-keys.ts'
 import type { ModelSource } from './models/source.ts'
 import type { Exporter } from './export/exported-version.ts'
 import type { RoundTable } from './export/rounds/table.ts'
@@ -20,15 +21,14 @@ export const DEFAULT_KEEPALIVE_MS = 14_000
 export const DEFAULT_IDLE_MS = 30_000
 export const DEFAULT_ORPHAN_GRACE_MS = 3_600_000
 
-export interface HubOptions extends Pick<RetentionOptions, 'retentionIntervalMs' | 'measureVolume'> {
+export interface HubOptions
+  extends SigningKeys, Pick<RetentionOptions, 'retentionIntervalMs' | 'measureVolume'> {
   /** Unique ID of this hub process; must differ after every restart. */
   readonly instance: string
   /** Root directory of all persistent state, on the hub's volume. */
   readonly directory: string
   /** PEM-encoded. */
-  readonly tls: { readonly key: string; readonly certificate: string }
-  /** Ed25519 private key that signs published versions. */
-  readonly signingKey: KeyObject
+  readonly tls: Live<{ readonly key: string; readonly certificate: string }>
   readonly reviewToken: TokenReviewer
   /** User name that may call Control, such as `system:serviceaccount:tributary-system:tributary-operator`. */
   readonly operatorUsername: string
@@ -76,5 +76,7 @@ export interface RunningHub {
   readonly healthPort: number
   /** Undefined if the twins API is off. */
   readonly twinsPort?: number | undefined
+  /** Call after `tls`, `signingKey` or `trustedKeys` changed. Never rejects. */
+  applyKeys(): Promise<void>
   close(): Promise<void>
 }

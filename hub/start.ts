@@ -1,6 +1,5 @@
 // Starts the hub with its production dependencies. Keys come from mounted Secrets. TokenReviews, ConfigMaps and the
 // credentials of sources come from the API server. The compiler runs in child processes.
-import { createPrivateKey } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger as Pino } from 'pino'
@@ -12,6 +11,7 @@ import type { WallClock } from '#lib/clock.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import { startModelCompiler } from './compiler/compiler.ts'
 import { runHub } from './hub.ts'
+import { followKeys } from './keys.ts'
 import { HubMemory } from './memory.ts'
 import { DownloadDirectory } from './models/download-directory.ts'
 import { createRemoteSource } from './models/remote-source.ts'
@@ -62,11 +62,12 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
   const directory = environment.TRIBUTARY_DATA_FOLDER
   const journal = await CrashJournal.open(join(directory, 'journal'), () => clock.now(), memoryKills)
   const memory = new HubMemory()
+  const closing = new AbortController()
+  const { subscribe, ...keys } = await followKeys(environment, { log, signal: closing.signal })
   const hub = await runHub({
+    ...keys,
     instance: String(random()),
     directory,
-    tls: await readKeyPair(environment.TRIBUTARY_TLS_FOLDER),
-    signingKey: createPrivateKey(await file(environment.TRIBUTARY_SIGNING_FOLDER, 'signing.key')),
     reviewToken: async (token) => toIdentity(await client.reviewToken(token, [TOKEN_AUDIENCE])),
     tokenKeys: async () => {
       const { issuer, keySet } = await client.getTokenIssuer()
@@ -94,9 +95,11 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
     healthPort: environment.TRIBUTARY_HEALTH_PORT,
     orphanGraceMs: environment.TRIBUTARY_ORPHAN_GRACE_SECONDS * 1000,
   })
+  subscribe(() => void hub.applyKeys())
   return {
     ...hub,
     close: async () => {
+      closing.abort()
       await journal.close()
       await hub.close()
     },

@@ -67,6 +67,7 @@ it("shows a publish error in the campaign's state until publishing succeeds", as
   const models = { get: () => undefined, publish } as Partial<Models> as Models
   const clock = { now: () => 0 }
   const control = createControlService({
+    readTrust: () => ({ signingKey: '', certificate: '', groups: [] }),
     models,
     campaigns: { get: () => campaign } as Partial<Campaigns> as Campaigns,
     identities: new Authenticator(reviewTestToken, clock),

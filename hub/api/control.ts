@@ -14,6 +14,7 @@ import {
   type PublishRequest,
   type RoundsPage,
   type RoundsRequest,
+  type TrustState,
   type WatchRequest,
 } from '#federation/wire/generated/tributary.ts'
 import { splitIntoPieces } from '#federation/wire/pieces.ts'
@@ -59,6 +60,7 @@ export interface ControlContext extends CallContext {
   readonly metrics: HubMetrics
   readonly operatorUsername: string
   readonly instance: string
+  readonly readTrust: () => TrustState
 }
 
 /** A round has less than 20 KB, so a page stays below MAX_MESSAGE_BYTES. */
@@ -114,6 +116,7 @@ export function createControlService(context: ControlContext): ControlServer {
     }),
     getCampaign: forOperator(async ({ uid }) => Promise.resolve(findState(uid))),
     readRounds: forOperator((request) => readRounds(campaigns, request)),
+    readTrust: forOperator(() => Promise.resolve(context.readTrust())),
     deleteCampaign: forOperator(async ({ uid, orphaned }) => {
       if (!orphaned) await campaigns.completions.forget(uid)
       await campaigns.delete(uid)

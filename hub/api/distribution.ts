@@ -11,6 +11,7 @@ import { validateAgentReport } from '../fleet/agent-report.ts'
 import type { AgentStream, AgentStreams } from '../fleet/agent-streams.ts'
 import type { Fleet } from '../fleet/fleet.ts'
 import type { NodeLedger } from '../fleet/node-ledger.ts'
+import type { NodeTrust } from '../fleet/node-trust.ts'
 import { NodeView, type NodeViewContext } from '../recovery/node-view.ts'
 import { toSwitchRules } from '../rollout/target.ts'
 import { isCancelled, type CallContext } from '#federation/coordinator/server/grpc.ts'
@@ -22,6 +23,7 @@ import type { WallClock } from '#lib/clock.ts'
 export interface DistributionContext extends CallContext, NodeViewContext {
   readonly fleet: Fleet
   readonly ledger: Pick<NodeLedger, 'setPower'>
+  readonly trust: NodeTrust
   readonly metrics: HubMetrics
   readonly agentUsername: string
   readonly agents: AgentStreams
@@ -67,6 +69,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
     // A report that arrives late on a closed stream must not replace what a newer stream reported.
     if (this.#closed) return Promise.resolve()
     this.#context.ledger.setPower(this.#node, power)
+    this.#context.trust.set(this.#node, report.trust)
     if (this.#view.report(this.#loaded, report.stored?.envelopes)) this.update()
     else this.#context.fleet.report(this.#node, this.#loaded)
     return Promise.resolve()

@@ -34,6 +34,8 @@ export function toExportedVersion(
 
 export interface PointerOptions {
   readonly signingKey: KeyObject
+  /** The keys whose pointers count. Default: that of `signingKey`. */
+  readonly trustedKeys?: readonly KeyObject[]
   /** The highest sequence number that the hub has recorded for this destination, or 0. */
   readonly lastSequence: number
   /** If false, a valid pointer to a higher version is left alone. */

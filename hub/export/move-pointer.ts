@@ -18,11 +18,11 @@ export async function movePointer(
   exported: ExportedVersion,
   options: PointerOptions & { readonly now: () => number },
 ): Promise<number> {
-  const { signingKey, lastSequence, now } = options
+  const { signingKey, trustedKeys = [createPublicKey(signingKey)], lastSequence, now } = options
   const { namespace, name, version, manifest, model } = exported
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const stored = await destination.readPointer()
-    const current = stored && verifyOwn(stored, exported, signingKey)
+    const current = stored && verifyOwn(stored, exported, trustedKeys)
     if (current && isSettled(current, exported, options)) return Math.max(current.sequence, lastSequence)
     if (current && current.version > version) assertInLineage(current, options)
     await destination.putVersion(exported)
@@ -49,14 +49,14 @@ function assertInLineage({ version, model }: ModelPointer, { lineage }: PointerO
   throw new ExportError('VersionTaken', `${problem}: ${remedy}`)
 }
 
-/** Ignores a pointer that is damaged, of another model, or signed with another key, as it is after a key rotation. */
+/** Ignores a pointer that is damaged, of another model, or signed with a retired or foreign key. */
 function verifyOwn(
   { envelope }: StoredPointer,
   { namespace, name }: ExportedVersion,
-  signingKey: KeyObject,
+  keys: readonly KeyObject[],
 ): ModelPointer | undefined {
   try {
-    const pointer = verifyPointer(envelope, [createPublicKey(signingKey)])
+    const pointer = verifyPointer(envelope, keys)
     return pointer.namespace === namespace && pointer.name === name ? pointer : undefined
   } catch (error) {
     if (error instanceof EnvelopeError) return undefined

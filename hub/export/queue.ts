@@ -1,8 +1,9 @@
 // The export queue of one model. Pending exports are persisted, so they survive a restart. A failed export is retried
 // with exponential backoff until it succeeds or its destination is removed from the manifest. Each destination's pointer
 // follows the current version once that version is there.
-import type { KeyObject } from 'node:crypto'
 import type { Logger } from 'pino'
+import { resolveLive } from '#lib/live.ts'
+import { listTrustedKeys, type SigningKeys } from '../models/signing-keys.ts'
 import { wakeAfter, type WallClock } from '#lib/clock.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
@@ -11,11 +12,10 @@ import { findCurrentVersion, type RolledOutModel } from './current-version.ts'
 import { type DestinationRecord, readDestinations, writeDestinations } from './export-record.ts'
 import { ExportError, type Exporter, toExportedVersion, toExportError } from './exported-version.ts'
 
-export interface ExportContext {
+export interface ExportContext extends SigningKeys {
   readonly blobs: BlobStore
   /** Undefined if the hub has no export credentials. */
   readonly exporter?: Exporter | undefined
-  readonly signingKey: KeyObject
   readonly clock: WallClock
   readonly logger: Logger
   /** Notifies the operator. */
@@ -210,7 +210,8 @@ export class ExportQueue {
     this.#checked.delete(storageUri)
     await this.#attempt(storageUri, POINTER, async (exporter, signal) => {
       const options = {
-        signingKey: this.#context.signingKey,
+        signingKey: resolveLive(this.#context.signingKey),
+        trustedKeys: listTrustedKeys(this.#context),
         lastSequence: destination.pointer?.sequence ?? 0,
         mayLower: this.#mayLower(current),
         lineage: this.#model.lineage,

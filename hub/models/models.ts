@@ -1,14 +1,15 @@
 // Loads, adopts and deletes the hub's models and applies their plans, one change at a time. A model version is a
 // content-addressed model file plus a signed manifest.
-import type { KeyObject } from 'node:crypto'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
+import { keyId } from '#federation/artifact/dsse.ts'
+import { resolveLive } from '#lib/live.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { shouldRetryAdmission } from './admission.ts'
 import type { Fleet } from '../fleet/fleet.ts'
-import { renewManifest, resignManifests } from './version-manifests.ts'
+import { type ManifestsContext, renewManifest, resignManifests } from './version-manifests.ts'
 import { loadModels, moveToOwnDirectory } from './directories.ts'
 import type { ModelSource } from './source.ts'
 import { Model } from './stored-model.ts'
@@ -26,19 +27,16 @@ import { recordAdoptedSource } from '../recovery/imports.ts'
 import { Recovery } from '../recovery/recovery.ts'
 import { findServedAhead, restartRollout } from '../recovery/restore-versions.ts'
 import { type CheckedModelPlan, assertUnchanged } from '#federation/coordinator/plan/plan.ts'
-import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { removeTree } from '#lib/files/records.ts'
 import type { WallClock } from '#lib/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { BaseVersion } from '../campaigns/survey-phase.ts'
 import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
 
-export interface ModelsContext {
-  readonly blobs: BlobStore
+export interface ModelsContext extends ManifestsContext {
   readonly source: ModelSource
   readonly compiler: ModelCompiler
   readonly exporter?: Exporter | undefined
-  readonly signingKey: KeyObject
   readonly clock: WallClock
   readonly logger: Logger
   /** Called when a model changes. `nodes` lists the nodes whose desired version may have changed. */
@@ -55,6 +53,8 @@ const IMMUTABLE_FIELDS = ['namespace', 'name', 'data'] as const
 export class Models {
   readonly recovery: Recovery
   readonly deletions: Deletions
+  /** ID of the key that has signed all versions. */
+  signedWith = ''
   readonly #directory: string
   readonly #context: ModelsContext
   readonly #models = new Map<string, Model>()
@@ -94,7 +94,7 @@ export class Models {
     for (const model of await loadModels(this.#directory, this.#context.clock.now()))
       await this.#register(model)
     this.recovery.electActiveModels()
-    await resignManifests(this.all(), this.#context)
+    await this.#resign()
     await this.#changes.run(async () => {
       for (const model of this.all()) {
         if (shouldRetryAdmission(model, this.#context.compiler)) model.admission = undefined
@@ -103,6 +103,25 @@ export class Models {
       // A full disk must not keep the hub from starting: reconcile() logs the error and retries.
       for (const { key } of this.all()) await this.recovery.reconcile(key).catch(() => undefined)
     })
+  }
+
+  /** Follows a change of the signing keys. Versions are added in the same queue, so none is missed. */
+  async applyKeys(): Promise<void> {
+    this.recovery.inventory.dropRetired()
+    const apply = async (): Promise<void> => {
+      if (this.signedWith === keyId(resolveLive(this.#context.signingKey))) return
+      await this.#resign()
+      for (const model of this.all()) this.#notify(model, model.plan.servingNodes)
+    }
+    await this.#changes.run(apply).catch((error: unknown) => {
+      this.#context.logger.error({ err: error }, 'failed to re-sign the versions; restart the hub to retry')
+    })
+  }
+
+  async #resign(): Promise<void> {
+    const signingKey = resolveLive(this.#context.signingKey)
+    await resignManifests(this.all(), { ...this.#context, signingKey })
+    this.signedWith = keyId(signingKey)
   }
 
   get(uid: string): Model | undefined {

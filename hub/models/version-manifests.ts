@@ -2,8 +2,10 @@
 // backwards: agents roll back only to a manifest signed later than their current manifest.
 import { createPublicKey, type KeyObject } from 'node:crypto'
 import type { Logger } from 'pino'
+import { resolveLive } from '#lib/live.ts'
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
 import { signManifest, verifyManifest } from '#federation/artifact/manifest.ts'
+import type { SigningKeys } from './signing-keys.ts'
 import type { Model } from './stored-model.ts'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
@@ -13,9 +15,8 @@ import type { WallClock } from '#lib/clock.ts'
 /** A signing time is at most ten years in the future. An agent with an even later manifest cannot roll back. */
 const MAX_AHEAD_MS = 10 * 365 * 86_400_000
 
-export interface ManifestsContext {
+export interface ManifestsContext extends SigningKeys {
   readonly blobs: BlobStore
-  readonly signingKey: KeyObject
 }
 
 export async function putManifest(
@@ -45,7 +46,7 @@ export async function putManifest(
       parameterCount: record.parameterCount,
       privacy: record.privacy,
     },
-    signingKey,
+    resolveLive(signingKey),
   )
   return blobs.put(envelope)
 }
@@ -80,20 +81,27 @@ export async function renewManifest(
   return model.renewals.run(async () => context.blobs.hold(renew))
 }
 
-/** Re-signs every manifest that the current key did not sign. After a crash, the next start finishes the job. */
+/**
+ * Re-signs every manifest that the current key did not sign. It signs the hub's own records, never what a node or a
+ * registry holds. After a crash, the next start finishes the job.
+ */
 export async function resignManifests(
   models: readonly Model[],
   context: ManifestsContext & { readonly logger: Logger },
 ): Promise<void> {
-  const key = createPublicKey(context.signingKey)
+  const key = createPublicKey(resolveLive(context.signingKey))
   for (const model of models) {
     for (const record of [...model.versions]) {
       const manifests = [record.manifest, record.renewed?.manifest ?? record.manifest]
       const signed = manifests.map(async ({ digest }) => await isSignedBy(key, digest, context.blobs))
       if (!(await Promise.all(signed)).includes(false)) continue
-      await context.blobs.hold(
-        async () => await model.replaceVersion(await resignVersion(context, model, record)),
-      )
+      // Versions are pruned in this queue.
+      await model.renewals.run(async () => {
+        if (!model.versions.includes(record)) return
+        await context.blobs.hold(
+          async () => await model.replaceVersion(await resignVersion(context, model, record)),
+        )
+      })
       const { namespace, name } = model.plan
       context.logger.info(
         { namespace, name, version: record.version },

@@ -18,14 +18,14 @@ const list = (inventory: Inventory): unknown[] =>
     .map(({ manifest, nodes, currentOn }) => [manifest.version, [...nodes], [...currentOn]])
 
 it("reports how many manifests it ignored because they were not signed with the hub's key", () => {
-  const inventory = new Inventory(keys.publicKey)
+  const inventory = new Inventory([keys.publicKey])
   const foreign = sign(9, generateKeyPairSync('ed25519').privateKey)
   expect(inventory.set('a', [foreign, Buffer.from('{'), sign(2)])).toBe(2)
   expect(list(inventory)).toEqual([[2, ['a'], ['a']]])
 })
 
 it('removes a version once no node stores it', () => {
-  const inventory = new Inventory(keys.publicKey)
+  const inventory = new Inventory([keys.publicKey])
   inventory.set('a', [sign(2), sign(1)])
   inventory.set('b', [sign(2)])
   inventory.set('a', [sign(3), sign(2)])
@@ -38,7 +38,7 @@ it('removes a version once no node stores it', () => {
 
 it('asks one node at a time to upload, moving to the next node after a timeout', () => {
   let nowMs = 0
-  const inventory = new Inventory(keys.publicKey)
+  const inventory = new Inventory([keys.publicKey])
   const requests = new UploadRequests({ now: () => nowMs })
   for (const node of ['a', 'b']) inventory.set(node, [sign(2)])
   const asked = [0, 29_000, 30_000, 60_000, 89_000, 90_000].map((time) => {

@@ -1,7 +1,8 @@
-// Index of the signed versions stored on connected nodes. Only manifests signed with the hub's key are indexed, so a
-// node cannot forge a version. Each manifest is verified once, and all nodes share its entry.
+// Index of the signed versions stored on connected nodes. Only manifests signed with a key that is not retired are
+// indexed, so a node cannot forge a version. Each manifest is verified once, and all nodes share its entry.
 import type { KeyObject } from 'node:crypto'
-import { EnvelopeError } from '#federation/artifact/dsse.ts'
+import { type Live, resolveLive } from '#lib/live.ts'
+import { EnvelopeError, findSigner } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
 import { computeDigest } from '#lib/digest.ts'
 
@@ -24,13 +25,13 @@ export function modelKey({ namespace, name }: { namespace: string; name: string 
 }
 
 export class Inventory {
-  readonly #publicKey: KeyObject
+  readonly #keys: Live<readonly KeyObject[]>
   readonly #byDigest = new Map<string, StoredVersion>()
   readonly #byModel = new Map<string, Set<StoredVersion>>()
   readonly #byNode = new Map<string, readonly StoredVersion[]>()
 
-  constructor(publicKey: KeyObject) {
-    this.#publicKey = publicKey
+  constructor(keys: Live<readonly KeyObject[]>) {
+    this.#keys = keys
   }
 
   /**
@@ -50,6 +51,22 @@ export class Inventory {
     }
     this.#byNode.set(node, versions)
     return envelopes.length - versions.length
+  }
+
+  isTrusted({ envelope }: StoredVersion): boolean {
+    return findSigner(envelope, resolveLive(this.#keys)) !== undefined
+  }
+
+  dropRetired(): void {
+    const retired = [...this.#byDigest.values()].filter((version) => !this.isTrusted(version))
+    for (const { envelopeDigest } of retired) this.#byDigest.delete(envelopeDigest)
+    for (const node of new Set(retired.flatMap(({ nodes }) => [...nodes]))) {
+      const kept = this.listByNode(node).filter((version) => this.#byDigest.has(version.envelopeDigest))
+      this.set(
+        node,
+        kept.map(({ envelope }) => envelope),
+      )
+    }
   }
 
   remove(node: string): void {
@@ -78,7 +95,7 @@ export class Inventory {
     const known = this.#byDigest.get(envelopeDigest)
     if (known) return known
     try {
-      const manifest = verifyManifest(envelope, [this.#publicKey])
+      const manifest = verifyManifest(envelope, resolveLive(this.#keys))
       const key = modelKey(manifest)
       // Copy the bytes: `envelope` is a view that would keep the whole message in memory.
       const bytes = Uint8Array.from(envelope)

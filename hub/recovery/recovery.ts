@@ -1,6 +1,7 @@
 // Keeps the hub from acting on stale state after data loss. A model is frozen until three sources agree: the hub's
 // volume, the EdgeModel's status, and the signed versions on the nodes.
-import { createPublicKey } from 'node:crypto'
+import { listTrustedKeys } from '../models/signing-keys.ts'
+import { resignManifests } from '../models/version-manifests.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { Model, PendingRecovery } from '../models/stored-model.ts'
 import { type AdoptionContext, advanceLineage } from './adoption.ts'
@@ -46,7 +47,7 @@ export class Recovery {
 
   constructor(context: RecoveryContext) {
     this.#context = context
-    this.inventory = new Inventory(createPublicKey(context.signingKey))
+    this.inventory = new Inventory(() => listTrustedKeys(context))
     this.uploads = new UploadRequests(context.clock)
   }
 
@@ -137,8 +138,10 @@ export class Recovery {
   async addUploadedVersion(stored: StoredVersion): Promise<void> {
     await this.#context.registry.run(async () => {
       const model = this.#active.get(stored.key)
-      if (!model || !isRecoverable(model.known, stored)) return
+      if (!model || !isRecoverable(model.known, stored) || !this.inventory.isTrusted(stored)) return
       await addStoredVersion(this.#context, model, stored)
+      // The node's manifest may have a key that is about to be retired.
+      await resignManifests([model], this.#context)
       await this.reconcile(stored.key)
       this.#context.registry.notify(model, model.plan.servingNodes)
       this.#context.updateNodes([...stored.nodes])

@@ -38,6 +38,8 @@ export interface MuxOptions {
 
 export interface MuxServer {
   readonly port: number
+  /** Applies to new connections. */
+  setCertificate(pair: Pick<MuxOptions, 'key' | 'certificate'>): void
   close(): Promise<void>
 }
 
@@ -83,6 +85,8 @@ export async function startMuxServer(options: MuxOptions): Promise<MuxServer> {
   const port = await listen(tcp, options)
   return {
     port,
+    setCertificate: ({ key, certificate: cert }) =>
+      tls.setSecureContext({ key, cert, minVersion: 'TLSv1.2' }),
     close: async () => {
       const closed = new Promise<void>((resolve) => tcp.close(() => resolve()))
       injector.drain(DRAIN_MS)

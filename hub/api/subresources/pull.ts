@@ -3,6 +3,7 @@
 import { createPublicKey, type KeyObject } from 'node:crypto'
 import { open } from 'node:fs/promises'
 import * as z from 'zod'
+import { type Live, resolveLive } from '#lib/live.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
@@ -13,7 +14,7 @@ import { integer, parseParameters } from './parameters.ts'
 
 export interface PullContext {
   readonly blobs: BlobStore
-  readonly signingKey: KeyObject
+  readonly signingKey: Live<KeyObject>
 }
 
 const Parameters = z.strictObject({
@@ -40,7 +41,7 @@ export async function pull(
     signedUid: model.signedUid,
     version: record.version,
     manifest: (await blobs.read(record.manifest.digest)).toString('base64'),
-    publicKey: createPublicKey(signingKey).export({ type: 'spki', format: 'pem' }).toString(),
+    publicKey: createPublicKey(resolveLive(signingKey)).export({ type: 'spki', format: 'pem' }).toString(),
     tfliteOmission: record.tfliteOmission,
   }
 }

@@ -1,0 +1,32 @@
+// The keys that each node's agent has reported. A report outlasts its connection, so that a flaky link changes nothing.
+import * as z from 'zod'
+import { parseRequest } from '#federation/coordinator/errors.ts'
+import type { TrustGroup } from '#federation/wire/generated/tributary.ts'
+
+/** Above the supported number of agents. Nodes that were deleted long ago are dropped first. */
+const MAX_NODES = 12_000
+
+const ids = z
+  .array(z.string().max(64))
+  .transform((list) => list.slice(0, 16))
+  .default([])
+const Report = z.object({ authorities: ids, signingKeys: ids, signers: ids })
+
+export class NodeTrust {
+  readonly #reports = new Map<string, string>()
+
+  /** @param trust absent if the node's fetcher is too old to report it */
+  set(node: string, trust: object = {}): void {
+    const report = JSON.stringify(parseRequest(Report, trust, 'ReportInvalid', 'trust'))
+    this.#reports.delete(node)
+    this.#reports.set(node, report)
+    const [oldest = ''] = this.#reports.keys()
+    if (this.#reports.size > MAX_NODES) this.#reports.delete(oldest)
+  }
+
+  /** The order does not depend on when nodes reported. */
+  group(): TrustGroup[] {
+    const groups = Map.groupBy([...this.#reports.keys()].sort(), (node) => this.#reports.get(node) ?? '')
+    return [...groups].map(([report, nodes]) => ({ trust: Report.parse(JSON.parse(report)), nodes }))
+  }
+}
