@@ -45,9 +45,9 @@ describe('agent TLS and tokens in the chart', () => {
       const volume = { name: `agent-${name}`, secret: { secretName: `our-${name}`, defaultMode: 0o440 } }
       const mountPath = `/etc/tributary/agent-${name}`
       const { volumes, containers } = getPodSpec(objects, 'agent')
-      expect(volumes.slice(1)).toEqual([volume])
+      expect(volumes.slice(2)).toEqual([volume])
       expect(containers[0]?.args.at(-1)).toBe(`--${name}-folder=${mountPath}`)
-      expect(containers[0]).toHaveProperty('volumeMounts.1', { name: volume.name, mountPath, readOnly: true })
+      expect(containers[0]).toHaveProperty('volumeMounts.2', { name: volume.name, mountPath, readOnly: true })
       for (const probe of ['livenessProbe', 'readinessProbe'])
         expect(containers[0]).toHaveProperty([probe, 'httpGet'], {
           path: expect.any(String) as string,

@@ -15,12 +15,14 @@ import {
   selectorLabels,
   tokenMount,
   tokenVolume,
+  trustFile,
   variable,
 } from './common.ts'
 import { action, block, blockFrom, onlyIf, plain, text } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
 
 const STORE_DIR = '/var/lib/tributary'
+const TRUST_DIR = '/etc/tributary/trust'
 
 /** Reads a key from the ConfigMap that the operator creates on first start. The pod waits until it exists. */
 const fromTrustConfigMap = (name: string, key: string): k8s.EnvVar => ({
@@ -51,13 +53,15 @@ const serving: k8s.Container = {
     fromPod('TRIBUTARY_POD_UID', 'metadata.uid'),
     // With less, concurrent requests outlive V8's young generation and take a fifth more CPU time.
     variable('NODE_OPTIONS', '--max-semi-space-size=4'),
+    // A variable and not a flag, because older images reject unknown flags.
+    variable('TRIBUTARY_SIGNING_PUBLIC_KEY_FILE', `${TRUST_DIR}/signing.pub`),
   ],
   // With hostNetwork, the API server defaults hostPort to containerPort.
   ports: [{ name: 'predict', containerPort: 8000 }],
   livenessProbe: probe('/v2/health/live', 'predict'),
   // Services and the next nodes of a rolling update wait for this probe.
   readinessProbe: { ...probe('/v2/health/ready', 'predict'), periodSeconds: 2, failureThreshold: 30 },
-  volumeMounts: [storeMount],
+  volumeMounts: [storeMount, { name: 'trust', mountPath: TRUST_DIR, readOnly: true }],
 }
 
 const tfliteDownloads = onlyIf(
@@ -82,7 +86,9 @@ const fetching: k8s.Container = {
 export class AgentChart extends TemplateChart {
   constructor(scope: Construct, id: string) {
     super(scope, id)
-    const server = this.addDaemonSet('agent', serving, [])
+    const server = this.addDaemonSet('agent', serving, [
+      { name: 'trust', projected: { sources: [trustFile('signing.pub')] } },
+    ])
     this.fill(server, {
       ...daemonSetFields,
       ...podValues('agent'),

@@ -145,6 +145,8 @@ describe('chart RBAC', () => {
       'ClusterRole tributary-hub secrets tributary-source-https tributary-source-registry tributary-source-s3 tributary-source-huggingface get',
       'Role tributary-operator secrets create',
       'Role tributary-operator secrets tributary-hub-tls tributary-signing-key tributary-certificate-key tributary-api-tls tributary-twins-tls get patch',
+      // The Secret that hub.tlsSecret names.
+      'Role tributary-operator secrets x get',
     ])
   })
 

@@ -1,6 +1,6 @@
 // Names, labels and pod settings shared by all components.
 import { k8s } from 'cdk8s-plus-27'
-import { EDGE_TOKEN_SECONDS, TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
+import { EDGE_TOKEN_SECONDS, HUB_CA_FILE, TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import { action, block, blockFrom, onlyIf, text } from './helm.ts'
 
 export type Component = 'operator' | 'hub' | 'agent'
@@ -17,6 +17,7 @@ export const CREATED_BY_OPERATOR = {
   signingKey: 'tributary-signing-key',
   certificateKey: 'tributary-certificate-key',
   trust: 'tributary-trust',
+  trustReport: 'tributary-trust-report',
   deletedCampaigns: 'tributary-deleted-campaigns',
   lease: 'tributary-operator',
 } as const
@@ -105,15 +106,23 @@ export const healthProbes: Pick<k8s.Container, 'livenessProbe' | 'readinessProbe
   },
 }
 
-const projectedToken = (expirationSeconds: number): k8s.Volume => ({
+const projectedToken = (expirationSeconds: number, ...others: k8s.VolumeProjection[]): k8s.Volume => ({
   name: 'token',
   projected: {
-    sources: [{ serviceAccountToken: { audience: TOKEN_AUDIENCE, expirationSeconds, path: 'token' } }],
+    sources: [
+      { serviceAccountToken: { audience: TOKEN_AUDIENCE, expirationSeconds, path: 'token' } },
+      ...others,
+    ],
   },
 })
 
-/** The token with which edge pods authenticate to the hub; the kubelet renews it. */
-export const tokenVolume = projectedToken(EDGE_TOKEN_SECONDS)
+/** An entry of the trust ConfigMap as a file, which the kubelet updates during a rotation. */
+export const trustFile = (key: string, path = key): k8s.VolumeProjection => ({
+  configMap: { name: CREATED_BY_OPERATOR.trust, items: [{ key, path }] },
+})
+
+/** The token with which edge pods authenticate to the hub, and the hub's CAs; the kubelet renews both. */
+export const tokenVolume = projectedToken(EDGE_TOKEN_SECONDS, trustFile('ca.crt', HUB_CA_FILE))
 /** This token is short-lived because it authorizes any plan on the hub. The kubelet can always renew it. */
 export const operatorTokenVolume = projectedToken(3600)
 

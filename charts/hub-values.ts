@@ -65,6 +65,15 @@ export const Hub = z
       .describe(
         'The host:port at which edge nodes reach the Service tributary-hub, such as 203.0.113.10:30843. Empty: the address that the installation already uses, or else the node port on the only node that is not an edge node.',
       ),
+    tlsSecret: z
+      .string()
+      .max(253)
+      .regex(/^([a-z0-9][-.a-z0-9]*)?$/)
+      .default('')
+      .meta({ not: { const: 'tributary-hub-tls' } })
+      .describe(
+        "Secret in which a dedicated issuer, such as cert-manager, renews the hub's certificate: tls.crt for the DNS name tributary-hub, tls.key and ca.crt. The operator copies it to tributary-hub-tls, so choose another name. Empty: the operator creates a certificate.",
+      ),
     service: HubService,
     persistence: Persistence,
     allowedSources: AllowedSources,

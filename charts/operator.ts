@@ -92,6 +92,7 @@ export class OperatorChart extends TemplateChart {
       apiVariable,
       operatorTwinsVariable,
       objectMetricsVariable,
+      onlyIf('.Values.hub.tlsSecret', variable('TRIBUTARY_HUB_TLS_SECRET', text('hub.tlsSecret'))),
     ]
     this.append(deployment, { ...operatorProtection, ...operatorApiPort, [ENVIRONMENT]: variables })
   }

@@ -17,7 +17,7 @@ import {
   resourceName,
   type Component,
 } from './common.ts'
-import { action, block, onlyIf } from './helm.ts'
+import { action, block, onlyIf, text } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
 import { accessReviewRule } from './twins.ts'
 
@@ -62,7 +62,8 @@ const agentAccessRule: Rule = {
   verbs: ['create', 'patch', 'delete'],
 }
 
-const { hubTls, signingKey, certificateKey, trust, deletedCampaigns, lease } = CREATED_BY_OPERATOR
+const { hubTls, signingKey, certificateKey, trust, trustReport, deletedCampaigns, lease } =
+  CREATED_BY_OPERATOR
 
 const operatorRules: Rule[] = [
   // RBAC cannot restrict an ordinary create request to one resource name.
@@ -71,7 +72,7 @@ const operatorRules: Rule[] = [
     apiGroups: [''],
     resources: ['secrets'],
     resourceNames: [hubTls, signingKey, certificateKey, API_TLS_SECRET, TWINS_TLS_SECRET],
-    // The operator patches only the owner references.
+    // The operator patches only the owner references, and a certificate that the user's issuer has renewed.
     verbs: ['get', 'patch'],
   },
   // This account owns the keys if hub.persistence.keep is false.
@@ -79,7 +80,7 @@ const operatorRules: Rule[] = [
   {
     apiGroups: [''],
     resources: ['configmaps'],
-    resourceNames: [trust, deletedCampaigns, TWINS_CA_CONFIG_MAP],
+    resourceNames: [trust, trustReport, deletedCampaigns, TWINS_CA_CONFIG_MAP],
     verbs: ['get', 'patch'],
   },
   { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['create'] },
@@ -96,6 +97,13 @@ const operatorRules: Rule[] = [
     verbs: ['get'],
   },
 ]
+
+const issuerRule: Rule = {
+  apiGroups: [''],
+  resources: ['secrets'],
+  resourceNames: [text('hub.tlsSecret')],
+  verbs: ['get'],
+}
 
 const hubClusterRules: Rule[] = [
   { apiGroups: ['authentication.k8s.io'], resources: ['tokenreviews'], verbs: ['create'] },
@@ -164,7 +172,9 @@ export class RbacChart extends TemplateChart {
     this.append(operator, { '/rules': [onlyIf(IS_PROTECTED, agentAccessRule)] })
     const hub = this.addClusterRole('hub', hubClusterRules)
     this.append(hub, { '/rules': [onlyIf('.Values.hub.sourceSecrets', sourceSecretsRule), accessReviewRule] })
-    this.addRole('operator', operatorRules)
+    this.append(this.addRole('operator', operatorRules), {
+      '/rules': [onlyIf('.Values.hub.tlsSecret', issuerRule)],
+    })
     for (const role of userRoles) this.addUserRole(role)
     new k8s.KubeClusterRole(this, 'author-user-role', {
       metadata: { name: 'tributary-author', labels: labels('operator') },
@@ -205,13 +215,14 @@ export class RbacChart extends TemplateChart {
     return role
   }
 
-  private addRole(component: Component, rules: Rule[]): void {
-    new k8s.KubeRole(this, `${component}-role`, { metadata: metadata(component), rules })
+  private addRole(component: Component, rules: Rule[]): k8s.KubeRole {
+    const role = new k8s.KubeRole(this, `${component}-role`, { metadata: metadata(component), rules })
     new k8s.KubeRoleBinding(this, `${component}-role-binding`, {
       metadata: metadata(component),
       roleRef: { apiGroup: RBAC, kind: 'Role', name: resourceName(component) },
       subjects: [this.subject(component)],
     })
+    return role
   }
 
   private subject(component: Component): k8s.Subject {

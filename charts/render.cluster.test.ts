@@ -186,7 +186,10 @@ describe('helm template', () => {
   it('mounts a token into the fetcher but not into the serving pod', async () => {
     const objects = await renderChart()
     const volumesOf = (workload: Workload) => getPodSpec(objects, workload).volumes.map(({ name }) => name)
-    expect([volumesOf('agent'), volumesOf('agent-fetcher')]).toEqual([['store'], ['token', 'store']])
+    expect([volumesOf('agent'), volumesOf('agent-fetcher')]).toEqual([
+      ['trust', 'store'],
+      ['token', 'store'],
+    ])
     for (const workload of ['agent', 'agent-fetcher'] as const)
       expect(getPodSpec(objects, workload)['automountServiceAccountToken']).toBe(false)
   })
@@ -200,7 +203,7 @@ describe('helm template', () => {
     const [serving, fetching] = [getPodSpec(objects, 'agent'), getPodSpec(objects, 'agent-fetcher')]
     for (const shared of ['nodeSelector', 'tolerations', 'hostNetwork', 'serviceAccountName'])
       expect(fetching[shared]).toEqual(serving[shared])
-    expect(fetching.volumes).toEqual(expect.arrayContaining(serving.volumes))
+    expect(fetching.volumes).toEqual(expect.arrayContaining(serving.volumes.slice(1)))
     expect(fetching.containers[0]?.resources).toMatchObject(fetcher.resources)
     const { spec } = find(objects, 'DaemonSet', 'tributary-agent-fetcher')
     expect(spec?.template.metadata).toMatchObject({ annotations: fetcher.podAnnotations })

@@ -111,10 +111,10 @@ export const ServingSettings = z.object({
     .string()
     .min(1)
     .max(64 * 1024),
-  /** A file with the current keys. It takes precedence, and is followed. */
-  TRIBUTARY_SIGNING_PUBLIC_KEY_FILE: z.string().min(1).optional(),
   TRIBUTARY_POD_UID: podUid,
   TRIBUTARY_GPU: z.enum(['true', 'false'], 'expected true or false').optional(),
+  /** A file with the current keys. It takes precedence, and is followed. */
+  TRIBUTARY_SIGNING_PUBLIC_KEY_FILE: z.string().min(1).optional(),
   TRIBUTARY_TFLITE_DOWNLOADS: z
     .string()
     .regex(

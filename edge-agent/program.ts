@@ -165,7 +165,7 @@ async function preflight(flags: TrainFlags, context: Context): Promise<void> {
   const settings = readSettings(PreflightSettings, context.environment)
   const { runProbe } = await import('./preflight/probe.ts')
   const { TRIBUTARY_PREFLIGHT: request, TRIBUTARY_DATASET: dataset } = settings
-  const hub = createHubEndpoint(settings, flags.tokenFile, context)
+  const hub = await createHubEndpoint(settings, flags.tokenFile, context)
   await runProbe(flags, { hub, request, dataset, now: context.now })
 }
 

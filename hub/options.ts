@@ -76,7 +76,7 @@ export interface RunningHub {
   readonly healthPort: number
   /** Undefined if the twins API is off. */
   readonly twinsPort?: number | undefined
-  /** Call after `tls`, `signingKey` or `trustedKeys` changed. Never rejects. */
+  /** Call after `tls`, `signingKey` or `trustedKeys` changed. */
   applyKeys(): Promise<void>
   close(): Promise<void>
 }

@@ -95,7 +95,13 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
     healthPort: environment.TRIBUTARY_HEALTH_PORT,
     orphanGraceMs: environment.TRIBUTARY_ORPHAN_GRACE_SECONDS * 1000,
   })
-  subscribe(() => void hub.applyKeys())
+  subscribe(() => {
+    hub
+      .applyKeys()
+      .catch((error: unknown) =>
+        log.error({ err: error }, 'failed to apply the keys; restart the hub to retry'),
+      )
+  })
   return {
     ...hub,
     close: async () => {

@@ -30,6 +30,7 @@ import { handleOrphan } from './runtime/orphans.ts'
 import type { Key, Logger, Random } from './kube/types.ts'
 import { reconcile } from './runtime/reconcile.ts'
 import type { Reconciler } from './runtime/reconcile.ts'
+import { spreadTrust, type TrustSource } from './runtime/spread-trust.ts'
 import { wakeOnChanges, wakeOnHubChanges } from './runtime/wake.ts'
 
 export interface OperatorOptions {
@@ -46,6 +47,8 @@ export interface OperatorOptions {
   recordLimit?: number | undefined
   /** Certifies the training pods' keys. Without it, secure aggregation cannot run. */
   certifier?: Certifier | undefined
+  /** Absent where the keys cannot change, as in a local run. */
+  trust?: TrustSource | undefined
   installation: Installation
   /** Name of this replica, for events. */
   instance: string
@@ -139,10 +142,12 @@ export async function startControllers(
   const subscriptions = [wakeOnChanges(caches, queues), wakeOnBudgets(caches, queues)]
   // `stop` needs its own signal: the lease is released only after all work has stopped.
   const stopping = new AbortController()
-  const watching = options.hub.watch(
-    wakeOnHubChanges(caches, queues),
-    AbortSignal.any([signal, stopping.signal]),
-  )
+  const until = AbortSignal.any([signal, stopping.signal])
+  const hubListener = wakeOnHubChanges(caches, queues)
+  const watching = options.hub.watch(hubListener, until)
+  // Like a reconnect, this wakes every profile, whose collectors' template has the CAs.
+  const onChange = (): void => hubListener.onReconnect()
+  const spreading = options.trust && spreadTrust({ ...options, ...options.trust, client, onChange }, until)
   return {
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe()
@@ -150,7 +155,7 @@ export async function startControllers(
       const running = [campaigns, models, profiles, budgets, orphans, records]
       await Promise.all([...running.map(({ controller }) => controller.stop()), keeper.stop()])
       await events.flush()
-      await watching
+      await Promise.all([watching, spreading])
     },
   }
 }

@@ -59,6 +59,8 @@ const OperatorSettings = z.object({
   TRIBUTARY_API_PORT: port.optional(),
   /** Whether to create the certificate of the twins API. Off unless the chart, which grants the permission, sets it. */
   TRIBUTARY_TWINS_API: z.stringbool().default(false),
+  /** The chart's `hub.tlsSecret`. */
+  TRIBUTARY_HUB_TLS_SECRET: z.string().min(1).optional(),
   /** The chart's `hub.persistence.keep`. If false, an uninstall removes the keys. */
   TRIBUTARY_KEEP_KEYS: z.stringbool().default(true),
   TRIBUTARY_DEPLOYMENT_NAME: z.string().default('tributary-operator'),

@@ -3,6 +3,9 @@ import { hostname } from 'node:os'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { tokenFromFile } from '#federation/wire/token.ts'
 import { type RunningApi, startApi } from './api/start.ts'
+import { TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
+import { API_TLS_SECRET } from './api/names.ts'
+import { type FollowOptions, followTrust, waitForIssuer } from './bootstrap/follow-trust.ts'
 import { ensureKeyOwner, fetchOwner } from './bootstrap/key-owner.ts'
 import {
   ensureApiCertificates,
@@ -52,8 +55,7 @@ export async function startOperator(
   } = environment
   const keyOwner = await ensureKeyOwner({ client, log, namespace, deployment, keep })
   const bootstrap = { client, namespace, ownerReferences: keyOwner, now: clock.now() }
-  const trust = await ensureTrust(bootstrap)
-  if (environment.TRIBUTARY_TWINS_API) await ensureTwinsCertificates(bootstrap)
+  const { trust, follow } = await prepareTrust(environment, { ...bootstrap, ...process })
   const ownerReferences = await fetchOwner(client, deployments, { namespace, name: deployment })
   // Set once the caches have started, which is before the first hub call.
   const known: { caches?: Caches } = {}
@@ -61,7 +63,9 @@ export async function startOperator(
     diagnose: () => known.caches && diagnoseHub(known.caches.ownPods, known.caches.nodes),
     endpoint: {
       ...resolveHubAddress(environment),
-      authority: trust.hubAuthority,
+      get authority() {
+        return trust.hubAuthority
+      },
       readToken: tokenFromFile(environment.TRIBUTARY_TOKEN_FILE),
     },
   }
@@ -76,7 +80,13 @@ export async function startOperator(
     metrics,
     instance: environment.POD_NAME,
     installation: { namespace, ownerReferences },
-    podSettings: toPodSettings(environment, trust.hubAuthority),
+    podSettings: {
+      ...toPodSettings(environment, trust.hubAuthority),
+      get hubCertificateAuthority() {
+        return trust.hubAuthority
+      },
+    },
+    trust: { issuerSecret: environment.TRIBUTARY_HUB_TLS_SECRET, readTrust: hub.readTrust },
     certifier: new Certifier(await ensureCertificateKey(bootstrap)),
     collectors: collectorSettings(environment),
     agentLimitBytes: environment.TRIBUTARY_AGENT_RESOURCES,
@@ -84,12 +94,37 @@ export async function startOperator(
     recordLimit: environment.TRIBUTARY_CAMPAIGN_RECORD_LIMIT,
   }
   const api = await startApiIfEnabled(environment, { ...options, bootstrap }, connection, () => known.caches)
-  const watches = startCaches(options, {
-    authority: trust.hubAuthority,
-    createdAt: trust.hubAuthorityCreatedAt,
-  })
+  const watches = startCaches(options, trust)
   known.caches = watches.caches
-  return runElection(environment, options, watches, api)
+  const stopping = new AbortController()
+  const following = follow(stopping.signal)
+  const stop = async (): Promise<void> => {
+    stopping.abort()
+    await Promise.all([following, watches.stop()])
+  }
+  return runElection(environment, options, { ...watches, stop }, api)
+}
+
+async function prepareTrust(
+  environment: OperatorEnvironment,
+  context: Omit<FollowOptions, 'issuerSecret' | 'otherSecrets'>,
+) {
+  const {
+    TRIBUTARY_HUB_TLS_SECRET: issuerSecret,
+    TRIBUTARY_TWINS_API: hasTwins,
+    TRIBUTARY_API_PORT: apiPort,
+  } = environment
+  const otherSecrets = [
+    ...(apiPort === undefined ? [] : [API_TLS_SECRET]),
+    ...(hasTwins ? [TWINS_TLS_SECRET] : []),
+  ]
+  const options = { ...context, issuerSecret, otherSecrets }
+  const trust = await ensureTrust(
+    options,
+    issuerSecret === undefined ? undefined : () => waitForIssuer(options, issuerSecret),
+  )
+  if (hasTwins) await ensureTwinsCertificates(options)
+  return { trust, follow: (signal: AbortSignal) => followTrust(options, trust, signal) }
 }
 
 async function startApiIfEnabled(

@@ -50,6 +50,12 @@ function handedOver(at: number, constants: Record<string, number>): Series {
   return { [`up{${HUB}}`]: ALWAYS, ...Object.fromEntries(entries) }
 }
 
+const EXPIRY =
+  'tributary_certificate_expiry_timestamp_seconds{job="tributary-operator",secret="tributary-hub-tls"}'
+const expiring = (when: string): Firing => ({
+  labels: { secret: 'tributary-hub-tls' },
+  description: `Cause: the certificate in the Secret tributary-hub-tls, or its CA, ${when}.`,
+})
 const hubDown = (cause: string): Firing => ({
   description: `Cause: ${cause}. Campaigns and rollouts wait; running agents keep serving. ${STATUS}`,
 })
@@ -169,6 +175,19 @@ const CASES: Record<AlertName, Case[]> = {
       series: { [LOST]: '0+60x100', [`tributary_model_info{${OBJECT},reason="HubDataLost"}`]: ALWAYS },
       at: { 90: dataLost(' 1 model(s) have not recovered.') },
     },
+  ],
+  TributaryCertificateExpiring: [
+    {
+      name: 'fires 20 days before, and resolves after a renewal',
+      series: { [EXPIRY]: `${20 * 86_400 + 900}+0x20 ${90 * 86_400}+0x20` },
+      at: { 15: expiring('expires in 20d 0h 0m 0s'), 25: null },
+    },
+    {
+      name: 'keeps firing after the expiry',
+      series: { [EXPIRY]: '60+0x20' },
+      at: { 15: expiring('has expired') },
+    },
+    { name: 'is quiet 30 days before', series: { [EXPIRY]: `${30 * 86_400}+0x30` }, at: { 25: null } },
   ],
   TributaryHubBusy: [
     {

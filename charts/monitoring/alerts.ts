@@ -137,6 +137,16 @@ export const ALERTS = {
       '{{ with query "count(tributary_campaign_info{reason=\'HubDataLost\'})" }} {{ . | first | value }} campaign(s) have failed.{{ end }}' +
       ' Run: kubectl tributary status -A',
   },
+  TributaryCertificateExpiring: {
+    severity: 'warning',
+    forSeconds: 600,
+    // cert-manager renews its default certificates 30 days before they expire.
+    expr: `min by (secret) (last_over_time(tributary_certificate_expiry_timestamp_seconds{${OPERATOR}}[5m])) - time() < 21 * 86400`,
+    summary: 'A certificate expires within three weeks.',
+    description:
+      'Cause: the certificate in the Secret {{ $labels.secret }}, or its CA, ' +
+      '{{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.',
+  },
   TributaryHubBusy: {
     severity: 'warning',
     forSeconds: 600,

@@ -12,6 +12,7 @@ import { registerRoundExportMetrics } from '#hub/export/rounds/metrics.ts'
 import { startRetention } from '#hub/retention/retention.ts'
 import { createTwinsApiMetrics } from '#hub/twins/metrics.ts'
 import { registerTwinMetrics } from '#hub/twins/store/metrics.ts'
+import { createExpiryGauge } from '#operator/bootstrap/follow-trust.ts'
 import { Cache } from '#operator/kube/cache.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { registerObjectMetrics } from '#operator/metrics/object-metrics.ts'
@@ -36,6 +37,7 @@ async function listRegisteredMetrics(): Promise<string[]> {
     ownPods: cache,
   }
   createKubeMetrics(registry)
+  createExpiryGauge(registry)
   registerObjectMetrics(registry, {
     caches,
     settings: ObjectMetricsSettings.parse({}),

@@ -124,6 +124,10 @@ hub:
   # address that the installation already uses, or else the node port on the only node that is not an edge
   # node.
   address: ""
+  # Secret in which a dedicated issuer, such as cert-manager, renews the hub's certificate: tls.crt for the
+  # DNS name tributary-hub, tls.key and ca.crt. The operator copies it to tributary-hub-tls, so choose
+  # another name. Empty: the operator creates a certificate.
+  tlsSecret: ""
   # The Service tributary-hub, port 8443.
   service:
     # Service type. With ClusterIP, you must expose the hub to edge nodes yourself.

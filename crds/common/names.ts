@@ -29,6 +29,9 @@ export const CAMPAIGN_LABEL = `${GROUP}/campaign`
 /** With the value "true", exempts a CampaignRecord from pruning. */
 export const KEEP_ANNOTATION = `${GROUP}/keep`
 
+/** On the operator's pods: the hub's CAs in PEM, which the kubelet passes to the running pod as a file. */
+export const HUB_CA_ANNOTATION = `${GROUP}/hub-ca`
+
 /** Staged rollouts leave a node's model versions unchanged if the node has this label and it is not `false`. */
 export const HOLD_LABEL = `${GROUP}/hold`
 

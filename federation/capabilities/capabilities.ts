@@ -11,6 +11,7 @@ const CANNOT_PROTECT = bypassesZone(
   'ProtectionNotSupported',
   'enforce clipping, maxSamples or privacy settings',
 )
+const RELOADS_NO_KEYS = 'The command asks you to delete its pod.'
 const NO_ROLLOUTS = 'does not support spec.rollout: upgrade it; no version is published until then'
 const NO_THREADS = 'does not support spec.serving.threads: upgrade it'
 const NO_TASKS = "the training pod's release cannot run Evaluation or Statistics tasks"
@@ -191,6 +192,17 @@ export const CAPABILITIES = {
     feature: 'Coarse scales for sparse columns',
     hub: 'If no node has a column in 10 rows, the campaign fails with `TrainingNotPossible`.',
     pod: 'It sends the exact mean and deviation, even if these reveal a cell.',
+  },
+  keyRotation: {
+    since: '0.4.0',
+    feature: '`keys rotate`, `hub.tlsSecret`',
+    operator: 'It publishes keys only when it starts, and ignores the issuer. The command waits.',
+    hub: 'It loads keys only when it starts. The command waits.',
+    controller: RELOADS_NO_KEYS,
+    pod: RELOADS_NO_KEYS,
+    agent: RELOADS_NO_KEYS,
+    fetcher: RELOADS_NO_KEYS,
+    collector: RELOADS_NO_KEYS,
   },
 } satisfies Record<string, Row>
 

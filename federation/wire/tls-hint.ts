@@ -4,7 +4,7 @@ const NOT_VERIFIED =
   /self[- ]signed certificate|certificate signature failure|unable to (get (local )?issuer certificate|verify the first certificate)/
 
 const TLS_HINT =
-  'this is not the certificate of the hub: a load balancer or proxy on the way must pass TCP through and not end TLS; if the certificate was replaced, run: kubectl tributary keys'
+  'this is not the certificate of the hub: a load balancer or proxy on the way must pass TCP through and not end TLS; if the certificate was replaced, run: kubectl tributary keys status'
 
 /** gRPC reports the TLS library's error only as text. */
 // eslint-disable-next-line tributary/no-message-parsing -- gRPC passes on only OpenSSL's message

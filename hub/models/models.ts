@@ -113,9 +113,7 @@ export class Models {
       await this.#resign()
       for (const model of this.all()) this.#notify(model, model.plan.servingNodes)
     }
-    await this.#changes.run(apply).catch((error: unknown) => {
-      this.#context.logger.error({ err: error }, 'failed to re-sign the versions; restart the hub to retry')
-    })
+    await this.#changes.run(apply)
   }
 
   async #resign(): Promise<void> {

@@ -1,5 +1,7 @@
 // Recovery after the hub loses data or EdgeModels get new UIDs. The fake nodes install whatever the hub sends.
+import { generateKeyPairSync } from 'node:crypto'
 import { afterEach, describe, expect, it } from 'vitest'
+import { findSigner } from '#federation/artifact/dsse.ts'
 import { MODEL } from '#federation/coordinator/testing/plans.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { MODEL_URI } from '../testing/harness.ts'
@@ -27,6 +29,31 @@ describe('recovery from an empty volume', () => {
     await expect.poll(async () => (await fleet.state()).versions).toEqual(before)
     await fleet.waitUntilServing(await fleet.train())
     expect(served()).toEqual(onBoth(1, 2, 3))
+  })
+
+  it.each([
+    { key: 'an old key that is not retired', isRetired: false, recovered: [2, 1] },
+    { key: 'a retired key', isRetired: true, recovered: [1] },
+  ])('recovers versions $recovered if the nodes have them under $key', async ({ isRetired, recovered }) => {
+    const options = {}
+    fleet = await TestFleet.start(options)
+    const { test } = fleet.scenario
+    const { privateKey: signingKey, publicKey } = generateKeyPairSync('ed25519')
+    Object.assign(options, {
+      signingKey,
+      trustedKeys: [publicKey, ...(isRetired ? [] : [test.verificationKey])],
+    })
+    Object.assign(test, { verificationKey: publicKey })
+    await fleet.restore()
+    await fleet.apply()
+    if (isRetired) await fleet.waitFor(/no connected agent can upload/)
+    await expect.poll(versions).toEqual(recovered)
+    // The nodes get a recovered version back with the current key's signature.
+    const isResigned = () =>
+      fleet.nodes.map(
+        ({ stored }) => findSigner(stored[0]?.envelope ?? Buffer.of(), [publicKey]) !== undefined,
+      )
+    await expect.poll(isResigned).toEqual([!isRetired, !isRetired])
   })
 
   it('recovers without the source file', async () => {

@@ -52,11 +52,13 @@ export async function followFiles<T>(options: FollowOptions<T>): Promise<Followe
     }
   }
   const followed: Followed<T> = { get: () => value, reload }
-  const poll = async (): Promise<void> => {
-    if (signal?.aborted) return
-    await reload()
-    if (signal) setTimeout(() => void poll(), POLL_INTERVAL_MS).unref()
+  const schedule = (): void => {
+    if (!signal || signal.aborted) return
+    setTimeout(() => {
+      reload().then(schedule, schedule)
+    }, POLL_INTERVAL_MS).unref()
   }
-  await poll()
+  await reload()
+  schedule()
   return followed
 }

@@ -6,7 +6,8 @@ import type { KubeClient } from '../kube/api.ts'
 import { ApiError, isConflict } from '../kube/errors.ts'
 import { configMaps, secrets, serviceAccounts } from '../kube/resources.ts'
 import type { KubeObject, Logger, ObjectRef, OwnerReference, ResourceType } from '../kube/types.ts'
-import { CERTIFICATE_KEY_SECRET, HUB_TLS_SECRET, SIGNING_SECRET, TRUST_CONFIG_MAP } from './trust.ts'
+import { HUB_TLS_SECRET, SIGNING_SECRET } from './keyring.ts'
+import { CERTIFICATE_KEY_SECRET, TRUST_CONFIG_MAP } from './trust.ts'
 
 /** Unlike a workload, this account exists before the operator starts, and in the chart of every release. */
 const KEY_OWNER = 'tributary-hub'

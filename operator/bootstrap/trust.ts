@@ -1,5 +1,4 @@
 // Creates the hub's certificate and the model signing key. Publishes their public parts to agents in a ConfigMap.
-import { generateKeyPairSync } from 'node:crypto'
 import { generateSecret } from '#federation/privacy/masking/keys.ts'
 import { Key } from '#federation/privacy/masking/messages.ts'
 import { TWINS_CA_CONFIG_MAP, TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
@@ -10,26 +9,42 @@ import type { Secret } from '../kube/resources.ts'
 import type { OwnerReference } from '../kube/types.ts'
 import { API_NAME, API_TLS_SECRET } from '../api/names.ts'
 import {
-  createHubCertificates,
   createServerCertificates,
   createTwinsCertificates,
   getIssueTime,
   type ServerCertificates,
 } from './certificates.ts'
+import {
+  decodeSecret,
+  type Entries,
+  HUB_TLS_SECRET,
+  KEY_KINDS,
+  SIGNING_SECRET,
+  toEntries,
+} from './keyring.ts'
+import type { TrustState } from '#federation/wire/generated/tributary.ts'
+import { tryCall } from '#lib/attempt.ts'
 import { toSortedJson } from '#lib/sorted-json.ts'
 
-export const HUB_TLS_SECRET = 'tributary-hub-tls'
-export const SIGNING_SECRET = 'tributary-signing-key'
 export const CERTIFICATE_KEY_SECRET = 'tributary-certificate-key'
 export const TRUST_CONFIG_MAP = 'tributary-trust'
+export const TRUST_REPORT = 'tributary-trust-report'
 
 export interface Trust {
-  /** PEM of the hub's certificate authority. */
+  /** PEM of the hub's certificate authorities. There are two during a rotation. */
   hubAuthority: string
-  /** No pod that started before this time knows that authority. */
-  hubAuthorityCreatedAt: number
-  /** PEM (SPKI) of the Ed25519 key that signs model versions. */
+  /** The authority of the hub's current certificate. No pod that started before `createdAt` has it in its variable. */
+  certificate: { authority: string; createdAt: number }
+  /** PEM (SPKI) of the Ed25519 keys that may have signed a model version. */
   signingPublicKey: string
+}
+
+/** The JSON in the entry `report` of the ConfigMap TRUST_REPORT. */
+export interface TrustReport {
+  formatVersion: 1
+  issuerSecret?: string | undefined
+  /** Absent if the hub did not answer. */
+  hub?: TrustState | undefined
 }
 
 export interface TrustOptions {
@@ -41,29 +56,35 @@ export interface TrustOptions {
 }
 
 /** Reads the existing objects and creates the missing ones. Never replaces a key. */
-export async function ensureTrust(options: TrustOptions): Promise<Trust> {
-  const tls = await ensureSecret(options, HUB_TLS_SECRET, async () =>
-    toEntries(await createHubCertificates(options.now)),
-  )
-  const signing = await ensureSecret(options, SIGNING_SECRET, () => {
-    const pair = generateKeyPairSync('ed25519', {
-      privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-      publicKeyEncoding: { type: 'spki', format: 'pem' },
-    })
-    return Promise.resolve({ 'signing.key': pair.privateKey, 'signing.pub': pair.publicKey })
-  })
-  const trust = {
-    hubAuthority: readSecretEntry(tls, 'ca.crt'),
-    // A restored Secret is newer than its certificate, and a user's own certificate may not be backdated.
-    hubAuthorityCreatedAt: Math.min(
-      getIssueTime(readSecretEntry(tls, 'ca.crt')),
-      Date.parse(tls.metadata.creationTimestamp ?? ''),
-    ),
-    signingPublicKey: readSecretEntry(signing, 'signing.pub'),
-  }
+export async function ensureTrust(
+  options: TrustOptions,
+  getCertificate = () => KEY_KINDS.hub.generate(options.now),
+): Promise<Trust> {
+  const tls = await ensureSecret(options, HUB_TLS_SECRET, getCertificate)
+  const signing = await ensureSecret(options, SIGNING_SECRET, KEY_KINDS.signing.generate)
+  const trust = { ...readHubTrust(tls), ...readSigningTrust(signing) }
+  await publishTrust(options, trust)
+  return trust
+}
+
+export function readHubTrust(secret: Secret): Omit<Trust, 'signingPublicKey'> {
+  const hubAuthority = readSecretEntry(secret, 'ca.crt')
+  const authority = tryCall(() => KEY_KINDS.hub.identify(decodeSecret(secret)).pem) ?? hubAuthority
+  // A restored Secret is newer than its certificate, and a user's own certificate may not be backdated.
+  const createdAt = Math.min(getIssueTime(authority), Date.parse(secret.metadata.creationTimestamp ?? ''))
+  return { hubAuthority, certificate: { authority, createdAt } }
+}
+
+/** A user who supplies the key need not supply its public part. */
+export function readSigningTrust(secret: Secret): Pick<Trust, 'signingPublicKey'> {
+  const entries = decodeSecret(secret)
+  const derived = entries['signing.pub'] ?? tryCall(() => KEY_KINDS.signing.identify(entries).pem)
+  return { signingPublicKey: derived ?? readSecretEntry(secret, 'signing.pub') }
+}
+
+export async function publishTrust(options: TrustOptions, trust: Trust): Promise<void> {
   const published = { 'ca.crt': trust.hubAuthority, 'signing.pub': trust.signingPublicKey }
   await ensureConfigMap(options, TRUST_CONFIG_MAP, published)
-  return trust
 }
 
 /** The Ed25519 key that certifies nodes for secure aggregation. The hub neither mounts nor may read its Secret. */
@@ -96,14 +117,29 @@ export async function ensureTwinsCertificates(options: TrustOptions): Promise<vo
   await ensureConfigMap(options, TWINS_CA_CONFIG_MAP, { 'ca.crt': readSecretEntry(secret, 'ca.crt') })
 }
 
-function toEntries({ authority, certificate, key }: ServerCertificates): Record<string, string> {
-  return { 'ca.crt': authority, 'tls.crt': certificate, 'tls.key': key }
+export async function requireSecret(
+  { client, namespace }: Pick<TrustOptions, 'client' | 'namespace'>,
+  name: string,
+): Promise<Secret> {
+  const secret = await client.get(secrets, { namespace, name })
+  if (secret) return secret
+  throw new Error(`Secret ${namespace}/${name} does not exist`)
+}
+
+/** Fails if the Secret has changed since it was read. Leaves unchanged entries alone. */
+export async function writeSecret(client: KubeClient, secret: Secret, entries: Entries): Promise<void> {
+  const before = decodeSecret(secret)
+  const changed = Object.keys({ ...before, ...entries }).filter((name) => before[name] !== entries[name])
+  const encode = (text?: string) => (text === undefined ? null : Buffer.from(text).toString('base64'))
+  const data = Object.fromEntries(changed.map((name) => [name, encode(entries[name])]))
+  const metadata = { resourceVersion: secret.metadata.resourceVersion }
+  if (changed.length > 0) await client.mergePatch(secrets, secret.metadata, { metadata, data })
 }
 
 async function ensureSecret(
   { client, namespace, ownerReferences }: TrustOptions,
   name: string,
-  generate: () => Promise<Record<string, string>>,
+  generate: () => Promise<Entries>,
 ): Promise<Secret> {
   const existing = await client.get(secrets, { namespace, name })
   if (existing) return existing

@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { CollectSettings, readSettings } from '#edge-agent/environment.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
-import type { PodSpec } from '#operator/kube/resources.ts'
-import { buildDaemonSet } from './daemon-set.ts'
+import type { KubeClient } from '#operator/kube/api.ts'
+import { ensureObject } from '#operator/kube/apply.ts'
+import { daemonSets } from '#operator/kube/resources.ts'
+import type { DaemonSet, PodSpec } from '#operator/kube/resources.ts'
+import { buildDaemonSet, planDaemonSet } from './daemon-set.ts'
 import type { CollectorPodSettings } from './daemon-set.ts'
 import { aSensorProfile, settings } from './testing/builders.ts'
 
@@ -108,3 +111,26 @@ it.each([
     expect(spec?.template?.spec?.priorityClassName).toBe(want)
   },
 )
+
+it("replaces running collectors when their configuration changes, but not when only the hub's CAs do", async () => {
+  let observed: DaemonSet | undefined
+  const client = { apply: (_: unknown, object: DaemonSet) => (observed = object) } as unknown as KubeClient
+  const steps = [
+    ['old', '{}', 'created RollingUpdate'],
+    ['old new', '{}', 'updated OnDelete'],
+    ['old new', '{}', 'unchanged OnDelete'],
+    ['new', '{}', 'updated OnDelete'],
+    ['new', '{"a":1}', 'updated RollingUpdate'],
+    ['new', '{"a":1}', 'unchanged RollingUpdate'],
+    ['newer', '{"a":2}', 'updated RollingUpdate'],
+  ] as const
+  for (const [hubCertificateAuthority, collection, expected] of steps) {
+    const pods = { ...settings.pods, hubCertificateAuthority }
+    const desired = planDaemonSet(observed, aSensorProfile(), collection, { ...settings, pods })
+    const outcome = await ensureObject(client, daemonSets, { desired, observed })
+    expect(`${outcome} ${observed?.spec?.updateStrategy?.type}`).toBe(expected)
+    expect(observed?.spec?.template.metadata.annotations).toEqual({
+      'tributary.dev/hub-ca': hubCertificateAuthority,
+    })
+  }
+})

@@ -1,7 +1,8 @@
 // Builds the DaemonSet that runs a collector on each node that a profile selects. Collectors are as restricted as
 // training pods, open ports only for microcontrollers, and write to one host directory (two with OPC UA). The kubelet
 // mounts their Secrets.
-import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { isApplied } from '#operator/kube/apply.ts'
+import { API_VERSION, COMPONENTS, HUB_CA_ANNOTATION, LABELS } from '#crds/common/names.ts'
 import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import { getProfileDir } from '#crds/device-profile/readings.ts'
 import type { CollectorSettings } from '../pods/collector-settings.ts'
@@ -12,6 +13,7 @@ import {
   buildInitContainer,
   TOKEN_DIR,
   buildTokenVolume,
+  buildTrustAnnotations,
 } from '../pods/edge-pod.ts'
 import type { EdgePodSettings } from '../pods/edge-pod.ts'
 import type { Container, DaemonSet, PodSpec, Volume } from '#operator/kube/resources.ts'
@@ -60,9 +62,31 @@ export function buildDaemonSet(
       selector: { matchLabels: { [LABELS.deviceProfile]: uid } },
       // Collectors are independent of each other, so all can be replaced at once.
       updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%' } },
-      template: { metadata: { labels }, spec: buildPodSpec(profile, collection, settings) },
+      template: {
+        metadata: { labels, annotations: buildTrustAnnotations(settings.pods) },
+        spec: buildPodSpec(profile, collection, settings),
+      },
     },
   }
+}
+
+/** A change of only the hub's CAs restarts no collector, because the running ones get them in an annotation. */
+export function planDaemonSet(
+  existing: DaemonSet | undefined,
+  ...[profile, collection, settings]: Parameters<typeof buildDaemonSet>
+): Applied<DaemonSet> {
+  const build = (hubCertificateAuthority: string, keepsPods: boolean): Applied<DaemonSet> => {
+    const built = buildDaemonSet(profile, collection, {
+      ...settings,
+      pods: { ...settings.pods, hubCertificateAuthority },
+    })
+    return keepsPods ? { ...built, spec: { ...built.spec, updateStrategy: { type: 'OnDelete' } } } : built
+  }
+  const current = settings.pods.hubCertificateAuthority
+  const applied = existing?.spec?.template.metadata.annotations?.[HUB_CA_ANNOTATION] ?? current
+  const keptPods = existing?.spec?.updateStrategy?.type === 'OnDelete'
+  const isRotated = existing !== undefined && (keptPods || applied !== current)
+  return build(current, isRotated && isApplied(build(applied, keptPods), existing))
 }
 
 function buildPodSpec(profile: DeviceProfile, collection: string, settings: CollectorPodSettings): PodSpec {

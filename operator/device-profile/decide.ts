@@ -16,7 +16,7 @@ import { callsAgent } from './agent-access.ts'
 import { evaluateCollecting } from './collecting-condition.ts'
 import { findConfigError, buildCollectorConfig, needsCollectors } from './collector-config.ts'
 import { buildCollectorStatus, buildOfflineStatus } from './collector-status.ts'
-import { buildDaemonSet } from './daemon-set.ts'
+import { planDaemonSet } from './daemon-set.ts'
 import type { CollectionView, Observation } from './observe.ts'
 import { buildOffersStatus, evaluateOffers } from './offers-condition.ts'
 import { buildPrivacyConditions } from './privacy.ts'
@@ -116,7 +116,7 @@ function planActions(observed: Observation): Action[] {
   const config = buildCollectorConfig(profile, desired.models, desired.settings.agentProtection)
   // Leave the running collectors alone if the new configuration is invalid.
   if (findConfigError(profile, config) !== undefined) return []
-  return [{ kind: 'apply', desired: buildDaemonSet(profile, config, desired.settings) }]
+  return [{ kind: 'apply', desired: planDaemonSet(existing, profile, config, desired.settings) }]
 }
 
 export function deriveEvents(

@@ -18,6 +18,7 @@ import type {
   PlanningState,
   PublishRequest,
   RoundsPage,
+  TrustState,
   TwinPlan,
 } from '#federation/wire/generated/tributary.ts'
 import { HubRpc, type CallOptions } from './rpc.ts'
@@ -66,7 +67,10 @@ export interface HubClientOptions extends CallOptions {
   connectTimeoutMs?: number
 }
 
-export function createControlClient(options: HubClientOptions, now: () => number): HubClient {
+export function createControlClient(
+  options: HubClientOptions,
+  now: () => number,
+): HubClient & { readTrust: () => Promise<TrustState | undefined> } {
   let client = createHubClient(ControlClient, options.endpoint)
   // Replaces the channel: gRPC has no connect timeout, so one hanging attempt would block all later calls.
   const reconnect = (): ControlClient => {
@@ -117,6 +121,7 @@ export function createControlClient(options: HubClientOptions, now: () => number
     },
     publishVersion: (request) => rpc.call((hub, ...rest) => hub.publishVersion(request, ...rest)),
     readCollection: (request) => rpc.callIfSupported((hub, ...rest) => hub.readCollection(request, ...rest)),
+    readTrust: () => rpc.callIfSupported((hub, ...rest) => hub.readTrust({}, ...rest)),
     applyTwinPlan: async (plan) => {
       await rpc.callIfSupported((hub, ...rest) => hub.applyTwinPlan(plan, ...rest))
     },

@@ -24,13 +24,13 @@ export async function ensureObject<T extends KubeObject>(
   type: ResourceType<T>,
   { desired, observed }: EnsureOptions<T>,
 ): Promise<Outcome> {
-  const annotated = withDigest(desired)
-  if (observed && isUpToDate(annotated, observed)) return 'unchanged'
-  await client.apply(type, annotated)
+  if (observed && isApplied(desired, observed)) return 'unchanged'
+  await client.apply(type, withDigest(desired))
   return observed ? 'updated' : 'created'
 }
 
-function isUpToDate(annotated: KubeObject, observed: KubeObject): boolean {
+export function isApplied<T extends KubeObject>(desired: Applied<T>, observed: T): boolean {
+  const annotated = withDigest(desired)
   const expected = annotated.metadata.annotations?.[APPLIED_ANNOTATION]
   if (observed.metadata.annotations?.[APPLIED_ANNOTATION] !== expected) return false
   return findDifference(annotated, observed) === undefined

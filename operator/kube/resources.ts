@@ -84,6 +84,7 @@ export interface Container {
 }
 
 export interface ProjectedSource {
+  downwardAPI?: { items: { path: string; fieldRef: { fieldPath: string } }[] } | undefined
   serviceAccountToken?:
     | { audience?: string | undefined; expirationSeconds?: number | undefined; path: string }
     | undefined
@@ -137,6 +138,7 @@ export interface ContainerState {
 }
 
 export interface ContainerStatus {
+  imageID?: string | undefined
   name: string
   restartCount?: number | undefined
   ready?: boolean | undefined
@@ -184,9 +186,13 @@ export interface DaemonSet extends KubeObject {
     | {
         selector: { matchLabels: Record<string, string> }
         updateStrategy?:
+          | { type: 'OnDelete' }
           | { type: 'RollingUpdate'; rollingUpdate?: { maxUnavailable: number | string } | undefined }
           | undefined
-        template: { metadata: { labels: Record<string, string> }; spec: PodSpec }
+        template: {
+          metadata: Pick<KubeObject['metadata'], 'annotations'> & { labels: Record<string, string> }
+          spec: PodSpec
+        }
       }
     | undefined
 }

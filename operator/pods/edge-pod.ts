@@ -1,5 +1,6 @@
 // Shared parts of the operator's edge pods: security contexts, the hub token and the init container.
-import { EDGE_TOKEN_SECONDS, TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
+import { HUB_CA_ANNOTATION } from '#crds/common/names.ts'
+import { EDGE_TOKEN_SECONDS, HUB_CA_FILE, TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import type { Container, EnvironmentVariable, Volume } from '../kube/resources.ts'
 
 export interface EdgePodSettings {
@@ -9,7 +10,7 @@ export interface EdgePodSettings {
   hubAddress: string
   /** HTTP proxy for connections to the hub; none if absent or empty. */
   proxy?: string | undefined
-  /** PEM of the CA that signed the hub's certificate. */
+  /** PEM of the hub's CAs. It changes during a rotation. */
   hubCertificateAuthority: string
 }
 
@@ -57,10 +58,21 @@ export function buildInitContainer(
   }
 }
 
-/** Projected service account token that identifies the pod to the hub. */
+/** Projected service account token that identifies the pod to the hub, and the CAs that identify the hub. */
 export function buildTokenVolume(expirationSeconds = EDGE_TOKEN_SECONDS): Volume {
   const token = { audience: TOKEN_AUDIENCE, expirationSeconds, path: 'token' }
-  return { name: 'token', projected: { sources: [{ serviceAccountToken: token }] } }
+  const items = [
+    { path: HUB_CA_FILE, fieldRef: { fieldPath: `metadata.annotations['${HUB_CA_ANNOTATION}']` } },
+  ]
+  return {
+    name: 'token',
+    projected: { sources: [{ serviceAccountToken: token }, { downwardAPI: { items } }] },
+  }
+}
+
+/** Unlike a variable, an annotation can change while the pod runs. */
+export function buildTrustAnnotations(settings: EdgePodSettings): Record<string, string> {
+  return { [HUB_CA_ANNOTATION]: settings.hubCertificateAuthority }
 }
 
 /** Variables with the hub's address and the pod's identity. `subject` names its campaign or profile. */

@@ -50,8 +50,8 @@ export function listCaches({ budgets: _optional, ...caches }: Caches): ReadonlyC
   return Object.values(caches) as ReadonlyCache<never>[]
 }
 
-/** @param certificate absent where the hub's certificate cannot change, as in a local run */
-export function startCaches(options: CacheOptions, certificate?: HubCertificate): OperatorCaches {
+/** @param trust absent where the hub's certificate cannot change, as in a local run */
+export function startCaches(options: CacheOptions, trust?: { certificate: HubCertificate }): OperatorCaches {
   const started: Informer<never>[] = []
   const startCache = <T extends KubeObject>(
     type: ResourceType<T>,
@@ -70,12 +70,12 @@ export function startCaches(options: CacheOptions, certificate?: HubCertificate)
       budgets: startCache(privacyBudgets, { transform: trimResource }),
       nodes: startCache(nodes, { transform: trimNode }),
       pods: startCache(pods, {
-        transform: (pod) => trimManagedPod(markChangedKeys(pod, certificate)),
+        transform: (pod) => trimManagedPod(markChangedKeys(pod, trust?.certificate)),
         labelSelector: MANAGED_SELECTOR,
       }),
       daemonSets: startCache(daemonSets, { transform: trimDaemonSet, labelSelector: MANAGED_SELECTOR }),
       ownPods: startCache(pods, {
-        transform: (pod) => trimSystemPod(markChangedKeys(pod, certificate)),
+        transform: (pod) => trimSystemPod(markChangedKeys(pod, trust?.certificate)),
         namespace: options.installation.namespace,
         labelSelector: SYSTEM_POD_SELECTOR,
       }),

@@ -45,13 +45,14 @@ it.each([
   ['a fetcher that is not running', fetcher('11:00:00', '11:00:01'), ''],
   ['a training pod with another CA', trainingPod('old'), 'KeysChanged'],
   ['a training pod with the current CA', trainingPod('new'), ''],
+  ['a training pod that got both CAs of a rotation', trainingPod('old\nnew'), ''],
   ['an evicted pod with another CA', trainingPod('old', { phase: 'Failed', reason: 'Evicted' }), 'Evicted'],
 ])('gives the right reason to %s', (_, pod, reason) => {
   expect(toPodView(markChangedKeys(pod, CERTIFICATE)).reason).toBe(reason)
 })
 
-it('says that a restored Secret needs a restart of the operator', () => {
+it('names both remedies', () => {
   expect(toPodView(markChangedKeys(trainingPod('old'), CERTIFICATE)).message).toContain(
-    'restore the Secret tributary-hub-tls and restart the operator',
+    'delete the pod, or restore the Secret tributary-hub-tls',
   )
 })

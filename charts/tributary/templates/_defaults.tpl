@@ -31,6 +31,7 @@ twins:
     readers: 512
     readersPerAccount: 256
 hub:
+  tlsSecret: ""
   allowedSources:
     - "*"
   sourceSecrets: true

@@ -59,6 +59,8 @@ spec:
             {{- end }}
             - name: NODE_OPTIONS
               value: --max-semi-space-size=4
+            - name: TRIBUTARY_SIGNING_PUBLIC_KEY_FILE
+              value: /etc/tributary/trust/signing.pub
             {{- if .Values.agent.tfliteDownloads }}
             - name: TRIBUTARY_TFLITE_DOWNLOADS
               value: {{ join "," .Values.agent.tfliteDownloads | quote }}
@@ -91,6 +93,9 @@ spec:
           volumeMounts:
             - mountPath: /var/lib/tributary
               name: store
+            - mountPath: /etc/tributary/trust
+              name: trust
+              readOnly: true
             {{- if .Values.agent.tls.secretName }}
             - name: agent-tls
               mountPath: /etc/tributary/agent-tls
@@ -114,6 +119,14 @@ spec:
       serviceAccountName: tributary-agent
       terminationGracePeriodSeconds: 30
       volumes:
+        - name: trust
+          projected:
+            sources:
+              - configMap:
+                  items:
+                    - key: signing.pub
+                      path: signing.pub
+                  name: tributary-trust
         - hostPath:
             path: {{ .Values.agent.storePath | quote }}
             type: DirectoryOrCreate
@@ -244,6 +257,11 @@ spec:
                   audience: tributary-hub
                   expirationSeconds: 604800
                   path: token
+              - configMap:
+                  items:
+                    - key: ca.crt
+                      path: hub-ca.crt
+                  name: tributary-trust
         - hostPath:
             path: {{ .Values.agent.storePath | quote }}
             type: DirectoryOrCreate

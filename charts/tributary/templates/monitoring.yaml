@@ -241,6 +241,26 @@ spec:
             runbook: docs/guides/runbook.md#tributaryhubdatalost
             {{- end }}
         {{- end }}
+        {{- if (dig "TributaryCertificateExpiring" "enabled" true .Values.monitoring.alerts.overrides) }}
+        - alert: TributaryCertificateExpiring
+          expr: {{ "min by (secret) (last_over_time(tributary_certificate_expiry_timestamp_seconds{job=\"tributary-operator\"}[5m])) - time() < 21 * 86400" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
+          for: {{ printf "%ds" (int (dig "TributaryCertificateExpiring" "forSeconds" 600 .Values.monitoring.alerts.overrides)) | quote }}
+          labels:
+            severity: {{ (dig "TributaryCertificateExpiring" "severity" "warning" .Values.monitoring.alerts.overrides) | quote }}
+            namespace: {{ .Release.Namespace | quote }}
+            {{- with .Values.monitoring.alerts.labels }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          annotations:
+            summary: {{ "A certificate expires within three weeks." | quote }}
+            description: {{ "Cause: the certificate in the Secret {{ $labels.secret }}, or its CA, {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}." | quote }}
+            {{- if .Values.monitoring.alerts.runbookUrl }}
+            runbook_url: {{ print .Values.monitoring.alerts.runbookUrl "#tributarycertificateexpiring" | quote }}
+            {{- end }}
+            {{- if not .Values.monitoring.alerts.runbookUrl }}
+            runbook: docs/guides/runbook.md#tributarycertificateexpiring
+            {{- end }}
+        {{- end }}
         {{- if (dig "TributaryHubBusy" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryHubBusy
           expr: {{ "max(rate(tributary_hub_event_loop_busy_seconds_total{job=\"tributary-hub\"}[5m])) > 0.8" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}

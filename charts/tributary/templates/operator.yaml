@@ -100,6 +100,10 @@ spec:
             - name: TRIBUTARY_OBJECT_METRICS
               value: {{ .Values.monitoring.objects | toJson | quote }}
             {{- end }}
+            {{- if .Values.hub.tlsSecret }}
+            - name: TRIBUTARY_HUB_TLS_SECRET
+              value: {{ .Values.hub.tlsSecret | quote }}
+            {{- end }}
           image: {{ include "tributary.image" (list .Values.image.operator .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.operator.pullPolicy }}
           livenessProbe:

@@ -303,6 +303,7 @@ rules:
       - ""
     resourceNames:
       - tributary-trust
+      - tributary-trust-report
       - tributary-deleted-campaigns
       - tributary-twins-ca
     resources:
@@ -333,6 +334,16 @@ rules:
       - deployments
     verbs:
       - get
+  {{- if .Values.hub.tlsSecret }}
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - {{ .Values.hub.tlsSecret | quote }}
+    verbs:
+      - get
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -62,7 +62,7 @@ async function stopThreads(catalog: Catalog): Promise<void> {
 async function start(keys = [KEYS.publicKey]): Promise<InstallerContext> {
   const downloadFolder = join(folder, 'downloads')
   const store = new ModelStore(join(folder, 'models'))
-  const catalog = new Catalog()
+  const catalog = new Catalog(undefined, keys)
   const started: InstallerContext = {
     store,
     crashGuard: new CrashLoopGuard({ store, circumstances: 'test' }),
@@ -594,5 +594,35 @@ describe('restoreModels', () => {
   it('does not serve a model that was signed with an untrusted key', async () => {
     await install(offer())
     expect(await servedFactor(await start([generateKeyPairSync('ed25519').publicKey]))).toBeUndefined()
+  })
+})
+
+describe('a key that is retired while its version serves', () => {
+  const next = generateKeyPairSync('ed25519')
+  const later = { created: '2099-01-01T00:00:00.000Z' }
+
+  it.each([
+    { name: 'the same version, without loading it again', loaded: { version: 2 }, loads: 0 },
+    {
+      name: 'the same version, although its signature claimed to be later',
+      loaded: { version: 2, signed: later },
+      loads: 0,
+    },
+    { name: 'a lower version than a forged one', loaded: { version: 9, signed: later }, loads: 1 },
+    {
+      name: 'the real file of a forged version',
+      loaded: { version: 2, model: scalingModel(9), signed: later },
+      loads: 1,
+    },
+  ])('keeps serving, counts as absent, and accepts $name', async ({ loaded, loads }) => {
+    const keys = [KEYS.publicKey]
+    context = await start(keys)
+    await install(offer(loaded))
+    keys[0] = next.publicKey
+    expect(await servedFactor()).toBeDefined()
+    expect(context.catalog.report()).toMatchObject([{ version: 0 }])
+    work.loaded = 0
+    expect(await install(offer({ version: 2, key: next.privateKey }))).toBe(true)
+    expect([work.loaded, await servedFactor(), await servedFactor(await start(keys))]).toEqual([loads, 2, 2])
   })
 })

@@ -3,7 +3,7 @@
 import type { RateLimits } from '#crds/device-profile/link.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
-import { containerSecurity, podSecurity, TOKEN_DIR } from '#operator/pods/edge-pod.ts'
+import { buildTrustAnnotations, containerSecurity, podSecurity, TOKEN_DIR } from '#operator/pods/edge-pod.ts'
 import type { Container, EnvironmentVariable, Pod, Volume } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
@@ -37,6 +37,7 @@ export function buildEdgeControllerPod(
     metadata: {
       name,
       ...metadata,
+      annotations: buildTrustAnnotations(settings),
       labels: { ...labels, [LABELS.zone]: pod.zone, [LABELS.epoch]: String(pod.epoch) },
     },
     spec: {

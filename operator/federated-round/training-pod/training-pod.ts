@@ -12,6 +12,7 @@ import {
   buildInitContainer,
   TOKEN_DIR,
   buildTokenVolume,
+  buildTrustAnnotations,
 } from '#operator/pods/edge-pod.ts'
 import type { EdgePodSettings } from '#operator/pods/edge-pod.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
@@ -78,6 +79,7 @@ export function buildTrainingPod(
     kind: 'Pod',
     metadata: {
       ...metadata,
+      annotations: buildTrustAnnotations(settings),
       labels: { ...metadata.labels, ...(replacedIn && { [LABELS.replacedIn]: replacedIn }) },
     },
     spec: trainer
