@@ -69,6 +69,11 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Topic>>>> = {
     serve: topic('serve a model without Kubernetes', 'serve trained/churn.onnx --unsigned'),
   },
   'Other commands:': {
+    keys: topic(
+      'show or rotate the keys of a cluster',
+      'keys status -n tributary-system',
+      'keys rotate signing hub',
+    ),
     completion: topic('print a script for shell completion', 'completion bash'),
   },
 }

@@ -9,6 +9,7 @@ import { createDataCommand } from './data/command.ts'
 import { createExportCommand } from './export/command.ts'
 import { addCommands } from './help.ts'
 import { createInitCommand } from './init/command.ts'
+import { createKeysCommand } from './keys/command.ts'
 import { createModelCommand } from './model/command.ts'
 import { createNewCommand } from './new/command.ts'
 import { createNodeCommand } from './node/command.ts'
@@ -57,6 +58,7 @@ export function createProgram(dependencies: Dependencies): Command {
     createCheckCommand(dependencies),
     createModelCommand(),
     createDataCommand(),
+    createKeysCommand(dependencies),
     createCompletionCommand(),
     createCompleteCommand(program, dependencies),
   ])

@@ -8,9 +8,12 @@ export function addModelArguments(command: Command): Command {
 }
 
 /** The options of `ConnectionFlags`. */
-export function addConnectionOptions(command: Command): Command {
+export function addConnectionOptions(
+  command: Command,
+  namespace = "namespace (default: the context's namespace)",
+): Command {
   return command
-    .option('-n, --namespace <name>', "namespace (default: the context's namespace)", stripLeadingEquals)
+    .option('-n, --namespace <name>', namespace, stripLeadingEquals)
     .option('--context <name>', 'kubeconfig context to use')
     .option('--kubeconfig <file>', 'kubeconfig file to use instead of KUBECONFIG or ~/.kube/config')
     .option('--as <user>', 'user or service account to impersonate')

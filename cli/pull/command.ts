@@ -18,7 +18,10 @@ export function createPullCommand(): Command {
       ).choices(FORMATS),
     )
     .option('-o, --out <file>', 'file to write (default: NAME-vVERSION.FORMAT)')
-    .option('--key <file>', "public key (PEM) that must have signed the version (default: the cluster's)")
+    .option(
+      '--key <file>',
+      "public keys (PEM), one of which must have signed the version (default: the cluster's)",
+    )
     .option('--save-manifest', 'also write the signed manifest, to the output path plus .manifest.json')
     .option('--save-key <file>', 'also write the public key that verified the version')
     .option('--force', 'replace existing files')

@@ -8,7 +8,7 @@ import { computeDigest } from '#lib/digest.ts'
 import type { ModelApi } from '../cluster/model-api.ts'
 import { ProgressBar } from '../cluster/progress-bar.ts'
 import { download } from './download.ts'
-import { chooseDownload, chooseFormat, parsePublicKey, verifyVersion } from './verify.ts'
+import { chooseDownload, chooseFormat, parseKeys, verifyVersion } from './verify.ts'
 
 const keys = generateKeyPairSync('ed25519')
 const FILE = Buffer.from('0123456789')
@@ -27,7 +27,7 @@ function verify(changes: Partial<ModelVersionManifest>): ModelVersionManifest {
   const signed = { ...MANIFEST, ...changes }
   const manifest = signManifest(signed, keys.privateKey).toString('base64')
   const response = { uid: 'restored', signedUid: 'u', version: signed.version, manifest, publicKey: '' }
-  return verifyVersion(response, keys.publicKey, WANTED)
+  return verifyVersion(response, [generateKeyPairSync('ed25519').publicKey, keys.publicKey], WANTED)
 }
 
 it.each([
@@ -59,7 +59,7 @@ it('rejects a key of another kind', () => {
     format: 'pem',
   })
   for (const text of [pem.toString(), 'text'])
-    expect(() => parsePublicKey(text, 'k')).toThrow('k is not an Ed25519')
+    expect(() => parseKeys(text, 'k')).toThrow('k is not an Ed25519')
 })
 
 it('chooses the file for a format', () => {

@@ -2,7 +2,7 @@
 import type { KeyObject } from 'node:crypto'
 import { lstat, readFile, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { keyId } from '#federation/artifact/dsse.ts'
+import { findSigner, keyId } from '#federation/artifact/dsse.ts'
 import { SignedVersion } from '#federation/wire/subresources.ts'
 import { digestHex } from '#lib/digest.ts'
 import { readBounded, withFileErrors } from '#lib/files/bounded.ts'
@@ -12,7 +12,7 @@ import { ModelApi, type ModelApiFlags } from '../cluster/model-api.ts'
 import { ProgressBar } from '../cluster/progress-bar.ts'
 import { download } from './download.ts'
 import type { Format } from './formats.ts'
-import { chooseDownload, chooseFormat, type Download, parsePublicKey, verifyVersion } from './verify.ts'
+import { chooseDownload, chooseFormat, type Download, parseKeys, verifyVersion } from './verify.ts'
 
 export interface PullFlags extends ModelApiFlags {
   version?: number
@@ -32,8 +32,9 @@ export async function pull(name: string, flags: PullFlags): Promise<void> {
   using bar = new ProgressBar()
   using api = new ModelApi(name, flags, (message) => bar.note(message))
   const signed = await api.json('pull', SignedVersion, () => ({ query: { version: flags.version } }))
-  const key = pinned ?? parsePublicKey(signed.publicKey, "the cluster's key")
-  const manifest = verifyVersion(signed, key, { namespace: api.namespace, name, version: flags.version })
+  const keys = pinned ?? parseKeys(signed.publicKey, "the cluster's key")
+  const manifest = verifyVersion(signed, keys, { namespace: api.namespace, name, version: flags.version })
+  const key = findSigner(Buffer.from(signed.manifest, 'base64'), keys) as KeyObject
   const { version } = manifest
   const wanted = chooseDownload(manifest, format, signed.tfliteOmission)
   const out = flags.out ?? `${name}-v${version}.${wanted.format}`
@@ -57,8 +58,8 @@ export async function pull(name: string, flags: PullFlags): Promise<void> {
   )
 }
 
-async function readKey(file: string): Promise<KeyObject> {
-  return parsePublicKey(Buffer.from(await readBounded(file, MAX_KEY_BYTES)).toString(), `--key ${file}`)
+async function readKey(file: string): Promise<KeyObject[]> {
+  return parseKeys(Buffer.from(await readBounded(file, MAX_KEY_BYTES)).toString(), `--key ${file}`)
 }
 
 /** Returns the paths and contents of the files to write beside the model. */

@@ -1,5 +1,6 @@
 // Verifies what the cluster says about a version, and picks the file to download from the signed manifest alone.
 import { createPublicKey, type KeyObject } from 'node:crypto'
+import { parsePublicKeys } from '#lib/pem.ts'
 import { EnvelopeError, keyId } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
 import type { SignedVersion } from '#federation/wire/subresources.ts'
@@ -16,20 +17,22 @@ export interface Download {
 }
 
 /** @param source names the key in the error */
-export function parsePublicKey(pem: string, source: string): KeyObject {
+export function parseKeys(pem: string, source: string): KeyObject[] {
+  const keys = tryCall(() => parsePublicKeys(pem))
+  if (keys) return keys
   // OpenSSL's message does not help.
   const key = tryCall(() => createPublicKey(pem))
-  if (key?.asymmetricKeyType === 'ed25519') return key
+  if (key?.asymmetricKeyType === 'ed25519') return [key]
   throw new Error(`${source} is not an Ed25519 public key in PEM format`)
 }
 
 /** One key signs all models, so the signature alone does not show that this is the requested version. */
 export function verifyVersion(
   signed: SignedVersion,
-  key: KeyObject,
+  keys: readonly KeyObject[],
   wanted: { namespace: string; name: string; version: number | undefined },
 ): ModelVersionManifest {
-  const manifest = verifySignature(signed, key)
+  const manifest = verifySignature(signed, keys)
   const describe = ({ namespace, name, version = signed.version }: typeof wanted, uid?: string): string =>
     `version ${version} of ${namespace}/${name} (UID ${uid ?? signed.signedUid})`
   const [found, expected] = [describe(manifest, manifest.uid), describe(wanted)]
@@ -37,14 +40,20 @@ export function verifyVersion(
   return manifest
 }
 
-function verifySignature({ manifest, version }: SignedVersion, key: KeyObject): ModelVersionManifest {
+function verifySignature(
+  { manifest, version }: SignedVersion,
+  keys: readonly KeyObject[],
+): ModelVersionManifest {
   try {
-    return verifyManifest(Buffer.from(manifest, 'base64'), [key])
+    return verifyManifest(Buffer.from(manifest, 'base64'), keys)
   } catch (error) {
     if (!(error instanceof EnvelopeError)) throw error
-    throw new Error(`version ${version} failed verification with key ${keyId(key)}: ${error.message}`, {
-      cause: error,
-    })
+    throw new Error(
+      `version ${version} failed verification with key ${keys.map(keyId).join(' or ')}: ${error.message}`,
+      {
+        cause: error,
+      },
+    )
   }
 }
 
