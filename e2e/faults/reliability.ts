@@ -145,6 +145,11 @@ export const RELIABILITY: Page = {
     transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },
     upgrade: { text: 'A campaign runs while Helm upgrades the cluster from 0.1.0 to the current release.' },
     'older-agents': { text: 'The current operator and hub roll out and pin versions on 0.1.0 agents.' },
+    rotation: {
+      text:
+        "The signing key and the hub's CA rotate during a campaign and under requests. Of three nodes, one is cut off " +
+        'until after the switch, and one runs the programs of 0.3.0.',
+    },
     tiers: {
       text: 'The same campaign runs without zones (flat) and with an edge controller in each of four zones.',
     },

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { type TestIssuer, testIssuer } from '#federation/coordinator/testing/issuer.ts'
 import { type TestCertificate, testCertificate } from '#federation/wire/testing/certificate.ts'
-import { createControlClient, type HubClient } from '#operator/hub-client/hub-client.ts'
+import { createControlClient } from '#operator/hub-client/hub-client.ts'
 
 import { type ClusterApi, startClusterApi } from './api-server.ts'
 
@@ -40,7 +40,10 @@ export async function startCluster(secrets: string): Promise<Cluster> {
 }
 
 /** Always uses the current client code, regardless of the hub's release. */
-export function connectAsOperator({ issuer, certificate }: Cluster, port: number): HubClient {
+export function connectAsOperator(
+  { issuer, certificate }: Cluster,
+  port: number,
+): ReturnType<typeof createControlClient> {
   const pod = { node: 'cloud', pod: 'operator', namespace: SYSTEM, serviceAccount: 'tributary-operator' }
   const readToken = async (): Promise<string> => await issuer.token(pod)
   const endpoint = { host: '127.0.0.1', port, authority: certificate.authority, readToken }

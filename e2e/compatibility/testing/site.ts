@@ -62,11 +62,15 @@ export class Site {
   readonly folder: string
   /** Public key for the versions that this site's hub signs. */
   readonly signingKey: string
+  /** Stands in for all mounted Secrets and ConfigMaps. */
+  readonly secrets: string
+  /** The CA that the operator trusts from the hub's next start. */
+  authority: string
   /** The campaign that pods and controllers join. */
   campaignUid = CAMPAIGN
   readonly #parts: Parts
   /** Recreated whenever the hub starts, because the old client would wait out a long reconnect backoff. */
-  #operator: HubClient
+  #operator: ReturnType<typeof connectAsOperator>
   /** Keyed by state directory. Starting a program kills any program that already uses the same directory. */
   readonly #programs = new Map<string, Program>()
 
@@ -74,6 +78,8 @@ export class Site {
     this.#parts = parts
     this.folder = parts.folder
     this.signingKey = parts.signingKey
+    this.secrets = parts.secrets
+    this.authority = parts.certificate.authority
     this.#operator = connectAsOperator(this.#parts, this.#parts.port)
   }
 
@@ -131,7 +137,8 @@ export class Site {
     await this.until(async () => !program.isRunning || (await isPortOpen(port)), 'the hub to listen')
     if (!program.isRunning && preloads.length === 0) throw new Error(`the hub exited:\n${program.logTail}`)
     this.#operator.close()
-    this.#operator = connectAsOperator(this.#parts, this.#parts.port)
+    const certificate = { ...this.#parts.certificate, authority: this.authority }
+    this.#operator = connectAsOperator({ ...this.#parts, certificate }, port)
     return program
   }
 
@@ -192,7 +199,11 @@ export class Site {
       sources,
       entry: 'edge-agent/main.ts',
       args: ['agent', '--token-file', token, '--state-folder', state, '--port', String(port)],
-      environment: { ...this.#hubEnvironment(), TRIBUTARY_SIGNING_PUBLIC_KEY: `${this.signingKey}${keys}` },
+      environment: {
+        ...this.#hubEnvironment(),
+        TRIBUTARY_SIGNING_PUBLIC_KEY: `${this.signingKey}${keys}`,
+        TRIBUTARY_SIGNING_PUBLIC_KEY_FILE: join(this.secrets, 'signing.pub'),
+      },
     })
   }
 
@@ -200,6 +211,8 @@ export class Site {
   get operator(): HubClient {
     return this.#operator
   }
+
+  readonly readTrust = async (): Promise<unknown> => await this.#operator.readTrust()
 
   /** @returns the `storageUri` from which the hub can read the model */
   addModel(name: string, onnx: Uint8Array): string {
