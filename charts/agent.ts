@@ -51,8 +51,6 @@ const serving: k8s.Container = {
   env: [
     fromTrustConfigMap('TRIBUTARY_SIGNING_PUBLIC_KEY', 'signing.pub'),
     fromPod('TRIBUTARY_POD_UID', 'metadata.uid'),
-    // With less, concurrent requests outlive V8's young generation and take a fifth more CPU time.
-    variable('NODE_OPTIONS', '--max-semi-space-size=4'),
     // A variable and not a flag, because older images reject unknown flags.
     variable('TRIBUTARY_SIGNING_PUBLIC_KEY_FILE', `${TRUST_DIR}/signing.pub`),
   ],

@@ -425,7 +425,7 @@ describe('container configuration', () => {
       TRIBUTARY_SOURCE_SECRETS: true,
       TRIBUTARY_TWINS_LIMITS: { requestsPerSecond: 100, readers: 512, readersPerAccount: 256 },
     })
-    const { NODE_OPTIONS: servingFlags, ...serving } = getEnvironment(getPodSpec(objects, 'agent'), provided)
+    const serving = getEnvironment(getPodSpec(objects, 'agent'), provided)
     expect(Object.keys(serving)).toEqual(Object.keys(ServingSettings.shape))
     const { NODE_OPTIONS: fetchingFlags, ...fetching } = getEnvironment(
       getPodSpec(objects, 'agent-fetcher'),
@@ -433,7 +433,7 @@ describe('container configuration', () => {
     )
     const onCluster = FetchSettings.omit({ TRIBUTARY_POWER_SUPPLY_DIR: true })
     expect(Object.keys(fetching)).toEqual([...Object.keys(onCluster.shape), 'HTTPS_PROXY'])
-    expect([servingFlags, fetchingFlags]).toEqual(['--max-semi-space-size=4', '--max-semi-space-size=1'])
+    expect(fetchingFlags).toBe('--max-semi-space-size=1')
   })
 
   it.each([0, 5, 2_000_000])(

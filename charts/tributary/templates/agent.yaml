@@ -57,8 +57,6 @@ spec:
             - name: TRIBUTARY_GPU
               value: "true"
             {{- end }}
-            - name: NODE_OPTIONS
-              value: --max-semi-space-size=4
             - name: TRIBUTARY_SIGNING_PUBLIC_KEY_FILE
               value: /etc/tributary/trust/signing.pub
             {{- if .Values.agent.tfliteDownloads }}
