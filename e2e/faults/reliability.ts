@@ -112,6 +112,11 @@ export const RELIABILITY: Page = {
         'throughout. A response is wrong if the node’s version went backward or the same version changed its ' +
         'prediction.',
     },
+    moves: {
+      text:
+        'The hub [moves](../guides/backup.md#move-the-hub) to another node and address during a campaign, and back ' +
+        'after that node is lost. Local volumes that the suite creates stand in for those of K3s.',
+    },
     alerts: {
       text:
         'Nine faults hit a cluster with the chart’s [monitoring](../guides/monitoring.md), one of them while another ' +
