@@ -149,6 +149,12 @@ export const RELIABILITY: Page = {
     },
     transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },
     upgrade: { text: 'A campaign runs while Helm upgrades the cluster from 0.1.0 to the current release.' },
+    'small-node': {
+      text:
+        'Two nodes run the chart’s values for 1 GB. Their kubelets see 1 GiB, limit all pods together to 600 MiB and evict nothing. ' +
+        'Under continuous requests, a normal campaign is followed by one that needs more memory than the node has. Then the agents ' +
+        'are upgraded with the chart’s commands for zones.',
+    },
     'older-agents': { text: 'The current operator and hub roll out and pin versions on 0.1.0 agents.' },
     rotation: {
       text:
