@@ -136,13 +136,13 @@ verify-%: deps
 build: deps ## Bundle the operator, the edge agent and the tributary CLI into dist/
 	node build/images/bundle.ts
 
-package: deps ## Build the self-contained npm package of the tributary CLI into dist/
+package: deps-build ## Build the self-contained npm package of the tributary CLI into dist/
 	node build/release/main.ts package
 
-release: deps ## Build the release into dist/release: chart, images, CLI, device archives, krew manifest and SBOM [RELEASE_URL=https://host/path]
+release: deps-build ## Build the release into dist/release: chart, images, CLI, device archives, krew manifest and SBOM [RELEASE_URL=https://host/path]
 	node build/release/main.ts
 
-publish: deps ## Build the release and push its images and chart: REGISTRY=host/path [CA_FILE=ca.pem] [PLAIN_HTTP=1] [FROM=dist/release]
+publish: deps-build ## Build the release and push its images and chart: REGISTRY=host/path [CA_FILE=ca.pem] [PLAIN_HTTP=1] [FROM=dist/release]
 	@node build/release/publish/main.ts --registry='$(REGISTRY)' --ca-file='$(CA_FILE)' --plain-http='$(PLAIN_HTTP)' --from='$(FROM)'
 
 images: deps ## Build both container images for this machine's cluster
@@ -156,6 +156,9 @@ deps-test:
 
 deps-cluster:
 	@build/test-runner/install.sh cluster
+
+deps-build:
+	@build/test-runner/install.sh build
 
 deps-demo:
 	@build/test-runner/install.sh demo

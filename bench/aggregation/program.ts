@@ -10,6 +10,6 @@ export async function buildOurProgram(dir: string): Promise<string> {
   await bundle(join(import.meta.dirname, 'ours.ts'), program)
   await mkdir(join(dir, 'native'), { recursive: true })
   const architecture = process.arch === 'arm64' ? 'arm64' : 'x64'
-  await buildAddon('cc', architecture, join(dir, 'native', addonName(architecture)))
+  await buildAddon(['cc'], architecture, join(dir, 'native', addonName(architecture)))
   return program
 }

@@ -1,15 +1,26 @@
 // Compiles an image's native kernels, which are used by the hub's merge and by the training pods' optimizer.
 import { copyFile, mkdir } from 'node:fs/promises'
 import path from 'node:path'
+import { ensureCondaPackages } from '../common/conda.ts'
 import { checkoutFolder } from '../common/paths.ts'
-import { ensurePackages } from '../common/system-packages.ts'
 import type { Progress } from '../common/progress.ts'
-import { addonName, buildAddon, ensureAddon } from '#kernels/native/build.ts'
+import { tryRun } from '../common/run.ts'
+import { addonName, buildAddon, type Compiler, ensureAddon } from '#kernels/native/build.ts'
 import { toNodeArchitecture, type Architecture } from './platform.ts'
 
-const crossCompilers: Readonly<Record<Architecture, { prefix: string; packages: readonly string[] }>> = {
-  amd64: { prefix: 'x86_64-linux-gnu', packages: ['gcc-x86-64-linux-gnu', 'libc6-dev-amd64-cross'] },
-  arm64: { prefix: 'aarch64-linux-gnu', packages: ['gcc-aarch64-linux-gnu', 'libc6-dev-arm64-cross'] },
+/** The sysroot's glibc is the oldest that Node.js supports, so the add-on loads wherever Node.js runs. */
+const CONDA_ARM64_COMPILER = [
+  'gcc_impl_linux-aarch64==14.3.0',
+  'binutils_impl_linux-aarch64==2.45.1',
+  'sysroot_linux-aarch64==2.28',
+]
+const SYSTEM_COMPILERS = { amd64: 'x86_64-linux-gnu-gcc', arm64: 'aarch64-linux-gnu-gcc' } as const
+
+export class NoCrossCompilerError extends Error {
+  constructor(architecture: Architecture) {
+    const conda = architecture === 'arm64' ? 'a conda client such as micromamba, or ' : ''
+    super(`the native kernels for ${architecture} need ${conda}${SYSTEM_COMPILERS[architecture]} on the PATH`)
+  }
 }
 
 /** Builds the add-on into `app`/native, where the bundle loads it from. */
@@ -24,10 +35,12 @@ export async function addKernels(app: string, architecture: Architecture, progre
   } else await buildAddon(await ensureCrossCompiler(architecture, progress), target, output)
 }
 
-async function ensureCrossCompiler(architecture: Architecture, progress: Progress): Promise<string> {
-  const { prefix, packages } = crossCompilers[architecture]
-  const files = [`/usr/bin/${prefix}-gcc`, `/usr/${prefix}/include/stdio.h`]
-  const requirements = packages.map((name, index) => ({ file: files[index] ?? '', package: name }))
-  await ensurePackages(requirements, progress)
-  return `${prefix}-gcc`
+/** Prefers the pinned compiler, which goes into the user's cache. Installs nothing on the system. */
+async function ensureCrossCompiler(architecture: Architecture, progress: Progress): Promise<Compiler> {
+  const programs = architecture === 'arm64' && (await ensureCondaPackages(CONDA_ARM64_COMPILER, progress))
+  // conda's own specs would write the cache's path into the add-on, as a library search path.
+  if (programs) return [path.join(programs, 'aarch64-conda-linux-gnu-gcc'), '-specs=builtin.specs']
+  const compiler = SYSTEM_COMPILERS[architecture]
+  if ((await tryRun(compiler, ['--version'])) === undefined) throw new NoCrossCompilerError(architecture)
+  return [compiler]
 }

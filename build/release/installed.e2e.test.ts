@@ -2,20 +2,33 @@
 import { chown, copyFile, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { CONDA_CLIENTS } from '../common/conda.ts'
 import { checkoutFolder } from '../common/paths.ts'
 import { silentProgress } from '../common/progress.ts'
 import { run } from '../common/run.ts'
 import { buildNpmPackage } from './npm-package.ts'
+import { makePortablePath } from './testing/portable-path.ts'
 
 const NOBODY = 65534
 const TIMEOUT_MS = 5 * 60_000
 const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin'
 
 let home: string
+let entries: string[]
 beforeAll(async () => {
   home = await mkdtemp(path.join(tmpdir(), 'tributary-installed-'))
-  const tarball = await buildNpmPackage(home, silentProgress)
+  vi.stubEnv(
+    'PATH',
+    await makePortablePath(path.join(home, 'tools'), process.env['PATH'] ?? '', CONDA_CLIENTS),
+  )
+  const umask = process.umask(0o077)
+  const tarball = await buildNpmPackage(home, silentProgress).finally(() => {
+    vi.unstubAllEnvs()
+    process.umask(umask)
+  })
+  await chown(tarball, NOBODY, NOBODY)
+  entries = (await run('tar', ['--list', '--verbose', `--file=${tarball}`])).trimEnd().split('\n')
   await mkdir(path.join(home, 'bin'))
   await copyFile(process.execPath, path.join(home, 'bin', 'node'))
   await chown(home, NOBODY, NOBODY)
@@ -29,6 +42,11 @@ beforeAll(async () => {
   ])
 })
 afterAll(async () => rm(home, { recursive: true, force: true }))
+
+it('has the same modes under any umask, and the native kernels of this machine', () => {
+  expect(entries.filter((entry) => !/^-(rw-r--r--|rwxr-xr-x) /.test(entry))).toEqual([])
+  expect(entries.join('\n')).toContain(`kernels-${process.arch}.node`)
+})
 
 it('creates an example, validates its manifest and inspects its model', async () => {
   expect(await tributary('new', 'traffic', 'looked-into')).toContain('on 4 devices')

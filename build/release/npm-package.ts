@@ -4,7 +4,7 @@ import path from 'node:path'
 import { checkoutFolder } from '../common/paths.ts'
 import { type Progress, step } from '../common/progress.ts'
 import { run } from '../common/run.ts'
-import { addKernels } from '../images/native-kernels.ts'
+import { addKernels, NoCrossCompilerError } from '../images/native-kernels.ts'
 import { copyOnnxRuntime } from '../images/base-layer.ts'
 import { formatMegabytes } from '../images/build.ts'
 import { bundleCli } from '../images/bundle.ts'
@@ -23,6 +23,8 @@ async function pack(folder: string, progress: Progress): Promise<string> {
   try {
     await rm(staged, { recursive: true, force: true })
     await stagePackage(staged, progress)
+    // npm keeps the modes, which depend on the umask.
+    await run('chmod', ['-R', 'u=rwX,go=rX', staged])
     const name = await run('npm', ['pack', '--silent', staged, `--pack-destination=${folder}`])
     const tarball = path.join(folder, name.trim())
     const { size } = await stat(tarball)
@@ -45,7 +47,11 @@ async function stagePackage(staged: string, progress: Progress): Promise<void> {
   await cp(path.join(program, 'python'), path.join(staged, 'python'), { recursive: true })
   for (const architecture of ['amd64', 'arm64'] as const) {
     await copyOnnxRuntime(path.join(program, 'node_modules'), architecture)
-    await addKernels(program, architecture, progress)
+    await addKernels(program, architecture, progress).catch((error: unknown) => {
+      // Most users build the package for their own machine. A release has failed on its images before it gets here.
+      if (!(error instanceof NoCrossCompilerError)) throw error
+      progress.note(`On ${architecture}, this package will use slower TypeScript kernels: ${error.message}.`)
+    })
   }
   // The native builds for both architectures would add 18 MB.
   await copySharp(program, 'wasm')

@@ -56,7 +56,9 @@ export async function buildRelease(folder: string, progress: Progress, url = '')
 }
 
 async function readCleanCommit(): Promise<Commit> {
-  const git = async (...args: string[]): Promise<string> => run('git', args, { cwd: checkoutFolder })
+  // In a container, the checkout often belongs to another user. This process already runs its code.
+  const git = async (...args: string[]): Promise<string> =>
+    run('git', ['-c', `safe.directory=${checkoutFolder}`, ...args], { cwd: checkoutFolder })
   const changed = await git('status', '--porcelain', '--untracked-files=no')
   if (changed !== '')
     throw new Error(

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# install.sh [test|cluster|demo]: installs missing system tools with apt-get if possible, then the packages in
+# install.sh [test|cluster|demo|build]: installs missing system tools with apt-get if possible, then the packages in
 # package-lock.json, including the Node.js that runs everything else, and builds the native kernels and the
 # dashboard's pages.
-# The demo needs only npm and the production dependencies. Idempotent.
+# The demo needs only npm and the production dependencies. `build` never installs on the system. Idempotent.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -47,7 +47,7 @@ fi
 if [ ${#missing[@]} -gt 0 ]; then
   printf 'Not found on this machine:\n' >&2
   printf '%s\n' "${missing[@]}" >&2
-  if [ "$(id -u)" != 0 ] || ! command -v apt-get > /dev/null; then
+  if [ "${1-}" = build ] || [ "$(id -u)" != 0 ] || ! command -v apt-get > /dev/null; then
     printf 'Install them and run make again.\n' >&2
     exit 1
   fi

@@ -18,17 +18,29 @@ it.each([
   { target: 'cluster', programs: [], want: STOPS },
   { target: '', programs: [], want: INSTALLS },
 ])('says $want for the target $target with Go $go and $programs', ({ target, go, programs, want }) => {
+  expect(install(target, ['npm', 'git', 'cc', ...programs], go ? { go: `echo go${go}` } : {})).toContain(want)
+})
+
+it.each([
+  { target: '', want: 'apt-get update' },
+  { target: 'build', want: 'Install them and run make again' },
+])('says $want to root if the target $target lacks a compiler', ({ target, want }) => {
+  const root = { id: 'echo 0', 'apt-get': 'echo apt-get "$@" >&2; exit 1' }
+  expect(install(target, ['npm', 'git'], root)).toContain(want)
+})
+
+/** Returns the script's stderr. `failing` and `scripts` are the only programs on the PATH. */
+function install(target: string, failing: readonly string[], scripts: Record<string, string>): string {
   using dir = mkdtempDisposableSync(join(tmpdir(), 'tributary-install-'))
   const script = join(dir.path, 'build/test-runner/install.sh')
   mkdirSync(join(script, '..'), { recursive: true })
   copyFileSync(join(import.meta.dirname, 'install.sh'), script)
   const bodies = {
-    ...Object.fromEntries(['npm', 'git', 'cc', ...programs].map((name) => [name, 'exit 1'])),
-    ...(go && { go: `echo go${go}` }),
+    ...Object.fromEntries(failing.map((name) => [name, 'exit 1'])),
+    ...scripts,
     dirname: 'echo "${1%/*}"',
   }
   for (const [name, body] of Object.entries(bodies))
     writeFileSync(join(dir.path, name), `#!/bin/sh\n${body}\n`, { mode: 0o755 })
-  const { stderr } = spawnSync('/bin/bash', [script, target], { env: { PATH: dir.path }, encoding: 'utf8' })
-  expect(stderr).toContain(want)
-})
+  return spawnSync('/bin/bash', [script, target], { env: { PATH: dir.path }, encoding: 'utf8' }).stderr
+}

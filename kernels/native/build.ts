@@ -57,13 +57,16 @@ const variants: Readonly<Record<Architecture, readonly Variant[]>> = {
   arm64: [baseline],
 }
 
-async function run(program: string, args: readonly string[]): Promise<void> {
-  await promisify(execFile)(program, args, { timeout })
+async function run([program, ...first]: Compiler, args: readonly string[]): Promise<void> {
+  await promisify(execFile)(program, [...first, ...args], { timeout })
 }
+
+/** A program and its first arguments. */
+export type Compiler = readonly [string, ...string[]]
 
 /** @param compiler `cc`, or a cross compiler for `architecture` */
 export async function buildAddon(
-  compiler: string,
+  compiler: Compiler,
   architecture: Architecture,
   output: string,
 ): Promise<void> {
@@ -99,7 +102,7 @@ export async function ensureAddon(): Promise<void> {
   const addonPath = path.join(sourceDir, addonName(architecture))
   const built = await getModifiedTime(addonPath)
   const newest = Math.max(...(await Promise.all(inputs.map(getModifiedTime))))
-  if (built < newest) await buildAddon('cc', architecture, addonPath)
+  if (built < newest) await buildAddon(['cc'], architecture, addonPath)
 }
 
 async function getModifiedTime(file: string): Promise<number> {
