@@ -12,6 +12,7 @@ const PROGRAMS = {
   prometheus: { name: 'prometheus', version: '2.34.0', plugins: [], probe: '--version' },
   // The language version of Argo CD's interpreter.
   lua: { name: 'lua', version: '5.1.5', plugins: [], probe: '-v' },
+  actionlint: { name: 'actionlint', version: '1.7.12', plugins: [], probe: '-version' },
   duckdb: { name: 'duckdb-cli', version: '1.5.1', plugins: ['duckdb-extension-httpfs'], probe: '-version' },
 }
 
