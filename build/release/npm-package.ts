@@ -12,6 +12,8 @@ import { copySharp } from '../images/sharp.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 
 const MAX_PACKAGE_BYTES = 44_000_000
+/** Compression takes minutes on a small or busy machine. */
+const PACK_TIMEOUT_MS = 15 * 60_000
 
 /** Builds the tarball in `folder` and returns its path. */
 export async function buildNpmPackage(folder: string, progress: Progress): Promise<string> {
@@ -25,7 +27,9 @@ async function pack(folder: string, progress: Progress): Promise<string> {
     await stagePackage(staged, progress)
     // npm keeps the modes, which depend on the umask.
     await run('chmod', ['-R', 'u=rwX,go=rX', staged])
-    const name = await run('npm', ['pack', '--silent', staged, `--pack-destination=${folder}`])
+    const name = await run('npm', ['pack', '--silent', staged, `--pack-destination=${folder}`], {
+      timeoutMs: PACK_TIMEOUT_MS,
+    })
     const tarball = path.join(folder, name.trim())
     const { size } = await stat(tarball)
     if (size > MAX_PACKAGE_BYTES) {
