@@ -3,6 +3,7 @@ import { chown, copyFile, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeF
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { followClusterTutorial, PAGE } from '#e2e/tutorial/cluster-tutorial.ts'
 import { CONDA_CLIENTS } from '../common/conda.ts'
 import { checkoutFolder } from '../common/paths.ts'
 import { silentProgress } from '../common/progress.ts'
@@ -15,6 +16,7 @@ const TIMEOUT_MS = 5 * 60_000
 const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin'
 
 let home: string
+let npmPackage: string
 let entries: string[]
 beforeAll(async () => {
   home = await mkdtemp(path.join(tmpdir(), 'tributary-installed-'))
@@ -23,12 +25,12 @@ beforeAll(async () => {
     await makePortablePath(path.join(home, 'tools'), process.env['PATH'] ?? '', CONDA_CLIENTS),
   )
   const umask = process.umask(0o077)
-  const tarball = await buildNpmPackage(home, silentProgress).finally(() => {
+  npmPackage = await buildNpmPackage(home, silentProgress).finally(() => {
     vi.unstubAllEnvs()
     process.umask(umask)
   })
-  await chown(tarball, NOBODY, NOBODY)
-  entries = (await run('tar', ['--list', '--verbose', `--file=${tarball}`])).trimEnd().split('\n')
+  await chown(npmPackage, NOBODY, NOBODY)
+  entries = (await run('tar', ['--list', '--verbose', `--file=${npmPackage}`])).trimEnd().split('\n')
   await mkdir(path.join(home, 'bin'))
   await copyFile(process.execPath, path.join(home, 'bin', 'node'))
   await chown(home, NOBODY, NOBODY)
@@ -38,7 +40,7 @@ beforeAll(async () => {
     '--global',
     '--offline',
     `--prefix=${home}/installed`,
-    tarball,
+    npmPackage,
   ])
 })
 afterAll(async () => rm(home, { recursive: true, force: true }))
@@ -46,6 +48,24 @@ afterAll(async () => rm(home, { recursive: true, force: true }))
 it('has the same modes under any umask, and the native kernels of this machine', () => {
   expect(entries.filter((entry) => !/^-(rw-r--r--|rwxr-xr-x) /.test(entry))).toEqual([])
   expect(entries.join('\n')).toContain(`kernels-${process.arch}.node`)
+})
+
+it('leads from an empty cluster to a served version in the ten commands of the cluster tutorial', async () => {
+  const { commands, output } = await followClusterTutorial(
+    await mkdtemp(path.join(home, 'release-')),
+    npmPackage,
+  )
+  expect(commands).toHaveLength(10)
+  expect(commands.join('\n')).not.toMatch(/[;|&]|\$\(/)
+  // The figures differ between processors.
+  const mask = (text: string): string => text.replaceAll(/\d\.\d+/g, '0').replaceAll(/ +/g, ' ')
+  const shown = [...PAGE.matchAll(/^```text\n(.*?)^```$/gms)].flatMap(([, block = '']) => block.split('\n'))
+  expect(shown.join('\n')).toContain('Completed')
+  for (const line of shown) expect(mask(output)).toContain(mask(line.replace(/ *…$/, '')))
+  for (const result of ['"model_version":"2"', '"data":["free"]']) {
+    expect(PAGE).toContain(result)
+    expect(output).toContain(result)
+  }
 })
 
 it('creates an example, validates its manifest and inspects its model', async () => {

@@ -1,0 +1,77 @@
+// Stands in for the parts of K3s that the cluster tutorial relies on, because K3s cannot run in the test cluster.
+import { writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { parse } from 'yaml'
+import { run } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
+import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { edgeRoleLabel } from '#e2e/cluster/topology.ts'
+import { cloudNode, edgeNodes } from '#e2e/product/install.ts'
+
+const DATA_DIR = '/var/lib/rancher/k3s'
+
+interface HelmChart {
+  readonly metadata: { readonly name: string }
+  readonly spec: {
+    readonly targetNamespace: string
+    readonly createNamespace?: true
+    readonly chartContent: string
+  }
+}
+
+/** A new K3s cluster has neither edge labels nor taints, and its default storage is a directory of one node. */
+export async function resembleK3s(cluster: Cluster): Promise<void> {
+  await cluster.kubectl(['label', 'node', ...edgeNodes(cluster), `${edgeRoleLabel}-`])
+  await cluster.kubectl(['taint', 'node', ...edgeNodes(cluster), `${edgeRoleLabel}-`])
+  for (const { name } of cluster.nodes) await cluster.execOnNode(name, ['mkdir', '-p', `${DATA_DIR}/agent`])
+  const server = cloudNode(cluster)
+  const directory = `${DATA_DIR}/storage/hub`
+  await cluster.execOnNode(server, ['install', '--directory', '--mode=777', directory])
+  const storageClass = {
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: 'local-path', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
+    provisioner: 'kubernetes.io/no-provisioner',
+    volumeBindingMode: 'WaitForFirstConsumer',
+  }
+  const onServer = { key: 'kubernetes.io/hostname', operator: 'In', values: [server] }
+  const volume = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: 'hub' },
+    spec: {
+      storageClassName: 'local-path',
+      accessModes: ['ReadWriteOnce'],
+      capacity: { storage: '10Gi' },
+      local: { path: directory },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [onServer] }] } },
+    },
+  }
+  const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [storageClass, volume] })
+  await cluster.kubectl(['create', '--filename=-'], { input })
+}
+
+/** Imports the archives in each node's images directory, then installs the server's HelmChart as K3s' job would. */
+export async function installFromDataDir(cluster: Cluster, scratch: string): Promise<void> {
+  const importAll = `for file in ${DATA_DIR}/agent/images/*.tar; do ctr -n k8s.io images import $file; done`
+  for (const { name } of cluster.nodes) await cluster.execOnNode(name, ['sh', '-ec', importAll])
+  const text = await cluster.execOnNode(cloudNode(cluster), [
+    'sh',
+    '-c',
+    `cat ${DATA_DIR}/server/manifests/*.yaml`,
+  ])
+  const { metadata, spec } = parse(text) as HelmChart
+  const chart = path.join(scratch, `${metadata.name}.tgz`)
+  await writeFile(chart, spec.chartContent, 'base64')
+  const flags = [
+    `--namespace=${spec.targetNamespace}`,
+    ...(spec.createNamespace ? ['--create-namespace'] : []),
+  ]
+  await run(toolPath('helm'), [
+    'install',
+    metadata.name,
+    chart,
+    ...flags,
+    `--kubeconfig=${cluster.kubeconfig}`,
+  ])
+}
