@@ -34,17 +34,11 @@ async function unpack(name: string, dir: string): Promise<void> {
     'Dir::Cache': apt,
   }
   const options = Object.entries(settings).flatMap(([key, value]) => ['-o', `${key}=${value}`])
-  const download = [
-    'install',
-    '--reinstall',
-    '--download-only',
-    '--yes',
-    '--no-install-recommends',
-    '-qq',
-    name,
-  ]
+  const download = ['install', '--download-only', '--yes', '--no-install-recommends', '-qq', name]
   await run('apt-get', [...options, 'update', '-qq'], { timeoutMs: TIMEOUT_MS })
   await run('apt-get', [...options, ...download], { timeoutMs: TIMEOUT_MS })
+  // `install` skips a package that the system has, or that another process is installing at this moment.
+  await run('apt-get', [...options, 'download', '-qq', name], { cwd: archives, timeoutMs: TIMEOUT_MS })
   for (const file of (await readdir(archives)).filter((each) => each.endsWith('.deb'))) {
     await run('dpkg-deb', ['--extract', path.join(archives, file), dir])
   }
