@@ -109,19 +109,21 @@ export interface LogRow {
   readonly row: string
 }
 
-/** Gives each node three days of its district. The seed chooses the fourth day, which is the test set. */
+/** Gives each node three days of one district. The seed chooses the fourth day, which is the test set for all districts. */
 export function writeDistricts(
   request: PrepareRequest,
   header: string,
   generateLog: (day: number) => Iterable<LogRow>,
 ): PreparedData {
   checkNodes(request.nodes)
-  if (request.nodes.length !== DISTRICTS.length) {
-    throw new RangeError(`${request.nodes.length} nodes: expected ${DISTRICTS.length}, one for each district`)
+  if (request.nodes.length > DISTRICTS.length) {
+    throw new RangeError(
+      `${request.nodes.length} nodes: expected at most ${DISTRICTS.length}, one for each district`,
+    )
   }
   const [testDay] = toShuffled(DAYS, new Random(request.seed, SPLIT_STREAM))
   const test: string[] = []
-  const nodes = DISTRICTS.map((): string[] => [])
+  const nodes = request.nodes.map((): string[] => [])
   for (const day of DAYS) {
     for (const { district, row } of generateLog(day)) {
       const target = day === testDay ? test : nodes[DISTRICTS.findIndex((name) => name === district)]
