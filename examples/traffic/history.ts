@@ -116,9 +116,9 @@ export function writeDistricts(
   generateLog: (day: number) => Iterable<LogRow>,
 ): PreparedData {
   checkNodes(request.nodes)
-  if (request.nodes.length > DISTRICTS.length) {
+  if (request.nodes.length === 0 || request.nodes.length > DISTRICTS.length) {
     throw new RangeError(
-      `${request.nodes.length} nodes: expected at most ${DISTRICTS.length}, one for each district`,
+      `${request.nodes.length} nodes: expected 1 to ${DISTRICTS.length}, one for each district`,
     )
   }
   const [testDay] = toShuffled(DAYS, new Random(request.seed, SPLIT_STREAM))
