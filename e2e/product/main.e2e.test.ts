@@ -31,6 +31,8 @@ import { ALLOW_TRAINERS, loadTrainerImage } from './trainer/campaign.ts'
 import { SECRET, trainInContainers } from './trainer/scenario.ts'
 
 const MINUTE = 60_000
+/** All nodes share this machine's processors. With its default request, an agent gets a fifth of a training pod's time. */
+const VALUES = { ...ALLOW_TRAINERS, agent: { resources: { requests: { cpu: '250m' } } } }
 
 let cluster: Cluster
 let test: LabelledSample[]
@@ -41,7 +43,7 @@ let baselineDigest: string | undefined
 beforeAll(async () => {
   wasUp = (await attachCluster(CLUSTER)) !== undefined
   cluster = await clusterUp(silentProgress)
-  await productUp(cluster, silentProgress, ALLOW_TRAINERS)
+  await productUp(cluster, silentProgress, VALUES)
   await loadTrainerImage(cluster)
   test = await copyDataToNodes(cluster, EXAMPLE, 1)
 }, 60 * MINUTE)
@@ -315,7 +317,7 @@ describe('the commands of docs/guides/backup.md', () => {
 describe('the keys', () => {
   it("outlive the operator's Deployment and an uninstall, so agents serve and the campaign completes", () =>
     withNamespace('e2e-reinstall', async (ref) => {
-      const result = await replaceInstallation(cluster, ref, ALLOW_TRAINERS)
+      const result = await replaceInstallation(cluster, ref, VALUES)
       const [first] = result.keys
       expect(first?.secrets).toHaveLength(5)
       expect(first?.trust).toContain('BEGIN PUBLIC KEY')
