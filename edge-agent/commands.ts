@@ -1,4 +1,4 @@
-// Declares the commands and flags of the edge program. program.ts implements them.
+// Declares the commands and flags of the edge program. actions/ implements them.
 import { Command } from 'commander'
 
 import { OVERRIDE_COMMANDS, type OverrideCommand } from './server/store/override-commands.ts'

@@ -5,9 +5,8 @@ import { enableCompileCache, flushCompileCache } from 'node:module'
 /** A list instead of literal imports, which would add these modules to the command's bundle. */
 const POD_MODULES = [
   '#edge-agent/program.ts',
-  '#edge-agent/fetcher/single-process.ts',
-  '#edge-agent/trainer/trainer.ts',
-  '#edge-agent/state-dir/exclusive.ts',
+  '#edge-agent/actions/agent.ts',
+  '#edge-agent/actions/train.ts',
   '#training/index.ts',
 ]
 

@@ -1,0 +1,22 @@
+// The commands `hold`, `release` and `confirm`.
+import { join } from 'node:path'
+
+import { getErrorMessage } from '#lib/errors.ts'
+
+import type { Actions } from '../commands.ts'
+import { applyOverride } from '../server/store/local-override.ts'
+import { ModelStore } from '../server/store/store.ts'
+import type { Dependencies } from './context.ts'
+
+export async function runOverrideCommand(
+  [command, path, { stateFolder }]: Parameters<Actions['override']>,
+  { now }: Dependencies,
+): Promise<void> {
+  try {
+    const store = new ModelStore(join(stateFolder, 'models'))
+    process.stdout.write(`${await applyOverride(store, { command, path, nowMs: now() })}\n`)
+  } catch (error) {
+    process.stderr.write(`${getErrorMessage(error)}\n`)
+    process.exitCode = 1
+  }
+}
