@@ -78,7 +78,7 @@ export async function runHub(options: HubOptions): Promise<RunningHub> {
     twinsPort: twins?.port,
     applyKeys: async () => {
       server.setCertificate(resolveLive(options.tls))
-      await hub.models.applyKeys()
+      await hub.applyKeys()
     },
     close: async () => {
       ready = false
@@ -92,11 +92,10 @@ export async function runHub(options: HubOptions): Promise<RunningHub> {
 
 class Hub {
   readonly twins: Twins
-  readonly models: Models
   readonly #options: HubOptions
   readonly #blobs: BlobStore
   readonly #spares: SpareFiles
-  readonly #changes = new ChangeNotifier(() => this.models.recovery.onOperatorConnected())
+  readonly #changes = new ChangeNotifier(() => this.#models.recovery.onOperatorConnected())
   readonly #agents = new AgentStreams()
   readonly #collectors = new Collectors(() => this.#options.clock.now())
   readonly #trust = new NodeTrust()
@@ -104,6 +103,7 @@ class Hub {
   readonly #metrics: HubMetrics
   readonly #fleet: Fleet
   readonly #ledger: NodeLedger
+  readonly #models: Models
   readonly #campaigns: Campaigns
   readonly #pushes: Pushes
   readonly #mirrors = new Mirrors(() => this.#campaigns.all())
@@ -120,17 +120,17 @@ class Hub {
     await hub.#ledger.load()
     // Campaigns resume as they load. Pause garbage collection to protect the blobs of campaigns not loaded yet.
     await hub.#blobs.hold(async () => {
-      await hub.models.load()
+      await hub.#models.load()
       await hub.#campaigns.load()
     })
     await hub.#pushes.load()
     await hub.twins.load()
     const { roundTable: table } = options
-    const sources = { campaigns: hub.#campaigns, models: hub.models }
+    const sources = { campaigns: hub.#campaigns, models: hub.#models }
     hub.#roundExport = table && (await RoundExport.start({ ...options, ...sources, table }))
     hub.#sweep()
     hub.#stopRetention = startRetention(options, {
-      models: hub.models,
+      models: hub.#models,
       campaigns: hub.#campaigns,
       blobs: hub.#blobs,
       sweep: () => hub.#sweep(),
@@ -159,10 +159,10 @@ class Hub {
       logger,
       findMirror: (uid, node) => this.#mirrors.find(uid, node),
       onAgentChange: (model) => this.#notifyModelChange(model),
-      onStaleManifest: (model, node) => this.models.renewManifestFor(model, node),
+      onStaleManifest: (model, node) => this.#models.renewManifestFor(model, node),
     })
     this.#reserveMemory()
-    this.models = new Models(directory, {
+    this.#models = new Models(directory, {
       blobs: this.#blobs,
       source: options.modelSource,
       compiler,
@@ -181,9 +181,9 @@ class Hub {
         this.#campaigns.modelChanged(model.plan.uid)
       },
     })
-    this.#pushes = new Pushes(directory, { blobs: this.#blobs, models: this.models, clock, logger, sweep })
+    this.#pushes = new Pushes(directory, { blobs: this.#blobs, models: this.#models, clock, logger, sweep })
     const baseVersion = (uid: string, wanted: number): BaseVersion | undefined =>
-      this.models.baseVersion(uid, wanted)
+      this.#models.baseVersion(uid, wanted)
     const shared = { spares: this.#spares, clock, logger, metrics: this.#metrics }
     const { kernels, threadEntry, onMerge } = options
     const stages = new HubStages({
@@ -194,12 +194,16 @@ class Hub {
       threadEntry,
       onMerge,
       baseVersion,
-      published: ({ uid, plan }) => this.models.get(plan.modelUid)?.findNewestVersion(uid),
+      published: ({ uid, plan }) => this.#models.get(plan.modelUid)?.findNewestVersion(uid),
     })
     this.#campaigns = new Campaigns(directory, { ...shared, stages, sweep }, (campaign) => {
       this.#changes.notify(toCampaignChange(campaign), getProgressKey(campaign))
       this.#agents.update(this.#mirrors.takeChangedNodes(campaign))
     })
+  }
+
+  async applyKeys(): Promise<void> {
+    await this.#models.applyKeys()
   }
 
   async listen(host: string | undefined): Promise<MuxServer> {
@@ -225,7 +229,7 @@ class Hub {
     await this.#pushes.stop()
     await this.twins.stop()
     await this.#campaigns.stop()
-    await this.models.stop()
+    await this.#models.stop()
     await this.#fleet.stop()
     await this.#ledger.stop()
     await this.#options.compiler.close()
@@ -240,7 +244,7 @@ class Hub {
       clock,
       ledger: this.#ledger,
     }
-    const [models, campaigns] = [this.models, this.#campaigns]
+    const [models, campaigns] = [this.#models, this.#campaigns]
     const [collectors, twins, changes] = [this.#collectors, this.twins, this.#changes]
     const readTrust = () => ({
       signingKey: models.signedWith,
@@ -291,7 +295,7 @@ class Hub {
     const onTransfer = ({ nodeName }: ReviewedIdentity, bytes: number) =>
       this.#ledger.addBytes(nodeName, bytes)
     const shared = { metrics: this.#metrics, idleMs, onTransfer }
-    const access = createBlobAccess(this.models, this.#campaigns, this.#options.agentUsername)
+    const access = createBlobAccess(this.#models, this.#campaigns, this.#options.agentUsername)
     const blobs = new BlobServer({ ...shared, ...access, blobs: this.#blobs })
     const [campaigns, spares] = [this.#campaigns, this.#spares]
     const uploads = new Uploads({ ...shared, campaigns, clock, kernels, spares })
@@ -320,7 +324,7 @@ class Hub {
     this.#blobs.sweep(
       () =>
         new Set([
-          ...this.models.all().flatMap((model) => model.referencedBlobs()),
+          ...this.#models.all().flatMap((model) => model.referencedBlobs()),
           ...this.#campaigns.all().flatMap((campaign) => campaign.referencedBlobs()),
         ]),
     )

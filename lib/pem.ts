@@ -15,6 +15,10 @@ export function parseCertificates(pem: string): X509Certificate[] {
   return parseBlocks(pem, 'CERTIFICATE', (block) => new X509Certificate(block), 'X.509 certificates')
 }
 
+export function isRoot(certificate: X509Certificate): boolean {
+  return certificate.verify(certificate.publicKey)
+}
+
 export function parsePublicKeys(pem: string): KeyObject[] {
   return parseBlocks(
     pem,
@@ -32,9 +36,11 @@ export function parseSigningKey(pem: string): KeyObject {
   )
 }
 
-function requireEd25519(key: KeyObject): KeyObject {
+export function requireEd25519(key: KeyObject): KeyObject {
   if (key.asymmetricKeyType === 'ed25519') return key
-  throw new TypeError('the key is not Ed25519')
+  throw new TypeError(
+    `the key is ${key.asymmetricKeyType ?? key.type}; model versions are signed with ed25519`,
+  )
 }
 
 /** Throws unless a TLS server can use the certificate with the key. */

@@ -4,6 +4,7 @@
 import { createHash, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
 import * as z from 'zod'
 import { tryCall, tryParseJson } from '#lib/attempt.ts'
+import { requireEd25519 } from '#lib/pem.ts'
 
 /** A typical manifest is a few hundred bytes, and its metrics are bounded. */
 export const MAX_ENVELOPE_BYTES = 256 * 1024
@@ -118,13 +119,6 @@ function parseEnvelope(bytes: Uint8Array): z.infer<typeof Envelope> {
 export function formatFirstIssue(error: z.ZodError): string {
   const issue = error.issues[0]
   return issue ? `${issue.path.join('.') || 'the document'}: ${issue.message}` : 'unknown'
-}
-
-function requireEd25519(key: KeyObject): void {
-  if (key.asymmetricKeyType === 'ed25519') return
-  throw new TypeError(
-    `the key is ${key.asymmetricKeyType ?? key.type}; model versions are signed with ed25519`,
-  )
 }
 
 /** Validates a verified JSON payload. Throws EnvelopeError on failure. */

@@ -1,6 +1,7 @@
 // Writes the signed pointer, always after the version that it names. Its sequence number exceeds the clock, the
 // destination's valid pointer and the hub's record, so it grows as long as any one of the three is intact.
-import { createPublicKey, type KeyObject } from 'node:crypto'
+import type { KeyObject } from 'node:crypto'
+import { listTrustedKeys } from '../models/signing-keys.ts'
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
 import { type ModelPointer, signPointer, verifyPointer } from '#federation/artifact/pointer.ts'
 import {
@@ -18,11 +19,11 @@ export async function movePointer(
   exported: ExportedVersion,
   options: PointerOptions & { readonly now: () => number },
 ): Promise<number> {
-  const { signingKey, trustedKeys = [createPublicKey(signingKey)], lastSequence, now } = options
+  const { signingKey, lastSequence, now } = options
   const { namespace, name, version, manifest, model } = exported
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const stored = await destination.readPointer()
-    const current = stored && verifyOwn(stored, exported, trustedKeys)
+    const current = stored && verifyOwn(stored, exported, listTrustedKeys(options))
     if (current && isSettled(current, exported, options)) return Math.max(current.sequence, lastSequence)
     if (current && current.version > version) assertInLineage(current, options)
     await destination.putVersion(exported)
