@@ -1,9 +1,12 @@
 // Tracks the served models and the reasons why desired versions are not loaded. Version switches are atomic.
+import type { KeyObject } from 'node:crypto'
+
 import { qualifiedName } from '#federation/model-name.ts'
 import type { ServedDetails, ServedModel, Trust } from '#federation/wire/generated/tributary.ts'
 
 import { findSigner, keyId } from '#federation/artifact/dsse.ts'
 import { resolveLive } from '#lib/live.ts'
+import { memoizeLast } from '#lib/memoize.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import { InferenceStats } from '../monitoring/inference-stats.ts'
@@ -71,13 +74,13 @@ export class Catalog {
   trusted(model: ModelName): ActiveModel | undefined {
     const serving = this.serving(model)
     if (!serving?.envelope || !this.#keys) return serving
-    return findSigner(serving.envelope, resolveLive(this.#keys)) && serving
+    return getSigner(serving.envelope, resolveLive(this.#keys)) && serving
   }
 
   reportKeys(): Omit<Trust, 'authorities'> {
     const keys = resolveLive(this.#keys ?? [])
     const signers = new Set(
-      this.all().flatMap(({ envelope }) => (envelope && findSigner(envelope, keys)) ?? []),
+      this.all().flatMap(({ envelope }) => (envelope && getSigner(envelope, keys)) ?? []),
     )
     return { signingKeys: keys.map(keyId), signers: [...signers].map(keyId) }
   }
@@ -206,6 +209,13 @@ export class Catalog {
   #sorted(): Entry[] {
     return [...this.#entries.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, entry]) => entry)
   }
+}
+
+const cacheSigner = memoizeLast<KeyObject | undefined>()
+
+/** Every report needs the signer, which changes only with the keys. */
+function getSigner(envelope: Uint8Array, keys: readonly KeyObject[]): KeyObject | undefined {
+  return cacheSigner(envelope, [...keys], () => findSigner(envelope, keys))
 }
 
 function formatNameHint(path: string): string {
