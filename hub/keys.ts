@@ -1,9 +1,7 @@
 // Follows the hub's mounted Secrets, so that a rotation or a renewed certificate needs no restart.
-import { createPublicKey, type KeyObject } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { createPublicKey } from 'node:crypto'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
-import { tryCall } from '#lib/attempt.ts'
 import { followFiles } from '#lib/files/follow.ts'
 import { parseKeyPair, parsePublicKeys, parseSigningKey } from '#lib/pem.ts'
 import type { HubOptions } from './options.ts'
@@ -14,7 +12,10 @@ interface FollowedKeys extends Pick<HubOptions, 'tls' | 'signingKey' | 'trustedK
 }
 
 export async function followKeys(
-  { TRIBUTARY_TLS_FOLDER: tlsDir, TRIBUTARY_SIGNING_FOLDER: signingDir }: HubEnvironment,
+  {
+    TRIBUTARY_TLS_FOLDER: tlsDir,
+    TRIBUTARY_SIGNING_FOLDER: signingDir,
+  }: Pick<HubEnvironment, 'TRIBUTARY_TLS_FOLDER' | 'TRIBUTARY_SIGNING_FOLDER'>,
   context: { log: Logger; signal: AbortSignal },
 ): Promise<FollowedKeys> {
   const tls = await followFiles({
@@ -26,20 +27,23 @@ export async function followKeys(
   const signing = await followFiles({
     ...context,
     what: 'the signing key',
-    paths: [join(signingDir, 'signing.key'), ...[join(signingDir, 'signing.pub')].filter(existsSync)],
-    parse: (privatePem, publicPem = ''): { key: KeyObject; trusted: KeyObject[] } => {
-      const key = parseSigningKey(privatePem)
-      // The operator reports an invalid signing.pub. The hub needs only its own key to work.
-      return { key, trusted: [createPublicKey(key), ...(tryCall(() => parsePublicKeys(publicPem)) ?? [])] }
-    },
+    paths: [join(signingDir, 'signing.key')],
+    parse: parseSigningKey,
+  })
+  // A user's own Secret may lack this file until the first rotation.
+  const trusted = await followFiles({
+    ...context,
+    what: 'the list of signing keys',
+    paths: [join(signingDir, 'signing.pub')],
+    parse: parsePublicKeys,
+    fallback: [],
   })
   return {
     tls: () => ({ key: tls.get().key, certificate: tls.get().cert }),
-    signingKey: () => signing.get().key,
-    trustedKeys: () => signing.get().trusted,
+    signingKey: signing.get,
+    trustedKeys: () => [createPublicKey(signing.get()), ...trusted.get()],
     subscribe: (listener) => {
-      tls.onChange = listener
-      signing.onChange = listener
+      for (const followed of [tls, signing, trusted]) followed.onChange = listener
       listener()
     },
   }
