@@ -24,6 +24,8 @@ export interface StoredKey extends Keyring {
   readonly entries: Entries
 }
 
+export const isRotating = ({ trusted }: Keyring): boolean => trusted.length > 1
+
 const PROBLEMS = {
   silent: 'has not reported its keys to the hub',
   lacks: 'lacks the newest key',

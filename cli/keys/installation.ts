@@ -22,12 +22,17 @@ export async function readKey(installation: Installation, name: KeyName): Promis
   const kind = KEY_KINDS[name]
   const secret = await requireSecret(installation, kind.secret)
   const entries = decodeSecret(secret)
-  return { name, secret, entries, ...withSubject(`Secret ${kind.secret}`, () => readKeyring(kind, entries)) }
+  return {
+    name,
+    secret,
+    entries,
+    ...(await withSubject(`Secret ${kind.secret}`, () => readKeyring(kind, entries))),
+  }
 }
 
-export function withSubject<T>(subject: string, read: () => T): T {
+export async function withSubject<T>(subject: string, read: () => T | Promise<T>): Promise<T> {
   try {
-    return read()
+    return await read()
   } catch (error) {
     throw new Error(`${subject}: ${getErrorMessage(error)}`, { cause: error })
   }

@@ -9,8 +9,10 @@ import { edgeModels } from '#operator/runtime/custom-resources.ts'
 import type { ConnectionFlags } from '../cluster/connection.ts'
 import { ClusterReader } from '../cluster/reader.ts'
 import { readSystem } from '../cluster/system.ts'
-import { describeGaps, type Gap, type StoredKey } from './gaps.ts'
+import { describeGaps, type Gap, isRotating, type StoredKey } from './gaps.ts'
 import { type Installation, readFleet, readKey, requestReport, withSubject } from './installation.ts'
+import { planAddition, planReplacement } from './new-key.ts'
+import { describeKeys } from './status.ts'
 
 export interface RotateFlags extends ConnectionFlags {
   from?: string
@@ -32,7 +34,6 @@ const RECOVERED =
   'Check the versions of each model: the hub has also signed any that it recovered from a node earlier.'
 
 const print = (line: string): boolean => process.stdout.write(`${sanitize(line)}\n`)
-const isRotating = ({ trusted }: StoredKey): boolean => trusted.length > 1
 const readKeys = (rotation: Rotation) => Promise.all(rotation.names.map((name) => readKey(rotation, name)))
 
 /** Without names, only shows the state. */
@@ -45,17 +46,8 @@ export async function runKeys(
   const { client } = reader
   const namespace = flags.namespace ?? (await readSystem(client)).namespace ?? DEFAULT_SYSTEM_NAMESPACE
   const rotation = { ...flags, client, namespace, names: [...new Set(names)], now }
-  await (names.length > 0 ? rotate(rotation) : show({ ...rotation, names: ['signing', 'hub'] }))
-}
-
-async function show(rotation: Rotation): Promise<void> {
-  const [keys, fleet] = [await readKeys(rotation), await readFleet(rotation)]
-  for (const key of keys) {
-    const roles = { [key.next?.id ?? '']: 'added, not yet in use', [key.active.id]: 'in use' }
-    for (const { id } of key.trusted) print(`${key.name}: ${id} ${roles[id] ?? 'old, not yet retired'}`)
-    const lines = describeGaps(key, fleet)
-    for (const line of lines.length > 0 ? lines : [`${key.name}: every node is up to date`]) print(line)
-  }
+  if (names.length > 0) await rotate(rotation)
+  else for (const line of await describeKeys(rotation, now())) print(line)
 }
 
 async function rotate(rotation: Rotation): Promise<void> {
@@ -79,6 +71,8 @@ async function start(rotation: Rotation): Promise<void> {
     throw new Error('--from gives one key; name only signing or hub')
   for (const key of await readKeys(rotation))
     if (compromised || from !== undefined || !isRotating(key)) await add(rotation, key)
+    else
+      print(`${key.name}: continuing the rotation to ${(key.next ?? key.active).id}; no other key is added`)
   const models = names.includes('signing') ? await client.listAll(edgeModels) : []
   if (models.some(({ spec }) => spec.publishTo)) print(EXPORTS)
 }
@@ -92,24 +86,21 @@ async function write({ client }: Rotation, key: StoredKey, entries: keyring.Entr
 }
 
 async function add(rotation: Rotation, key: StoredKey): Promise<void> {
-  const { compromised, now } = rotation
   const kind = KEY_KINDS[key.name]
   const [source, added] = await obtainKey(rotation, key.name)
-  const { id } = withSubject(source, () => kind.identify(added))
-  if (key.name === 'hub') withSubject(source, () => keyring.assertCurrent(added, now()))
-  if (!compromised && isRotating(key)) {
-    if (id === (key.next ?? key.active).id) return
+  const { id } = await withSubject(source, () => kind.identify(added))
+  if (rotation.compromised) {
+    const entries = await withSubject(source, () => planReplacement(key, added, rotation.now()))
+    await write(rotation, key, entries, 'replaced all keys with')
+  } else if (!isRotating(key)) {
+    await write(
+      rotation,
+      key,
+      await withSubject(source, () => planAddition(key, added, rotation.now())),
+      'added',
+    )
+  } else if (id !== (key.next ?? key.active).id)
     throw new Error('a rotation to another key is under way; finish it without --from')
-  }
-  if (key.trusted.some((each) => each.id === id))
-    throw new Error(`${source}: ${id} is already trusted; a rotation needs a new key or CA`)
-  const change = compromised ? keyring.retireKeys : keyring.addKey
-  await write(
-    rotation,
-    key,
-    change(kind, key.entries, added),
-    compromised ? 'replaced all keys with' : 'added',
-  )
 }
 
 /** Returns the user's key, the issuer's, or a generated one, with a name for its source. */
@@ -144,7 +135,8 @@ async function waitForFleet(rotation: Rotation, blocks: (gap: Gap) => boolean) {
   const { force, timeout, names, now } = rotation
   let last = { text: '', since: now() }
   for (;;) {
-    const [fleet, keys] = [await readFleet(rotation), await readKeys(rotation)]
+    const fleet = await readFleet(rotation)
+    const keys = await readKeys(rotation)
     const lines = keys.flatMap((key) =>
       describeGaps(key, fleet, (gap) => !force && gap.isConnected && blocks(gap)),
     )

@@ -158,6 +158,9 @@ it('continues a rotation of both keys, updates running pods, and names an offlin
   await client.create(pods, { apiVersion: 'v1', kind: 'Pod', metadata, spec })
 
   expect(await keys('rotate', 'signing', `--from=${file}`, '--until=add')).toMatchObject({ failed: false })
+  expect((await keys('status')).output).toMatch(
+    /run: tributary keys rotate signing\n.*valid until 2100.*Secret issued of hub.tlsSecret is not used/s,
+  )
   const { failed, output } = await keys('rotate', 'signing', 'hub')
   expect([failed, output.match(/^\w+: (added|switched|retired)/gm)], output).toEqual([
     false,

@@ -5,7 +5,8 @@ import type { Logger } from 'pino'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { Backoff } from '#lib/backoff.ts'
 import { tryCall } from '#lib/attempt.ts'
-import { parseCertificates } from '#lib/pem.ts'
+import { memoizeText } from '#lib/memoize.ts'
+import { isRoot, parseCertificates } from '#lib/pem.ts'
 import { sleep } from '#lib/sleep.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import { certificateId, type HubEndpoint } from '#federation/wire/endpoint.ts'
@@ -69,6 +70,10 @@ interface SyncTarget {
   readonly backoff: Backoff
   isBeingInstalled: boolean
 }
+
+const listAuthorities = memoizeText(
+  (pem) => tryCall(() => parseCertificates(pem).filter(isRoot).map(certificateId)) ?? [],
+)
 
 export class HubFollower {
   readonly #options: HubFollowerOptions
@@ -167,8 +172,7 @@ export class HubFollower {
 
   #getTrust(): Trust {
     const { hub, node } = this.#options
-    const authorities = tryCall(() => parseCertificates(hub.authority).map(certificateId)) ?? []
-    return { authorities, signingKeys: [], signers: [], ...node.getKeys?.() }
+    return { authorities: listAuthorities(hub.authority), signingKeys: [], signers: [], ...node.getKeys?.() }
   }
 
   #getSecondsSinceContact(): number | undefined {

@@ -7,6 +7,7 @@ import { parseCertificates } from '#lib/pem.ts'
 import { sleepUnlessAborted } from '#lib/sleep.ts'
 import type { Secret } from '../kube/resources.ts'
 import type { Logger } from '../kube/types.ts'
+import { assertAccepted, listChain } from './chain.ts'
 import * as keyring from './keyring.ts'
 import {
   publishTrust,
@@ -49,8 +50,8 @@ export async function pollTasks(
 
 async function readIssued(options: FollowOptions, name: string): Promise<keyring.Entries> {
   const issued = keyring.decodeSecret(await requireSecret(options, name))
-  keyring.assertCurrent(issued, options.clock.now())
-  return issued
+  await assertAccepted(issued, options.clock.now())
+  return keyring.KEY_KINDS.hub.extract(issued)
 }
 
 /** The first certificate of an installation whose certificates come from an issuer. */
@@ -79,7 +80,7 @@ export async function followTrust(options: FollowOptions, trust: Trust, signal: 
     const found = await requireSecret(options, secret)
     const entries = keyring.decodeSecret(found)
     const chain =
-      tryCall(() => keyring.listChain(entries)) ?? tryCall(() => parseCertificates(entries['tls.crt'] ?? ''))
+      tryCall(() => listChain(entries)) ?? tryCall(() => parseCertificates(entries['tls.crt'] ?? ''))
     if (chain) expiry.set({ secret }, Math.min(...chain.map(({ validToDate }) => +validToDate / 1000)))
     return found
   }
@@ -92,7 +93,8 @@ export async function followTrust(options: FollowOptions, trust: Trust, signal: 
     Object.assign(trust, next)
   }
   const renew = async (name: string): Promise<void> => {
-    const [own, issued] = [await read(keyring.HUB_TLS_SECRET), await readIssued(options, name)]
+    const own = await read(keyring.HUB_TLS_SECRET)
+    const issued = await readIssued(options, name)
     await writeSecret(client, own, keyring.renewCertificate(keyring.decodeSecret(own), issued))
   }
   const tasks = {

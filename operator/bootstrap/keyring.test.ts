@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { parseCertificates } from '#lib/pem.ts'
+import { assertAccepted } from './chain.ts'
 import {
   addKey,
-  assertCurrent,
   type Entries,
   KEY_KINDS,
   readKeyring,
@@ -61,13 +61,30 @@ describe("an issuer's certificate", async () => {
 
   it.each<[string, Entries, string]>([
     ['another name', await issue({ name: 'example.org' }), 'not valid for the DNS name tributary-hub'],
-    ['an expired one', await issue({ until: '2029' }), 'is valid only from'],
+    ['an expired one', await issue({ until: '2029' }), 'DNS:tributary-hub is valid only from'],
+    ['one for clients', await issue({ usage: 'clientAuth' }), 'nodes would reject'],
     ['another key', { ...first, 'tls.key': second['tls.key'] ?? '' }, 'the key does not match'],
     ['a missing intermediate', { ...first, 'tls.crt': leaf }, 'does not lead to a self-signed CA'],
     ['an intermediate as the CA', { ...first, 'tls.crt': leaf, 'ca.crt': intermediate }, 'self-signed CA'],
     ['a missing CA, as with ACME', { ...first, 'ca.crt': '' }, 'expected the entries'],
-  ])('rejects %s', (_, entries, message) => {
-    expect(() => assertCurrent(entries, NOW)).toThrow(message)
+  ])('rejects %s', async (_, entries, message) => {
+    await expect(assertAccepted(entries, NOW)).rejects.toThrow(message)
+  })
+
+  it.each([
+    ['only in ca.crt', leaf],
+    ['in both files', leaf + intermediate],
+  ])('is one key if its intermediate is %s', async (_, certificate) => {
+    const entries = { ...first, 'tls.crt': certificate, 'ca.crt': `${intermediate}${first['ca.crt']}` }
+    expect(readKeyring(hub, entries).trusted).toEqual([hub.identify(first)])
+    await expect(assertAccepted(addKey(hub, entries, other), NOW)).resolves.toBeUndefined()
+    expect(retireKeys(hub, switchKey(hub, addKey(hub, other, entries)))).toEqual(first)
+  })
+
+  it('brings its CA along if that was renewed with the same key, but not an earlier one', async () => {
+    const renewed = await issue({ rootUntil: '2110' })
+    expect(renewCertificate(first, renewed)).toEqual(renewed)
+    expect(renewCertificate(renewed, first)['ca.crt']).toBe(renewed['ca.crt'])
   })
 
   it('is renewed in place, also while it waits for the switch', () => {

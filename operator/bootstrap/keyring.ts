@@ -1,13 +1,13 @@
 // A key's Secret holds the whole state of its rotation. The usual entries have the key in use and a bundle of all
 // trusted public keys, which every release can read. Entries that start with `next.` have a key that is not used yet.
-import { createPublicKey, generateKeyPairSync, type KeyObject, type X509Certificate } from 'node:crypto'
+import { createPublicKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto'
 import { keyId } from '#federation/artifact/dsse.ts'
 import { certificateId } from '#federation/wire/endpoint.ts'
-import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
 import { tryCall } from '#lib/attempt.ts'
-import { parseCertificates, parseKeyPair, parsePublicKeys, parseSigningKey } from '#lib/pem.ts'
+import { isRoot, parseCertificates, parsePublicKeys, parseSigningKey } from '#lib/pem.ts'
 import type { Secret } from '../kube/resources.ts'
 import { createHubCertificates, type ServerCertificates } from './certificates.ts'
+import { listChain, readChain } from './chain.ts'
 
 export const HUB_TLS_SECRET = 'tributary-hub-tls'
 export const SIGNING_SECRET = 'tributary-signing-key'
@@ -30,6 +30,10 @@ export interface KeyKind {
   readonly parseBundle: (pem: string) => PublicKey[]
   /** Returns what nodes must trust to accept the key in these entries. Throws if the key is unusable. */
   readonly identify: (entries: Entries) => PublicKey
+  /** Returns only the entries of the key in use, with a bundle that has no other key. */
+  readonly extract: (entries: Entries) => Entries
+  /** The public keys of all private keys with which a thief could pass for the key in use. */
+  readonly listSigners: (entries: Entries) => KeyObject[]
   readonly generate: (now: number) => Promise<Entries>
 }
 
@@ -38,6 +42,8 @@ const fromKey = (key: KeyObject): PublicKey => ({
   pem: key.export({ type: 'spki', format: 'pem' }).toString(),
 })
 const fromCertificate = (ca: X509Certificate): PublicKey => ({ id: certificateId(ca), pem: ca.toString() })
+const derivePublicKey = (entries: Entries): KeyObject =>
+  createPublicKey(parseSigningKey(entries['signing.key'] ?? ''))
 
 export const KEY_KINDS = {
   signing: {
@@ -45,7 +51,12 @@ export const KEY_KINDS = {
     bundle: 'signing.pub',
     entries: ['signing.key'],
     parseBundle: (pem) => parsePublicKeys(pem).map(fromKey),
-    identify: (entries) => fromKey(createPublicKey(parseSigningKey(entries['signing.key'] ?? ''))),
+    identify: (entries) => fromKey(derivePublicKey(entries)),
+    extract: (entries) => ({
+      'signing.key': entries['signing.key'] ?? '',
+      'signing.pub': fromKey(derivePublicKey(entries)).pem,
+    }),
+    listSigners: (entries) => [derivePublicKey(entries)],
     generate: (): Promise<Entries> => {
       const { privateKey, publicKey } = generateKeyPairSync('ed25519')
       const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
@@ -56,42 +67,21 @@ export const KEY_KINDS = {
     secret: HUB_TLS_SECRET,
     bundle: 'ca.crt',
     entries: ['tls.crt', 'tls.key'],
-    parseBundle: (pem) => parseCertificates(pem).map(fromCertificate),
-    identify: (entries) => fromCertificate(findRoot(entries)),
+    parseBundle: (pem) => parseCertificates(pem).filter(isRoot).map(fromCertificate),
+    identify: (entries) => fromCertificate(readChain(entries).root),
+    extract: (entries) => {
+      const { path, root } = readChain(entries)
+      return toEntries({
+        authority: root.toString(),
+        certificate: path.join(''),
+        key: entries['tls.key'] ?? '',
+      })
+    },
+    listSigners: (entries) => listChain(entries).map(({ publicKey }) => publicKey),
     generate: async (now) => toEntries(await createHubCertificates(now)),
   },
 } as const satisfies Record<string, KeyKind>
 export type KeyName = keyof typeof KEY_KINDS
-
-/** Takes the last matching CA, because a CA that was renewed with the same key also matches its predecessor. */
-function findRoot({
-  'tls.crt': cert = '',
-  'tls.key': key = '',
-  'ca.crt': roots = '',
-}: Entries): X509Certificate {
-  if ([cert, key, roots].includes('')) throw new Error('expected the entries tls.crt, tls.key and ca.crt')
-  const chain = parseCertificates(parseKeyPair(cert, key).cert)
-  if (!chain[0]?.checkHost(HUB_SERVER_NAME))
-    throw new Error(`tls.crt is not valid for the DNS name ${HUB_SERVER_NAME}`)
-  const isIssuedBy = (one: X509Certificate, issuer = one): boolean => one.verify(issuer.publicKey)
-  const isLinked = chain.every(
-    (one, index) => index + 1 === chain.length || isIssuedBy(one, chain[index + 1]),
-  )
-  const root = parseCertificates(roots).findLast((ca) => isIssuedBy(ca) && isIssuedBy(chain.at(-1) ?? ca, ca))
-  if (root && isLinked) return root
-  throw new Error('tls.crt, followed by its intermediates, does not lead to a self-signed CA in ca.crt')
-}
-
-/** The certificates that a client checks. The first to expire ends all connections. */
-export function listChain(entries: Entries): X509Certificate[] {
-  return [...parseCertificates(entries['tls.crt'] ?? ''), findRoot(entries)]
-}
-
-export function assertCurrent(entries: Entries, now: number): void {
-  const invalid = listChain(entries).find((each) => now < +each.validFromDate || now > +each.validToDate)
-  if (invalid)
-    throw new Error(`${invalid.subject} is valid only from ${invalid.validFrom} to ${invalid.validTo}`)
-}
 
 export interface Keyring {
   readonly trusted: readonly PublicKey[]
@@ -115,8 +105,9 @@ function copyKey(kind: KeyKind, source: Entries, from: string, to: string): Entr
 }
 
 export function addKey(kind: KeyKind, entries: Entries, added: Entries): Entries {
-  const bundle = [...readKeyring(kind, entries).trusted, kind.identify(added)].map(({ pem }) => pem).join('')
-  return { ...entries, ...copyKey(kind, added, '', NEXT), [kind.bundle]: bundle }
+  const before = entries[kind.bundle] ?? kind.identify(entries).pem
+  const bundle = `${before.trimEnd()}\n${kind.identify(added).pem}`
+  return { ...entries, ...copyKey(kind, kind.extract(added), '', NEXT), [kind.bundle]: bundle }
 }
 
 /** Discards the old private key, but keeps trusting what it has signed. */
@@ -127,23 +118,40 @@ export function switchKey(kind: KeyKind, entries: Entries): Entries {
 
 /** Makes `kept` the only key. By default, this is the one in use. */
 export function retireKeys(kind: KeyKind, entries: Entries, kept = entries): Entries {
-  const switched = switchKey(kind, { ...entries, ...copyKey(kind, kept, '', NEXT) })
-  return { ...switched, [kind.bundle]: kind.identify(kept).pem }
+  return { ...switchKey(kind, entries), ...kind.extract(kept) }
 }
 
-/** Takes a renewed certificate from the user's issuer. It never adds a CA, because nodes must get that first. */
+/** A certificate that was renewed with its old key has a new ID, but locks no thief out. */
+export function reusesKey(kind: KeyKind, entries: Entries, added: Entries): boolean {
+  const known = [
+    ...readKeyring(kind, entries).trusted.map(({ pem }) => createPublicKey(pem)),
+    ...[entries, switchKey(kind, entries)].flatMap((each) => tryCall(() => kind.listSigners(each)) ?? []),
+  ]
+  return kind.listSigners(added).some((key) => known.some((other) => other.equals(key)))
+}
+
+/**
+ * Takes a renewed certificate from the user's issuer, and its CA if that was renewed with the same key. It never adds
+ * another CA, because nodes must get that first.
+ */
 export function renewCertificate(entries: Entries, issued: Entries): Entries {
   const { hub } = KEY_KINDS
-  const { active, next } = readKeyring(hub, entries)
-  const { id } = hub.identify({
-    ...issued,
-    'ca.crt': `${issued['ca.crt'] ?? ''}\n${entries['ca.crt'] ?? ''}`,
+  const { trusted, active, next } = readKeyring(hub, entries)
+  const { root } = readChain(issued)
+  const renewed = [next ?? active, active].find(({ pem }) => {
+    const { subject, publicKey } = new X509Certificate(pem)
+    return subject === root.subject && publicKey.equals(root.publicKey)
   })
-  if (id === active.id) return { ...entries, ...copyKey(hub, issued, '', '') }
-  if (id === next?.id) return { ...entries, ...copyKey(hub, issued, '', NEXT) }
-  throw new Error(
-    "the certificate is not from the hub's CA; to change the CA, run: kubectl tributary keys rotate hub",
-  )
+  if (!renewed)
+    throw new Error(
+      "the certificate is not from the hub's CA; to change the CA, run: kubectl tributary keys rotate hub",
+    )
+  const bundle = trusted.map(({ id, pem }) => (id === renewed.id ? root.toString() : pem)).join('')
+  return {
+    ...entries,
+    ...copyKey(hub, hub.extract(issued), '', renewed === active ? '' : NEXT),
+    ...(root.validToDate > new X509Certificate(renewed.pem).validToDate && { [hub.bundle]: bundle }),
+  }
 }
 
 export function toEntries({ authority, certificate, key }: ServerCertificates): Entries {
