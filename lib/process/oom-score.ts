@@ -1,4 +1,5 @@
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { tryCall } from '../attempt.ts'
 
 /**
  * Makes the OOM killer choose this process, and the children that it starts later, before the node's other programs.
@@ -11,4 +12,9 @@ export function raiseOomScore(): void {
   } catch {
     // Only Linux has this score.
   }
+}
+
+/** Under cgroup v2, the kubelet has the OOM killer stop a whole container if it chooses one of its processes. */
+export function isKilledAsGroup(cgroupDir = '/sys/fs/cgroup'): boolean {
+  return tryCall(() => readFileSync(`${cgroupDir}/memory.oom.group`, 'utf8').trim()) === '1'
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
 import { Worker } from 'node:worker_threads'
 import { dieWithParent, limitData } from '#kernels/native-kernels.ts'
-import { raiseOomScore } from './oom-score.ts'
+import { isKilledAsGroup, raiseOomScore } from './oom-score.ts'
 
 export type Reply =
   | { readonly ok: true; readonly result: unknown }
@@ -12,7 +12,8 @@ export type Reply =
 /** Call this before loading any memory-intensive module. */
 export async function serveParent(perform: (work: unknown) => Promise<unknown>): Promise<void> {
   const [bytes, parent] = process.argv.slice(4).map(Number)
-  raiseOomScore()
+  // A higher score protects the parent only if the parent survives this process.
+  if (!isKilledAsGroup()) raiseOomScore()
   limitMemory(Number(bytes) + WATCH_BYTES)
   exitWithParent(Number(parent))
   // Exit if the parent is no longer waiting for the result.
