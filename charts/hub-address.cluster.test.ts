@@ -80,3 +80,8 @@ it('keeps the address when the nodes change, until the user sets another or chan
     'reach the hub at hub.example:443 ',
   )
 })
+
+it('derives the address again if a taken port has left the installation without its Service', async () => {
+  await kubectl(['delete', 'service', 'tributary-hub', `--namespace=${NAMESPACE}`])
+  expect(await install('--set=hub.service.nodePort=31000')).toContain('reach the hub at 192.0.2.2:31000 ')
+})

@@ -14,7 +14,7 @@ pattern. A derived address is cached in .Values, so that the nodes are listed on
 {{- end -}}
 
 {{/* YAML with either `address` or `obstacle`. An installation keeps its address whatever happens to the nodes, because
-running pods and offline nodes know no other. */}}
+running pods and offline nodes know no other. Without the Service, the installation has failed, perhaps on its port. */}}
 {{- define "tributary.deriveHubAddress" -}}
 {{- $service := .Values.hub.service -}}
 {{- $operator := lookup "apps/v1" "Deployment" .Release.Namespace "tributary-operator" -}}
@@ -24,7 +24,7 @@ running pods and offline nodes know no other. */}}
 obstacle: hub.service.type is not NodePort
 {{- else if and $ports (ne (int (first $ports).nodePort) (int $service.nodePort)) -}}
 obstacle: the port of the Service changes
-{{- else if $operator -}}
+{{- else if and $operator $installed -}}
 obstacle: the installed operator has none
 {{- range $operator.spec.template.spec.containers }}{{ range .env }}{{ if eq .name "TRIBUTARY_HUB_ADDRESS" }}
 address: {{ .value | quote }}
