@@ -44,8 +44,8 @@ async function start(
   const trainer: Trainer = {
     train: work,
     evaluate: work,
-    survey: () => Promise.reject(new Error('unexpected survey')),
-    computeStatistics: () => Promise.reject(new Error('unexpected statistics job')),
+    survey: work as never,
+    computeStatistics: work as never,
     close: async () => Promise.resolve(),
   }
   const journal = await CrashJournal.open(folder, () => 0)
@@ -98,6 +98,19 @@ describe('training that crashes the process', () => {
     const trainer = await start(succeed, changes)
     expect(await trainer.train(createJob(3), () => undefined, SIGNAL)).toBe(answer)
   })
+})
+
+it.each([
+  ['survey', 'survey'],
+  ['statistics', 'computeStatistics'],
+] as const)('abandons a %s job whose table has crashed the process twice', async (kind, method) => {
+  const run = async (work: typeof succeed) => await (await start(work))[method]({ kind } as never, SIGNAL)
+  for (let crash = 0; crash < 2; crash++) {
+    const begun = Promise.withResolvers<undefined>()
+    run(async () => await new Promise(() => begun.resolve(undefined))).catch(begun.reject)
+    await begun.promise
+  }
+  await expect(run(succeed)).rejects.toThrow("reading the data crashed this pod's process 2 times")
 })
 
 describe('jobs that may use a GPU', () => {

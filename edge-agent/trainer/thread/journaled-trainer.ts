@@ -30,6 +30,17 @@ export interface Fingerprint {
   readonly pod?: string | undefined
 }
 
+const ACTIVITIES = {
+  train: 'training',
+  evaluate: 'evaluation',
+  survey: 'reading the data',
+  statistics: 'reading the data',
+}
+
+interface JournaledJob extends Partial<Pick<TrainJob, 'graphs' | 'gpuFailure'>> {
+  readonly kind: keyof typeof ACTIVITIES
+}
+
 export class JournaledTrainer implements Trainer {
   readonly #trainer: Trainer
   readonly #journal: Pick<CrashJournal, 'run'>
@@ -54,14 +65,12 @@ export class JournaledTrainer implements Trainer {
     return await this.#run(job, async (each) => await this.#trainer.evaluate(each, signal))
   }
 
-  /** Not journaled: a survey only reads the data set. */
   async survey(job: SurveyJob, signal: AbortSignal): Promise<Summary> {
-    return await this.#trainer.survey(job, signal)
+    return await this.#runJournaled(job, async (each) => await this.#trainer.survey(each, signal))
   }
 
-  /** Not journaled, like a survey. */
   async computeStatistics(job: StatisticsJob, signal: AbortSignal): Promise<EvaluateJobResult> {
-    return await this.#trainer.computeStatistics(job, signal)
+    return await this.#runJournaled(job, async (each) => await this.#trainer.computeStatistics(each, signal))
   }
 
   async close(): Promise<void> {
@@ -84,7 +93,7 @@ export class JournaledTrainer implements Trainer {
     return await this.#runJournaled({ ...job, gpuFailure: this.#gpuFailure }, work)
   }
 
-  async #runJournaled<Job extends TrainJob | EvaluateJob, Result>(
+  async #runJournaled<Job extends JournaledJob, Result>(
     job: Job,
     work: (job: Job) => Promise<Result>,
   ): Promise<Result> {
@@ -94,7 +103,7 @@ export class JournaledTrainer implements Trainer {
     // The key omits the parameters, which change every round but always need the same memory.
     const key = JSON.stringify([
       kind,
-      getDigests(graphs),
+      graphs && getDigests(graphs),
       memoryBytes,
       dataset,
       softwareVersion,
@@ -105,10 +114,9 @@ export class JournaledTrainer implements Trainer {
       return await this.#journal.run(key, async () => await work(job))
     } catch (error) {
       if (!(error instanceof QuarantinedError)) throw error
-      const activity = kind === 'train' ? 'training' : 'evaluation'
       throw new TrainingFailure(
         'TrainerKilled',
-        `${activity} crashed this pod's process ${error.deaths} times and will not be retried. It probably needs more than ` +
+        `${ACTIVITIES[kind]} crashed this pod's process ${error.deaths} times and will not be retried. It probably needs more than ` +
           `the container's limit of ${formatMiB(memoryBytes, 'floor')}: raise spec.template.resources.limits.memory, then ` +
           'delete the pod',
       )

@@ -131,6 +131,8 @@ function describeRound(round: RoundState, buffered: boolean): string {
   switch (round.phase) {
     case 'COLLECTING':
       return `round ${round.round}, attempt ${round.attempt}: ${describeCollecting(round, buffered)}${describeMasking(round)}`
+    case 'SURVEYING':
+      return `round ${round.round}: waiting for nodes to survey their data`
     case 'MERGING':
       return `round ${round.round}: merging ${round.received} updates${formatBlocker(round)}`
     default:

@@ -21,6 +21,7 @@ it('reports the Surveying phase and includes the survey in the plan', () => {
   const current = aRoundState({ phase: Phase.SURVEYING, received: 1 })
   const { status, actions } = decide(anObservation({ model, hub: aHubState({ current }) }))
   expect(status).toMatchObject({ phase: 'Surveying', updatesProgress: '1/3' })
+  expect(JSON.stringify(status)).toContain('waiting for nodes to survey their data')
   const plan = actions.find((action) => action.kind === 'applyCampaign')?.plan
   expect(plan?.training?.survey).toEqual({ minimumSamples: 20, columns: 2, classes: 2 })
 })
