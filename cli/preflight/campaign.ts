@@ -1,5 +1,6 @@
 // Selects the nodes of one campaign, and checks each of them.
 import { randomUUID } from 'node:crypto'
+import { findCondition } from '#crds/common/find-condition.ts'
 import { describePinnedVolume } from '#insights/diagnosis/hub-volume.ts'
 import { forEachConcurrent } from '#lib/for-each-concurrent.ts'
 import { findCandidates, sampleParticipants } from '#operator/federated-round/participants/participants.ts'
@@ -27,7 +28,7 @@ export async function checkCampaign(input: Input, session: Session): Promise<Cam
   const { round, profiles, model, protection } = input
   const { items, problem } = await session.reader.listIfAvailable(nodes, {})
   const plan = await planProbes(input, problem ? undefined : items, session)
-  const { campaign, memoryBytes, diskBytes, blockers } = plan
+  const { campaign, memoryBytes, diskBytes } = plan
   const offers = profiles.map((profile) => toDataProfile(profile, session.readingsDir))
   const selected = findCandidates(campaign, offers, toNodeViews(items), getModelDataConfig(model?.spec ?? {}))
   // A sample has the nodes that the campaign's status complains about.
@@ -40,10 +41,19 @@ export async function checkCampaign(input: Input, session: Session): Promise<Cam
     .map(({ node, dataset }) => ({ ...plan, dataset, node: byName.get(node.name) as Node }))
   const { namespace = '', name } = round.metadata
   const leftOut = selected.length - subjects.length
-  const notes = [
+  // The hub needs the ConfigMap only until it has admitted the model.
+  const needsSource = findCondition(round, 'ModelReady')?.status === 'False'
+  const blockers = [
+    ...plan.blockers,
     problem && 'no node was checked, because you may not list nodes',
+    needsSource && input.missingSource,
+  ].filter((text) => typeof text === 'string')
+  const notes = [
+    ...input.notes,
+    !needsSource && input.missingSource,
     leftOut > 0 && `${leftOut} of ${selected.length} nodes were left out; --all checks them too`,
-    protection && `only permissions and column names are checked, because ${protection}`,
+    protection &&
+      `only permissions and column names are checked, and not the memory for a table's rows, because ${protection}`,
     plan.request.depth === 'Access' && "the container trainer's own image and resources are not checked",
     plan.level === 'Absent' &&
       `the pods use namespace ${plan.system}; before you apply, run: kubectl create namespace ${namespace} && ${allowPrivileged(namespace)}`,
@@ -54,7 +64,9 @@ export async function checkCampaign(input: Input, session: Session): Promise<Cam
 }
 
 async function checkNodes({ campaign, settings }: Plan, subjects: readonly Subject[], session: Session) {
-  const [{ reader, system, signal, now }, { namespace }, run] = [session, campaign, randomUUID()]
+  const { reader, system, signal, now } = session
+  const { namespace } = campaign
+  const run = randomUUID()
   const isAllowed = await mayProbe(reader.client, namespace)
   if (isAllowed) await removeLeftovers(reader.client, namespace, now)
   const probe = async (subject: Subject): Promise<Probe> => {

@@ -21,8 +21,8 @@ const FIXES = {
   TokenRejected: "Read the hub's log.",
   ClockWrong: "Synchronize it, and that of the hub's node.",
   MemoryLimitLow: 'Raise spec.template.resources.limits.memory.',
-  NodeMemoryLow: `Free memory, lower the batchSize or spec.template.resources.requests, or ${EXCLUDE}.`,
-  DiskLow: "Free space, for example from unused images, or change the chart's training.storePath.",
+  NodeMemoryLow: `Stop other pods, lower the request (spec.template.resources) or the need (batchSize), or ${EXCLUDE}.`,
+  DiskLow: "Free space, or change the chart's training.storePath. The command lists the largest directories.",
   DataMissing: "Copy the node's data there, or correct the DeviceProfile's hostPath.",
   DataDenied: 'Grant it access. With SELinux, also label the files.',
   ColumnsMissing: "Correct the file's header, or set the data set's rename or csv.header.",
@@ -43,7 +43,7 @@ export function getFix(reason: Reason, subject: Subject): { fix: string; command
     PodSecurity: allowPrivileged(campaign.namespace),
     TokenRejected: `kubectl logs -n ${system} statefulset/tributary-hub --tail=50`,
     ColumnsMissing: edit.profile,
-    DataUnusable: edit.profile,
+    DataUnusable: edit.data,
   }
   return {
     fix: FIXES[reason],
@@ -54,20 +54,25 @@ export function getFix(reason: Reason, subject: Subject): { fix: string; command
 
 function listNodeCommands({ node, dataset, settings }: Subject): Partial<Record<Reason, string>> {
   const { architecture, kubeletVersion = '' } = node.status?.nodeInfo ?? {}
-  const k3s = kubeletVersion.includes('k3s') ? 'k3s ' : ''
-  const [path, dir] = [formatCommand([dataset.hostPath]), formatCommand([splitDatasetPath(dataset).dir])]
+  const isK3s = kubeletVersion.includes('k3s')
+  const path = formatCommand([dataset.hostPath])
+  const dir = formatCommand([splitDatasetPath(dataset).dir])
   const { proxy = '', hubAddress = 'hub' } = settings ?? {}
   const { hostname, port } = new URL(proxy.includes('://') ? proxy : `tcp://${proxy || hubAddress}`)
   const iptables = hostname.startsWith('[')
     ? `ip6tables -d ${hostname.slice(1, -1)}`
     : `iptables -d ${hostname}`
   return {
-    NodeOffline: `sudo systemctl restart ${k3s ? 'k3s-agent' : 'kubelet'}`,
-    ImageUnusable: `sudo ${k3s}ctr --namespace k8s.io images import edge-agent-*-${architecture}.tar`,
+    NodeOffline: `sudo systemctl restart ${isK3s ? 'k3s-agent' : 'kubelet'}`,
+    // K3s protects only the images in its own directory from garbage collection.
+    ImageUnusable: isK3s
+      ? `sudo tar -xC /var/lib/rancher/k3s -f k3s-edge-*-${architecture}.tar`
+      : `sudo ctr --namespace k8s.io images import edge-agent-*-${architecture}.tar`,
     HubUnreachable: `sudo ${iptables} -p tcp --dport ${port || 80} -I FORWARD -j ACCEPT`,
     HubUntrusted: `openssl s_client -connect ${hubAddress} </dev/null | openssl x509 -noout -issuer`,
     ClockWrong: 'sudo timedatectl set-ntp true',
-    DiskLow: `sudo ${k3s}crictl rmi --prune`,
+    // Pruning images would delete those that a node without a registry cannot get again.
+    DiskLow: 'sudo du -xhd2 /var | sort -h | tail',
     DataMissing: `sudo ${dataset.files ? 'cp -rT DIRECTORY' : `install -D -m 640 -g ${USER} FILE`} ${path}`,
     DataDenied: dataset.files
       ? `sudo setfacl -R -m u:${USER}:rX ${dir}`

@@ -17,7 +17,8 @@ export function formatReport(report: CampaignReport, width: number): string {
   const rows = nodes.map((node) => [node.name, ...CHECKS.map((check) => formatCell(node.checks[check]))])
   const table = alignColumns([['NAME', ...CHECKS.map((check) => check.toUpperCase())], ...rows])
   const cells = nodes.flatMap((node) => CHECKS.map((check) => ({ node, check, outcome: node.checks[check] })))
-  const [failures, remarks]: [string[][], string[]] = [[], blockers.map((text) => `Failed: ${text}`)]
+  const failures: string[][] = []
+  const remarks = blockers.map((text) => `Failed: ${text}`)
   for (const group of Map.groupBy(cells, ({ outcome }) => JSON.stringify(outcome)).values()) {
     const { status, reason, message, fix, command, onNode } = group[0]?.outcome ?? {}
     const where = formatList([...new Set(group.map(({ node }) => node.name))], 20)

@@ -10,6 +10,7 @@ import * as kinds from '#operator/runtime/custom-resources.ts'
 import { listFiles, listModelDirs } from '../check/checked.ts'
 import { findLocalModel } from '../check/local-model.ts'
 import type { ClusterReader as Reader } from '../cluster/reader.ts'
+import { asApplied } from './as-applied.ts'
 import type { Input } from './types.ts'
 
 const CAMPAIGN_NAME = /^(?:fr\/)?(?!.*\.(?:ya?ml|json)$)([\w.-]+)$/
@@ -17,7 +18,8 @@ export const isCampaign = (each: KubeObject): each is Input['round'] => each.kin
 
 /** Returns the objects in the files, or the named campaign. */
 export async function readObjects(paths: readonly string[], reader: Reader): Promise<KubeObject[]> {
-  const [{ namespace }, text] = [reader, paths.join(' ')]
+  const { namespace } = reader
+  const text = paths.join(' ')
   const name = existsSync(text) ? undefined : CAMPAIGN_NAME.exec(text)?.[1]
   if (name) return [await fetchObject(reader, kinds.federatedRounds, { namespace, name })]
   const files = await Promise.all((await Promise.all(paths.map(listFiles))).flat().map(readAndValidate))
@@ -35,10 +37,11 @@ async function fetchObject<T extends KubeObject>(reader: Reader, type: ResourceT
 }
 
 export async function resolveInput(
-  round: Input['round'],
+  campaign: Input['round'],
   objects: KubeObject[],
   reader: Reader,
 ): Promise<Input> {
+  const { round, notes } = await asApplied(campaign, reader)
   const { namespace } = round.metadata
   const given = <T extends KubeObject>({ kind }: ResourceType<T>) =>
     objects.filter((each) => each.kind === kind && each.metadata.namespace === namespace) as T[]
@@ -56,14 +59,41 @@ export async function resolveInput(
     budget && `PrivacyBudget ${budget.metadata.name} covers the data set`,
     problem && 'you may not list the PrivacyBudgets',
   ].find(Boolean)
-  return { round, profiles, model, protection, sources: model && (await findFile(model, objects, reader)) }
+  return {
+    round,
+    profiles,
+    model,
+    protection,
+    notes,
+    sources: undefined,
+    ...(model && (await findSources(model, objects, reader))),
+  }
 }
 
-async function findFile(model: kinds.EdgeModelResource, objects: readonly object[], { client }: Reader) {
+async function findSources(
+  model: kinds.EdgeModelResource,
+  objects: readonly KubeObject[],
+  reader: Reader,
+): Promise<Pick<Input, 'sources' | 'missingSource'>> {
   const { file } = locate(model, 'spec', '')
-  const local = file && (await findLocalModel(model, objects as never, listModelDirs(file)))
-  const { name } = parseConfigMapUri(model.spec.source?.storageUri ?? '') ?? {}
-  if (local && (name ?? local.downloads.size > 0)) return local
-  const stored = name && (await client.get(configMaps, { ...model.metadata, name }).catch(() => undefined))
-  return stored ? { configMaps: [stored], downloads: new Map<string, string>() } : undefined
+  const local = file ? await findLocalModel(model, objects as never, listModelDirs(file)) : undefined
+  const place = parseConfigMapUri(model.spec.source?.storageUri ?? '')
+  if (!place) return { sources: local?.downloads.size ? local : undefined }
+  if (objects.some(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === place.name))
+    return { sources: local }
+  const stored = await fetchSources(model, place, reader)
+  return { ...stored, sources: local ?? stored.sources }
+}
+
+async function fetchSources(
+  { metadata: { namespace } }: KubeObject,
+  { name, key }: { name: string; key: string },
+  reader: Reader,
+): ReturnType<typeof findSources> {
+  const selection = { namespace, fieldSelector: `metadata.name=${name}` }
+  const { items, problem } = await reader.listIfAvailable(configMaps, selection)
+  if (items.length > 0) return { sources: { configMaps: items, downloads: new Map() } }
+  const command = `kubectl create configmap -n ${namespace} ${name} --from-file=${key}=FILE`
+  const missing = `the model's ConfigMap does not exist; unless a kustomization creates it, run: ${command}`
+  return { sources: undefined, missingSource: problem ? undefined : missing }
 }

@@ -68,6 +68,8 @@ const CASES: [title: string, Partial<Subject>, Probe, failed: string, notRun: st
   ["other pods' requests", {}, unscheduled('1 Insufficient memory'), 'memory:NodeMemoryLow', 'image hub trust clock disk access data'],
   ['an estimate above the limit', { memoryBytes: 1500 * MIB }, ended(), 'memory:MemoryLimitLow', ''],
   ['data above the limit', {}, ended({ ...UNREAD, access: undefined }, { exitCode: 137, reason: 'OOMKilled' }), 'memory:MemoryLimitLow', 'access data'],
+  ['rows that fit the probe, but not training', { isRunning: true }, ended({ tableBytes: 728 * MIB }), 'memory:MemoryLimitLow', ''],
+  ['rows above the free memory', {}, ended({ tableBytes: 608 * MIB }), 'memory:NodeMemoryLow', ''],
   ['a full disk', {}, ended({ freeDiskBytes: MIB - 1 }), 'disk:DiskLow', ''],
   ['no model file', NO_MODEL, ended(), '', 'memory disk data'],
   ['a missing file', {}, ended({ ...UNREAD, access: 'Missing' }), 'access:DataMissing', 'data'],
@@ -83,6 +85,11 @@ it.each(CASES)('judges %s', (_, changes, probe, ...expected) => {
   expect(summarize(row)).toEqual(expected)
   const open = Object.values(row).filter(({ status }) => status !== 'Passed')
   expect(open.filter(({ reason, message, command }) => !message || (reason && !command))).toEqual([])
+})
+
+it('imports a missing image on K3s so that garbage collection keeps it', () => {
+  const { image } = judgeNode(aSubject(), inInit({ waiting: { reason: 'ErrImagePull' } }))
+  expect(image.command).toBe('sudo tar -xC /var/lib/rancher/k3s -f k3s-edge-*-arm64.tar')
 })
 
 it("never prints a proxy's password", () => {

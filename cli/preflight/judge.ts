@@ -5,7 +5,7 @@ import { toStatusCause } from '#crds/problems/nodes/describe.ts'
 import { PreflightResult as Result } from '#federation/wire/reports/preflight.ts'
 import { tryParseJson } from '#lib/attempt.ts'
 import { formatBinaryBytes as formatSize } from '#lib/text/bytes.ts'
-import { checkMemory } from '#operator/federated-round/memory.ts'
+import { getPodLimit } from '#operator/federated-round/memory.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'
 import { USER } from '#operator/pods/edge-pod.ts'
 import { findObstacle } from '#operator/pods/taints.ts'
@@ -51,10 +51,9 @@ export function judgeNode(subject: Subject, probe: Probe): Row {
 
 /** The checks that need no pod. */
 export function judgeFromApi(subject: Subject): Some {
-  const { node, campaign, level = '', memoryBytes } = subject
+  const { node, level = '' } = subject
   const { architecture: arch = 'an unknown processor' } = node.status?.nodeInfo ?? {}
-  const limit = checkMemory(campaign.spec, { podBytes: memoryBytes })
-  const memory = limit ? fail('MemoryLimitLow', limit.message) : judgeMemory(subject, Infinity)
+  const memory = judgeLimit(subject) ?? judgeMemory(subject, { freeMemoryBytes: Infinity })
   return {
     node: judgeState(subject),
     arch: ['amd64', 'arm64'].includes(arch) ? pass(arch) : fail('NodeUnsuitable', `${arch} has no image`),
@@ -87,11 +86,17 @@ function judgePod(subject: Subject, pod: Pod): Some {
   return result && exit?.exitCode === 0 ? found : { ...found, ...judgeUnfinished(subject, pod) }
 }
 
-function judgeUnfinished({ settings }: Subject, pod: Pod): Some {
+function judgeUnfinished(subject: Subject, pod: Pod): Some {
+  const { settings } = subject
   const { name, reason, message } = toPodView(pod)
   if (reason === 'OOMKilled') return { memory: fail('MemoryLimitLow', 'the pod ran out of memory') }
   if (reason === 'OutOfmemory' || message.includes('Insufficient memory'))
-    return { memory: fail('NodeMemoryLow', "too little memory is left for the pod's request") }
+    return {
+      memory: fail(
+        'NodeMemoryLow',
+        `other pods' requests leave less than the ${formatSize(getRequest(subject))} that this pod requests; \`kubectl describe node\` lists them`,
+      ),
+    }
   const unusable = message.includes('exec format error') ? 'it is for another processor' : reason
   if (unusable !== reason || reason.includes('Image'))
     return { image: fail('ImageUnusable', `the node cannot run ${settings?.image}: ${unusable}`) }
@@ -102,7 +107,8 @@ function judgeUnfinished({ settings }: Subject, pod: Pod): Some {
 /* eslint-enable tributary/no-message-parsing -- end of their messages */
 
 function judgeResult(subject: Subject, result: Result): Some {
-  const [memory, disk] = [judgeMemory(subject, result.freeMemoryBytes), judgeDisk(subject, result)]
+  const memory = judgeLimit(subject, result.tableBytes) ?? judgeMemory(subject, result)
+  const disk = judgeDisk(subject, result)
   return { image: pass(), memory, disk, ...judgeHub(subject, result), ...judgeAccess(subject, result) }
 }
 
@@ -121,10 +127,30 @@ function judgeHub({ settings }: Subject, { hub, hubError, skewSeconds: skew }: R
   return { ...row, trust, clock: Math.abs(skew) > MAX_SKEW_SECONDS ? wrong : pass() }
 }
 
-function judgeMemory({ node, campaign, memoryBytes, isRunning }: Subject, available: number): Outcome {
-  const request = parseQuantity(campaign.spec.template.resources.requests?.['memory']) ?? 0
+/** Kubernetes requests the limit if there is no request. */
+function getRequest({ campaign }: Subject): number {
+  const { requests, limits } = campaign.spec.template.resources
+  return parseQuantity(requests?.['memory'] ?? limits?.['memory']) ?? 0
+}
+
+function judgeLimit({ campaign, memoryBytes = 0 }: Subject, tableBytes = 0): Outcome | undefined {
+  const limit = getPodLimit(campaign.spec) ?? Infinity
+  if (memoryBytes + tableBytes <= limit) return undefined
+  const rows = tableBytes > 0 ? `, plus ${formatSize(tableBytes)} for this node's rows` : ''
+  return fail(
+    'MemoryLimitLow',
+    `a pod needs up to ${formatSize(memoryBytes)}${rows}, but its limit is ${formatSize(limit)}`,
+  )
+}
+
+function judgeMemory(
+  subject: Subject,
+  { freeMemoryBytes, tableBytes = 0 }: Pick<Result, 'freeMemoryBytes' | 'tableBytes'>,
+): Outcome {
+  const { node, memoryBytes, isRunning } = subject
   const allocatable = parseQuantity(node.status?.allocatable?.['memory']) ?? Infinity
-  const [needed, free] = [Math.max(memoryBytes ?? 0, request), Math.min(available, allocatable)]
+  const needed = Math.max((memoryBytes ?? 0) + tableBytes, getRequest(subject))
+  const free = Math.min(freeMemoryBytes, allocatable)
   if (isRunning && needed <= allocatable) return skip("the campaign's own pods may be using the memory")
   if (free < needed)
     return fail('NodeMemoryLow', `${formatSize(free)} is free, but a pod needs ${formatSize(needed)}`)
@@ -138,7 +164,8 @@ function judgeDisk({ diskBytes, settings }: Subject, { freeDiskBytes: free }: Re
 
 function judgeAccess(subject: Subject, result: Result): Some {
   const { hostPath, files, collected } = subject.dataset
-  const [path, data] = [files ? `${hostPath}/${files}` : hostPath, skip('the data cannot be opened')]
+  const path = files ? `${hostPath}/${files}` : hostPath
+  const data = skip('the data cannot be opened')
   if (result.access === 'Denied')
     return { access: fail('DataDenied', `user ${USER} may not read ${path}`), data }
   if (result.access !== 'Missing')

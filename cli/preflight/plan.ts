@@ -2,6 +2,7 @@
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { formatFinding, locate } from '#local/folder/finding.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
+import { assessSituation } from '#operator/federated-round/situation.ts'
 import { namespaces, type Node } from '#operator/kube/resources.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { hasEnded, toObserved } from '#operator/runtime/views.ts'
@@ -17,12 +18,10 @@ const PARAMETER_COPIES = 4
 
 /** @param nodes absent if the caller may not list them */
 export async function planProbes(input: Input, nodes: Node[] | undefined, session: Session): Promise<Plan> {
-  const { profiles, model, sources } = input
+  const { profiles, model } = input
   const { reader, now, ...shared } = session
   const round = { ...input.round, spec: { ...input.round.spec, suspend: false } }
-  const { findings = [], compiled } = model && sources ? await checkModel(sources, model, { round, now }) : {}
-  const objects = nodes && { models: model ? [model] : [], profiles, nodes }
-  if (objects) findings.push(...checkSituation(round, await observeStart(objects, round, now, compiled)))
+  const { findings, compiled } = await checkManifests({ ...input, round }, nodes, now)
   const campaign = toObserved(round)
   const level = await reader.client.get(namespaces, { name: campaign.namespace }).then(
     (found) => (found ? found.metadata.labels?.['pod-security.kubernetes.io/enforce'] : 'Absent'),
@@ -38,8 +37,28 @@ export async function planProbes(input: Input, nodes: Node[] | undefined, sessio
     isRunning: round.status !== undefined && !hasEnded(round) && !input.round.spec.suspend,
     memoryBytes: compiled?.podBytes,
     diskBytes: compiled && compiled.size.setupBytes + PARAMETER_COPIES * compiled.size.parameterBytes,
-    edit: { campaign: formatEdit([round]), profile: formatEdit(profiles) },
+    edit: {
+      campaign: formatEdit([round]),
+      profile: formatEdit(profiles),
+      data: formatEdit([profiles, model ?? []].flat()),
+    },
   }
+}
+
+async function checkManifests(
+  { round, profiles, model, sources }: Input,
+  nodes: Node[] | undefined,
+  now: number,
+): ReturnType<typeof checkModel> {
+  const objects = { models: model ? [model] : [], profiles, nodes: nodes ?? [] }
+  const before = await observeStart(objects, round, now)
+  // The operator sends the hub no plan for a campaign that has failed.
+  if (assessSituation(before).kind === 'ended') return { findings: checkSituation(round, before) }
+  const checked = model && sources && (await checkModel(sources, model, { round, now }))
+  const situation = nodes
+    ? checkSituation(round, await observeStart(objects, round, now, checked?.compiled))
+    : []
+  return { ...checked, findings: [...(checked?.findings ?? []), ...situation] }
 }
 
 function buildRequest({ round, protection }: Input, compiled?: CompiledLocally): Plan['request'] {

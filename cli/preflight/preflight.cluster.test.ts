@@ -1,4 +1,6 @@
 // Runs `tributary preflight` against a real API server without kubelets, so no probe ever starts.
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
@@ -126,7 +128,7 @@ it.each([
     /^1 .*you may not create, read and delete pods in namespace default.*may not list the PrivacyBudgets/s,
   ],
   ['tenant', /^1 .*would not start.*you may not read the operator's settings in namespace tributary-system/s],
-  ['guest', /^0 .*no node was checked, because you may not list nodes/s],
+  ['guest', /^1 .*no node was checked, because you may not list nodes/s],
 ])('tells a %s what it cannot check', async (user, expected) => {
   const output = await run('lit', `--as=${user}`)
   expect(output).toMatch(expected)
@@ -148,4 +150,40 @@ it('asks only for names under a budget, and deletes its pod after Ctrl-C', async
   tool.kill('SIGINT')
   expect([await tool.ended, tool.errors]).toEqual([1, 'tributary: interrupted\n'])
   expect(await listProbes()).toEqual([])
+})
+
+async function writeRound(name: string, spec: object = {}): Promise<string> {
+  const file = join(server.folder, `${name}.json`)
+  await writeFile(file, JSON.stringify(minimalRound({ participants: { profiles: ['lit'] }, ...spec }, name)))
+  return file
+}
+
+it("notes a model's missing ConfigMap, and fails if the file's campaign already waits for it", async () => {
+  const file = await writeRound('dark', { participants: { profiles: ['dark'] } })
+  expect(await run(file)).toMatch(/^Note: .*kubectl create configmap -n default digits-model /m)
+  const waiting = { type: 'ModelReady', status: 'False', reason: 'ModelNotReady', message: '' }
+  const status = { conditions: [{ ...waiting, lastTransitionTime: '2030-01-01T00:00:00Z' }] }
+  await kubectl([
+    'patch',
+    'fr/dark',
+    '--subresource=status',
+    '--type=merge',
+    `--patch=${JSON.stringify({ status })}`,
+  ])
+  expect(await run(file)).toMatch(/^Failed: the model's ConfigMap does not exist/m)
+})
+
+it.each([
+  ["the chart's default", {}, '300Mi'],
+  ['its own', { template: { resources: { limits: { memory: '1Gi' } } } }, '1Gi'],
+])('gives the probe of a new manifest %s memory limit', async (_, spec, expected) => {
+  const path =
+    '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/template/properties/resources/default/limits/memory'
+  const patch = JSON.stringify([{ op: 'replace', path, value: '300Mi' }])
+  await kubectl(['patch', 'crd/federatedrounds.tributary.dev', '--type=json', `--patch=${patch}`])
+  const tool = start(await writeRound('new', spec))
+  const probe = await awaitProbe()
+  tool.kill('SIGINT')
+  await tool.ended
+  expect(probe.spec?.containers[0]?.resources?.limits).toEqual({ memory: expected })
 })

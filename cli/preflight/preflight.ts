@@ -20,7 +20,8 @@ export async function preflight(
   { now }: Dependencies,
 ): Promise<void> {
   using reader = new ClusterReader(flags)
-  const [objects, stop] = [await readObjects(paths, reader), new AbortController()]
+  const objects = await readObjects(paths, reader)
+  const stop = new AbortController()
   // The first signal lets the probes be deleted, and a second one exits at once.
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(name, () => stop.abort('interrupted'))
   const options = { ...flags, reader, timeout: flags.timeout || 86_400, signal: stop.signal }

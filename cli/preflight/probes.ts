@@ -24,9 +24,12 @@ export async function mayProbe(client: KubeClient, namespace: string): Promise<b
 
 /** Never throws. Returns early with the node if it goes offline. */
 export async function runProbe(wanted: Pod, subject: Subject, { reader, signal }: Session): Promise<Probe> {
-  const [{ client }, deadline] = [reader, performance.now() + subject.timeout * 1000]
+  const { client } = reader
+  const deadline = performance.now() + subject.timeout * 1000
   try {
-    let [pod, node, stuckPolls] = [await client.create(pods, wanted), subject.node, 0]
+    let pod = await client.create(pods, wanted)
+    let { node } = subject
+    let stuckPolls = 0
     while (!hasEnded(pod) && stuckPolls < PATIENCE && performance.now() < deadline) {
       await sleep(POLL_MS, signal)
       const current = await client.get(pods, wanted.metadata)

@@ -25,6 +25,9 @@ export interface Input extends Pick<CampaignFolder, 'profiles'> {
   readonly round: FederatedRoundResource
   readonly model: EdgeModelResource | undefined
   readonly sources: Pick<CampaignFolder, 'configMaps' | 'downloads'> | undefined
+  /** How to create the model's ConfigMap, if neither the cluster nor the manifests have it. */
+  readonly missingSource?: string | undefined
+  readonly notes: readonly string[]
   /** Why only permissions and column names may be checked. */
   readonly protection: string | undefined
 }
@@ -40,7 +43,7 @@ export interface Plan extends Installation, Pick<Session, 'timeout'> {
   readonly memoryBytes: number | undefined
   readonly diskBytes: number | undefined
   /** The commands that edit the manifests. */
-  readonly edit: Record<'campaign' | 'profile', string>
+  readonly edit: Record<'campaign' | 'profile' | 'data', string>
 }
 
 export type Subject = Plan & { readonly node: Node; readonly dataset: NodeDataset }

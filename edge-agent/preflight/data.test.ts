@@ -81,3 +81,9 @@ describe('a folder of images', () => {
 it("does not read a container trainer's data", async () => {
   expect(await check({ 'rows.csv': aPng(1) }, { depth: 'Access' })).toEqual({ access: 'Readable' })
 })
+
+it("reports a large table's rough size, unless it is protected", async () => {
+  const files = { 'rows.csv': `age,dose,ill\n${'1,2,1\n'.repeat(200_000)}` }
+  expect(await check(files, SAMPLES)).toEqual({ ...FITS, tableBytes: 8 * 2 ** 20 })
+  expect(await check(files, NAMES)).toEqual(FITS)
+})

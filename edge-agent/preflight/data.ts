@@ -19,9 +19,12 @@ import { redactError, redactNumbers } from '#lib/redact-errors.ts'
 import { truncate } from '#lib/text/shorten.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
-type Found = Pick<PreflightResult, 'access' | 'fits' | 'missingColumns' | 'dataError'>
+type Found = Pick<PreflightResult, 'access' | 'fits' | 'tableBytes' | 'missingColumns' | 'dataError'>
 
 const DECODED_FILES = 32
+/** A training pod may hold a table's float32 values twice. */
+const BYTES_PER_VALUE = 8
+const SIZE_STEP = 8 * 2 ** 20
 /** These keep the result within the 4,096 bytes of a termination message. */
 const [MAX_COLUMNS, MAX_NAME, MAX_MESSAGE] = [8, 80, 600]
 
@@ -32,7 +35,7 @@ export async function checkData(dataset: string, dir: string, request: Preflight
     const isDenied = (error: unknown) => (error as NodeJS.ErrnoException).code === 'EACCES'
     access = await checkAccess(settings).catch((error: unknown) => (isDenied(error) ? 'Denied' : 'Missing'))
     if (access !== 'Readable' || request.depth === 'Access') return { access }
-    if (request.depth === 'Samples') return { access, fits: await fit(settings, request.model as never) }
+    if (request.depth === 'Samples') return { access, ...(await fit(settings, request.model as never)) }
     return { access, ...(!isFileDataset(settings) && (await checkNames(settings))) }
   } catch (error) {
     const known = error instanceof TrainingFailure ? error.message : redactError(error)
@@ -72,14 +75,16 @@ function findMissingColumns(error: unknown): Found | undefined {
 }
 
 /** Reads a table whole, but decodes only some images or recordings. */
-async function fit(settings: DatasetConfiguration, manifest?: TrainingManifest): Promise<boolean> {
+async function fit(settings: DatasetConfiguration, manifest?: TrainingManifest): Promise<Found> {
   if (!isFileDataset(settings)) {
     const table = await readDataset(settings)
-    return !manifest || toTableSource(fitToModel(table, manifest), manifest).count > 0
+    const fits = !manifest || toTableSource(fitToModel(table, manifest), manifest).count > 0
+    const steps = Math.round((BYTES_PER_VALUE * (table.features.length + table.labels.length)) / SIZE_STEP)
+    return { fits, ...(steps > 0 && { tableBytes: steps * SIZE_STEP }) }
   }
   const files = await listFiles(settings)
   const picked = listIndices(files.count, (index) => index % Math.ceil(files.count / DECODED_FILES) === 0)
   const samples = new FileSet(selectFiles(files, picked), settings)
   await samples.prepare({ manifest })
-  return !manifest || samples.usable.length > 0
+  return { fits: !manifest || samples.usable.length > 0 }
 }

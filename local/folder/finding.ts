@@ -15,12 +15,18 @@ export interface Finding {
 interface Source {
   readonly file: string
   readonly findLine: (field: string) => number
+  /** The manifest before its defaults were applied. */
+  readonly written?: Fields
 }
 
 /** A symbol is copied with the object's other fields, but never serialized. */
 const SOURCE = Symbol('source')
 
 export const withSource = (object: Fields, source: Source): Fields => ({ ...object, [SOURCE]: source })
+
+/** Undefined if the manifest is not from a file. */
+export const getWritten = (manifest: object): Fields | undefined =>
+  (manifest as { [SOURCE]?: Source })[SOURCE]?.written
 
 /** If the manifest lacks the field, the line is that of its nearest parent. */
 export function locate(manifest: object, field: string, message: string): Finding {

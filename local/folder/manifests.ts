@@ -62,7 +62,7 @@ export async function readAndValidate(file: string): Promise<ValidatedFile> {
     .filter(({ object }) => isTributaryManifest(object))
     .map(({ object: manifest, findLine }) => {
       const { object, details } = validate(manifest)
-      return { object: withSource(object, { file, findLine }), details }
+      return { object: withSource(object, { file, findLine, written: manifest }), details }
     })
   const valid = results.filter(({ details }) => details.length === 0).map(({ object }) => object)
   return {

@@ -37,7 +37,7 @@ export function checkMemory(spec: FederatedRoundSpec, needs: MemoryNeeds): Memor
 }
 
 /** Kubernetes treats a limit of 0 as no limit. */
-function getPodLimit({ template }: FederatedRoundSpec): number | undefined {
+export function getPodLimit({ template }: FederatedRoundSpec): number | undefined {
   const limit = Math.floor(parseQuantity(template.resources.limits?.['memory']) ?? 0)
   return limit > 0 ? Math.min(limit, Number.MAX_SAFE_INTEGER) : undefined
 }

@@ -36,7 +36,7 @@ export function aSubject(changes: Partial<Subject> = {}): Subject {
     isRunning: false,
     memoryBytes: 300 * MIB,
     diskBytes: MIB,
-    edit: { campaign: 'edit campaign', profile: 'edit profile' },
+    edit: { campaign: 'edit campaign', profile: 'edit profile', data: 'edit both' },
     ...changes,
   }
 }

@@ -1,5 +1,5 @@
 // What `tributary preflight` asks of a probe pod, and what the pod writes to its termination message. The result names
-// no cell, pixel or file, and has no number that depends on the data.
+// no cell, pixel or file, and its only number that depends on the data is a table's rough size.
 import * as z from 'zod'
 
 export const PreflightRequest = z.object({
@@ -22,6 +22,8 @@ export const PreflightResult = z.object({
   access: z.enum(['Readable', 'Missing', 'Denied']).optional(),
   /** Absent if the data was not read. */
   fits: z.boolean().optional(),
+  /** The memory that training needs for a table's rows, rounded to 8 MiB. Only at the depth Samples. */
+  tableBytes: z.number().optional(),
   /** Names from the manifests. The file's own names may be a row of data, so they stay on the node. */
   missingColumns: z.array(z.string()).optional(),
   dataError: z.string().optional(),
