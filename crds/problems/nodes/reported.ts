@@ -205,7 +205,7 @@ export const OF_AGENTS: Readonly<Record<string, NodeAdvice>> = {
   ),
   ManifestUntrusted: warning(
     'The agent does not trust the key that signed the version.',
-    'If the signing key was replaced, restart the hub and then the agents (docs/guides/operations.md), or restore the Secrets (docs/guides/backup.md).',
+    'After a rotation, the node catches up within a few minutes. If it does not, `tributary keys status` names the pod that lacks the key.',
     AGENT_LOG,
   ),
   ManifestMismatch: agentProblem('The version is signed for another model.'),
