@@ -113,3 +113,8 @@ it.each<[string, PodOptions, string]>([
   })
   expect(summarize(findGaps('hub', key, fleet))).toBe(expected)
 })
+
+it("does not ask to delete a training pod while its node's fetcher has yet to report to a restarted hub", () => {
+  const fleet = aFleet([aPod('agent-fetcher'), aPod('training', { variable: old, annotation: both })])
+  expect(summarize(findGaps('hub', readKeyring(KEY_KINDS.hub, added), fleet))).toBe('silent,silent')
+})

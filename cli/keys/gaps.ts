@@ -50,6 +50,12 @@ interface Loaded {
   readonly reloads: boolean
 }
 
+/** The images that are known to reload keys, and whether the fetcher on the pod's node has yet to report. */
+interface Evidence {
+  readonly images: ReadonlySet<string>
+  readonly isAwaited: boolean
+}
+
 const componentOf = (pod: Pod): string => pod.metadata.labels?.[LABELS.component] ?? ''
 /** A tag may name different images on different nodes, so the ID comes first. A pod has one once it has started. */
 const listImages = ({ spec, status }: Pod): string[] =>
@@ -90,12 +96,17 @@ export function findGaps(name: KeyName, key: Keyring, fleet: Fleet): Gap[] {
     (pod) => pod.spec?.nodeName && !['Succeeded', 'Failed'].includes(pod.status?.phase ?? ''),
   )
   // Only fetchers report. Another pod can reload the CAs if it has the image of a fetcher that does.
-  const reporting = running.filter(
-    (pod) => componentOf(pod) === 'agent-fetcher' && reportOf(pod)?.authorities.length,
+  const fetchers = running.filter((pod) => componentOf(pod) === 'agent-fetcher')
+  const images = new Set(fetchers.filter((pod) => reportOf(pod)?.authorities.length).flatMap(listImages))
+  // After a restart of the hub, these nodes have yet to show whether their image reloads.
+  const awaited = new Set(
+    fetchers.filter((pod) => !reportOf(pod) && followsTrust(pod)).map(({ spec }) => spec?.nodeName),
   )
-  const images = new Set(reporting.flatMap(listImages))
   return running.flatMap((pod): Gap[] => {
-    const loaded = readLoaded(name, pod, reportOf(pod), images)
+    const loaded = readLoaded(name, pod, reportOf(pod), {
+      images,
+      isAwaited: awaited.has(pod.spec?.nodeName),
+    })
     const isNewer = Date.parse(pod.metadata.creationTimestamp ?? '') > fleet.publishedAt
     const problem = loaded && classify(loaded, key, isNewer)
     if (!problem) return []
@@ -110,14 +121,19 @@ function readLoaded(
   name: KeyName,
   pod: Pod,
   report: Trust | undefined,
-  images: ReadonlySet<string>,
+  evidence: Evidence,
 ): Loaded | undefined {
   if (componentOf(pod) === (name === 'signing' ? 'agent' : 'agent-fetcher'))
     return readReported(name, pod, report)
   const variable = pod.spec?.containers[0]?.env?.find((each) => each.name === 'TRIBUTARY_HUB_CA')?.value
   if (name === 'signing' || variable === undefined) return undefined
+  return inferAuthorities(pod, variable, evidence)
+}
+
+function inferAuthorities(pod: Pod, variable: string, { images, isAwaited }: Evidence): Loaded {
   const reloads = followsTrust(pod) && images.has(listImages(pod)[0] ?? '')
-  return { ids: listIds(name, reloads ? pod.metadata.annotations?.[HUB_CA_ANNOTATION] : variable), reloads }
+  if (!reloads && isAwaited) return { ids: undefined, reloads: followsTrust(pod) }
+  return { ids: listIds('hub', reloads ? pod.metadata.annotations?.[HUB_CA_ANNOTATION] : variable), reloads }
 }
 
 function readReported(name: KeyName, pod: Pod, report: Trust | undefined): Loaded {
