@@ -34,6 +34,7 @@ const RECOVERED =
   'Check the versions of each model: the hub has also signed any that it recovered from a node earlier.'
 
 const print = (line: string): boolean => process.stdout.write(`${sanitize(line)}\n`)
+const getNewestId = ({ next, active }: keyring.Keyring): string => (next ?? active).id
 const readKeys = (rotation: Rotation) => Promise.all(rotation.names.map((name) => readKey(rotation, name)))
 
 /** Without names, only shows the state. */
@@ -69,10 +70,13 @@ async function start(rotation: Rotation): Promise<void> {
   const { client, names, from, compromised } = rotation
   if (from !== undefined && names.length > 1)
     throw new Error('--from gives one key; name only signing or hub')
-  for (const key of await readKeys(rotation))
-    if (compromised || from !== undefined || !isRotating(key)) await add(rotation, key)
-    else
-      print(`${key.name}: continuing the rotation to ${(key.next ?? key.active).id}; no other key is added`)
+  // No Secret is written unless all new keys are usable.
+  const changes = new Map<StoredKey, keyring.Entries | undefined>()
+  for (const key of await readKeys(rotation)) changes.set(key, await planNewKey(rotation, key))
+  for (const [key, entries] of changes) {
+    if (entries) await write(rotation, key, entries, compromised ? 'replaced all keys with' : 'added')
+    else print(`${key.name}: continuing the rotation to ${getNewestId(key)}; no other key is added`)
+  }
   const models = names.includes('signing') ? await client.listAll(edgeModels) : []
   if (models.some(({ spec }) => spec.publishTo)) print(EXPORTS)
 }
@@ -81,26 +85,20 @@ async function write({ client }: Rotation, key: StoredKey, entries: keyring.Entr
   const owner = key.secret.metadata.ownerReferences?.find(({ controller }) => controller)
   if (owner) throw new Error(`${owner.kind} ${owner.name} owns the Secret, and would undo the change`)
   await writeSecret(client, key.secret, entries)
-  const { next, active } = keyring.readKeyring(KEY_KINDS[key.name], entries)
-  print(`${key.name}: ${done} ${(next ?? active).id}`)
+  print(`${key.name}: ${done} ${getNewestId(keyring.readKeyring(KEY_KINDS[key.name], entries))}`)
 }
 
-async function add(rotation: Rotation, key: StoredKey): Promise<void> {
-  const kind = KEY_KINDS[key.name]
+/** Undefined if the key's rotation is already under way. */
+async function planNewKey(rotation: Rotation, key: StoredKey): Promise<keyring.Entries | undefined> {
+  const { from, compromised, now } = rotation
+  const continues = isRotating(key) && !compromised
+  if (continues && from === undefined) return undefined
   const [source, added] = await obtainKey(rotation, key.name)
-  const { id } = await withSubject(source, () => kind.identify(added))
-  if (rotation.compromised) {
-    const entries = await withSubject(source, () => planReplacement(key, added, rotation.now()))
-    await write(rotation, key, entries, 'replaced all keys with')
-  } else if (!isRotating(key)) {
-    await write(
-      rotation,
-      key,
-      await withSubject(source, () => planAddition(key, added, rotation.now())),
-      'added',
-    )
-  } else if (id !== (key.next ?? key.active).id)
+  return await withSubject(source, async () => {
+    if (!continues) return await (compromised ? planReplacement : planAddition)(key, added, now())
+    if (KEY_KINDS[key.name].identify(added).id === getNewestId(key)) return undefined
     throw new Error('a rotation to another key is under way; finish it without --from')
+  })
 }
 
 /** Returns the user's key, the issuer's, or a generated one, with a name for its source. */

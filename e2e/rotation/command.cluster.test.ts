@@ -180,6 +180,8 @@ it('replaces a compromised key in one write, but not with itself', async () => {
   const before = await readSecret(SIGNING_SECRET)
   const again = await keys('rotate', 'signing', '--compromised', `--from=${join(server.folder, 'own.pem')}`)
   expect(again).toEqual({ failed: true, output: expect.stringContaining('is already trusted') as unknown })
+  expect((await keys('rotate', 'signing', 'hub', '--compromised')).output).toContain('new private keys')
+  expect(await readSecret(SIGNING_SECRET)).toEqual(before)
   expect((await keys('rotate', 'signing', '--compromised')).output).toMatch(
     /^signing: replaced all keys with .*\nDone/s,
   )
