@@ -173,6 +173,26 @@ it("notes a model's missing ConfigMap, and fails if the file's campaign already 
   expect(await run(file)).toMatch(/^Failed: the model's ConfigMap does not exist/m)
 })
 
+it("reports the operator's objection to a campaign, and does not compile its model", async () => {
+  const inputs = [{ columns: [{ name: 'x', scale: { type: 'Standard' } }] }]
+  await create(minimalModel({ inputs, source: { storageUri: 'configmap://scaled/model.onnx' } }, 'scaled'), {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'scaled' },
+    data: { 'model.onnx': 'no model' },
+  })
+  const guarantee = { type: 'Rows', epsilon: 4, delta: 1e-6, maxRounds: 40, rows: { minRows: 600 } }
+  const file = await writeRound('private', {
+    modelRef: { name: 'scaled' },
+    participants: { profiles: ['dark'] },
+    privacy: { guarantee },
+  })
+  const output = await run(file)
+  expect(output.match(/^Failed: .*/gm), output).toEqual([
+    expect.stringMatching(/would not start: .*Standard/),
+  ])
+})
+
 it.each([
   ["the chart's default", {}, '300Mi'],
   ['its own', { template: { resources: { limits: { memory: '1Gi' } } } }, '1Gi'],
