@@ -125,7 +125,7 @@ async function trainOversized(cluster: Cluster): Promise<Row[]> {
     async () => {
       const { phase, conditions, participants } = (await getRound(cluster, REF))?.status ?? {}
       if (phase === 'Failed' || phase === 'Completed')
-        return participants?.[0]?.reason ?? conditions?.[0]?.reason ?? phase
+        return participants?.map((each) => each.reason).join(' and ') ?? conditions?.[0]?.reason ?? phase
       for (const node of nodes) {
         const [container] = (await getPod(cluster, node, 'training')).status.containerStatuses ?? []
         if (container?.lastState.terminated?.reason === 'OOMKilled') killed.add(node)
