@@ -40,7 +40,7 @@ afterEach(() => {
 async function follow(node: Partial<ModelServer>, getPower?: () => Power): Promise<never> {
   const follower = new HubFollower({
     power: { get: async () => Promise.resolve(getPower?.()) },
-    hub: {} as HubEndpoint,
+    hub: { authority: '' } as HubEndpoint,
     node: { report: async () => Promise.resolve([]), install: async () => Promise.resolve(true), ...node },
     softwareVersion: 'test',
     log: pino({ level: 'silent' }),
