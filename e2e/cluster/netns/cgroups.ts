@@ -26,6 +26,15 @@ export async function ensureNodeCgroup(cgroup: string): Promise<void> {
   }
 }
 
+/** Gives the cgroup `factor` times the default share of busy processors. */
+export async function setProcessorWeight(cgroup: string, factor: number): Promise<void> {
+  for (const { folder, version, controllers } of hierarchiesInUse(await readHierarchies())) {
+    if (version === 2) await writeFile(path.join(folder, cgroup, 'cpu.weight'), String(100 * factor))
+    else if (controllers.includes('cpu'))
+      await writeFile(path.join(folder, cgroup, 'cpu.shares'), String(1024 * factor))
+  }
+}
+
 /** To join the node's cgroup, a process writes its pid to these cgroup.procs files. */
 export async function systemProcsFiles(cgroup: string): Promise<string[]> {
   const hierarchies = hierarchiesInUse(await readHierarchies()).filter(

@@ -7,7 +7,7 @@ import { isRunning, readProcessRecord, startProcess, stopProcess } from '../proc
 import { run, tryRun } from '#build/common/run.ts'
 import { toolPath } from '#build/tools/tools.ts'
 import { waitFor } from '../wait.ts'
-import { ensureNodeCgroup, killProcessesIn, systemProcsFiles } from './cgroups.ts'
+import { ensureNodeCgroup, killProcessesIn, setProcessorWeight, systemProcsFiles } from './cgroups.ts'
 import { nodeLocalFolders, type NetnsLayout, type NodeLayout } from './layout.ts'
 import { containerdSocket } from './node-config.ts'
 
@@ -34,12 +34,16 @@ while [ "$n" -gt 0 ]; do echo $$ > "$1"; shift; n=$((n - 1)); done
 exec "$@"
 `
 
+/** By default, all pods together get the share of one program, and fail their probes while another cluster starts. */
+const CLUSTER_WEIGHT = 3
+
 export async function ensureKeeper(layout: NetnsLayout, node: NodeLayout): Promise<void> {
   const name = recordName(node, 'keeper')
   if ((await isRunning(layout.recordsFolder, name)) && (await isInNetns(layout, node))) return
   // The keeper holds the mount namespace open. Processes in a previous keeper's namespace cannot be reused.
   await killProcessesIn(node.cgroup)
   await ensureNodeCgroup(node.cgroup)
+  await setProcessorWeight(layout.cgroup, CLUSTER_WEIGHT)
   await makePrivateRoot(node)
   await startProcess({
     name,
