@@ -31,8 +31,13 @@ import { ALLOW_TRAINERS, loadTrainerImage } from './trainer/campaign.ts'
 import { SECRET, trainInContainers } from './trainer/scenario.ts'
 
 const MINUTE = 60_000
-/** All nodes share this machine's processors. With its default request, an agent gets a fifth of a training pod's time. */
-const VALUES = { ...ALLOW_TRAINERS, agent: { resources: { requests: { cpu: '250m' } } } }
+const requestCpu = (cpu: string): object => ({ resources: { requests: { cpu } } })
+/** All nodes share this machine's processors. With their default requests, these pods starve beside training pods. */
+const VALUES = {
+  ...ALLOW_TRAINERS,
+  agent: { ...requestCpu('250m'), fetcher: requestCpu('100m') },
+  collector: requestCpu('100m'),
+}
 
 let cluster: Cluster
 let test: LabelledSample[]
