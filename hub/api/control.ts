@@ -110,7 +110,7 @@ export function createControlService(context: ControlContext): ControlServer {
         await campaigns.completions.save(validateCompletionPlan(plan))
         return findState(plan.uid)
       }
-      const campaign = await campaigns.apply(validateCampaignPlan(plan))
+      const campaign = await campaigns.applyAndOpen(validateCampaignPlan(plan))
       stateSync.forgetPlan(campaign)
       return getState(campaign)
     }),

@@ -85,7 +85,7 @@ export class StateSync {
     const planned =
       kind.$case === 'model'
         ? await models.apply(validateModelPlan(kind.value))
-        : await campaigns.apply(validateCampaignPlan(kind.value))
+        : await campaigns.applyAndOpen(validateCampaignPlan(kind.value))
     this.#plans.set(planned, computeDigest(bytes))
   }
 

@@ -81,6 +81,23 @@ export class Campaigns {
     return campaign
   }
 
+  /**
+   * Like `apply`, but waits until the runner has opened the round that follows a finished one, or has failed to.
+   * Otherwise, an edit of the spec could make the operator publish the finished round as the last one.
+   */
+  async applyAndOpen(plan: CheckedCampaignPlan): Promise<Campaign> {
+    const campaign = await this.apply(plan)
+    const done = campaign.current
+    if (!done?.closed || plan.round?.round !== done.number + 1) return campaign
+    const opened = Promise.withResolvers<undefined>()
+    // A busy runner may not settle for a long time.
+    const stopObserving = campaign.observe(() => {
+      if (campaign.current !== done) opened.resolve(undefined)
+    })
+    await Promise.race([opened.promise, this.settle(campaign.uid)]).finally(stopObserving)
+    return campaign
+  }
+
   /** Returns up to `limit` finished rounds with a number above `afterRound`, oldest first. */
   async readRounds(uid: string, afterRound: number, limit: number): Promise<LoggedRound[]> {
     const campaign = this.get(uid)
