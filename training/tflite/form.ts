@@ -3,22 +3,21 @@
  * graph must be exactly the translation of the remembered source, plus nodes that are translated the other way. An
  * ONNX file that was edited after the import fails this check, whatever its metadata claims.
  */
-import { toBinary } from '@bufbuild/protobuf'
-import { type GraphProto, type NodeProto, NodeProtoSchema, type ValueInfoProto } from 'onnx-buf'
+import type { GraphProto, ValueInfoProto } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
-import { writeNode } from '../onnx/proto/graph-proto.ts'
 import { DATA_KEY, NOTICE_KEY, readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
 import { readNode } from '../onnx/proto/node-proto.ts'
 import { toDataType } from '../onnx/proto/tensor-proto.ts'
-import { decodeModel, DEFAULT_LIMITS } from '../onnx/read.ts'
+import { DEFAULT_LIMITS } from '../onnx/read.ts'
 import { AddedOperators } from './added-operators.ts'
-import { listPorts, listTensors, type Port, type Tensor, type TfliteModel } from './file/model.ts'
+import { listPorts, type Port, type Tensor, type TfliteModel } from './file/model.ts'
 import { readTflite } from './file/read.ts'
 import { writeTflite } from './file/write.ts'
-import { applyRecipe, FORM_KEY, type Piece, SOURCE_KEY, writeOmission, writeRecipe } from './recipe.ts'
-import { isSupported, OPSET, translate } from './translate.ts'
+import { type Block, editedError, findWeights, locateSource, readImported } from './match-source.ts'
+import { FORM_KEY, type Piece, SOURCE_KEY, writeOmission, writeRecipe } from './recipe.ts'
+import { isSupported } from './translate.ts'
 
 /**
  * Records the .tflite form, or the reason why there can be none. Call it after the last change to a version. Returns
@@ -40,11 +39,7 @@ function describeForm(onnx: Uint8Array): string {
 }
 
 function buildForm(onnx: Uint8Array): Piece[] {
-  const { graph, opsetImport } = decodeModel(onnx)
-  const stored = applyRecipe(onnx, SOURCE_KEY)
-  if (!graph || !stored) throw editedError(`it has lost its metadata ${SOURCE_KEY}`)
-  if (!opsetImport.some(({ domain, version }) => domain === '' && version === BigInt(OPSET)))
-    throw editedError('it has another opset')
+  const { graph, stored } = readImported(onnx, SOURCE_KEY)
   const source = readTflite(stored, isSupported)
   const weights = findWeights(source, graph)
   const model = extend(source, graph, locateSource(source, weights, graph))
@@ -54,57 +49,6 @@ function buildForm(onnx: Uint8Array): Piece[] {
     return text === undefined ? [] : { name, data: Buffer.from(text) }
   })
   return writeTflite({ ...model, metadata: [...model.metadata, ...described] }, weights)
-}
-
-function editedError(evidence: string): ModelError {
-  return new ModelError(
-    `the ONNX file was edited after its import from TensorFlow Lite (${evidence}); to publish both forms, make the ` +
-      'change in the original model and use its .tflite file as the source',
-  )
-}
-
-function findWeights(source: TfliteModel, graph: GraphProto): Set<Tensor> {
-  const constants = listTensors(source).filter(({ data }) => data)
-  const byName = Map.groupBy(constants, ({ name }) => name)
-  const weights = graph.initializer.map(({ name, dims, dataType, rawData }) => {
-    const [tensor, other] = byName.get(name) ?? []
-    const hasForm =
-      tensor?.type === 'float32' && dataType === toDataType('float32') && tensor.shape.join() === dims.join()
-    if (!hasForm || other || tensor.data?.length !== rawData.length)
-      throw editedError(`initializer ${quote(name)} is new, or has another shape or type`)
-    return tensor
-  })
-  return new Set(weights)
-}
-
-/** The nodes of the source within the ONNX graph, and the values that they read and compute. */
-interface Block {
-  readonly start: number
-  readonly end: number
-  readonly reads: readonly string[]
-  readonly results: readonly string[]
-}
-
-function locateSource(source: TfliteModel, weights: ReadonlySet<Tensor>, graph: GraphProto): Block {
-  const { inputs, outputs, nodes } = translate(source, weights)
-  const start = graph.node.findIndex(({ output }) => output[0] === nodes[0]?.outputs[0])
-  const found = start < 0 ? [] : graph.node.slice(start, start + nodes.length)
-  if (found.length < nodes.length) throw editedError('it lacks nodes')
-  const firstEnd = nodes.length - outputs.length
-  const encode = (node: NodeProto): Uint8Array => toBinary(NodeProtoSchema, node)
-  for (const [index, expected] of nodes.map(writeNode).entries()) {
-    const actual = found[index] ?? expected
-    if (index < inputs.length) expected.input = actual.input.slice(0, 1)
-    if (index >= firstEnd) expected.output = actual.output.slice(0, 1)
-    if (Buffer.compare(encode(actual), encode(expected)) !== 0)
-      throw editedError(`node ${start + index}, ${actual.opType}, differs`)
-  }
-  return {
-    start,
-    end: start + nodes.length,
-    reads: found.slice(0, inputs.length).map(({ input }) => input[0] ?? ''),
-    results: found.slice(firstEnd).map(({ output }) => output[0] ?? ''),
-  }
 }
 
 /** Surrounds the source's operators with those of the ONNX nodes outside `block`. */
