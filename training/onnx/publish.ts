@@ -11,16 +11,10 @@ import {
   ValueInfoProtoSchema,
 } from 'onnx-buf'
 
-import { mergeAdapter } from './merge-adapter.ts'
+import { listTrainedWeights } from './trained-weights.ts'
 import { ModelError } from '../errors.ts'
 import { dropUnusedInitializers, getUsedValues } from './proto/graph-values.ts'
-import {
-  type AdaptedWeight,
-  elementCount,
-  type Parameter,
-  type TrainingManifest,
-  findNonFinite,
-} from '../manifest.ts'
+import { type AdaptedWeight, type Parameter, type TrainingManifest, findNonFinite } from '../manifest.ts'
 import { detachLoss, findLossGraph } from './loss-graph.ts'
 import { decodeAndUnroll, decodeWithLoss } from './read.ts'
 import { serializeModel } from './proto/serialize.ts'
@@ -44,7 +38,8 @@ export async function publishModel(
   const { output } = graph
   graph.output = [...output, ...listStoredLossReads(model)]
   const weights = new WeightEditor(graph)
-  writeParameters(weights, manifest, vector)
+  for (const [parameter, values] of listTrainedWeights(manifest, vector, (name) => weights.getValues(name)))
+    writeParameter(weights, parameter, values)
   putInInferenceMode(graph)
   weights.finish()
   graph.output = output
@@ -76,36 +71,6 @@ export function readVector(
   const at = findNonFinite(vector)
   if (at >= 0) throw new ModelError(`parameters: element ${at} is ${vector[at]}; expected finite numbers`)
   return vector
-}
-
-/** Merges adapters into their base weights. The adapters themselves are not written. */
-function writeParameters(
-  weights: WeightEditor,
-  { parameters, adapted = [] }: TrainingManifest,
-  vector: Float32Array,
-): void {
-  const byName = new Map(parameters.map((parameter) => [parameter.name, parameter]))
-  const sliceParameter = (name: string): Float32Array => {
-    const entry = byName.get(name)
-    if (!entry) throw new ModelError(`training manifest: adapter ${name} is not among the parameters`)
-    return vector.subarray(entry.offset, entry.offset + elementCount(entry.shape))
-  }
-  for (const each of adapted) {
-    const weight = weights.getValues(each.initializer) ?? new Float32Array()
-    const merged = mergeAdapter(each, {
-      weight,
-      down: sliceParameter(each.down),
-      up: sliceParameter(each.up),
-    })
-    if (findNonFinite(merged) >= 0)
-      throw new ModelError(
-        `${describeTensor(each.name)} is not finite after merging its adapter; lower the learning rate`,
-      )
-    writeParameter(weights, each, merged)
-  }
-  const adapters = new Set(adapted.flatMap(({ down, up }) => [down, up]))
-  for (const each of parameters)
-    if (!adapters.has(each.name)) writeParameter(weights, each, sliceParameter(each.name))
 }
 
 function writeParameter(
