@@ -16,15 +16,17 @@ import { listPorts, type Port, type Tensor, type TfliteModel } from './file/mode
 import { readTflite } from './file/read.ts'
 import { writeTflite } from './file/write.ts'
 import { type Block, editedError, findWeights, locateSource, readImported } from './match-source.ts'
+import { readRecord } from './quantized/record.ts'
 import { FORM_KEY, type Piece, SOURCE_KEY, writeOmission, writeRecipe } from './recipe.ts'
 import { isSupported } from './translate.ts'
 
 /**
  * Records the .tflite form, or the reason why there can be none. Call it after the last change to a version. Returns
- * the same array if the model has no .tflite origin.
+ * the same array unless the model descends from a float32 .tflite file.
  */
 export function withTfliteForm(onnx: Uint8Array): Uint8Array {
   if ([FORM_KEY, SOURCE_KEY].every((key) => readMetadata(onnx, key) === undefined)) return onnx
+  if (readRecord(onnx)) return onnx
   // The entry always comes last, so a version that is admitted again keeps its digest.
   return withMetadata(onnx, FORM_KEY, describeForm(onnx))
 }

@@ -33,9 +33,7 @@ function editMlp(edit: (model: TfliteModel) => Partial<TfliteModel>): Uint8Array
 
 describe('importing a .tflite file', () => {
   it.each([
-    ['int8', /quantized: tensor ".*" is int8.*without converter.optimizations/],
-    ['dynamic-range', /quantized: tensor ".*" is int8/],
-    ['float16', /quantized: tensor ".*" is float16/],
+    ['int16', /is quantized to int16; convert it with 8-bit integers/],
     ['flex', /Flex\) operators \("FlexErf"\): convert without SELECT_TF_OPS/],
     ['while', /control flow.*\(WHILE\): give recurrent layers unroll=True/],
   ])('rejects the %s model', (name, message) => {

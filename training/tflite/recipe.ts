@@ -14,6 +14,8 @@ import { decodeModel, DEFAULT_LIMITS } from '../onnx/read.ts'
 export const FORM_KEY = 'tributary.tflite'
 /** The recipe of the imported file, without the operators that data settings add. */
 export const SOURCE_KEY = 'tributary.tflite.source'
+/** The recipe of an imported file that is quantized. It has all of that file's bytes. */
+export const QUANTIZED_KEY = 'tributary.tflite.quantized'
 const FORMAT_VERSION = 1
 
 const Recipe = z.object({

@@ -6,10 +6,18 @@
 import { constantTensor, type Operator, readValues, type Tensor } from './file/model.ts'
 import { LAYERS, type SeparatedModel } from './weights.ts'
 
-const FACTOR = 256
+export const RESCALING_FACTOR = 256
 /** Usual initializers give a kernel's rows a norm of 0.1 to 1.5. */
 const MAX_FOLDED_NORM = 0.025
-const KEEPS_VALUES = new Set(['CAST', 'RESHAPE', 'EXPAND_DIMS', 'PAD', 'TRANSPOSE', 'SPACE_TO_BATCH_ND'])
+const KEEPS_VALUES = new Set([
+  'CAST',
+  'QUANTIZE',
+  'RESHAPE',
+  'EXPAND_DIMS',
+  'PAD',
+  'TRANSPOSE',
+  'SPACE_TO_BATCH_ND',
+])
 
 /** `rescaled` names the kernels that were scaled back. */
 export function unfoldRescaling(separated: SeparatedModel): SeparatedModel & { rescaled: string[] } {
@@ -26,11 +34,11 @@ export function unfoldRescaling(separated: SeparatedModel): SeparatedModel & { r
     if (KEEPS_VALUES.has(operator.name)) raw.add(operator.outputs[0])
     const isOwn = kernel && weights.has(kernel) && uses.get(kernel)?.length === 1
     if (!isOwn || !isFolded(operator, kernel)) return [operator]
-    const values = (readValues(kernel) as Float32Array).map((value) => value * FACTOR)
+    const values = (readValues(kernel) as Float32Array).map((value) => value * RESCALING_FACTOR)
     const restored = constantTensor(kernel.name, kernel.shape, values)
     replaced.set(kernel, restored)
-    const scaled = { ...data, name: `${kernel.name}/rescaled_input` }
-    const factor = constantTensor(`${kernel.name}/rescaling`, [], Float32Array.of(1 / FACTOR))
+    const scaled = { ...data, name: `${kernel.name}/rescaled_input`, encoding: undefined }
+    const factor = constantTensor(`${kernel.name}/rescaling`, [], Float32Array.of(1 / RESCALING_FACTOR))
     return [
       { name: 'MUL', version: 1, inputs: [data, factor], outputs: [scaled], options: {} },
       { ...operator, inputs: [scaled, restored, ...operator.inputs.slice(2)] },

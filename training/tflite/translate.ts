@@ -38,8 +38,13 @@ export function isSupported(operator: string): boolean {
   return TRANSLATIONS.has(operator)
 }
 
+export interface Translation extends Omit<Graph, 'initializers'> {
+  /** The ONNX value of each tensor. */
+  readonly names: ReadonlyMap<Tensor, string>
+}
+
 /** The graph has no initializers: each of `weights` is read by its name. */
-export function translate(model: TfliteModel, weights: ReadonlySet<Tensor>): Omit<Graph, 'initializers'> {
+export function translate(model: TfliteModel, weights: ReadonlySet<Tensor>): Translation {
   const [inputs, outputs] = [listPorts(model, 'inputs'), listPorts(model, 'outputs')]
   if (inputs.length === 0 || outputs.length === 0) throw damagedError('it has no input or no output')
   const builder = new Builder(weights)
@@ -57,6 +62,7 @@ export function translate(model: TfliteModel, weights: ReadonlySet<Tensor>): Omi
     inputs: inputs.map(describePort),
     outputs: outputs.map(describePort),
     nodes: [...builder.nodes, ...ends],
+    names: builder.names,
   }
 }
 
@@ -79,20 +85,19 @@ function describePort({ name, tensor: { type, shape } }: Port): ValueInfo {
 
 class Builder implements NodeSink {
   readonly nodes: Node[] = []
-  readonly #values: Map<Tensor, string>
+  readonly names: Map<Tensor, string>
 
   constructor(weights: ReadonlySet<Tensor>) {
-    this.#values = new Map([...weights].map((tensor) => [tensor, tensor.name]))
+    this.names = new Map([...weights].map((tensor) => [tensor, tensor.name]))
   }
 
   define(tensor: Tensor, value = ''): void {
-    if (this.#values.has(tensor) || tensor.data)
-      throw damagedError(`tensor ${quote(tensor.name)} is set twice`)
-    this.#values.set(tensor, value)
+    if (this.names.has(tensor) || tensor.data) throw damagedError(`tensor ${quote(tensor.name)} is set twice`)
+    this.names.set(tensor, value)
   }
 
   valueOf(tensor: Tensor): string {
-    const known = this.#values.get(tensor)
+    const known = this.names.get(tensor)
     if (known !== undefined) return known
     if (!tensor.data && (!tensor.shape.includes(0) || tensor.shape.includes(-1)))
       throw damagedError(`tensor ${quote(tensor.name)} is read before it is computed`)
@@ -102,7 +107,7 @@ class Builder implements NodeSink {
       { value: { kind: 'tensor', value: toTensorValue(tensor) } },
       1,
     )
-    this.#values.set(tensor, value)
+    this.names.set(tensor, value)
     return value
   }
 

@@ -1,6 +1,7 @@
 /* A .tflite file with one subgraph, as plain values. Tensors are identified by reference; the writer numbers them. */
 import { isSafetensors } from '#lib/safetensors/header.ts'
 import { TENSOR_ARRAYS, type TensorData } from '../../graph/graph.ts'
+import type { Encoding } from './encoding.ts'
 import { IDENTIFIER, type TensorType } from './schema.ts'
 
 export interface Tensor {
@@ -12,6 +13,8 @@ export interface Tensor {
   readonly allocated?: readonly number[]
   /** Set for a constant. Little-endian, and not necessarily aligned. */
   readonly data?: Uint8Array | undefined
+  /** Set for a quantized tensor. Its `type` is float32, and its `data` has the real values. */
+  readonly encoding?: Encoding | undefined
 }
 
 export type Options = Readonly<Record<string, number | readonly number[]>>

@@ -1,16 +1,20 @@
 /*
- * Reads an untrusted .tflite file. Throws a ModelError, and nothing else, if it is damaged, too large, quantized or
- * has an unsupported operator. Constants are views into the file.
+ * Reads an untrusted .tflite file. Throws a ModelError, and nothing else, if it is damaged, too large or has an
+ * unsupported operator. Quantized constants are decoded to float32. Other constants are views into the file.
  */
+import { sumBy } from '#lib/sum.ts'
+import { toBytes } from '#lib/typed-arrays.ts'
 import { ModelError } from '../../errors.ts'
 import { quote } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import { DEFAULT_LIMITS } from '../../onnx/read.ts'
 import { findArchive } from './archive.ts'
+import { decodeValues, STORED_ARRAYS } from './encoding.ts'
 import { isTflite, type Operator, type Options, type Port, type Tensor, type TfliteModel } from './model.ts'
+import { readEncoding } from './read-encoding.ts'
 import * as schema from './schema.ts'
 import { damagedError, Table } from './table-reader.ts'
-import { assertFloat, assertOperators, type OperatorCode, toTensorType } from './unsupported.ts'
+import { assertOperators, assertPlain, type OperatorCode, toTensorType } from './unsupported.ts'
 
 const { BUFFER, CODE, METADATA, MODEL, OPERATOR, SIGNATURE, SUBGRAPH, TENSOR, TENSOR_MAP } = schema
 const LIMITS = { tensors: 40_000, operators: 10_000, operands: 1_024, ports: 64, entries: 256 }
@@ -25,7 +29,6 @@ export function readTflite(bytes: Uint8Array, isSupported: (operator: string) =>
   const operators = graph.tables(SUBGRAPH.operators, LIMITS.operators, 'operators')
   const stored = graph.tables(SUBGRAPH.tensors, LIMITS.tensors, 'tensors')
   const getCode = (operator: Table): OperatorCode => pick(codes, operator.int(OPERATOR.code), 'operator code')
-  assertFloat(stored)
   assertOperators(operators.map(getCode), isSupported)
   const signatures = root.tables(MODEL.signatures, LIMITS.entries, 'signatures')
   if (graphs.length > 1 || signatures.length > 1) {
@@ -35,12 +38,13 @@ export function readTflite(bytes: Uint8Array, isSupported: (operator: string) =>
     )
   }
   const buffers = root.tables(MODEL.buffers, LIMITS.tensors, 'buffers').map(readBuffer)
-  const tensors = stored.map((tensor) => readTensor(tensor, buffers))
+  const encoded = stored.map((tensor) => readTensor(tensor, buffers))
   const metadata = root.tables(MODEL.metadata, LIMITS.entries, 'metadata entries').map((entry) => ({
     name: entry.string(METADATA.name),
     data: pick(buffers, entry.int(METADATA.buffer), 'buffer'),
   }))
-  assertDataWithinLimit([...tensors, ...metadata], bytes.length)
+  assertDataWithinLimit([...encoded, ...metadata], bytes.length)
+  const tensors = encoded.map(decodeConstant)
   const readList = (id: number): Tensor[] =>
     graph.ints(id, LIMITS.ports, 'inputs or outputs').map((index) => pick(tensors, index, 'tensor'))
   const ports = { inputs: readList(SUBGRAPH.inputs), outputs: readList(SUBGRAPH.outputs) }
@@ -55,8 +59,13 @@ export function readTflite(bytes: Uint8Array, isSupported: (operator: string) =>
   }
 }
 
-export function assertDataWithinLimit(items: readonly Pick<Tensor, 'data'>[], fileBytes: number): void {
-  const total = items.reduce((sum, { data }) => sum + (data?.length ?? 0), 0)
+export function assertDataWithinLimit(
+  items: readonly Pick<Tensor, 'data' | 'encoding'>[],
+  fileBytes: number,
+): void {
+  const total = sumBy(items, ({ data, encoding }) =>
+    data && encoding ? schema.ELEMENT_BYTES.float32 * elementCount(encoding.shape) : data?.length,
+  )
   const limit = Math.min(DEFAULT_LIMITS.bytes, MAX_EXPANSION * fileBytes + 2 ** 24)
   if (total > limit)
     throw new ModelError(
@@ -95,7 +104,7 @@ function readBuffer(table: Table): Uint8Array {
 
 function readTensor(table: Table, buffers: readonly Uint8Array[]): Tensor {
   const name = table.string(TENSOR.name)
-  const type = toTensorType(table, name)
+  assertPlain(table, name)
   const readShape = (id: number): number[] => table.ints(id, DEFAULT_LIMITS.rank, 'dimensions in a tensor')
   const [allocated, signature] = [readShape(TENSOR.shape), readShape(TENSOR.signature)]
   const shape = signature.length > 0 ? signature : allocated
@@ -106,11 +115,18 @@ function readTensor(table: Table, buffers: readonly Uint8Array[]): Tensor {
   )
     throw damagedError(`tensor ${quote(name)} has shape [${shape.join(', ')}]`)
   const data = pick(buffers, table.int(TENSOR.buffer), 'buffer')
-  const expected = elementCount(allocated) * schema.ELEMENT_BYTES[type]
-  if (data.length === 0) return { name, type, shape, allocated }
+  const encoding = readEncoding(table, name, { shape: allocated, data })
+  const type = encoding ? 'float32' : toTensorType(table, name)
+  const elementBytes = encoding ? STORED_ARRAYS[encoding.type].BYTES_PER_ELEMENT : schema.ELEMENT_BYTES[type]
+  const expected = elementCount(allocated) * elementBytes
+  if (data.length === 0) return { name, type, shape, allocated, encoding }
   if (data.length !== expected)
     throw damagedError(`tensor ${quote(name)} has ${data.length} bytes, and its shape needs ${expected}`)
-  return { name, type, shape: allocated, data }
+  return { name, type, shape: allocated, data, encoding }
+}
+
+function decodeConstant(tensor: Tensor): Tensor {
+  return tensor.data && tensor.encoding ? { ...tensor, data: toBytes(decodeValues(tensor.encoding)) } : tensor
 }
 
 function readOperator(table: Table, { name, version }: OperatorCode, tensors: readonly Tensor[]): Operator {

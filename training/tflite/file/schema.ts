@@ -65,7 +65,7 @@ export const TENSOR = {
   hasRank: 8,
   externalBuffer: 10,
 }
-export const QUANTIZATION = { scale: 2 }
+export const QUANTIZATION = { min: 0, max: 1, scale: 2, zeroPoint: 3, detailsType: 4, axis: 6 }
 export const BUFFER = { data: 0, offset: 1, size: 2 }
 export const OPERATOR = { code: 0, inputs: 1, outputs: 2, optionsType: 3, options: 4 }
 export const CODE = { deprecatedCode: 0, customCode: 1, version: 2, code: 3 }

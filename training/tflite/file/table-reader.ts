@@ -93,6 +93,13 @@ export class Table {
     return this.#file.bytes.subarray(start, start + length)
   }
 
+  /** Returns a view of a vector of numbers, which the caller will read. */
+  elements(id: number, elementBytes: number): Uint8Array {
+    const { start, length } = this.#vector(id, elementBytes)
+    this.#file.spend(length * elementBytes)
+    return this.range(start, length * elementBytes)
+  }
+
   /** Returns `length` bytes at an absolute position. */
   range(start: number, length: number): Uint8Array {
     this.#file.at(start, length)

@@ -1,7 +1,7 @@
 /* Rejects the kinds of .tflite files that cannot be imported, each with its remedy. */
 import { ModelError } from '../../errors.ts'
 import { quote } from '../../graph/graph.ts'
-import { ELEMENT_BYTES, QUANTIZATION, TENSOR, type TensorType, TYPE_NAMES } from './schema.ts'
+import { ELEMENT_BYTES, TENSOR, type TensorType, TYPE_NAMES } from './schema.ts'
 import type { Table } from './table-reader.ts'
 
 export interface OperatorCode {
@@ -21,19 +21,30 @@ const REMEDIES: readonly { pattern: RegExp; what: string; remedy: string }[] = [
     remedy: `convert without SELECT_TF_OPS after replacing those layers (a recurrent layer needs unroll=True), ${USE_ONNX}`,
   },
   {
+    pattern: /^"(edgetpu-custom-op|ethos-u)"$/,
+    what: 'operators that were compiled for an accelerator',
+    remedy:
+      "use the file from before that step, and run the accelerator's compiler on each published version",
+  },
+  {
     pattern: /^"/,
     what: 'custom operators',
     remedy: 'convert the model without them, and apply them in the client',
   },
   {
-    pattern: /^(WHILE|IF|CALL|CALL_ONCE)$|LSTM|RNN/,
+    pattern: /^(CALL_ONCE|VAR_HANDLE|SVDF)$|_VARIABLE$/,
+    what: 'operators that keep state between calls',
+    remedy: 'convert the non-streaming form of the model',
+  },
+  {
+    pattern: /^(WHILE|IF|CALL)$|LSTM|RNN/,
     what: 'control flow or recurrent operators',
     remedy: `give recurrent layers unroll=True, ${USE_ONNX}`,
   },
   {
     pattern: /QUANT/,
-    what: 'quantization operators',
-    remedy: 'convert the float model, without converter.optimizations or quantization-aware training',
+    what: 'operators that only simulate quantization',
+    remedy: 'convert with converter.optimizations',
   },
   {
     pattern: /^UNSORTED_SEGMENT_PROD$/,
@@ -53,33 +64,28 @@ export function assertOperators(used: readonly OperatorCode[], isSupported: (nam
   if (problems.length > 0) throw new ModelError(`the .tflite file has ${problems.join('. It also has ')}`)
 }
 
-/** Covers full-integer, dynamic-range and float16 quantization. */
-export function assertFloat(tensors: readonly Table[]): void {
-  const found = tensors.find(
-    (tensor) =>
-      /^(b?float16|float8|u?int[24]$)/.test(getTypeName(tensor)) ||
-      (tensor.table(TENSOR.quantization)?.bytes(QUANTIZATION.scale).length ?? 0) > 0,
-  )
-  if (!found) return
-  throw new ModelError(
-    `the .tflite file is quantized: tensor ${quote(found.string(TENSOR.name))} is ${getTypeName(found)}. Only ` +
-      'float32 files can be imported: convert without converter.optimizations, and quantize a published version afterwards',
-  )
+export function assertPlain(tensor: Table, name: string): void {
+  if (tensor.has(TENSOR.sparsity)) fail(name, 'is sparse; convert without EXPERIMENTAL_SPARSITY')
+  if (tensor.byte(TENSOR.isVariable) !== 0) fail(name, 'keeps state between calls; convert a stateless model')
+  if (tensor.int(TENSOR.externalBuffer) !== 0)
+    fail(name, 'is stored in another file; convert to a single file')
 }
 
+/** For a tensor that is not quantized. */
 export function toTensorType(tensor: Table, name: string): TensorType {
-  const fail = (problem: string): never => {
-    throw new ModelError(`tensor ${quote(name)} of the .tflite file ${problem}`)
-  }
-  if (tensor.has(TENSOR.sparsity)) fail('is sparse; convert without EXPERIMENTAL_SPARSITY')
-  if (tensor.byte(TENSOR.isVariable) !== 0) fail('keeps state between calls; convert a stateless model')
-  if (tensor.int(TENSOR.externalBuffer) !== 0) fail('is stored in another file; convert to a single file')
   const type = getTypeName(tensor)
   if (Object.hasOwn(ELEMENT_BYTES, type)) return type as TensorType
-  return fail(`is ${type}; supported are ${Object.keys(ELEMENT_BYTES).join(', ')}`)
+  return fail(
+    name,
+    `is ${type}; supported are ${Object.keys(ELEMENT_BYTES).join(', ')}, and int8 with a scale`,
+  )
 }
 
-function getTypeName(tensor: Table): string {
+function fail(tensor: string, problem: string): never {
+  throw new ModelError(`tensor ${quote(tensor)} of the .tflite file ${problem}`)
+}
+
+export function getTypeName(tensor: Table): string {
   const code = tensor.byte(TENSOR.type)
   return TYPE_NAMES[code] ?? `of type ${code}`
 }

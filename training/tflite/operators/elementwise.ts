@@ -35,6 +35,8 @@ const SAME = {
   LOGICAL_OR: 'Or',
   LOGICAL_NOT: 'Not',
   LOG_SOFTMAX: 'LogSoftmax',
+  QUANTIZE: 'Identity',
+  DEQUANTIZE: 'Identity',
 }
 /** TensorFlow Lite's lower bound on the norm. */
 const MIN_NORM = 1e-6

@@ -331,11 +331,27 @@ def pretrained(source: Any) -> Any:
     return source
 
 
+def quantize(source: Any, ports: Any = tf.int8, **settings: Any) -> bytes:
+    """Calibrates on inputs from -1 to 1."""
+    rows = np.random.uniform(-1, 1, (200, 1, 1, *source.input_shape[1:]))
+    return convert(
+        source,
+        optimizations=[tf.lite.Optimize.DEFAULT],
+        representative_dataset=lambda: map(list, rows.astype("float32")),
+        inference_input_type=ports,
+        inference_output_type=ports,
+        **settings,
+    )
+
+
 def variants() -> dict[str, Callable[[], bytes]]:
     optimize = {"optimizations": [tf.lite.Optimize.DEFAULT]}
     half = tf.lite.TargetSpec(supported_types=[tf.float16])
     flex = tf.lite.TargetSpec(
         supported_ops=[tf.lite.OpsSet.TFLITE_BUILTINS, tf.lite.OpsSet.SELECT_TF_OPS]
+    )
+    wide = tf.lite.TargetSpec(
+        [tf.lite.OpsSet.EXPERIMENTAL_TFLITE_BUILTINS_ACTIVATIONS_INT16_WEIGHTS_INT8]
     )
     rows = [[np.random.rand(1, 4).astype("float32")] for _ in range(4)]
     erf = layers.Lambda(tf.math.erf)
@@ -348,6 +364,13 @@ def variants() -> dict[str, Callable[[], bytes]]:
         "int8": lambda: convert(
             mlp(), representative_dataset=lambda: iter(rows), **optimize
         ),
+        "int8-mlp": lambda: quantize(pretrained(mlp())),
+        "int8-resnet": lambda: quantize(pretrained(resnet())),
+        "int8-unet": lambda: quantize(unet()),
+        "uint8-ds-cnn": lambda: quantize(
+            pretrained(ds_cnn()), tf.uint8, _experimental_disable_per_channel=True
+        ),
+        "int16": lambda: quantize(mlp(), tf.int16, target_spec=wide),
         "float16": lambda: convert(mlp(), target_spec=half, **optimize),
         "dynamic-range": lambda: convert(chain((32,), layers.Dense(40)), **optimize),
         "flex": lambda: convert(chain((4,), layers.Dense(2), erf), target_spec=flex),

@@ -1,0 +1,59 @@
+/* Whether devices get a version's quantized form, and why. The ONNX file, the signed manifest and the status show it. */
+import * as z from 'zod'
+
+export const QuantizationVerdict = z.object({
+  state: z
+    .enum(['Imported', 'Passed', 'Failed', 'Unevaluated'])
+    .describe(
+      "Imported: the form is the user's own file. Passed or Failed: nodes evaluated it. Unevaluated: none did.",
+    ),
+  offered: z.boolean().describe('Whether the .tflite file of this version has its own weights.'),
+  fallbackVersion: z.int().min(1).optional().describe('The version whose form is offered instead.'),
+  metric: z.string().max(64).optional().describe('The metric that was compared.'),
+  float32: z.number().optional().describe('Its value for the float32 model.'),
+  quantized: z.number().optional().describe('Its value for the quantized form, on the same samples.'),
+  limit: z.number().optional().describe('The worst value that passes.'),
+  nodes: z.int().min(0).optional().describe('Nodes that evaluated the form.'),
+  samples: z.int().min(0).optional().describe('Their held-out samples, of which each uses at most 1,024.'),
+  note: z.string().max(512).optional().describe('Why nodes did not evaluate or calibrate the form.'),
+})
+export type QuantizationVerdict = z.infer<typeof QuantizationVerdict>
+
+const Metrics = z.record(z.string().max(64), z.number())
+const Ranges = z.array(z.number().min(0).max(1_024))
+
+/** What the nodes found out about one set of weights. */
+export const FormResults = z.object({
+  /** The activation ranges of the form. See requantize.ts. */
+  ranges: Ranges.optional(),
+  /** The ranges that nodes measured with these weights. The next round's form has them. */
+  nextRanges: Ranges.optional(),
+  /** `digest` is that of the form that the nodes built. */
+  evaluation: z
+    .object({
+      digest: z.string(),
+      nodes: z.int().min(0),
+      samples: z.int().min(0),
+      float32: Metrics,
+      quantized: Metrics,
+    })
+    .optional(),
+  note: QuantizationVerdict.shape.note,
+})
+export type FormResults = z.infer<typeof FormResults>
+
+/** Returns a sentence about the form of `subject`, such as "version 3". */
+export function describeVerdict(verdict: QuantizationVerdict, subject: string): string {
+  const { state, offered, fallbackVersion, note } = verdict
+  const form = `the quantized form of ${subject}`
+  if (state === 'Imported') return `${form} is the imported file`
+  const instead =
+    fallbackVersion === undefined ? '' : `, and its .tflite file is that of version ${fallbackVersion}`
+  const finding = state === 'Unevaluated' ? 'it was not evaluated' : describeMetric(verdict)
+  return `${form} is ${offered ? 'offered' : `withheld${instead}`}: ${finding}${note === undefined ? '' : `; ${note}`}`
+}
+
+function describeMetric({ metric, quantized, float32, limit, samples, nodes }: QuantizationVerdict): string {
+  const [own, other, worst] = [quantized, float32, limit].map((value) => Number(value?.toPrecision(4)))
+  return `its ${metric} is ${own}, against ${other} in float32 (limit: ${worst}, samples: ${samples}, nodes: ${nodes})`
+}
