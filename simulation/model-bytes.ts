@@ -12,6 +12,7 @@ import { getLocalUri } from '#local/folder/stand-ins.ts'
 import { toPublicUri } from '#federation/artifact/origin.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
 import { getConfigMapBytes } from '#operator/kube/config-map.ts'
+import { readRecord } from '#training/tflite/quantized/record.ts'
 
 type Sources = Pick<CampaignFolder, 'configMaps' | 'downloads'>
 
@@ -46,4 +47,12 @@ export async function loadSourceBytes(
   if (digest !== undefined && found !== digest)
     fail('digest', `expected ${digest}, but the local file has ${found}`)
   return bytes
+}
+
+/** Returns undefined unless the ONNX file descends from a quantized source. */
+export function getQuantization(
+  onnx: Uint8Array,
+  model: Manifest<EdgeModelSpec> | undefined,
+): EdgeModelSpec['quantization'] {
+  return readRecord(onnx) && (model?.spec.quantization ?? {})
 }

@@ -11,6 +11,9 @@ import { removeUnusedInputs } from '#training/onnx/transforms/unused-inputs.ts'
 import { withOutputTypes } from '#training/onnx/output-types.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
 import { isSafetensors } from '#lib/safetensors/header.ts'
+import { readRecord } from '#training/tflite/quantized/record.ts'
+import { describeQuantizedForm } from '#federation/artifact/tflite-form.ts'
+import { sanitize } from '#insights/sanitize.ts'
 import { inspectModel, type InspectOptions } from './inspect.ts'
 import { formatTensors, inspectTensors } from './inspect-tensors.ts'
 import { readAnyModelBytes, readModelBytes, readModelFile } from './read-model.ts'
@@ -33,7 +36,12 @@ export async function inspectFile(file: string, flags: InspectFlags): Promise<vo
     return
   }
   const inspection = await inspectModel(readModel(bytes), flags)
-  print(inspection, formatInspection(inspection), flags.json)
+  const lines = describeQuantizedForm(bytes, file).map((line) => `${sanitize(line)}\n`)
+  print(
+    { ...inspection, quantization: readRecord(bytes) },
+    lines.join('') + formatInspection(inspection),
+    flags.json,
+  )
   if (!inspection.trainable) process.exitCode = 1
 }
 

@@ -8,6 +8,7 @@ import { digestHex } from '#lib/digest.ts'
 import { readBounded, withFileErrors } from '#lib/files/bounded.ts'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
 import { fsyncPath, writeDurably } from '#lib/files/durable.ts'
+import { describeVerdict } from '#training/tflite/quantized/verdict.ts'
 import { ModelApi, type ModelApiFlags } from '../cluster/model-api.ts'
 import { ProgressBar } from '../cluster/progress-bar.ts'
 import { download } from './download.ts'
@@ -50,10 +51,12 @@ export async function pull(name: string, flags: PullFlags): Promise<void> {
   await (wanted.extractsWeights ? writeWeights(partial, out, bar) : moveIntoPlace(partial, out))
   bar[Symbol.dispose]()
   const what = wanted.extractsWeights ? 'weights of the onnx file' : `${wanted.format} file`
+  const form = wanted.file === 'tflite' && manifest.quantization
   const source = flags.key ?? 'the cluster; pin it with --key'
   process.stdout.write(
     `EdgeModel ${name}: pulled version ${version} (${what} ${wanted.digest})\n` +
       `verified with key ${keyId(key)} from ${source}\n` +
+      (form ? `${describeVerdict(form, `version ${version}`)}\n` : '') +
       paths.map((path) => `wrote ${path}\n`).join(''),
   )
 }

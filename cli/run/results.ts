@@ -4,7 +4,7 @@ import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { stringify } from 'yaml'
-import { extractTflite } from '#federation/artifact/tflite-form.ts'
+import { describeQuantizedForm, extractTflite } from '#federation/artifact/tflite-form.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
 import { MODELS_DIR } from '#local/agent-pod.ts'
 import { findPublishedFiles } from '#local/published-model.ts'
@@ -65,7 +65,7 @@ export async function saveResults(
     if (agent !== undefined && isCompleted)
       await copyModels(join(getDiskDir(join(root, 'devices'), agent), MODELS_DIR, 'models'), out, saved)
     await copyUnservedModels(campaign, join(root, 'hub'), out, saved)
-    await saveTfliteForms(out, saved)
+    const forms = await saveTfliteForms(out, saved)
     const earlier = await keepEarlierKeys(out, saved)
     await writeFile(join(out, KEY_FILE), campaign.signingPublicKey)
     for (const { metadata, status } of await campaign.client.listAll(federatedRounds)) {
@@ -79,7 +79,7 @@ export async function saveResults(
         ({ metadata }) =>
           `No model was saved for EdgeModel ${metadata.name}: no trained version was published.`,
       )
-    return [`\nSaved to ${out}: ${saved.join(', ')}`, ...unsaved, ...unrecorded, ...earlier]
+    return [`\nSaved to ${out}: ${saved.join(', ')}`, ...forms, ...unsaved, ...unrecorded, ...earlier]
   })
 }
 
@@ -93,15 +93,19 @@ async function waitForRecords({ caches }: LocalCampaign): Promise<string[]> {
   )
 }
 
-/** Writes NAME.tflite beside each saved NAME.onnx that has this form. */
-async function saveTfliteForms(out: string, saved: string[]): Promise<void> {
+/** Writes NAME.tflite beside each saved NAME.onnx that has this form. Returns a line for each quantized form. */
+async function saveTfliteForms(out: string, saved: string[]): Promise<string[]> {
+  const lines: string[] = []
   for (const file of saved.filter((each) => each.endsWith('.onnx'))) {
-    const tflite = extractTflite(await readFile(join(out, file)))
+    const onnx = await readFile(join(out, file))
+    lines.push(...describeQuantizedForm(onnx, file))
+    const tflite = extractTflite(onnx)
     if (!tflite) continue
     const name = `${basename(file, '.onnx')}.tflite`
     await writeFile(join(out, name), tflite)
     saved.push(name)
   }
+  return lines
 }
 
 /**

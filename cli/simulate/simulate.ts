@@ -3,7 +3,7 @@ import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import type { Dashboard } from '#dashboard/server/http/server.ts'
-import { extractTflite } from '#federation/artifact/tflite-form.ts'
+import { describeQuantizedForm, extractTflite } from '#federation/artifact/tflite-form.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { withFileErrors, FileError } from '#lib/files/bounded.ts'
@@ -140,6 +140,7 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
     if (!final?.model) continue
     const model = withNotice(final.model, notice)
     files.set(`${name}.onnx`, model)
+    for (const line of describeQuantizedForm(model, name)) print(line)
     const tflite = extractTflite(model)
     if (tflite) files.set(`${name}.tflite`, tflite)
   }

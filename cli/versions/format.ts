@@ -2,6 +2,7 @@
 import { formatWithError } from '#crds/common/with-error.ts'
 import { describeGuarantee, describeUnprotected } from '#crds/edge-model/privacy-text.ts'
 import type { VersionSummary } from '#federation/wire/subresources.ts'
+import { describeVerdict } from '#training/tflite/quantized/verdict.ts'
 import { alignColumns } from '../output/table.ts'
 
 const NONE = '-'
@@ -41,7 +42,12 @@ export function formatVersions(items: readonly VersionSummary[], isWide: boolean
     const texts = isInUse ? [warning, describeUnprotected(privacy)] : []
     return texts.flatMap((text) => (text ? `warning: v${version}: ${text}` : []))
   })
-  return [table, ...warnings].join('\n')
+  const forms = items.flatMap(({ version, quantization }, index) =>
+    quantization && (isWide || index === 0)
+      ? `${quantization.offered ? 'note' : 'warning'}: ${describeVerdict(quantization, `v${version}`)}`
+      : [],
+  )
+  return [table, ...warnings, ...forms].join('\n')
 }
 
 function formatParent({ parent }: VersionSummary): string {

@@ -1,10 +1,12 @@
 // An EdgeModel names a model and says where it is served. It has a history of immutable, signed versions.
 import * as z from 'zod'
+import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'
 import { Inputs, inputsRules } from './inputs.ts'
 import { Outputs, outputsRules } from './outputs.ts'
 import { PrivacyStatus } from './privacy.ts'
 import { PublishTo } from './publish-to.ts'
+import { Quantization } from './quantization.ts'
 import { HistoryStatus, Recovery } from './recovery.ts'
 import { Retraining, RetrainingStatus } from './retraining.ts'
 import { Rollout, RolloutStatus } from './rollout.ts'
@@ -41,6 +43,7 @@ export const EdgeModelSpec = z
     outputs: Outputs.optional(),
     serving: Serving.optional(),
     rollout: Rollout.optional(),
+    quantization: Quantization.optional(),
     retraining: Retraining.optional(),
     publishTo: PublishTo.optional(),
     recovery: Recovery.optional(),
@@ -66,7 +69,9 @@ const Version = z.object({
     .string()
     .max(512)
     .optional()
-    .describe('What an imported file lacks that a campaign would have learned.'),
+    .describe(
+      'What an imported file lacks that a campaign would have learned, or how its quantization differs.',
+    ),
   createdAt: z.iso.datetime().describe('Time of publication.'),
   federatedRound: z.string().max(64).optional().describe('UID of the FederatedRound that produced it.'),
   round: z.int().min(1).optional().describe('Round of that campaign.'),
@@ -85,6 +90,9 @@ const Version = z.object({
     .meta({ maxProperties: 16 })
     .optional()
     .describe('Federated evaluation of this version. A promoted version keeps its metrics.'),
+  quantization: QuantizationVerdict.optional().describe(
+    'The quantized .tflite form, if the source is quantized.',
+  ),
   privacy: PrivacyStatus.optional(),
 })
 

@@ -34,7 +34,7 @@ export const Source = z
     ),
   )
   .describe(
-    'A single ONNX file with embedded float32 parameters and standard operators only, a float TensorFlow Lite file, or a safetensors file for a container trainer. The format is detected from the content. A change makes the next version. If unset, the model waits for a push.',
+    'A single ONNX file with embedded float32 parameters and standard operators only, a TensorFlow Lite file (float32 or quantized), or a safetensors file for a container trainer. The format is detected from the content. A change makes the next version. If unset, the model waits for a push.',
   )
 
 export const Promotion = z

@@ -163,6 +163,7 @@ export function toResultRecord(merged: MergedRound, mergedMs: number): ResultRec
     evaluationDeadlineMs,
     evaluators,
     deltas: toDeltas(deltas),
+    ...(merged.ranges && { ranges: merged.ranges }),
     ...(merged.cutOff && { cutOff: merged.cutOff.nodes }),
   }
 }

@@ -5,7 +5,13 @@ import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { RowsGuarantee } from '#federation/privacy/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import type { TrainerWarning, UpdateMetrics } from '#federation/trainer/report.ts'
-import type { Blob, CompiledGraphs, HoldoutSplit, Statistics } from '#federation/wire/generated/tributary.ts'
+import type {
+  Blob,
+  CompiledGraphs,
+  FormEvaluation,
+  HoldoutSplit,
+  Statistics,
+} from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
@@ -28,6 +34,7 @@ export interface StepFiles {
 
 export interface GraphFiles extends ModelFiles, StepFiles {
   readonly evaluation: string
+  readonly quantizedForm?: string | undefined
   /** The graphs of the node's personal model. Set only for Ditto. */
   readonly personal?: StepFiles | undefined
 }
@@ -109,6 +116,8 @@ export interface EvaluateJob<Files = GraphFiles> extends GraphJob<Files> {
   readonly evaluation?: EvaluationSettings | undefined
   /** Asks the built-in engine for `heldOutDigest`. */
   readonly digestsHeldOut?: boolean
+  /** Asks the built-in engine to evaluate the quantized form too, if there are a graph for it and `evaluation`. */
+  readonly form?: { readonly ranges: readonly number[] | undefined }
 }
 
 export interface SurveyJob extends DataJob {
@@ -153,6 +162,7 @@ export interface EvaluateJobResult {
   readonly samples: number
   readonly metrics: Record<string, number>
   readonly statistics?: Statistics
+  readonly form?: FormEvaluation
   /** Digest of the names of the feature columns, in their order. */
   readonly columns?: string
   /** Absent in CPU-only campaigns. */

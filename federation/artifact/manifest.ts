@@ -1,6 +1,7 @@
 // The signed version manifest binds a model version's identity to its file digest, provenance and metrics.
 import type { KeyObject } from 'node:crypto'
 import * as z from 'zod'
+import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 import { parsePayload, signEnvelope, verifyEnvelope } from './dsse.ts'
 import { ModelFormat } from './model-format.ts'
 import { ImportEntry, VersionOrigin } from './origin.ts'
@@ -23,6 +24,8 @@ export const ModelVersionManifest = z.object({
   format: ModelFormat.optional(),
   /** The TensorFlow Lite form, which `extractTflite` derives from the model file. Absent if there is none. */
   tflite: z.object({ digest, size: z.int().min(1) }).optional(),
+  /** Only for a quantized source. Unless the version's form is offered, `tflite` is that of an earlier version. */
+  quantization: QuantizationVerdict.optional().catch(undefined),
   /** Digest of the version that training started from. Absent for a user-supplied version. */
   parent: digest.optional(),
   created: z.iso.datetime(),

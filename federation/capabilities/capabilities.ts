@@ -193,6 +193,15 @@ export const CAPABILITIES = {
     hub: 'If no node has a column in 10 rows, the campaign fails with `TrainingNotPossible`.',
     pod: 'It sends the exact mean and deviation, even if these reveal a cell.',
   },
+  quantizedForms: {
+    since: '0.4.0',
+    feature: 'A quantized `.tflite` source, `quantization`',
+    operator: 'The hub applies the default limit, and the status does not show a withheld form.',
+    hub: 'It rejects the source.',
+    controller: 'Its nodes neither evaluate nor calibrate the form, and the version counts them.',
+    pod: 'The node neither evaluates nor calibrates the form, and the version counts it.',
+    agent: 'One of 0.3.0 serves the version and provides its form, but its metadata lacks the scales.',
+  },
   keyRotation: {
     since: '0.4.0',
     feature: '`keys rotate`, `hub.tlsSecret`',

@@ -1,6 +1,8 @@
 // The hub's interface to the compiler process. Large data is passed as files and never enters the hub's memory.
 import type { ColumnStatistics } from '#training/data/learned-scales.ts'
 import type { Range } from '#training/local-ranges.ts'
+import type { FormResults, QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
+import type { QuantizationPlan } from '../wire/generated/tributary.ts'
 
 /** Bytes, or a file that the receiver now owns. BlobStore.put() moves the file into the store. */
 export type CompilerOutput = Uint8Array | OutputFile
@@ -20,6 +22,8 @@ export interface CompiledTraining {
   readonly base?: CompilerOutput
   /** Absent if the campaign trains on the CPU. */
   readonly gpuStep?: CompilerOutput
+  /** The graph with which nodes evaluate the quantized .tflite form. */
+  readonly quantizedForm?: CompilerOutput
   /** The model's own parameters: float32, little-endian, in the manifest's order. */
   readonly parameters: CompilerOutput
   /** The number of trainable values. They come first in the parameters, followed by the running state. */
@@ -57,6 +61,8 @@ export interface CompileSettings {
   readonly unsurveyed?: string | undefined
   /** The built-in engine rejects running statistics that are merged, which a Nodes guarantee cannot cover. */
   readonly rejectsRunningStatistics?: boolean | undefined
+  /** Also compiles `quantizedForm`. The model must descend from a quantized source. */
+  readonly evaluatesForm?: boolean | undefined
   /** Describes the model's tensors for a container trainer instead of compiling graphs. Ignores `configuration`. */
   readonly trainer?: ContainerTrainerSettings | undefined
 }
@@ -84,7 +90,7 @@ export interface ModelCompiler {
   /** Current memory limit of one job. */
   readonly memoryBytes: number
   /** Checks that a model can be served, or throws ModelRejectedError. `data` is the JSON data description, if any. */
-  admit(model: string, signal?: AbortSignal, data?: string): Promise<AdmissionResult>
+  admit(model: string, signal?: AbortSignal, data?: string, form?: FormSettings): Promise<AdmissionResult>
   /** Checks whether clients of one admitted file can use another in its place. */
   compare(parts: CompareParts, signal?: AbortSignal): Promise<Comparison>
   /** Compiles a campaign's graphs. Rejects with ModelRejectedError. */
@@ -107,6 +113,14 @@ export interface ExtractedTflite {
   readonly file?: CompilerOutput
   /** Why there is no file. */
   readonly omission?: string | undefined
+  readonly quantization?: QuantizationVerdict | undefined
+}
+
+/** Decides which .tflite file a version of a quantized source gets. */
+export interface FormSettings {
+  readonly plan?: QuantizationPlan | undefined
+  /** The last good form, and the version whose weights it has. */
+  readonly fallback?: { readonly path: string; readonly version: number } | undefined
 }
 
 export interface CompareParts {
@@ -169,6 +183,9 @@ export interface PublishParts {
   readonly parameters: string
   /** For a model with an anomaly score. If absent, the version has no threshold, even if `model` has one. */
   readonly anomalyThreshold?: number | undefined
+  /** Both apply only to a quantized source. */
+  readonly form?: FormSettings | undefined
+  readonly formResults?: FormResults | undefined
 }
 
 /** The model itself is at fault, not the machine, so a retry will not help. */

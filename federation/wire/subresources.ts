@@ -2,6 +2,7 @@
 // `nodes` are in node-pages.ts.
 import * as z from 'zod'
 import { PrivacySummary } from '../artifact/privacy.ts'
+import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 
 export const API_GROUP = 'subresources.tributary.dev'
 export const API_VERSION = 'v1alpha1'
@@ -88,6 +89,7 @@ export const VersionSummary = z.looseObject({
   /** The remaining fields are absent for a lost version. */
   size: count.optional(),
   formats: z.array(z.string()).optional(),
+  quantization: QuantizationVerdict.optional().catch(undefined),
   origin: z
     .looseObject({
       /** Source, Push, Promotion or Training. */

@@ -5,6 +5,7 @@ import { getNodesGuarantee } from '#federation/coordinator/plan/protection.ts'
 import { getTrainer, usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { StartRecord } from '#federation/coordinator/store/records.ts'
 import type { Statistics } from '#federation/survey/aggregator.ts'
+import { explainNoFormEvaluation } from './results/form-results.ts'
 import { type BaseVersion, resolveConfiguration } from './survey-phase.ts'
 
 const MAX_WARNINGS = 8
@@ -16,7 +17,7 @@ const FROZEN_RUNNING_STATE =
 
 export function getCompileSettings(
   campaign: Pick<Campaign, 'plan'>,
-  { unlearnt: data }: Pick<BaseVersion, 'unlearnt'>,
+  { unlearnt: data, quantization }: Pick<BaseVersion, 'unlearnt' | 'quantization'>,
   surveyed: Statistics | undefined,
 ): CompileSettings {
   const { task, training, podLimitBytes } = campaign.plan
@@ -39,17 +40,37 @@ export function getCompileSettings(
     personalization: training.personalization,
     podLimitBytes,
     ...survey,
+    ...(quantization && { evaluatesForm: explainNoFormEvaluation(campaign.plan) === undefined }),
     ...(getNodesGuarantee(campaign.plan) && { rejectsRunningStatistics: true }),
   }
 }
 
-export function limitWarnings({ plan }: Campaign, compiled: CompiledTraining): Pick<StartRecord, 'warnings'> {
+export function limitWarnings(
+  { plan }: Campaign,
+  base: BaseVersion,
+  compiled: CompiledTraining,
+): Pick<StartRecord, 'warnings'> {
   const isFrozen =
     getNodesGuarantee(plan) && usesTrainer(plan) && compiled.tensors.some(({ trainable }) => !trainable)
-  const warnings = [...(isFrozen ? [FROZEN_RUNNING_STATE] : []), ...(compiled.warnings ?? [])]
+  const warnings = [
+    ...warnOfWithheldForm(plan, base),
+    ...(isFrozen ? [FROZEN_RUNNING_STATE] : []),
+    ...(compiled.warnings ?? []),
+  ]
   if (warnings.length === 0) return {}
   const rest = warnings.length - MAX_WARNINGS + 1
   const shown =
     rest > 1 ? [...warnings.slice(0, -rest), `${rest} more warnings: see the hub's log`] : warnings
   return { warnings: shown.map((warning) => warning.slice(0, MAX_WARNING_LENGTH)) }
+}
+
+export function warnOfWithheldForm(
+  plan: Campaign['plan'],
+  { quantization }: Pick<BaseVersion, 'quantization'>,
+): string[] {
+  const cause = explainNoFormEvaluation(plan)
+  if (cause === undefined || plan.task || !quantization || quantization.offerUnevaluated) return []
+  return [
+    `${cause}, so devices get this campaign's result only if the EdgeModel sets quantization.offerUnevaluated`,
+  ]
 }

@@ -19,6 +19,7 @@ import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import { getEvaluatedVersion, getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { GroupRunner, type GroupRunnerContext } from '#federation/coordinator/groups/runner.ts'
 import { failOutdatedPods } from '#federation/coordinator/nodes/outdated-pods.ts'
+import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import { describeLargestUpdate } from '#federation/coordinator/summary/largest-update.ts'
 import { getCompileSettings, limitWarnings } from './compile-settings.ts'
 import { listSurveyOutliers } from './results/round-outliers.ts'
@@ -121,7 +122,7 @@ export class HubStages implements Stages {
           localRanges: [...(compiled.localRanges ?? [])],
           ...(compiled.model && { model: await blobs.put(compiled.model) }),
           ...(survey && { survey, outliers: listSurveyOutliers(campaign, base.unlearnt) }),
-          ...limitWarnings(campaign, compiled),
+          ...limitWarnings(campaign, base, compiled),
           ...(compiled.podBytes !== undefined && { podBytes: Math.ceil(compiled.podBytes) }),
         }
         await campaign.locked(() => campaign.saveStart(record))
@@ -233,12 +234,18 @@ async function recordResult(
 ): Promise<void> {
   const evaluators = selectEvaluators(campaign, round)
   const evaluationDeadlineMs = merged.mergedMs + campaign.plan.evaluationDeadlineSeconds * 1000
-  await round.save('result', { ...merged, evaluationDeadlineMs, evaluators })
+  const values = findNewestResults(campaign)?.form?.nextRanges
+  await round.save('result', {
+    ...merged,
+    evaluationDeadlineMs,
+    evaluators,
+    ...(values && { ranges: { values } }),
+  })
 }
 
 async function putGraphs(
   blobs: BlobStore,
-  { manifest, trainingStep, evaluation, base, gpuStep, personal }: CompiledTraining,
+  { manifest, trainingStep, evaluation, base, gpuStep, personal, quantizedForm }: CompiledTraining,
 ): Promise<StartRecord['graphs']> {
   return {
     manifest: await blobs.put(manifest),
@@ -246,6 +253,7 @@ async function putGraphs(
     ...(evaluation && { evaluation: await blobs.put(evaluation) }),
     ...(base && { base: await blobs.put(base) }),
     ...(gpuStep && { gpuStep: await blobs.put(gpuStep) }),
+    ...(quantizedForm && { quantizedForm: await blobs.put(quantizedForm) }),
     ...(personal?.gpuStep && { personalGpuStep: await blobs.put(personal.gpuStep) }),
     ...(personal && {
       personalManifest: await blobs.put(personal.manifest),

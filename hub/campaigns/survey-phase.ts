@@ -8,11 +8,14 @@ import type { CampaignFailureRecord } from '#federation/coordinator/store/record
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { Survey } from '#federation/coordinator/campaign/survey.ts'
 import type { WallClock } from '#lib/clock.ts'
+import type { QuantizationPlan } from '#federation/wire/generated/tributary.ts'
 
 export interface BaseVersion extends BlobReference {
   readonly version: number
   /** The EdgeModel's data description. Set only while the column scales still have to be computed by a survey. */
   readonly unlearnt?: string | undefined
+  /** The EdgeModel's settings. Set only if the version descends from a quantized source. */
+  readonly quantization?: QuantizationPlan | undefined
 }
 
 /** Whether the campaign must still wait for survey responses. Starts the survey if necessary. */

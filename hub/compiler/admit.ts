@@ -11,16 +11,18 @@ import { withTfliteForm } from '#training/tflite/form.ts'
 import { toOnnx } from '#training/tflite/import.ts'
 import type { CompilerJob, CompilerResults } from './jobs.ts'
 import type { WriteOutput } from './output.ts'
+import { withQuantizedForm } from './quantized/form.ts'
 import { countElements } from './tensors/describe.ts'
 import { detectFileFormat } from './tensors/read.ts'
 import { readSafetensorsFile } from './tensors/safetensors-file.ts'
 
 export async function admit(
-  { model, data }: CompilerJob & { kind: 'admit' },
+  job: CompilerJob & { kind: 'admit' },
   output: WriteOutput,
 ): Promise<CompilerResults['admit']> {
+  const { model, data } = job
   if ((await detectFileFormat(model)) === 'safetensors') return admitSafetensors(model, data)
-  const described = await rewriteForServing(model, data, output)
+  const described = await rewriteForServing(job, output)
   collectLargeGarbage(model)
   return { parameterCount: await checkServable(described?.path ?? model), ...(described && { described }) }
 }
@@ -38,8 +40,7 @@ async function admitSafetensors(path: string, data: string): Promise<CompilerRes
 
 /** Returns undefined if the file is served as it is. */
 async function rewriteForServing(
-  path: string,
-  data: string,
+  { model: path, data, form }: CompilerJob & { kind: 'admit' },
   output: WriteOutput,
 ): Promise<OutputFile | undefined> {
   const source = await readFile(path)
@@ -47,7 +48,7 @@ async function rewriteForServing(
   // Explains an invalid file, unless the data settings do.
   if (data === '') assertLoadable(onnx)
   // An ONNX file's own claim to a .tflite form is never trusted: it may have been edited since.
-  const version = withTfliteForm(prepareForServing(onnx, data))
+  const version = await withQuantizedForm(withTfliteForm(prepareForServing(onnx, data)), form)
   return version === source ? undefined : output(version)
 }
 

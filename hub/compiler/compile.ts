@@ -92,7 +92,7 @@ async function compileFile(
     )
   }
   const frozen = joinFrozenFile(shared)
-  return {
+  const compiled = {
     manifest: await output(toJsonBytes(shared.manifest)),
     trainingStep: await output(shared.trainingStep),
     evaluation: await output(shared.evaluation),
@@ -112,6 +112,9 @@ async function compileFile(
       },
     }),
   }
+  if (!settings.evaluatesForm) return compiled
+  const { withFormGraph } = await import('./quantized/compile.ts')
+  return withFormGraph(compiled, { ...settings, path, manifest: shared.manifest }, output)
 }
 
 async function compileModels(

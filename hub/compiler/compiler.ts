@@ -51,7 +51,8 @@ export function startModelCompiler({ onWarning, ...options }: ModelCompilerOptio
     get memoryBytes() {
       return jobs.memoryBytes
     },
-    admit: async (model, signal, data = '') => jobs.run<'admit'>({ kind: 'admit', model, data }, signal),
+    admit: async (model, signal, data, form) =>
+      jobs.run<'admit'>({ kind: 'admit', model, data: data ?? '', form }, signal),
     compare: async (parts, signal) => jobs.run<'compare'>({ kind: 'compare', ...parts }, signal),
     compile: async (model, settings, signal) => {
       const compiled = await jobs.run<'compile'>({ kind: 'compile', model, settings }, signal)

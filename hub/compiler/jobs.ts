@@ -8,6 +8,7 @@ import type {
   DeltaParts,
   CompilerOutput,
   ExtractedTflite,
+  FormSettings,
   ModelDeltaParts,
   PublishParts,
   QuantizedParameters,
@@ -26,7 +27,12 @@ export interface CompilerResults {
 }
 
 export type CompilerJob =
-  | { readonly kind: 'admit'; readonly model: string; readonly data: string }
+  | {
+      readonly kind: 'admit'
+      readonly model: string
+      readonly data: string
+      readonly form?: FormSettings | undefined
+    }
   | { readonly kind: 'compile'; readonly model: string; readonly settings: CompileSettings }
   | ({ readonly kind: 'compare' } & CompareParts)
   | ({ readonly kind: 'publish' } & PublishParts)

@@ -48,7 +48,8 @@ export async function admitModel(model: Model, context: AdmissionContext): Promi
 async function admitOnce(model: Model, context: AdmissionContext): Promise<void> {
   const { blobs, compiler, signal } = context
   await withSourceFile(model.plan, context, async ({ file, origin, provenance }) => {
-    const admitting = compiler.admit(blobs.path(file.digest), signal, model.plan.data)
+    const { data, quantization: plan } = model.plan
+    const admitting = compiler.admit(blobs.path(file.digest), signal, data, { plan })
     const { parameterCount, described } = await raceAbort(admitting, signal)
     await blobs.hold(async () => {
       const admitted = described ? await blobs.put(described) : file

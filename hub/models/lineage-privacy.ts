@@ -24,7 +24,7 @@ export interface Spending {
 
 type Version = Pick<
   VersionRecord,
-  'version' | 'digest' | 'parentDigest' | 'campaign' | 'origin' | 'tflite' | 'privacy'
+  'version' | 'digest' | 'parentDigest' | 'campaign' | 'origin' | 'tflite' | 'quantization' | 'privacy'
 >
 type Guarantee = VersionPrivacy['guarantees'][number]
 
@@ -74,7 +74,9 @@ export function composePrivacy(
 /** A file that is imported again, such as a pulled version with `push --force`, keeps the guarantee that it had. */
 export function findPrivacyOfFile({ lineage }: Lineage, digest: string): VersionPrivacy | undefined {
   const hasFile = (each: Version): boolean =>
-    [each, each.origin, each.tflite].some((file) => file?.digest === digest)
+    [each, each.origin, each.quantization?.offered === false ? undefined : each.tflite].some(
+      (file) => file?.digest === digest,
+    )
   return lineage.findLast((each) => each.privacy && hasFile(each))?.privacy
 }
 

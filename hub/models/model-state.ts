@@ -105,7 +105,8 @@ export function toModelVersion(record: VersionRecord): ModelVersion {
   const { version, digest, size, parentDigest, createdMs, campaign, round, metrics, participants, samples } =
     record
   const { tflite, tfliteOmission } = record
-  const from = { campaign, round, metrics, participants, samples, tflite, tfliteOmission }
+  const quantization = record.quantization && JSON.stringify(record.quantization)
+  const from = { campaign, round, metrics, participants, samples, tflite, tfliteOmission, quantization }
   const { origin, warning } = record
   const imported = origin && {
     origin: { type: origin.type, uri: origin.uri ?? '', digest: origin.digest },

@@ -135,14 +135,12 @@ export class Models {
     const model = this.#models.get(uid)
     if (model?.admission?.outcome !== 'Ready' || !model.latest) return undefined
     if (model.isFrozen || model.mayBeOutdated) return undefined
-    const { version, digest, size, campaign } =
-      model.versions.find((record) => record.version === wanted) ??
+    const record =
+      model.versions.find(({ version }) => version === wanted) ??
       findServedAhead(model, this.recovery.inventory.listByModel(model.key)) ??
       model.base ??
       model.latest
-    // Only a campaign on an imported file computes column scales, and it keeps those that the file already has.
-    const isTrained = campaign !== ''
-    return { version, digest, size, unlearnt: isTrained ? undefined : getDataNeedingSurvey(model.plan.data) }
+    return toBaseVersion(record, model.plan)
   }
 
   async apply(plan: CheckedModelPlan): Promise<Model> {
@@ -312,4 +310,13 @@ export class Models {
     updateNodes()
     sweep()
   }
+}
+
+function toBaseVersion(
+  { version, digest, size, campaign, quantization }: VersionRecord,
+  plan: CheckedModelPlan,
+): BaseVersion {
+  // Only a campaign on an imported file computes column scales, and it keeps those that the file already has.
+  const unlearnt = campaign === '' ? getDataNeedingSurvey(plan.data) : undefined
+  return { version, digest, size, unlearnt, ...(quantization && { quantization: plan.quantization ?? {} }) }
 }

@@ -35,6 +35,7 @@ export async function putManifest(
       model: { digest, size },
       ...(format && { format }),
       ...(record.tflite && { tflite: record.tflite }),
+      quantization: record.quantization,
       ...(parentDigest !== '' && { parent: parentDigest }),
       created: new Date(createdMs).toISOString(),
       metrics,

@@ -8,12 +8,12 @@ import { addVersion } from './add-version.ts'
 import { assertBaseIsCurrent } from './imports/replaced-base.ts'
 import type { Spending } from './lineage-privacy.ts'
 import type { ManifestsContext } from './version-manifests.ts'
-import { storeTfliteForm } from './tflite-form.ts'
+import { storeTfliteForm, withFormSettings } from './tflite-form.ts'
 import type { Model } from './stored-model.ts'
 import type { ModelRegistry } from '../recovery/adoption.ts'
 import type { Deletions } from '../recovery/deletions.ts'
 
-export interface Publication extends Pick<VersionRecord, 'rounding'> {
+export interface Publication extends Pick<VersionRecord, 'rounding'>, Pick<PublishParts, 'formResults'> {
   readonly campaign: string
   readonly round: number
   readonly baseVersion: number
@@ -73,7 +73,10 @@ export class VersionPublisher {
     assertBaseIsCurrent(model, publication.baseVersion)
     return blobs.hold(async () => {
       const parts = toPublishParts(blobs, publication)
-      const file = await blobs.put(await raceAbort(compiler.publish(parts, signal), signal))
+      const publishing = withFormSettings(blobs, model, async (form) =>
+        compiler.publish({ ...parts, form }, signal),
+      )
+      const file = await blobs.put(await raceAbort(publishing, signal))
       const form = await storeTfliteForm(this.#context, file, signal)
       return registry.run(async () => {
         signal.throwIfAborted()
@@ -121,6 +124,7 @@ export function toPublishParts(blobs: PublisherContext['blobs'], publication: Pu
     manifest: blobs.path(publication.compilationDigest),
     parameters: blobs.path(publication.parametersDigest),
     anomalyThreshold: publication.anomalyThreshold,
+    formResults: publication.formResults,
   }
 }
 

@@ -76,7 +76,7 @@ function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: 
   const rollout = buildRolloutPlan(model, serving)
   const publishing = buildExportPlan(model, status)
   const threads = model.spec.serving?.threads
-  const { revisionHistoryLimit } = model.spec
+  const { revisionHistoryLimit, quantization } = model.spec
   return {
     uid: model.uid,
     namespace: model.namespace,
@@ -89,5 +89,6 @@ function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: 
     ...(publishing && { publishing }),
     ...(threads !== undefined && { threads }),
     ...(revisionHistoryLimit !== undefined && { revisionHistoryLimit }),
+    ...(quantization && { quantization }),
   }
 }

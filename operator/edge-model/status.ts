@@ -36,7 +36,7 @@ import {
   getStagedRollout,
   listAllowedVersions,
 } from './staged-rollout.ts'
-import { buildTfliteConditions } from './tflite-form.ts'
+import { buildTfliteConditions, toQuantizationStatus } from './tflite-form.ts'
 import { buildFormatStatus, buildSettingsConditions, hasWeightsOnly } from './weights-only.ts'
 
 export function buildStatus(
@@ -237,6 +237,7 @@ function toVersionStatus(version: ModelVersion): NonNullable<EdgeModelStatus['ve
       ...(samples > 0 && { samples }),
       metrics: toStatusMetrics(version.metrics),
     }),
+    ...toQuantizationStatus(version),
     ...toPrivacyStatus(version),
   }
 }

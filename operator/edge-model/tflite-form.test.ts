@@ -16,10 +16,10 @@ it.each<[Partial<ModelVersion>[], string[]]>([
   ],
 ])('describes the versions %j, also while the hub is away', (versions, expected) => {
   const conditions = buildTfliteConditions(
-    { model: { status: undefined } },
+    { model: { spec: {}, status: undefined } },
     ModelState.fromPartial({ versions }),
   )
   expect(conditions.map(({ status, message }) => `${status}: ${message}`)).toEqual(expected)
   const status = { conditions: conditions.map((each) => ({ ...each, lastTransitionTime: '' })) }
-  expect(buildTfliteConditions({ model: { status } }, undefined)).toEqual(conditions)
+  expect(buildTfliteConditions({ model: { spec: {}, status } }, undefined)).toEqual(conditions)
 })

@@ -1,34 +1,58 @@
 // Reports whether the versions of a model with a .tflite source have that form. Pure.
-import type { ModelState } from '#federation/wire/generated/tributary.ts'
+import type { ModelState, ModelVersion } from '#federation/wire/generated/tributary.ts'
+import { tryParseJson } from '#lib/attempt.ts'
+import { describeVerdict, QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 import type { ConditionInput } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
 
 const TYPE = 'TfliteAvailable'
+const REASONS = ['TfliteAvailable', 'TfliteOmitted', 'TfliteWithheld'] as const
 
 /** Omitted for ordinary models, and kept while the hub's state is missing. It never affects Ready. */
 export function buildTfliteConditions(
-  { model }: { readonly model: Pick<Observation['model'], 'status'> },
+  { model }: { readonly model: Pick<Observation['model'], 'spec' | 'status'> },
   state: ModelState | undefined,
 ): ConditionInput[] {
-  if (!state) {
-    const last = model.status?.conditions?.find(({ type }) => type === TYPE)
-    if (!last) return []
-    return [last.status === 'True' ? available(last.message) : omitted(last.message)]
-  }
-  const [latest] = state.versions
-  const newestWithForm = state.versions.find(({ tflite }) => tflite !== undefined)
-  if (!latest || (!newestWithForm && latest.tfliteOmission === undefined)) return []
+  if (state) return describeLatest(state.versions, model.spec.quantization !== undefined)
+  const last = model.status?.conditions?.find(({ type }) => type === TYPE)
+  return last ? report(REASONS.find((reason) => reason === last.reason) ?? 'TfliteOmitted', last.message) : []
+}
+
+export function toQuantizationStatus({ quantization }: ModelVersion): { quantization?: QuantizationVerdict } {
+  const verdict = quantization && QuantizationVerdict.safeParse(tryParseJson(quantization)).data
+  return verdict ? { quantization: verdict } : {}
+}
+
+function describeLatest(versions: readonly ModelVersion[], hasSettings: boolean): ConditionInput[] {
+  const [latest] = versions
+  if (!latest) return []
+  const { quantization: verdict } = toQuantizationStatus(latest)
+  if (verdict)
+    return report(
+      verdict.offered ? TYPE : 'TfliteWithheld',
+      describeVerdict(verdict, `version ${latest.version}`),
+    )
+  const unused = hasSettings ? '; spec.quantization has no effect, because the version is not quantized' : ''
   if (latest.tflite)
-    return [available(`the newest version, ${latest.version}, is published as ONNX and as .tflite`)]
-  const cause = latest.tfliteOmission ?? 'it does not descend from a .tflite file'
+    return report(TYPE, `the newest version, ${latest.version}, is published as ONNX and as .tflite${unused}`)
+  return describeOmission(
+    latest,
+    versions.find(({ tflite }) => tflite),
+    unused,
+  )
+}
+
+function describeOmission(
+  { version, tfliteOmission }: ModelVersion,
+  newestWithForm: ModelVersion | undefined,
+  unused: string,
+): ConditionInput[] {
+  if (!newestWithForm && tfliteOmission === undefined && unused === '') return []
+  const cause = tfliteOmission ?? 'it does not descend from a .tflite file'
   const other = newestWithForm ? `; version ${newestWithForm.version} is the newest with a .tflite form` : ''
-  return [omitted(`version ${latest.version} is published as ONNX only: ${cause}${other}`)]
+  return report('TfliteOmitted', `version ${version} is published as ONNX only: ${cause}${other}${unused}`)
 }
 
-function available(message: string): ConditionInput {
-  return { type: TYPE, status: 'True', reason: 'TfliteAvailable', message }
-}
-
-function omitted(message: string): ConditionInput {
-  return { type: TYPE, status: 'False', reason: 'TfliteOmitted', message }
+function report(reason: (typeof REASONS)[number], message: string): ConditionInput[] {
+  return [{ type: TYPE, status: reason === TYPE ? 'True' : 'False', reason, message }]
 }

@@ -83,7 +83,10 @@ async function runGraphs(
   const settings = getEvaluationSettings(training)
   if (kind === 'evaluate') {
     const result = {
-      ...(await pool.evaluate({ kind, ...parts, ...settings }, signal)),
+      ...(await pool.evaluate(
+        { kind, ...parts, ...settings, form: { ranges: value.ranges?.values } },
+        signal,
+      )),
       initial: unsent.initial,
     }
     unsent.initial = undefined

@@ -38,6 +38,7 @@ import { SimulatedOperator } from './operator.ts'
 import { PlanningLog, type PlanningSummary } from './pauses.ts'
 import { SimulatedSecrets } from './secrets.ts'
 import { deriveUid } from './uid.ts'
+import { getQuantization } from '../model-bytes.ts'
 
 export interface RunPlan {
   readonly round: Manifest<FederatedRoundSpec>
@@ -110,9 +111,18 @@ export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
   await createObjects(store, plan)
   const uid = deriveUid(seed, federatedRounds, round.metadata)
   const unlearnt = plan.model && getDataNeedingSurvey(serializeDataSpec(plan.model.spec))
+  const quantization = plan.buildsModel && model ? getQuantization(model, plan.model) : undefined
   const secrets = new SimulatedSecrets(uid)
   const tools = { compiler, kernels, clock: eventQueue, logger, createNoiseKey: secrets.createNoiseKey }
-  const hub = await openHub({ directory, model, unlearnt, uid, onMerge: plan.onMerge, ...tools })
+  const hub = await openHub({
+    directory,
+    model,
+    unlearnt,
+    quantization,
+    uid,
+    onMerge: plan.onMerge,
+    ...tools,
+  })
   try {
     const evaluate = createTestEvaluator(hub, plan.pool, getMismatchHandler(plan))
     const world = { eventQueue, store, hub, uid, evaluate, secrets }
@@ -249,7 +259,9 @@ async function buildProducts(
 ): Promise<Pick<FinalResult, 'model' | 'anomalies'>> {
   const rated = model?.spec.outputs?.[0]?.reconstruct ? test?.table : undefined
   if (!buildsModel && !rated) return {}
-  const bytes = await buildModel(hub, round, compiler, signal)
+  // Only a campaign with privacy leaves a form unevaluated here, and such a form could not carry the notice.
+  const plan = { ...model?.spec.quantization, offerUnevaluated: false }
+  const bytes = await buildModel(hub, { round, plan }, compiler, signal)
   return { model: bytes, anomalies: rated && (await rateModel(hub, bytes, rated, test?.anomalies)) }
 }
 

@@ -19,6 +19,7 @@ import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import { ModelState, ModelState_Phase as Phase, ModelVersion } from '#federation/wire/generated/tributary.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
+import type { BaseVersion } from '#hub/campaigns/survey-phase.ts'
 
 export interface SimulatedHub {
   readonly client: HubClient
@@ -38,6 +39,8 @@ export interface HubParts extends Pick<HubStagesContext, 'onMerge'> {
   readonly model: Uint8Array | undefined
   /** The model's scales that the survey must compute, or undefined if there are none. */
   readonly unlearnt: string | undefined
+  /** Set if the devices are to evaluate a quantized form. */
+  readonly quantization?: BaseVersion['quantization']
   /** UID of the only campaign on this hub. */
   readonly uid: string
   readonly compiler: ModelCompiler
@@ -53,7 +56,12 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   const spares = new SpareFiles(join(directory, 'hub'))
   await blobs.open()
   await spares.open()
-  const version = model && { version: 1, ...(await blobs.put(model)), unlearnt: parts.unlearnt }
+  const version = model && {
+    version: 1,
+    ...(await blobs.put(model)),
+    unlearnt: parts.unlearnt,
+    quantization: parts.quantization,
+  }
   const shared = { spares, clock, logger, metrics: hubMetrics(new Registry(), () => new Map()) }
   const gate = new Latch()
   const versions = { baseVersion: () => version, published: () => undefined }

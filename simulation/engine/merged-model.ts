@@ -1,6 +1,6 @@
 // Evaluates a simulated campaign's merged parameters on the test set, and builds the model that the hub would publish.
 import { readFile } from 'node:fs/promises'
-import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import type { FormSettings, ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import type { EvaluationSummary } from '#federation/wire/generated/tributary.ts'
@@ -75,14 +75,14 @@ async function evaluateOnTestSet(
 
 export async function buildModel(
   hub: SimulatedHub,
-  round: number,
+  { round, plan }: { round: number } & Pick<FormSettings, 'plan'>,
   compiler: ModelCompiler,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   const campaign = hub.campaign()
   if (!campaign) throw new Error('unreachable: a finished round without a campaign')
   const parts = toPublishParts(hub.blobs, buildPublication(campaign, round, undefined))
-  const built = await compiler.publish(parts, signal)
+  const built = await compiler.publish({ ...parts, form: { plan } }, signal)
   return 'path' in built ? await readFile(built.path) : built
 }
 

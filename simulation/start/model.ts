@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { ModelSize } from '#crds/estimate/bytes.ts'
 import type { CompiledTraining, CompilerOutput } from '#federation/coordinator/compiler.ts'
 import { type CheckedCampaignPlan, validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
-import { getCompileSettings } from '#hub/campaigns/compile-settings.ts'
+import { getCompileSettings, warnOfWithheldForm } from '#hub/campaigns/compile-settings.ts'
 import { admit } from '#hub/compiler/admit.ts'
 import { compileTensors } from '#hub/compiler/compile-tensors.ts'
 import { compile } from '#hub/compiler/compile.ts'
@@ -20,6 +20,7 @@ import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
 import { warnAboutNormalization } from '#training/data/normalization-warnings.ts'
 import { ModelError } from '#training/errors.ts'
 import { readModel, type TrainingManifest } from '#training/index.ts'
+import { getQuantization } from '../model-bytes.ts'
 
 type Model = CampaignFolder['models'][number]
 
@@ -58,9 +59,10 @@ export async function compileLocally(
   const { survey } = plan.training
   const classes = new Array<number>(survey?.classes ?? 0).fill(1)
   const unlearnt = survey ? undefined : getDataNeedingSurvey(serializeDataSpec(model.spec))
+  const base = { unlearnt, quantization: getQuantization(await readFile(path), model) }
   const settings = getCompileSettings(
     { plan },
-    { unlearnt },
+    base,
     survey && { nodes: 0, samples: 0, columns: [], classes },
   )
   const compiled = await (
@@ -68,7 +70,8 @@ export async function compileLocally(
       ? compileTensors(path, settings, output)
       : compile({ kind: 'compile', model: path, settings }, output)
   ).catch(rejectModel)
-  const { podBytes, warnings = [] } = compiled
+  const { podBytes } = compiled
+  const warnings = [...warnOfWithheldForm(plan, base), ...(compiled.warnings ?? [])]
   const result = { parameterCount, size: toModelSize(compiled), podBytes, warnings }
   if (settings.trainer) return result
   const manifest = JSON.parse(await readFile(getPath(compiled.manifest), 'utf8')) as TrainingManifest
@@ -95,7 +98,7 @@ function getPath(output: CompilerOutput): string {
 function toModelSize(compiled: CompiledTraining): ModelSize {
   const { manifest, trainingStep, evaluation, base, gpuStep, personal, parameters } = compiled
   const personalFiles = [personal?.manifest, personal?.trainingStep, personal?.gpuStep]
-  const setup = [manifest, trainingStep, evaluation, base, gpuStep, ...personalFiles]
+  const setup = [manifest, trainingStep, evaluation, base, gpuStep, compiled.quantizedForm, ...personalFiles]
   return {
     parameterBytes: parameters.byteLength,
     trainableBytes: 4 * compiled.trainableCount,

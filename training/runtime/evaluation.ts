@@ -33,7 +33,7 @@ type Outputs = InferenceSession.ReturnType
 const SAMPLING_SEED = 1
 
 export async function evaluateSamples(
-  engine: Engine,
+  engine: Pick<Engine, 'manifest' | 'evaluate'>,
   request: EvaluateRequest & { samples: SampleSource },
 ): Promise<EvaluateResult> {
   const { manifest } = engine

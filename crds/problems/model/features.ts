@@ -156,6 +156,13 @@ export const FEATURES = {
       'Remove the cause that the message names, and publish a new version (docs/guides/tflite.md).',
     ),
   },
+  TfliteWithheld: {
+    conditions: { TfliteAvailable: 'Warning' },
+    advice: warning(
+      'Devices keep the last good form, because the newest quantized form is too inaccurate or was not evaluated.',
+      'Train more rounds, compare spec.inputs with what the firmware does, or change spec.quantization (docs/guides/tflite.md).',
+    ),
+  },
   UnprotectedAncestors: {
     conditions: { OutsideGuarantee: 'Warning' },
     advice: warning(

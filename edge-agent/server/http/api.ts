@@ -3,6 +3,7 @@ import { type Context, type Handler, Hono } from 'hono'
 
 import { getWeightsPath, isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { memoryLimit } from '#lib/process/memory.ts'
+import type { QuantizedPort } from '#training/tflite/quantized/record.ts'
 
 import type { BearerTokens } from './bearer-tokens.ts'
 import type { Catalog, ActiveModel } from '../install/catalog.ts'
@@ -158,7 +159,7 @@ function toWeightsMetadata({ manifest }: ActiveModel) {
 }
 
 function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
-  const { inputs, outputs, data = {} } = thread.description
+  const { inputs, outputs, data = {}, quantization } = thread.description
   const media = findMediaInput(thread.description)
   const parameters = {
     classes: getClassNames(data),
@@ -166,24 +167,44 @@ function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
     anomaly_threshold: data.anomaly?.threshold,
     steps: data.steps,
     holds: data.holds,
+    quantization: quantization?.kind,
     personalized: personal && personal.round > 0,
   }
   return {
     name: manifest.name,
     versions: [String(manifest.version)],
     platform: 'onnxruntime_onnx',
-    inputs: inputs.map((input) => ({
-      ...tensorMetadata(input),
-      ...(media?.name === input.name && { parameters: describeMediaInput(media) }),
-    })),
-    outputs: outputs.map(tensorMetadata),
+    inputs: inputs.map((input) =>
+      tensorMetadata(
+        input,
+        quantization?.inputs,
+        media?.name === input.name ? describeMediaInput(media) : undefined,
+      ),
+    ),
+    outputs: outputs.map((output) => tensorMetadata(output, quantization?.outputs)),
     ...(Object.values(parameters).some((value) => value !== undefined) && { parameters }),
   }
 }
 
 /** Non-standard fields go under `parameters`, as the protocol requires. */
-function tensorMetadata({ name, type, shape, columns, window }: TensorDescription) {
-  return { name, datatype: DATATYPES[type], shape, ...(columns && { parameters: { columns, window } }) }
+function tensorMetadata(
+  { name, type, shape, columns, window }: TensorDescription,
+  ports: readonly QuantizedPort[] = [],
+  media?: object,
+) {
+  const port = ports.find((each) => each.name === name && each.scale !== undefined)
+  const content = media ?? (columns && { columns, window })
+  const stored = port && {
+    tflite_type: port.type,
+    tflite_scale: port.scale,
+    tflite_zero_point: port.zeroPoint,
+  }
+  return {
+    name,
+    datatype: DATATYPES[type],
+    shape,
+    ...((content ?? stored) && { parameters: { ...content, ...stored } }),
+  }
 }
 
 async function handleInference(c: Context, context: ApiContext): Promise<Response> {

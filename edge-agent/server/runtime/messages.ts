@@ -4,6 +4,7 @@ import { memoize } from '#lib/memoize.ts'
 import type { ServedType } from '#training/onnx/served-types.ts'
 import type { DataDescription, DescribedColumn } from '#training/data/data-description.ts'
 import { getColumnIndex, type WindowShape } from '#training/data/windows.ts'
+import type { SourceDescription } from '#training/tflite/quantized/record.ts'
 
 export type ElementType = ServedType
 
@@ -73,6 +74,8 @@ export interface ModelDescription {
   readonly outputs: readonly TensorDescription[]
   /** Column and class metadata, if the model has any. */
   readonly data?: DataDescription | undefined
+  /** Set if the model descends from a quantized .tflite file. Its own tensors hold real values all the same. */
+  readonly quantization?: SourceDescription | undefined
   /** Why the model runs on the CPU although a GPU was requested. */
   readonly whyNoGpu?: string | undefined
   /** Working memory per additional sample in a batch; absent if unknown. */

@@ -1,6 +1,8 @@
 // Wraps an ONNX Runtime session. Inference blocks the thread, so the HTTP thread uses it only for tiny models.
 import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
 import * as ort from '#training/onnx/onnx-runtime.ts'
+import { readRecord } from '#training/tflite/quantized/record.ts'
+import { tryCall } from '#lib/attempt.ts'
 
 import {
   ELEMENT_ARRAYS,
@@ -21,12 +23,16 @@ export class Session {
   description: ModelDescription
   readonly #session: ort.InferenceSession
 
-  private constructor(session: ort.InferenceSession, data?: DataDescription, whyNoGpu?: string) {
+  private constructor(session: ort.InferenceSession, bytes: Uint8Array, whyNoGpu?: string) {
+    const data = descriptionIn(bytes)
+    // The entry only informs, so one from a newer release must not keep the model from serving.
+    const quantization = tryCall(() => readRecord(bytes))
     this.#session = session
     this.description = {
       inputs: withColumns(session.inputMetadata.map(describeTensor), data),
       outputs: session.outputMetadata.map(describeTensor),
       data,
+      ...(quantization && { quantization }),
       ...(whyNoGpu !== undefined && { whyNoGpu }),
     }
   }
@@ -75,7 +81,7 @@ export class Session {
     const chosen = gpu
       ? await (await import('./gpu-session.ts')).preferGpu(bytes, onCpu, probe())
       : { session: onCpu }
-    const session = new Session(chosen.session, descriptionIn(bytes), chosen.whyNoGpu)
+    const session = new Session(chosen.session, bytes, chosen.whyNoGpu)
     release(bytes)
     return session
   }

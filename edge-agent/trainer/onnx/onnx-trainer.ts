@@ -33,6 +33,7 @@ import { ParameterFile } from './parameter-file.ts'
 import { checkManifest, checkSampleCount, createSteps, evaluateWithNoise } from '../privacy/rows-job.ts'
 import { computeStatistics } from '../statistics/compute-statistics.ts'
 import { type ClientVectors, getPersonalParameters } from './personalization.ts'
+import type { FormRequest } from './quantized-form.ts'
 
 interface JobInputs {
   readonly trainers: LoadedTrainers
@@ -110,9 +111,12 @@ export class OnnxTrainer {
         : evaluateWithStatistics(shared, request, job.evaluation))
     })
     await assertFiniteMetrics(result.metrics, samples.heldOut, manifest)
+    const float32 = getPersonalParameters(manifest, global, state) === global ? result : undefined
+    const form = await evaluateAnyForm(job, { manifest, parameters: global, samples, float32, signal })
     const data = this.#updateReport()
     return {
       ...result,
+      ...form,
       columns: samples.columns,
       device,
       data,
@@ -183,6 +187,16 @@ export class OnnxTrainer {
     await trainers?.shared.close()
     await trainers?.personal?.close()
   }
+}
+
+/** A pod with `privacy` has no evaluation settings, whatever the hub asks for. */
+async function evaluateAnyForm(
+  { graphs, form, evaluation: settings }: EvaluateJob,
+  request: Omit<FormRequest, 'settings' | 'ranges'>,
+): Promise<Pick<EvaluateJobResult, 'form'>> {
+  if (graphs.quantizedForm === undefined || !form || !settings) return {}
+  const { evaluateForm } = await import('./quantized-form.ts')
+  return { form: await evaluateForm(graphs.quantizedForm, { ...request, ...form, settings }) }
 }
 
 function countSamples(

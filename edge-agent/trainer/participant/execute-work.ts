@@ -188,6 +188,7 @@ async function evaluate(
     ...(await getCommonJobFields(context, prepared)),
     ...getEvaluationSettings(prepared.training),
     digestsHeldOut: true,
+    form: { ranges: assignment.ranges?.values },
   }
   const { warnings = [], heldOutDigest, ...evaluated } = await context.trainer.evaluate(job, signal)
   const report = await buildTrainerReport(context, warnings)

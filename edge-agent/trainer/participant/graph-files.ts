@@ -18,6 +18,7 @@ export function resolveGraphFiles(graphs: CompiledGraphs, toPath: (blob: Blob) =
     manifest: path(graphs.manifest, 'manifest'),
     trainingStep: path(graphs.trainingStep, 'training_step'),
     evaluation: path(graphs.evaluation, 'evaluation'),
+    quantizedForm: graphs.quantizedForm && toPath(graphs.quantizedForm),
     base: graphs.base && toPath(graphs.base),
     gpuStep: graphs.gpuStep && toPath(graphs.gpuStep),
     personal: graphs.personalManifest && {

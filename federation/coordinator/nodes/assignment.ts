@@ -127,6 +127,7 @@ function assignEvaluation(campaign: Campaign, round: Round, start: StartRecord, 
     ),
     deadlineUnixMs: round.result?.evaluationDeadlineMs ?? 0,
     deltas: round.result?.deltas ?? [],
+    ranges: round.result?.ranges,
     ...getKeptParameters(campaign, start),
   }
   return { kind: { $case: 'evaluate', value } }

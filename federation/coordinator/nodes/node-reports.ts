@@ -12,7 +12,7 @@ import type {
 } from '../../wire/generated/tributary.ts'
 import { reduceEvaluation } from './protected-pods.ts'
 import { acceptsResponse, findTaskZone, validateResponse } from './task-responses.ts'
-import { validateEvaluation } from './validate-evaluation.ts'
+import { sanitizeForm, validateEvaluation } from './validate-evaluation.ts'
 import { saveConflict, recordZoneDrop } from '../updates/accept-update.ts'
 import { recordRejection } from '../updates/record-rejection.ts'
 import type { Campaign } from '../campaign/campaign.ts'
@@ -86,10 +86,11 @@ export async function recordEvaluation(
     if (!round || round.evaluations.has(node)) return
     if (!(task ? acceptsResponse : acceptsEvaluation)(round, node, result)) return
     const initial = result.initial && sanitizeInitial(result.initial, campaign)
+    const form = campaign.start?.graphs.quantizedForm && result.form && sanitizeForm(result.form)
     await saveEvaluation(
       round,
       { participant: node, zone: findTaskZone(campaign.plan, node) },
-      { ...result, initial },
+      { ...result, initial, form },
     )
   })
   campaign.changedFor(node)
@@ -109,13 +110,13 @@ async function saveEvaluation(
   sender: Pick<EvaluationRecord, 'participant' | 'zone'>,
   result: EvaluationResult,
 ): Promise<void> {
-  const { samples, metrics, columns, heldOutChanged, statistics, initial } = result
+  const { samples, metrics, columns, heldOutChanged, statistics, initial, form } = result
   // A newer release may send unknown values. Drop the affected status details, but keep the evaluation.
   const { data: device } = AcceleratorUse.safeParse(result.device)
   const { data } = DataReport.safeParse(result.data)
   const { data: trainer } = TrainerReport.safeParse(result.trainer)
-  const stored = (statistics ?? initial) && { initial: initial !== undefined }
-  if (stored) await round.statistics.write(sender.participant, { statistics, initial })
+  const stored = (statistics ?? initial ?? form) && { initial: initial !== undefined }
+  if (stored) await round.statistics.write(sender.participant, { statistics, initial, form })
   const ratios = statistics?.ratios && { ratios: statistics.ratios.values }
   const details = { columns, heldOutChanged, device, data, trainer, stored }
   await round.addEvaluation({ ...sender, samples, metrics, ...ratios, ...details })

@@ -1,14 +1,16 @@
 // Validates a node's evaluation, which feeds the status, early stopping and the signed version manifest.
 import { MEAN_METRICS } from '#federation/metrics/settings.ts'
+import { isActivationHistogram } from '#federation/metrics/statistics/activations.ts'
 import { validateStatistics } from '#federation/metrics/validate.ts'
 import type { TrainerSettings } from '#federation/trainer/settings.ts'
 import { isDigest } from '#lib/digest.ts'
-import type { EvaluationResult } from '../../wire/generated/tributary.ts'
+import type { EvaluationResult, FormEvaluation } from '../../wire/generated/tributary.ts'
 import { MAX_METRIC, MAX_SAMPLES } from '../updates/bounds.ts'
 
 type Evaluation = Pick<EvaluationResult, 'samples' | 'metrics' | 'columns' | 'statistics'>
 
 const MAX_QUOTED_LENGTH = 64
+const MAX_FAILURE_LENGTH = 200
 
 /** Returns an error message for an invalid evaluation. A node without held-out samples reports no metrics. */
 export function validateEvaluation(
@@ -23,6 +25,19 @@ export function validateEvaluation(
     validateRatios(evaluation, trainer ? names : []) ??
     (statistics && validateStatistics(statistics))
   )
+}
+
+/** An invalid evaluation of the quantized form must not cost the node its evaluation. It counts as a failure. */
+export function sanitizeForm(form: FormEvaluation): FormEvaluation {
+  const failure = form.failure ?? validateForm(form)
+  return failure === undefined ? form : { digest: '', failure: failure.slice(0, MAX_FAILURE_LENGTH) }
+}
+
+function validateForm({ digest, float32, quantized, activations }: FormEvaluation): string | undefined {
+  if (!isDigest(digest) || !quantized || float32?.samples !== quantized.samples)
+    return 'the evaluation is incomplete'
+  if (activations && !isActivationHistogram(activations)) return "the evaluation's histograms are invalid"
+  return validateEvaluation(float32) ?? validateEvaluation(quantized)
 }
 
 /** Validates the fields that describe the node's samples. */

@@ -204,6 +204,10 @@ export const ModelPlanSchema = z.object({
   threads: z.int().min(1).optional(),
   /** If absent, all versions are kept. */
   revisionHistoryLimit: z.int().min(0).optional(),
+  quantization: z
+    .object({ metric: z.string().max(64), worseByAtMost: z.number().min(0), offerUnevaluated: z.boolean() })
+    .partial()
+    .optional(),
 })
 export type CheckedModelPlan = z.infer<typeof ModelPlanSchema>
 

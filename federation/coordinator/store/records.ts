@@ -32,6 +32,7 @@
 import * as z from 'zod'
 import { ImportEntry, VersionOrigin } from '#federation/artifact/origin.ts'
 import { VersionPrivacy } from '#federation/artifact/privacy.ts'
+import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 import { Outlier } from './results.ts'
 
 const BlobRecord = z.object({ digest: z.string(), size: z.number() })
@@ -67,6 +68,7 @@ export const StartRecord = z.object({
     /** Absent if the campaign trains on the CPU. */
     gpuStep: BlobRecord.optional(),
     personalGpuStep: BlobRecord.optional(),
+    quantizedForm: BlobRecord.optional(),
   }),
   parameters: BlobRecord,
   /** Number of trainable values, which come first. The rest is running state. */
@@ -243,6 +245,8 @@ export const ResultRecord = z.object({
   deltas: Deltas.default([]),
   /** Only with adaptive clipping. */
   nextClippingNorm: z.number().optional(),
+  /** The activation ranges with which nodes build the quantized form of these parameters. */
+  ranges: z.object({ values: z.array(z.number()) }).optional(),
   mergedMs: z.number(),
   evaluationDeadlineMs: z.number(),
   evaluators: z.array(z.string()),
@@ -262,6 +266,8 @@ export const VersionRecord = z.object({
   tflite: BlobRecord.optional(),
   /** Why such a version has no TensorFlow Lite form. */
   tfliteOmission: z.string().optional(),
+  /** Only for a quantized source. Unless the version's form is offered, `tflite` is that of an earlier version. */
+  quantization: QuantizationVerdict.optional(),
   parentDigest: z.string(),
   createdMs: z.number(),
   campaign: z.string(),

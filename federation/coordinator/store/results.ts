@@ -5,6 +5,7 @@ import { TrainerReport } from '#federation/trainer/report.ts'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
+import { FormResults } from '#training/tflite/quantized/verdict.ts'
 
 const Metrics = z.record(z.string(), z.number())
 
@@ -47,6 +48,7 @@ const FinishedRound = z.object({
   /** Fewer than half of the round's evaluators reported. */
   isPartlyEvaluated: z.boolean().optional(),
   summary: SummaryRecord,
+  form: FormResults.optional(),
 })
 export type FinishedRound = z.infer<typeof FinishedRound>
 
@@ -63,6 +65,8 @@ export type OutliersRecord = z.infer<typeof OutliersRecord>
 const ResultsRecord = z.object({
   formatVersion,
   summary: SummaryRecord,
+  /** Only if the nodes were asked to evaluate a quantized form. */
+  form: FormResults.optional(),
   /** Why the summary has no metrics. */
   noMetrics: z.string().optional(),
   /** JSON: the result of a Statistics task. */

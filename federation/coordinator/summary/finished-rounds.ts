@@ -106,5 +106,6 @@ function toFinishedRound(round: RoundRecords): FinishedRound | undefined {
     samples: commit.updates.reduce((sum, update) => sum + update.samples, 0),
     ...(isPartlyEvaluated(round) && { isPartlyEvaluated: true }),
     summary: getSummary(round),
+    ...(closed.results?.form && { form: closed.results.form }),
   }))
 }

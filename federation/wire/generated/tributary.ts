@@ -252,12 +252,39 @@ export interface EvaluationResult {
    * Set if the held-out samples differ from those of the first evaluation. With a guarantee, set whenever the data
    * set is reread. Pods of 0.3.0 and older and container trainers never set it, and such edge controllers drop it.
    */
-  heldOutChanged?: boolean | undefined;
+  heldOutChanged?:
+    | boolean
+    | undefined;
+  /** only with graphs.quantized_form; absent from pods of 0.3.0 and older */
+  form?: FormEvaluation | undefined;
 }
 
 export interface EvaluationResult_MetricsEntry {
   key: string;
   value: number;
+}
+
+/** A node's evaluation of the round's quantized form. */
+export interface FormEvaluation {
+  /** of the .tflite file that the node built */
+  digest: string;
+  quantized?:
+    | InitialEvaluation
+    | undefined;
+  /** the global parameters, on the same samples */
+  float32?:
+    | InitialEvaluation
+    | undefined;
+  /** see federation/metrics/statistics/activations.ts */
+  activations?:
+    | Statistic
+    | undefined;
+  /** the node has too few samples to send `activations` */
+  isTooSmall?:
+    | boolean
+    | undefined;
+  /** why all other fields are empty */
+  failure?: string | undefined;
 }
 
 /**
@@ -555,7 +582,16 @@ export interface EvaluateAssignment {
   deadlineUnixMs: number;
   deltas: ParameterDelta[];
   /** see TrainAssignment */
-  keptParameters?: string | undefined;
+  keptParameters?:
+    | string
+    | undefined;
+  /** absent: those in graphs.quantized_form */
+  ranges?: ActivationRanges | undefined;
+}
+
+/** The calibration of a round's quantized form; see Ranges in training/tflite/quantized/requantize.ts. */
+export interface ActivationRanges {
+  values: number[];
 }
 
 /**
@@ -586,7 +622,11 @@ export interface CompiledGraphs {
     | undefined;
   /** ONNX; absent if the campaign trains on the CPU */
   gpuStep?: Blob | undefined;
-  personalGpuStep?: Blob | undefined;
+  personalGpuStep?:
+    | Blob
+    | undefined;
+  /** ONNX: evaluates the quantized .tflite form; see training/tflite/quantized/form-graph.ts */
+  quantizedForm?: Blob | undefined;
 }
 
 /** An optional shortcut. A node that lacks the base or cannot apply the delta downloads the full parameters. */
@@ -929,7 +969,11 @@ export interface MergedRound {
     | number
     | undefined;
   /** absent: none */
-  cutOff?: CutOff | undefined;
+  cutOff?:
+    | CutOff
+    | undefined;
+  /** see EvaluateAssignment */
+  ranges?: ActivationRanges | undefined;
 }
 
 /** The zone's participants without which the round had enough updates. */
@@ -1774,6 +1818,14 @@ export interface ModelPlan {
     | undefined;
   /** absent: all versions are kept */
   revisionHistoryLimit?: number | undefined;
+  quantization?: QuantizationPlan | undefined;
+}
+
+/** spec.quantization of an EdgeModel. */
+export interface QuantizationPlan {
+  metric?: string | undefined;
+  worseByAtMost?: number | undefined;
+  offerUnevaluated?: boolean | undefined;
 }
 
 export interface PromotionPlan {
@@ -2104,7 +2156,11 @@ export interface ModelVersion {
     | string
     | undefined;
   /** JSON: federation/artifact PrivacySummary; absent if no ancestor had a guarantee */
-  privacy?: string | undefined;
+  privacy?:
+    | string
+    | undefined;
+  /** JSON: QuantizationVerdict; only descendants of a quantized .tflite source have one */
+  quantization?: string | undefined;
 }
 
 export interface ModelVersion_MetricsEntry {
@@ -3493,6 +3549,7 @@ function createBaseEvaluationResult(): EvaluationResult {
     initial: undefined,
     trainer: undefined,
     heldOutChanged: undefined,
+    form: undefined,
   };
 }
 
@@ -3530,6 +3587,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
     }
     if (message.heldOutChanged !== undefined) {
       writer.uint32(80).bool(message.heldOutChanged);
+    }
+    if (message.form !== undefined) {
+      FormEvaluation.encode(message.form, writer.uint32(90).fork()).join();
     }
     return writer;
   },
@@ -3638,6 +3698,14 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
             message.heldOutChanged = reader.bool();
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.form = FormEvaluation.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3684,6 +3752,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
       ? TrainerReport.fromPartial(object.trainer)
       : undefined;
     message.heldOutChanged = object.heldOutChanged ?? undefined;
+    message.form = (object.form !== undefined && object.form !== null)
+      ? FormEvaluation.fromPartial(object.form)
+      : undefined;
     return message;
   },
 };
@@ -3751,6 +3822,134 @@ export const EvaluationResult_MetricsEntry: MessageFns<EvaluationResult_MetricsE
     const message = createBaseEvaluationResult_MetricsEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseFormEvaluation(): FormEvaluation {
+  return {
+    digest: "",
+    quantized: undefined,
+    float32: undefined,
+    activations: undefined,
+    isTooSmall: undefined,
+    failure: undefined,
+  };
+}
+
+export const FormEvaluation: MessageFns<FormEvaluation> = {
+  encode(message: FormEvaluation, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.digest !== "") {
+      writer.uint32(10).string(message.digest);
+    }
+    if (message.quantized !== undefined) {
+      InitialEvaluation.encode(message.quantized, writer.uint32(18).fork()).join();
+    }
+    if (message.float32 !== undefined) {
+      InitialEvaluation.encode(message.float32, writer.uint32(26).fork()).join();
+    }
+    if (message.activations !== undefined) {
+      Statistic.encode(message.activations, writer.uint32(34).fork()).join();
+    }
+    if (message.isTooSmall !== undefined) {
+      writer.uint32(40).bool(message.isTooSmall);
+    }
+    if (message.failure !== undefined) {
+      writer.uint32(50).string(message.failure);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FormEvaluation {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFormEvaluation();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.digest = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.quantized = InitialEvaluation.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.float32 = InitialEvaluation.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.activations = Statistic.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isTooSmall = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.failure = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FormEvaluation>): FormEvaluation {
+    return FormEvaluation.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FormEvaluation>): FormEvaluation {
+    const message = createBaseFormEvaluation();
+    message.digest = object.digest ?? "";
+    message.quantized = (object.quantized !== undefined && object.quantized !== null)
+      ? InitialEvaluation.fromPartial(object.quantized)
+      : undefined;
+    message.float32 = (object.float32 !== undefined && object.float32 !== null)
+      ? InitialEvaluation.fromPartial(object.float32)
+      : undefined;
+    message.activations = (object.activations !== undefined && object.activations !== null)
+      ? Statistic.fromPartial(object.activations)
+      : undefined;
+    message.isTooSmall = object.isTooSmall ?? undefined;
+    message.failure = object.failure ?? undefined;
     return message;
   },
 };
@@ -6546,6 +6745,7 @@ function createBaseEvaluateAssignment(): EvaluateAssignment {
     deadlineUnixMs: 0,
     deltas: [],
     keptParameters: undefined,
+    ranges: undefined,
   };
 }
 
@@ -6571,6 +6771,9 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
     }
     if (message.keptParameters !== undefined) {
       writer.uint32(58).string(message.keptParameters);
+    }
+    if (message.ranges !== undefined) {
+      ActivationRanges.encode(message.ranges, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -6644,6 +6847,14 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
             message.keptParameters = reader.string();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.ranges = ActivationRanges.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6674,6 +6885,78 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
     message.deadlineUnixMs = object.deadlineUnixMs ?? 0;
     message.deltas = object.deltas?.map((e) => ParameterDelta.fromPartial(e)) || [];
     message.keptParameters = object.keptParameters ?? undefined;
+    message.ranges = (object.ranges !== undefined && object.ranges !== null)
+      ? ActivationRanges.fromPartial(object.ranges)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseActivationRanges(): ActivationRanges {
+  return { values: [] };
+}
+
+export const ActivationRanges: MessageFns<ActivationRanges> = {
+  encode(message: ActivationRanges, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.values.length !== 0) {
+      writer.uint32(10).fork();
+      for (const v of message.values) {
+        writer.double(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ActivationRanges {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseActivationRanges();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag === 9) {
+              message.values.push(reader.double());
+
+              continue;
+            }
+
+            if (tag === 10) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.values.push(reader.double());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ActivationRanges>): ActivationRanges {
+    return ActivationRanges.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ActivationRanges>): ActivationRanges {
+    const message = createBaseActivationRanges();
+    message.values = object.values?.map((e) => e) || [];
     return message;
   },
 };
@@ -6688,6 +6971,7 @@ function createBaseCompiledGraphs(): CompiledGraphs {
     base: undefined,
     gpuStep: undefined,
     personalGpuStep: undefined,
+    quantizedForm: undefined,
   };
 }
 
@@ -6716,6 +7000,9 @@ export const CompiledGraphs: MessageFns<CompiledGraphs> = {
     }
     if (message.personalGpuStep !== undefined) {
       Blob.encode(message.personalGpuStep, writer.uint32(66).fork()).join();
+    }
+    if (message.quantizedForm !== undefined) {
+      Blob.encode(message.quantizedForm, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -6797,6 +7084,14 @@ export const CompiledGraphs: MessageFns<CompiledGraphs> = {
             message.personalGpuStep = Blob.decode(reader, reader.uint32());
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.quantizedForm = Blob.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6835,6 +7130,9 @@ export const CompiledGraphs: MessageFns<CompiledGraphs> = {
       : undefined;
     message.personalGpuStep = (object.personalGpuStep !== undefined && object.personalGpuStep !== null)
       ? Blob.fromPartial(object.personalGpuStep)
+      : undefined;
+    message.quantizedForm = (object.quantizedForm !== undefined && object.quantizedForm !== null)
+      ? Blob.fromPartial(object.quantizedForm)
       : undefined;
     return message;
   },
@@ -9732,6 +10030,7 @@ function createBaseMergedRound(): MergedRound {
     evaluators: [],
     rounds: undefined,
     cutOff: undefined,
+    ranges: undefined,
   };
 }
 
@@ -9757,6 +10056,9 @@ export const MergedRound: MessageFns<MergedRound> = {
     }
     if (message.cutOff !== undefined) {
       CutOff.encode(message.cutOff, writer.uint32(58).fork()).join();
+    }
+    if (message.ranges !== undefined) {
+      ActivationRanges.encode(message.ranges, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -9830,6 +10132,14 @@ export const MergedRound: MessageFns<MergedRound> = {
             message.cutOff = CutOff.decode(reader, reader.uint32());
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.ranges = ActivationRanges.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9857,6 +10167,9 @@ export const MergedRound: MessageFns<MergedRound> = {
     message.rounds = object.rounds ?? undefined;
     message.cutOff = (object.cutOff !== undefined && object.cutOff !== null)
       ? CutOff.fromPartial(object.cutOff)
+      : undefined;
+    message.ranges = (object.ranges !== undefined && object.ranges !== null)
+      ? ActivationRanges.fromPartial(object.ranges)
       : undefined;
     return message;
   },
@@ -16916,6 +17229,7 @@ function createBaseModelPlan(): ModelPlan {
     sourceForce: undefined,
     promotion: undefined,
     revisionHistoryLimit: undefined,
+    quantization: undefined,
   };
 }
 
@@ -16965,6 +17279,9 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.revisionHistoryLimit !== undefined) {
       writer.uint32(120).uint32(message.revisionHistoryLimit);
+    }
+    if (message.quantization !== undefined) {
+      QuantizationPlan.encode(message.quantization, writer.uint32(130).fork()).join();
     }
     return writer;
   },
@@ -17102,6 +17419,14 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.revisionHistoryLimit = reader.uint32();
             continue;
           }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.quantization = QuantizationPlan.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -17140,6 +17465,88 @@ export const ModelPlan: MessageFns<ModelPlan> = {
       ? PromotionPlan.fromPartial(object.promotion)
       : undefined;
     message.revisionHistoryLimit = object.revisionHistoryLimit ?? undefined;
+    message.quantization = (object.quantization !== undefined && object.quantization !== null)
+      ? QuantizationPlan.fromPartial(object.quantization)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseQuantizationPlan(): QuantizationPlan {
+  return { metric: undefined, worseByAtMost: undefined, offerUnevaluated: undefined };
+}
+
+export const QuantizationPlan: MessageFns<QuantizationPlan> = {
+  encode(message: QuantizationPlan, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.metric !== undefined) {
+      writer.uint32(10).string(message.metric);
+    }
+    if (message.worseByAtMost !== undefined) {
+      writer.uint32(17).double(message.worseByAtMost);
+    }
+    if (message.offerUnevaluated !== undefined) {
+      writer.uint32(24).bool(message.offerUnevaluated);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): QuantizationPlan {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseQuantizationPlan();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.metric = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.worseByAtMost = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.offerUnevaluated = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<QuantizationPlan>): QuantizationPlan {
+    return QuantizationPlan.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<QuantizationPlan>): QuantizationPlan {
+    const message = createBaseQuantizationPlan();
+    message.metric = object.metric ?? undefined;
+    message.worseByAtMost = object.worseByAtMost ?? undefined;
+    message.offerUnevaluated = object.offerUnevaluated ?? undefined;
     return message;
   },
 };
@@ -18955,6 +19362,7 @@ function createBaseModelVersion(): ModelVersion {
     origin: undefined,
     warning: undefined,
     privacy: undefined,
+    quantization: undefined,
   };
 }
 
@@ -19004,6 +19412,9 @@ export const ModelVersion: MessageFns<ModelVersion> = {
     }
     if (message.privacy !== undefined) {
       writer.uint32(114).string(message.privacy);
+    }
+    if (message.quantization !== undefined) {
+      writer.uint32(122).string(message.quantization);
     }
     return writer;
   },
@@ -19144,6 +19555,14 @@ export const ModelVersion: MessageFns<ModelVersion> = {
             message.privacy = reader.string();
             continue;
           }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.quantization = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -19188,6 +19607,7 @@ export const ModelVersion: MessageFns<ModelVersion> = {
       : undefined;
     message.warning = object.warning ?? undefined;
     message.privacy = object.privacy ?? undefined;
+    message.quantization = object.quantization ?? undefined;
     return message;
   },
 };

@@ -71,6 +71,7 @@ function describe(
     participants,
     samples,
     warning: record.warning,
+    quantization: record.quantization,
     privacy: record.privacy && summarizePrivacy(record.privacy),
     origin: getOrigin(record, findCampaign),
     parent: parentDigest === '' ? undefined : { digest: parentDigest, version: parent?.version },

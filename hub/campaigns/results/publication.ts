@@ -9,6 +9,7 @@ import { decodeDetails, findFinishedRound } from '#federation/coordinator/summar
 import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import type { Spending } from '../../models/lineage-privacy.ts'
 import type { Publication } from '../../models/version-publisher.ts'
+import { explainNoFormEvaluation } from './form-results.ts'
 
 /** Throws unless the round is one of the retained finished rounds, the best round or the last finite one. */
 export function buildPublication(campaign: Campaign, number: number, published: Published): Publication {
@@ -33,11 +34,16 @@ export function buildPublication(campaign: Campaign, number: number, published: 
     // A deleted round has no quantized deltas left, so agents get a lossless delta or the whole file.
     rounding: findDeltaChain(campaign, { result: rounds.get(number)?.result }, published),
     anomalyThreshold: decodeDetails(summary)?.anomalyThreshold,
+    formResults: getFormResults(plan, finished),
     metrics: summary.metrics,
     participants,
     samples: isPrivate(plan) ? 0 : samples,
     spending: findSpending(campaign, finished),
   }
+}
+
+function getFormResults(plan: Campaign['plan'], { form }: FinishedRound): Publication['formResults'] {
+  return form ?? { note: explainNoFormEvaluation(plan) ?? "see the campaign's warnings" }
 }
 
 /** Counts every finished round, not only those up to the published one: BestRound has compared them all. */

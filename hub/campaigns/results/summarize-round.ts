@@ -16,6 +16,7 @@ import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { EvaluationAggregator } from '#federation/metrics/summarize.ts'
 import { StatisticsAggregator } from '#federation/statistics/summarize.ts'
 import { findDivergence } from './divergence.ts'
+import { FormAggregator } from './form-results.ts'
 import { hasHeldOutChanged } from './held-out.ts'
 import { explainMissingMetrics } from './no-metrics.ts'
 import { summarizePrivately } from './private-summary.ts'
@@ -52,6 +53,7 @@ export async function summarizeRound(
   }))
   return {
     summary,
+    ...(await summarizeForm(campaign, round)),
     ...trainers,
     outliers,
     noMetrics:
@@ -118,6 +120,13 @@ async function summarize(
     metrics: Object.fromEntries(finite),
     details: encodeDetails(details),
   }
+}
+
+async function summarizeForm({ start, plan }: Campaign, round: Round): Promise<Pick<ResultsRecord, 'form'>> {
+  if (!start?.graphs.quantizedForm) return {}
+  const total = new FormAggregator(readEvaluationSettings(plan.training.local.evaluation))
+  await forEachStored(listEvaluations(round), ({ participant }, { form }) => total.add(participant, form))
+  return { form: total.summarize(round.result?.ranges?.values) }
 }
 
 async function summarizeColumns(round: Round, request: string): Promise<string> {

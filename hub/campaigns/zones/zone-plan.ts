@@ -98,10 +98,10 @@ function getMergedRound({ rounds }: Campaign, members: ReadonlySet<string>): Mer
   const merged = [...rounds.values()].filter(({ result }) => result)
   const newest = merged.reduce<Round | undefined>((a, b) => (a && a.number > b.number ? a : b), undefined)
   if (!newest?.result) return undefined
-  const { parameters, deltas, evaluationDeadlineMs } = newest.result
+  const { parameters, deltas, evaluationDeadlineMs, ranges } = newest.result
   const missing = newest.closed ? [] : newest.missingEvaluations()
   const evaluators = missing.filter((node) => members.has(node))
-  const shared = { round: newest.number, parameters, deltas, evaluators }
+  const shared = { round: newest.number, parameters, deltas, evaluators, ranges }
   const { limits } = newest.attempt
   const cutOff = newest.commit?.cutOff?.filter((node) => members.has(node)) ?? []
   return {

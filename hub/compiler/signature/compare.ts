@@ -9,7 +9,7 @@ import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
 import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
 import type { WriteOutput } from '../output.ts'
 import { detectFileFormat } from '../tensors/read.ts'
-import { listDifferences } from './differences.ts'
+import { describeOtherForm, listDifferences } from './differences.ts'
 import { readOnnxSignature, readSafetensorsSignature, type Signature } from './signature.ts'
 
 const MAX_LISTED = 5
@@ -23,7 +23,10 @@ export async function compare(parts: CompareParts, output: WriteOutput): Promise
   if (next.format !== 'ONNX')
     return differences.length > 0 ? { differences: formatClauses(differences, MAX_LISTED) } : {}
   const bytes = await readFile(parts.next)
-  if (differences.length === 0) return { warning: describeUnlearned(bytes, parts.data) }
+  if (differences.length === 0) {
+    const warnings = [describeOtherForm(current, next), describeUnlearned(bytes, parts.data)]
+    return { warning: warnings.filter(Boolean).join('; ') || undefined }
+  }
   // Training removes a model's own loss and label inputs, so the next file from the same exporter has more of both.
   const detached = withDetachedLoss(bytes)
   if (detached === bytes || listDifferences(current, readOnnxSignature(detached)).length > 0)

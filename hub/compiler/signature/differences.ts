@@ -1,6 +1,7 @@
 // Lists why the clients of one model file could not use another. Each difference describes the new file first. Pure.
 import { truncate } from '#lib/text/shorten.ts'
 import type { DataDescription } from '#training/data/data-description.ts'
+import { formatPort } from '#training/tflite/quantized/record.ts'
 import type { Signature, TensorSignature } from './signature.ts'
 
 type Role = 'input' | 'output' | 'tensor'
@@ -20,6 +21,21 @@ export function listDifferences(current: Signature, next: Signature): string[] {
     ...(outputs.length > 0 ? outputs : compareOrder(current.outputs, next.outputs)),
     ...compareDescriptions(current.description, next.description),
   ]
+}
+
+/** This is only a warning, because firmware may read the types and scales from the file. */
+export function describeOtherForm(current: Signature, next: Signature): string | undefined {
+  const [before = [], after = []] = [current, next].map((signature) => {
+    const form = signature.format === 'ONNX' ? signature.form : undefined
+    return [
+      form?.kind ?? 'not quantized',
+      ...[...(form?.inputs ?? []), ...(form?.outputs ?? [])].map(formatPort),
+    ]
+  })
+  const at = after.findIndex((each, index) => each !== before[index])
+  if (at < 0) return undefined
+  const subject = at === 0 ? 'the file' : 'an input or output of the file'
+  return `${subject} is ${after[at]}, and was ${before[at]}; check that the firmware of your devices can follow`
 }
 
 function compareTensors(

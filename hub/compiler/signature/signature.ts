@@ -2,6 +2,7 @@
 import { TensorProto_DataType as DataType, type ValueInfoProto } from 'onnx-buf'
 import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
 import { decodeModel } from '#training/onnx/read.ts'
+import { readRecord, type SourceDescription } from '#training/tflite/quantized/record.ts'
 import { readSafetensorsFile } from '../tensors/safetensors-file.ts'
 
 export interface TensorSignature {
@@ -18,6 +19,8 @@ export type Signature =
       readonly inputs: readonly TensorSignature[]
       readonly outputs: readonly TensorSignature[]
       readonly description: DataDescription
+      /** Set if the .tflite form is quantized. */
+      readonly form?: SourceDescription | undefined
     }
   /** The user's own server loads the tensors by name. */
   | { readonly format: 'safetensors'; readonly tensors: readonly TensorSignature[] }
@@ -33,6 +36,7 @@ export function readOnnxSignature(bytes: Uint8Array): Signature {
     inputs: input.filter(({ name }) => !weights.has(name)).map(toTensorSignature),
     outputs: output.map(toTensorSignature),
     description: descriptionIn(bytes) ?? {},
+    form: readRecord(bytes),
   }
 }
 

@@ -8,7 +8,7 @@ import { raceAbort } from '#lib/sleep.ts'
 import { addVersion } from '../add-version.ts'
 import { findPrivacyOfFile } from '../lineage-privacy.ts'
 import type { Model } from '../stored-model.ts'
-import { storeTfliteForm, type TfliteForm } from '../tflite-form.ts'
+import { storeTfliteForm, type TfliteForm, withFormSettings } from '../tflite-form.ts'
 import {
   assertHistoryIsComplete,
   listUnknownVersions,
@@ -131,7 +131,9 @@ async function checkFile(
   keep: Keep,
 ): Promise<CheckedFile> {
   const { data } = model.plan
-  const admitting = compiler.admit(blobs.path(file.digest), signal, data)
+  const admitting = withFormSettings(blobs, model, async (form) =>
+    compiler.admit(blobs.path(file.digest), signal, data, form),
+  )
   const { parameterCount, described } = await raceAbort(admitting, signal)
   const admitted = described ? await keep(described) : file
   const current = model.base ?? model.latest

@@ -52,8 +52,11 @@ export function findSourceEntry(model: Lineage, sourceId: string): ImportEntry |
 
 /** Returns the newest version that has this file, as supplied or in a published form. The version may be pruned or lost. */
 export function findVersionWithFile(model: Lineage, digest: string): number | undefined {
-  const otherForms = model.lineage.flatMap(({ version, origin, tflite }) =>
-    [origin, tflite].map((file) => ({ version, digest: file?.digest })),
+  const otherForms = model.lineage.flatMap(({ version, origin, tflite, quantization }) =>
+    [origin, quantization?.offered === false ? undefined : tflite].map((file) => ({
+      version,
+      digest: file?.digest,
+    })),
   )
   const files = [...model.lineage, ...otherForms, ...model.history.record.lost, ...listImports(model)]
   const numbers = files.flatMap((each) => (each.digest === digest ? (each.version ?? []) : []))

@@ -58,7 +58,7 @@ export async function compileEvaluation(
   const { settings: final, warnings } = analyzed
   const baseline = await buildEvaluation(analyzed, final.batchSize)
   const evaluation = await shrinkEvaluation(final.memoryLimitBytes ?? Infinity, baseline, analyzed)
-  const manifest = describe(final, evaluation)
+  const manifest = describeEvaluation(final, evaluation)
   return {
     trainingStep: writeStub(),
     evaluation: evaluation.bytes,
@@ -138,7 +138,7 @@ function inferClassLoss({ whole, discovered }: AnalyzedModel, classes: number | 
   )
 }
 
-function describe(
+export function describeEvaluation(
   { loss, optimizer, objective, threads }: TrainingConfiguration,
   { inputs, described, batchSize }: EvaluationGraph & { batchSize: number },
 ): TrainingManifest {

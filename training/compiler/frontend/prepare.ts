@@ -57,6 +57,8 @@ export interface PrepareOptions {
   readonly alsoCompute?: readonly string[]
   /** Prepares the model for evaluation alone: it has no parameters, and every weight is a constant. */
   readonly forwardOnly?: boolean
+  /** With `forwardOnly`, these initializers are parameters all the same, so that each run can set them. */
+  readonly fed?: readonly string[] | undefined
 }
 
 /** Throws a ModelError that lists all problems if the model cannot be trained. */
@@ -124,13 +126,13 @@ export function findProblems(given: Model, frozen: readonly string[] = []): stri
 function inspectGraph(
   given: Model,
   frozen: readonly string[],
-  { alsoCompute = [], forwardOnly = false }: PrepareOptions,
+  { alsoCompute = [], forwardOnly = false, fed }: PrepareOptions,
 ): { model: Model; problems: string[]; analysis?: Analysis } {
   const further = [...new Set(alsoCompute)].filter((name) => name !== given.outputs[0]?.name)
   const model = upgradeOpset({ ...given, outputs: [...given.outputs, ...further.map((name) => ({ name }))] })
   const problems = [...inputProblems(model), ...outputProblems(given), ...describeUnreadable(model.nodes)]
   try {
-    const analysis = analyzeGraph(model, frozen, forwardOnly ? [] : given.outputs)
+    const analysis = analyzeGraph(model, frozen, forwardOnly ? [] : given.outputs, fed)
     return { model, analysis, problems: [...problems, ...graphProblems(model, analysis)] }
   } catch (error) {
     if (!(error instanceof ModelError)) throw error
@@ -157,13 +159,27 @@ interface Analysis extends FoundParameters {
   trained: Model['outputs']
 }
 
-function analyzeGraph(model: Model, frozen: readonly string[], trained: Model['outputs']): Analysis {
+function analyzeGraph(
+  model: Model,
+  frozen: readonly string[],
+  trained: Model['outputs'],
+  fed: readonly string[] = [],
+): Analysis {
   const live = liveNodes(model)
   const scope = { live, trained, trainedNodes: liveNodes({ ...model, outputs: trained }) }
   const isEvaluated = trained.length === 0
-  const found = isEvaluated ? { parameters: [], frozen: [] } : findParameters(model, scope, frozen)
+  const found = isEvaluated
+    ? { parameters: toParameters(model, fed), frozen: [] }
+    : findParameters(model, scope, frozen)
   const nodes = varyingNodes(model, live, found.parameters)
   return { live, trained, ...found, nodes: markForwardOnly(model, { ...found, trained, nodes }) }
+}
+
+function toParameters({ initializers }: Model, names: readonly string[]): ModelParameter[] {
+  return names.flatMap((name) => {
+    const value = initializers.get(name)
+    return value ? { name, initializer: name, value, trainable: true } : []
+  })
 }
 
 function collectVariables(

@@ -9,7 +9,7 @@ import { splitLabelScale } from '../../data/scaled-output.ts'
 import { ModelError } from '../../errors.ts'
 import { quote } from '../../graph/graph.ts'
 import type { Model } from '../../onnx/read.ts'
-import { prepareModel, type PreparedModel, selectOutput } from '../frontend/prepare.ts'
+import { prepareModel, type PreparedModel, type PrepareOptions, selectOutput } from '../frontend/prepare.ts'
 import { resolveOwnLoss } from './own-loss.ts'
 import type { Supervision } from './supervision.ts'
 
@@ -24,7 +24,7 @@ export interface SupervisedModel {
 export function prepareSupervised(
   given: Model,
   settings: TrainingConfiguration,
-  { forwardOnly = false } = {},
+  options: Omit<PrepareOptions, 'alsoCompute'> = {},
 ): SupervisedModel {
   const { model, description, scaled, reconstruction } = readDataSettings(selectSource(given, settings.loss))
   const own = settings.loss.type === 'Model' ? resolveOwnLoss(model, settings, given.storedLoss) : undefined
@@ -38,7 +38,7 @@ export function prepareSupervised(
   }
   assertLossFits(settings, supervision, scaled?.output)
   const alsoCompute = own ? listObserved(supervision).filter((name) => name !== output) : []
-  const prepared = prepareModel(selectOutput(model, output), settings.frozen, { alsoCompute, forwardOnly })
+  const prepared = prepareModel(selectOutput(model, output), settings.frozen, { ...options, alsoCompute })
   return {
     model,
     prepared: { ...prepared, supervision },

@@ -116,7 +116,7 @@ spec:
                       message: an https storageUri requires a digest, sha256:HEX of the file
                       messageExpression: "'\"' + self.storageUri + '\": an https storageUri requires a digest, sha256:HEX of the file'"
                       fieldPath: .digest
-                  description: A single ONNX file with embedded float32 parameters and standard operators only, a float TensorFlow Lite file, or a safetensors file for a container trainer. The format is detected from the content. A change makes the next version. If unset, the model waits for a push.
+                  description: A single ONNX file with embedded float32 parameters and standard operators only, a TensorFlow Lite file (float32 or quantized), or a safetensors file for a container trainer. The format is detected from the content. A change makes the next version. If unset, the model waits for a push.
                 promotion:
                   type: object
                   properties:
@@ -1032,6 +1032,34 @@ spec:
                       message: "reject names the same version: remove one of the two"
                       fieldPath: .retry.version
                   description: Rollout strategy for new versions. If unset, all serving nodes update at once.
+                quantization:
+                  type: object
+                  properties:
+                    metric:
+                      description: "The metric that is compared. Campaigns must compute it. Default: the first that they compute of meanIoU, accuracy, r2, meanSquaredError and loss."
+                      type: string
+                      enum:
+                        - loss
+                        - accuracy
+                        - meanAbsoluteError
+                        - meanSquaredError
+                        - balancedAccuracy
+                        - macroF1
+                        - auc
+                        - averagePrecision
+                        - meanIoU
+                        - dice
+                        - rootMeanSquaredError
+                        - r2
+                    worseByAtMost:
+                      description: "How much worse than float32 the quantized form may be. For a score such as accuracy, this is a difference (default: 0.02). For an error or the loss, it is a share of the float32 value (default: 0.1)."
+                      type: number
+                      minimum: 0
+                      maximum: 100
+                    offerUnevaluated:
+                      description: "Also offers forms that no node has evaluated, as after privacy or a container trainer. Default: false."
+                      type: boolean
+                  description: "For a quantized .tflite source: when devices get the form of a trained version. Otherwise they get the last good form. A change applies to later versions."
                 retraining:
                   type: object
                   properties:
@@ -1235,7 +1263,7 @@ spec:
                           - digest
                         description: Where an imported version comes from. Absent for a trained one, and if 0.2.0 or older stored it.
                       warning:
-                        description: What an imported file lacks that a campaign would have learned.
+                        description: What an imported file lacks that a campaign would have learned, or how its quantization differs.
                         type: string
                         maxLength: 512
                       createdAt:
@@ -1264,6 +1292,53 @@ spec:
                         additionalProperties:
                           type: number
                         maxProperties: 16
+                      quantization:
+                        description: The quantized .tflite form, if the source is quantized.
+                        type: object
+                        properties:
+                          state:
+                            type: string
+                            enum:
+                              - Imported
+                              - Passed
+                              - Failed
+                              - Unevaluated
+                            description: "Imported: the form is the user's own file. Passed or Failed: nodes evaluated it. Unevaluated: none did."
+                          offered:
+                            type: boolean
+                            description: Whether the .tflite file of this version has its own weights.
+                          fallbackVersion:
+                            description: The version whose form is offered instead.
+                            type: integer
+                            minimum: 1
+                          metric:
+                            description: The metric that was compared.
+                            type: string
+                            maxLength: 64
+                          float32:
+                            description: Its value for the float32 model.
+                            type: number
+                          quantized:
+                            description: Its value for the quantized form, on the same samples.
+                            type: number
+                          limit:
+                            description: The worst value that passes.
+                            type: number
+                          nodes:
+                            description: Nodes that evaluated the form.
+                            type: integer
+                            minimum: 0
+                          samples:
+                            description: Their held-out samples, of which each uses at most 1,024.
+                            type: integer
+                            minimum: 0
+                          note:
+                            description: Why nodes did not evaluate or calibrate the form.
+                            type: string
+                            maxLength: 512
+                        required:
+                          - state
+                          - offered
                       privacy:
                         type: object
                         properties:
