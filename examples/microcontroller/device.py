@@ -9,6 +9,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 from tflite_micro.python.tflite_micro import runtime
 
 from flash import Flash, Slot, digest_of
+from tensors import dequantize, quantize
 from transfer import read_from
 from verify import File, Manifest, Rejected, check_order, verify_manifest
 
@@ -57,10 +58,12 @@ class Device:
         installed = self._read_manifest(active)
         if installed and manifest != installed:
             check_order(manifest, installed, self._read_manifest(spare), settings.follow_node)
-        if manifest == installed and digest_of(active.read_model()) == manifest.tflite.digest:
-            # After a key rotation, the same manifest has another signature.
+        if installed and digest_of(active.read_model()) == manifest.tflite.digest:
+            # A key rotation changes only the signature, and a version whose form is withheld has the same file.
             if envelope != active.read_manifest():
                 active.write_manifest(envelope)
+            if manifest != installed:
+                report("unchanged", version=manifest.version)
             return
         self._download(base, manifest)
         output = self._run(spare, manifest)
@@ -91,12 +94,11 @@ class Device:
             raise Rejected("the slot does not have the signed digest")
         try:
             interpreter = runtime.Interpreter.from_bytes(model, arena_size=self._settings.arena_bytes)
-            shape = interpreter.get_input_details(0)["shape"]
-            interpreter.set_input(np.resize(np.array(self._settings.sample, np.float32), shape), 0)
+            interpreter.set_input(quantize(self._settings.sample, interpreter.get_input_details(0)), 0)
             interpreter.invoke()
         except (RuntimeError, ValueError) as error:
             raise Rejected(f"TFLite Micro cannot run the model: {error}") from error
-        output = interpreter.get_output(0).flatten()
+        output = dequantize(interpreter.get_output(0), interpreter.get_output_details(0))
         if not np.isfinite(output).all():
             raise Rejected("the model's output for the sample is not finite")
         return [float(value) for value in output]
