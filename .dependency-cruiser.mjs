@@ -4,9 +4,9 @@ const TEST = '\\.test\\.ts$|/testing/|\\.case\\.ts$'
 const KUBERNETES_CLIENT = 'node_modules/@kubernetes/'
 const CDK8S = 'node_modules/(cdk8s|cdk8s-plus-[0-9]+|constructs)/'
 
-/** The tables of strategies, codecs, metrics, losses, optimizers, personalization methods, schedules and trainer settings. */
+/** The tables of strategies, codecs, metrics, losses, optimizers, personalization methods, schedules, trainer settings and verdicts. */
 const OPTION_TABLES =
-  '^federation/(aggregation/(configuration|preconditions)|codecs/configuration|(metrics|privacy|trainer)/settings)\\.ts$|^training/(choice|configuration|data/output-kind|runtime/schedule)\\.ts$'
+  '^federation/(aggregation/(configuration|preconditions)|codecs/configuration|(metrics|privacy|trainer)/settings)\\.ts$|^training/(choice|configuration|data/output-kind|runtime/schedule|tflite/quantized/verdict)\\.ts$'
 /** Helpers without imports, which the kinds and the browser may use too. */
 const PURE_HELPERS = '^lib/(sum\\.ts$|text/)'
 /** Code that reads the node's token or sends requests with it. */

@@ -1,19 +1,17 @@
 // The example client, with TFLite Micro, follows `tributary serve` through Mosquitto. The tests run in order.
-import { type ChildProcess, spawn } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 
 import { connectAsync, type MqttClient } from 'mqtt'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
-import { ensureVenv, readRequirements } from '#e2e/clients/python-venv.ts'
 import { Device as Node } from '#e2e/standalone/device.ts'
+import { ensureMicroPython, Microcontroller, toArguments } from '#e2e/standalone/microcontroller.ts'
 import { respondToCoap } from '#edge-agent/offers/coap-response.ts'
 import { formatAnnouncement, getPath } from '#edge-agent/offers/offer.ts'
 import { flip, type Published, SIGNING } from '#edge-agent/testing/published-models.ts'
@@ -42,14 +40,14 @@ let python: string
 let broker: Mosquitto
 let publisher: MqttClient
 let node: Node
-let client: ChildProcess | undefined
+let client: Microcontroller | undefined
 let events: Record<string, unknown>[] = []
 let onnx: Uint8Array
 let mlp: Uint8Array
 
 beforeAll(async () => {
   dir = await mkdtemp(join(tmpdir(), 'microcontroller-'))
-  python = await ensureVenv(await readRequirements(new URL('requirements.txt', import.meta.url)))
+  python = await ensureMicroPython()
   broker = await Mosquitto.start()
   publisher = await connectAsync(`mqtt://127.0.0.1:${broker.port}`)
   onnx = withTfliteForm(toOnnx(readFixture('mlp')))
@@ -72,15 +70,12 @@ beforeAll(async () => {
 }, 600_000)
 
 afterAll(async () => {
-  await stopClient()
+  await client?.cutPower()
   await node.stop('SIGKILL')
   await publisher.endAsync(true)
   await broker.remove()
   await rm(dir, { recursive: true })
 })
-
-const toArguments = (flags: object) =>
-  Object.entries(flags).flatMap(([name, value]) => [`--${name}`, String(value)])
 
 async function serve({ model, envelope }: Published): Promise<void> {
   await writeFile(join(dir, 'traffic.onnx'), model)
@@ -97,27 +92,18 @@ function diverge(): Uint8Array {
   return Buffer.concat(writeTflite({ ...model, operators }).map(({ bytes }) => bytes))
 }
 
-async function stopClient(): Promise<void> {
-  if (client?.kill('SIGKILL')) await once(client, 'close')
-}
-
 async function restartClient(topic: string, ...more: string[]): Promise<void> {
-  await stopClient()
+  await client?.cutPower()
   events = []
   const flags = {
-    broker: '127.0.0.1',
+    sample: SAMPLE,
     port: broker.port,
     topic,
     model: 'city/traffic',
     key: join(dir, 'key.pem'),
   }
   const args = [...toArguments({ ...flags, flash: join(dir, 'flash'), 'block-bytes': 64 }), ...more]
-  const main = join(import.meta.dirname, 'main.py')
-  const child = spawn(python, ['-B', main, ...args, '--sample', ...SAMPLE.map(String)], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  createInterface(child.stdout).on('line', (line) => events.push(JSON.parse(line) as Record<string, unknown>))
-  client = child
+  client = new Microcontroller(python, args, (event) => events.push(event))
 }
 
 async function expectEvent(event: string, fields: object): Promise<void> {
@@ -194,7 +180,7 @@ it.each<[string, () => [Published, Uint8Array], string, string]>([
     'is for town/',
   ],
   ['NaN as its output', () => [publishTflite(9, diverge()), diverge()], 'rejected', 'is not finite'],
-  ['a changed bit', () => [publishTflite(9, cnn), flip(cnn, 999)], 'interrupted', 'the signed digest'],
+  ['a changed bit', () => [publishTflite(9, mlp), flip(mlp, 999)], 'interrupted', 'the signed digest'],
 ])('does not switch to a version with %s', async (_, create, event, reason) => {
   events = []
   using _offer = await offerElsewhere(...create())

@@ -7,6 +7,22 @@ const ONLY = 'version 2 is published as ONNX only'
 
 it.each<[Partial<ModelVersion>[], string[]]>([
   [[], []],
+  [
+    [{ version: 1, tflite, quantization: '{"state":"Imported","offered":true}' }],
+    ['True: the quantized form of version 1 is the imported file'],
+  ],
+  [
+    [
+      {
+        version: 2,
+        tflite,
+        quantization: '{"state":"Unevaluated","offered":false,"fallbackVersion":1,"note":"a cause"}',
+      },
+    ],
+    [
+      'False: the quantized form of version 2 is withheld, and its .tflite file is that of version 1: it was not evaluated; a cause',
+    ],
+  ],
   [[{ version: 1 }], []],
   [[{ version: 1, tflite }], ['True: the newest version, 1, is published as ONNX and as .tflite']],
   [[{ version: 2, tfliteOmission: 'a cause' }], [`False: ${ONLY}: a cause`]],
@@ -22,4 +38,10 @@ it.each<[Partial<ModelVersion>[], string[]]>([
   expect(conditions.map(({ status, message }) => `${status}: ${message}`)).toEqual(expected)
   const status = { conditions: conditions.map((each) => ({ ...each, lastTransitionTime: '' })) }
   expect(buildTfliteConditions({ model: { spec: {}, status } }, undefined)).toEqual(conditions)
+})
+
+it.each([{}, { tflite }])('says that spec.quantization has no effect on the version %j', (version) => {
+  const model = { spec: { quantization: {} }, status: undefined }
+  const [condition] = buildTfliteConditions({ model }, ModelState.fromPartial({ versions: [version] }))
+  expect(condition?.message).toContain('spec.quantization has no effect')
 })

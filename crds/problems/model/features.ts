@@ -160,7 +160,7 @@ export const FEATURES = {
     conditions: { TfliteAvailable: 'Warning' },
     advice: warning(
       'Devices keep the last good form, because the newest quantized form is too inaccurate or was not evaluated.',
-      'Train more rounds, compare spec.inputs with what the firmware does, or change spec.quantization (docs/guides/tflite.md).',
+      'Find the cause and its remedy in docs/guides/tflite.md, or change spec.quantization and publish a new version.',
     ),
   },
   UnprotectedAncestors: {

@@ -23,7 +23,7 @@ export interface Training {
 const BATCH = 4
 const STATISTICS = { count: 9, mean: 3, deviation: 2, missing: 1 }
 
-function getPath(made: CompilerOutput | undefined): string {
+export function getPath(made: CompilerOutput | undefined): string {
   if (made && 'path' in made) return made.path
   throw new Error('expected the compiler to return a file')
 }

@@ -17,7 +17,9 @@ import {
   writeGrids,
 } from '../file/encoding.ts'
 import { readValues, type Tensor } from '../file/model.ts'
+import { readTflite } from '../file/read.ts'
 import { RESCALING_FACTOR } from '../rescaling.ts'
+import { isSupported } from '../translate.ts'
 import { findScaleGroups, type IntegerLayer, isScaled, type ScaleGroups } from './scale-groups.ts'
 import { openSource, type QuantizedSource } from './source.ts'
 
@@ -54,6 +56,8 @@ export function requantize(sourceFile: Uint8Array, weights: Weights, ranges: Ran
   for (const layer of layers) if (independent.has(layer.kernel)) makeRoomForBias(layer, valuesOf(layer.bias))
   layers.forEach(scaleBias)
   for (const weight of source.stored.weights) writeWeight(weight, valuesOf(weight))
+  // Throws if a scale has overflowed, or if a damaged source stores its tables inside its weights.
+  readTflite(source.file, isSupported)
   return source
 }
 
