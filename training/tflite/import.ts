@@ -11,6 +11,7 @@ import { isTflite, listTensors, type TfliteModel } from './file/model.ts'
 import { assertDataWithinLimit, readTflite } from './file/read.ts'
 import { writeTflite } from './file/write.ts'
 import { describeSource, listNotes } from './quantized/describe.ts'
+import { assertBiasScale, listIntegerLayers } from './quantized/layers.ts'
 import { readRecord, withRecord } from './quantized/record.ts'
 import { isQuantized, openSource } from './quantized/source.ts'
 import { QUANTIZED_KEY, SOURCE_KEY, writeRecipe } from './recipe.ts'
@@ -81,6 +82,7 @@ export function importTflite(bytes: Uint8Array, data = ''): ImportedModel {
 function importQuantized(bytes: Uint8Array): ImportedModel {
   const source = openSource(bytes)
   assertDataWithinLimit(listTensors(source.stored.model), bytes.length)
+  listIntegerLayers(source.stored.model).forEach(assertBiasScale)
   const recipe = writeRecipe([{ bytes }])
   const onnx = withMetadata(writeOnnx(source.trained), QUANTIZED_KEY, recipe)
   const notes = [...listNotes(source), ...source.trained.rescaled.map(noteRescaled)]

@@ -17,6 +17,13 @@ export interface Tensor {
   readonly encoding?: Encoding | undefined
 }
 
+/** A tensor of integers with a scale. */
+export type Scaled = Tensor & { readonly encoding: Encoding }
+
+export function isScaled(tensor: Tensor | undefined): tensor is Scaled {
+  return tensor?.encoding !== undefined && tensor.encoding.type !== 'float16'
+}
+
 export type Options = Readonly<Record<string, number | readonly number[]>>
 
 export interface Operator {

@@ -2,12 +2,14 @@
 import { formatList } from '#lib/text/shorten.ts'
 import { quote } from '../../graph/graph.ts'
 import { readGrid } from '../file/encoding.ts'
-import { listPorts, listTensors } from '../file/model.ts'
+import { isScaled, listPorts, listTensors } from '../file/model.ts'
 import { formatPort, type QuantizedPort, type SourceDescription } from './record.ts'
-import { isScaled } from './scale-groups.ts'
+import { changesScale } from './scale-groups.ts'
 import type { QuantizedSource } from './source.ts'
 
 const MAX_NAMES = 3
+const RESCALED_RELU6 =
+  'a separate RELU6 changes the scale, which LiteRT and the nodes follow, but TensorFlow Lite Micro does not; put each ReLU6 directly after a layer'
 
 export function describeSource({ stored: { model } }: QuantizedSource): SourceDescription {
   const describePorts = (side: 'inputs' | 'outputs'): QuantizedPort[] =>
@@ -44,6 +46,9 @@ export function listNotes(source: QuantizedSource): string[] {
     ...ports,
     ...(source.restored > 0
       ? [`layers whose range starts at 0 got a ReLU or ReLU6: ${source.restored}`]
+      : []),
+    ...(stored.model.operators.some((each) => each.name === 'RELU6' && changesScale(each))
+      ? [RESCALED_RELU6]
       : []),
     ...warnOfUntrained(source),
   ]

@@ -8,6 +8,7 @@ import { importTflite, toOnnx } from '../import.ts'
 import { readFixture } from '../testing/fixtures.ts'
 import { fuzzQuantization } from '../testing/fuzz.ts'
 import { isSupported } from '../translate.ts'
+import { listNotes } from './describe.ts'
 import { getWidth, requantize } from './requantize.ts'
 import { findScaleGroups } from './scale-groups.ts'
 import { openSource } from './source.ts'
@@ -75,14 +76,37 @@ describe('a trained form', () => {
         select(file, pattern).map(({ outputs }) => gridOf(outputs[0]))
       expect(listOutputs(form, /SOFTMAX|TANH|LOGISTIC/)).toEqual(listOutputs(source, /SOFTMAX|TANH|LOGISTIC/))
       expect(listOutputs(form, /CONV|FULLY/)).not.toEqual(listOutputs(source, /CONV|FULLY/))
-      for (const { input, kernel, bias } of findScaleGroups(openSource(form)).layers) {
+      for (const { input, kernel, bias } of findScaleGroups(openSource(form)).layers.filter(
+        (each) => each.bias?.encoding,
+      )) {
         const products = readGrids(kernel.encoding).map(({ scale }) =>
           Math.fround(scale * readGrid(input.encoding).scale),
         )
-        expect(readGrids(bias.encoding).map(({ scale }) => scale)).toEqual(products)
+        expect(readGrids(encodingOf(bias)).map(({ scale }) => scale)).toEqual(products)
       }
     },
   )
+
+  it('stays within the ratio of scales that LiteRT loads, however large its weights are', () => {
+    const { layers } = findScaleGroups(openSource(train('int8', (value) => 1e7 * value, []).form))
+    const ratios = layers.map(
+      ({ input, kernel, output }) => (gridOf(input)!.scale * gridOf(kernel)!.scale) / gridOf(output)!.scale,
+    )
+    expect(ratios.map(Math.round)).toEqual([255, 255, 255])
+  })
+
+  it.each([
+    ['ABS', false, [1, 1, 1, 1], false],
+    ['RELU6', false, [1, 1, 1, 1], true],
+    ['RELU6', true, [1, 2, 1], false],
+    ['NEG', false, [1, 1], false],
+  ])('groups the scales around %s (equal in the source: %s)', (name, isEqual, sizes, warns) => {
+    const source = openSource(readFixture('int8-mlp'))
+    const { inputs, outputs } = Object.assign(source.stored.model.operators[2]!, { name })
+    if (isEqual) writeGrids(encodingOf(outputs[0]), readGrids(encodingOf(inputs[0])))
+    expect(findScaleGroups(source).groups.map(({ length }) => length)).toEqual(sizes)
+    expect(listNotes(source).join().includes('Micro does not')).toBe(warns)
+  })
 
   it('keeps the bias of a channel whose weights have vanished', () => {
     const { form } = train('int8-mlp', (_, weight) => (weight.endsWith('bias') ? 50 : 0))
@@ -111,7 +135,9 @@ describe('a trained form', () => {
   // A stored version keeps its form and its evaluation only while both stay the same.
   it('is imported and built as the first release of the format did', () => {
     const files = ALL.flatMap((name) => [toOnnx(readFixture(name)), train(name).form])
-    expect(computeDigest(Buffer.concat(files))).toBe('sha256:107d9c177cf851aa9b0e87ea76ce9075b75eb8508f85a17cac2bb6afe75a9c9f')
+    expect(computeDigest(Buffer.concat(files))).toBe(
+      'sha256:107d9c177cf851aa9b0e87ea76ce9075b75eb8508f85a17cac2bb6afe75a9c9f',
+    )
   })
 })
 
@@ -131,14 +157,25 @@ describe('importing a quantized file', () => {
   })
 
   it.each([
-    [6, 3, 2],
-    [2, 1, 3],
-  ])('restores the activation that a range from 0 to %d implies', (high, activation, groups) => {
-    const file = editFixture('int8-mlp', ({ operators }) => {
-      writeGrids(encodingOf(operators[1]?.outputs[0]), [{ scale: high / 255, zeroPoint: -128 }])
+    ['int8-resnet', 2, 6, 3],
+    ['int8-resnet', 2, 2, 1],
+    ['int8-mlp', 1, 2, 0],
+  ])('%s: operator %d with a range from 0 to %d gets the activation %d', (name, index, high, activation) => {
+    const file = editFixture(name, ({ operators }) => {
+      writeGrids(encodingOf(operators[index]?.outputs[0]), [{ scale: high / 255, zeroPoint: -128 }])
     })
-    expect(openSource(file).trained.model.operators[1]?.options).toMatchObject({ activation })
-    expect(findScaleGroups(openSource(file)).groups).toHaveLength(groups)
+    expect(openSource(file).trained.model.operators[index]?.options).toMatchObject({ activation })
+  })
+
+  it.each([8, 0])('rejects a bias with %d times its scale', (factor) => {
+    const file = editFixture('int8-mlp', ({ operators }) => {
+      const bias = encodingOf(operators[0]?.inputs[2])
+      writeGrids(
+        bias,
+        readGrids(bias).map(({ scale }) => ({ scale: factor * scale, zeroPoint: 0 })),
+      )
+    })
+    expect(() => importTflite(file)).toThrow('is not that of its input times that of its kernel')
   })
 
   it.each([

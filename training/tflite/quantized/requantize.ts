@@ -16,11 +16,12 @@ import {
   toRange,
   writeGrids,
 } from '../file/encoding.ts'
-import { readValues, type Tensor } from '../file/model.ts'
+import { isScaled, readValues, type Tensor } from '../file/model.ts'
 import { readTflite } from '../file/read.ts'
 import { RESCALING_FACTOR } from '../rescaling.ts'
 import { isSupported } from '../translate.ts'
-import { findScaleGroups, type IntegerLayer, isScaled, type ScaleGroups } from './scale-groups.ts'
+import { limitKernelScales, scaleBias } from './layers.ts'
+import { findScaleGroups, type ScaleGroups } from './scale-groups.ts'
 import { openSource, type QuantizedSource } from './source.ts'
 
 /** By initializer. A weight that is absent keeps the source's values. */
@@ -34,8 +35,6 @@ export type Ranges = readonly number[]
 
 /** Optimized kernels rely on int8 weights never being -128. */
 const SYMMETRIC: Range = [-127, 127]
-/** Leaves half of the int32 accumulator for the products. */
-const MAX_BIAS = 2 ** 30
 /** Runtimes reject a layer whose scales are too far apart. */
 const MIN_WIDTH = 1e-6
 
@@ -53,7 +52,8 @@ export function requantize(sourceFile: Uint8Array, weights: Weights, ranges: Ran
     fitGroup(group, ranges.slice(2 * index, 2 * index + 2), changed)
   const fitted = [...independent].filter(isScaled).filter(({ encoding }) => encoding.type !== 'int32')
   for (const weight of fitted) if (changed.has(weight)) fitWeight(weight.encoding, valuesOf(weight))
-  for (const layer of layers) if (independent.has(layer.kernel)) makeRoomForBias(layer, valuesOf(layer.bias))
+  for (const layer of layers)
+    if (independent.has(layer.kernel)) limitKernelScales(layer, layer.bias && valuesOf(layer.bias))
   layers.forEach(scaleBias)
   for (const weight of source.stored.weights) writeWeight(weight, valuesOf(weight))
   // Throws if a scale has overflowed, or if a damaged source stores its tables inside its weights.
@@ -135,28 +135,6 @@ function cover({ type }: Encoding, [low, high]: Range): Grid {
 
 function isSymmetric({ type, zeroPoints }: Encoding): boolean {
   return type === 'int8' && zeroPoints.every((byte) => byte === 0)
-}
-
-/** A channel with tiny weights would otherwise overflow its bias. */
-function makeRoomForBias({ input, kernel }: IntegerLayer, bias: Float32Array): void {
-  const grids = readGrids(kernel.encoding)
-  const largest = MAX_BIAS * readGrid(input.encoding).scale
-  bias.forEach((value, channel) => {
-    const [index, scale] = [channel % grids.length, Math.fround(Math.abs(value) / largest)]
-    const grid = grids[index]
-    if (grid && grid.scale < scale) grids[index] = { ...grid, scale }
-  })
-  writeGrids(kernel.encoding, grids)
-}
-
-function scaleBias({ input, kernel, bias }: IntegerLayer): void {
-  const [factor, grids] = [readGrid(input.encoding).scale, readGrids(kernel.encoding)]
-  const scaleOf = (channel: number): number =>
-    Math.fround(factor * (grids[channel % grids.length]?.scale ?? 1))
-  writeGrids(
-    bias.encoding,
-    readGrids(bias.encoding).map((_, channel) => ({ scale: scaleOf(channel), zeroPoint: 0 })),
-  )
 }
 
 function writeWeight({ encoding, data }: Tensor, values: Float32Array): void {

@@ -3,19 +3,11 @@
  * Operators that only move or select values need one scale for all their operands. Softmax and similar operators have a
  * prescribed output scale. The model's inputs and outputs keep theirs, because firmware has them compiled in.
  */
-import { type Encoding, readGrid } from '../file/encoding.ts'
-import { listTensors, type Operator, type Tensor } from '../file/model.ts'
+import { readGrid } from '../file/encoding.ts'
+import { isScaled, listTensors, type Operator, type Scaled, type Tensor } from '../file/model.ts'
 import { LAYERS } from '../weights.ts'
+import { type IntegerLayer, listIntegerLayers } from './layers.ts'
 import { fillsRelu6, type QuantizedSource } from './source.ts'
-
-export type Scaled = Tensor & { readonly encoding: Encoding }
-
-/** A layer that computes in integers. Its bias must have the scale of its input times that of its kernel. */
-export interface IntegerLayer {
-  readonly input: Scaled
-  readonly kernel: Scaled
-  readonly bias: Scaled
-}
 
 export interface ScaleGroups {
   /** The tensors of each group share a scale that may change. Each group has an activation, and may have weights. */
@@ -25,21 +17,17 @@ export interface ScaleGroups {
   readonly layers: readonly IntegerLayer[]
 }
 
-/** These take any scales. An operator in neither list ties its operands, which is always safe. */
-const RESCALING = new Set([
-  ...Object.keys(LAYERS),
-  ...'ADD SUB MUL BATCH_MATMUL SQUARED_DIFFERENCE MEAN SUM QUANTIZE'.split(' '),
-  ...'RELU RELU6 LEAKY_RELU PRELU HARD_SWISH GELU'.split(' '),
-])
+/** These take any scales. An operator in none of the lists ties its operands, which is always safe. */
+const RESCALING = new Set([...Object.keys(LAYERS), 'ADD', 'SUB', 'MUL', 'BATCH_MATMUL', 'SQUARED_DIFFERENCE'])
+/** Not every runtime lets these change the scale, so they do only if they did in the source. */
+const MAY_RESCALE = new Set(
+  'QUANTIZE MEAN SUM RELU RELU6 LEAKY_RELU PRELU ELU HARD_SWISH GELU ABS EXP LOG SQRT RSQRT'.split(' '),
+)
 const PRESCRIBED_OUTPUT = new Set(['SOFTMAX', 'LOG_SOFTMAX', 'LOGISTIC', 'TANH', 'L2_NORMALIZATION'])
-
-export function isScaled(tensor: Tensor | undefined): tensor is Scaled {
-  return tensor?.encoding !== undefined && tensor.encoding.type !== 'float16'
-}
 
 export function findScaleGroups(source: QuantizedSource): ScaleGroups {
   const { model, weights } = source.stored
-  const layers = model.operators.flatMap(toIntegerLayer)
+  const layers = listIntegerLayers(model)
   const learned = listLearned(model.operators, weights)
   const fixed = new Set([
     ...model.outputs,
@@ -62,13 +50,6 @@ export function findScaleGroups(source: QuantizedSource): ScaleGroups {
   }
 }
 
-function toIntegerLayer({ name, inputs }: Operator): IntegerLayer[] {
-  const layer = LAYERS[name]
-  if (!layer) return []
-  const [input, kernel, bias] = [inputs[layer.data], inputs[1], inputs[layer.bias]]
-  return isScaled(input) && isScaled(kernel) && isScaled(bias) ? [{ input, kernel, bias }] : []
-}
-
 /** Training does not move the other values. They include the inputs, which nodes must not describe. */
 function listLearned(operators: readonly Operator[], weights: ReadonlySet<Tensor>): Set<Tensor | undefined> {
   const learned = new Set<Tensor | undefined>(weights)
@@ -80,20 +61,27 @@ function listLearned(operators: readonly Operator[], weights: ReadonlySet<Tensor
 
 /** A bias that several layers read has only one scale, and one that cannot be overwritten must keep its meaning. */
 function listFixedByBiases(layers: readonly IntegerLayer[], weights: ReadonlySet<Tensor>): Tensor[] {
-  return [...Map.groupBy(layers, ({ bias }) => bias.encoding)].flatMap(([{ data }, users]) => {
+  return [...Map.groupBy(layers, ({ bias }) => bias?.encoding)].flatMap(([encoding, users]) => {
+    if (!encoding) return []
     const [inputs, kernels] = [users.map(({ input }) => input), users.map(({ kernel }) => kernel)]
-    const isWritable = users.every(({ bias }) => weights.has(bias)) || data.every((byte) => byte === 0)
+    const isWritable =
+      users.every(({ bias }) => bias && weights.has(bias)) || encoding.data.every((byte) => byte === 0)
     if (!isWritable || new Set(kernels).size > 1) return [...inputs, ...kernels]
     return users.length > 1 ? inputs : []
   })
 }
 
-function listTied({ name, inputs, outputs }: Operator): Scaled[] {
-  const operands = [...inputs, ...outputs].filter(isScaled)
-  // A QUANTIZE between equal scales only converts between int8 and uint8.
-  const isCast =
-    name === 'QUANTIZE' && new Set(operands.map(({ encoding }) => readGrid(encoding).scale)).size === 1
-  return !isCast && (RESCALING.has(name) || PRESCRIBED_OUTPUT.has(name)) ? [] : operands
+function listTied(operator: Operator): Scaled[] {
+  const { name, inputs, outputs } = operator
+  const isFree =
+    RESCALING.has(name) || PRESCRIBED_OUTPUT.has(name) || (MAY_RESCALE.has(name) && changesScale(operator))
+  return isFree ? [] : [...inputs, ...outputs].filter(isScaled)
+}
+
+export function changesScale({ inputs, outputs }: Operator): boolean {
+  return (
+    new Set([...inputs, ...outputs].filter(isScaled).map(({ encoding }) => readGrid(encoding).scale)).size > 1
+  )
 }
 
 /** Returns the connected components, in the order of their first tensor. */

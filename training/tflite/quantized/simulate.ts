@@ -6,11 +6,10 @@ import { floatTensor, int, int64Tensor, type Node, operator, type TensorValue } 
 import { toDataType } from '../../onnx/proto/tensor-proto.ts'
 import type { Model } from '../../onnx/read.ts'
 import { decodeValues, readGrid, STORED_RANGES } from '../file/encoding.ts'
-import { listTensors, readValues, type Tensor } from '../file/model.ts'
+import { isScaled, listTensors, readValues, type Scaled, type Tensor } from '../file/model.ts'
 import { RESCALING_FACTOR } from '../rescaling.ts'
 import { translate } from '../translate.ts'
 import { LAYERS } from '../weights.ts'
-import { isScaled, type Scaled } from './scale-groups.ts'
 import type { QuantizedSource } from './source.ts'
 
 /** If this input is 0, the graph skips all rounding. */

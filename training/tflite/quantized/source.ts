@@ -24,6 +24,7 @@ export interface QuantizedSource {
 }
 
 const [RELU, RELU6] = [1, 3]
+const ACTIVATIONS = new Set('SOFTMAX LOGISTIC TANH LEAKY_RELU PRELU ELU GELU HARD_SWISH'.split(' '))
 const KEEPS_VALUES = new Set(['QUANTIZE', 'DEQUANTIZE', 'RESHAPE', 'SQUEEZE', 'EXPAND_DIMS'])
 
 export function isQuantized(model: TfliteModel): boolean {
@@ -75,14 +76,13 @@ function foldConstants(model: TfliteModel): TfliteModel {
 
 /**
  * Some converters drop a ReLU or ReLU6, because the output's range clamps in the same way. The model's own outputs are
- * exempt: their range starts at 0 whenever the labels are positive, and a ReLU there could stop all gradients.
+ * exempt: their range starts at 0 whenever the labels are positive, and a ReLU there could stop all gradients. So are
+ * layers that have an activation of their own.
  */
 function restoreActivations(model: TfliteModel): { model: TfliteModel; restored: number } {
   const results = new Set<Tensor | undefined>(model.outputs)
-  for (const { name, inputs, outputs } of model.operators.toReversed()) {
-    const isEnding = KEEPS_VALUES.has(name) || name === 'SOFTMAX' || name === 'LOGISTIC'
-    if (isEnding && results.has(outputs[0])) results.add(inputs[0])
-  }
+  for (const { name, inputs, outputs } of model.operators.toReversed())
+    if (ACTIVATIONS.has(name) || (KEEPS_VALUES.has(name) && results.has(outputs[0]))) results.add(inputs[0])
   const operators = model.operators.map((operator) => {
     const [output] = operator.outputs
     const activation = output && !results.has(output) && findImpliedActivation(operator, output)

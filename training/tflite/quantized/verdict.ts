@@ -20,7 +20,12 @@ export const QuantizationVerdict = z.object({
 export type QuantizationVerdict = z.infer<typeof QuantizationVerdict>
 
 const Metrics = z.record(z.string().max(64), z.number())
-const Ranges = z.array(z.number().min(0).max(1_024))
+const Ranges = z.array(
+  z
+    .number()
+    .min(0)
+    .max(2 ** 25),
+)
 
 /** What the nodes found out about one set of weights. */
 export const FormResults = z.object({
