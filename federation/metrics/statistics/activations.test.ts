@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { sum } from '#lib/sum.ts'
 import { ActivationCollector, ActivationPool, isActivationHistogram } from './activations.ts'
 
 const repeat = (count: number, value: number): number[] => Array<number>(count).fill(value)
@@ -17,6 +18,7 @@ it('sends no count below the floor, and nothing about samples beyond the tenth l
       const histogram = collect(values) ?? expect.fail()
       expect(isActivationHistogram(histogram)).toBe(true)
       expect(Math.min(...histogram.values)).toBeGreaterThanOrEqual(10)
+      expect(sum(histogram.values)).toBe(2 * values.length)
       expect(collect(values.toSorted((a, b) => b - a).fill(1e9, 0, 9))).toEqual(histogram)
     }),
   )
@@ -31,7 +33,8 @@ it.each<[string, number[][], number[] | undefined]>([
     [...Array<number[]>(50).fill(repeat(250, 1)), repeat(10, 50)],
     [0, 1.2],
   ],
-  ['values beyond the last bin', [repeat(10, Infinity)], [0, 76.8]],
+  ['a layer that started near 0', [repeat(10, 1000)], [0, 1230]],
+  ['values beyond the last bin', [repeat(10, Infinity)], [0, 2.01e7]],
   ['values that are not numbers', [repeat(10, NaN)], [0, 0]],
 ])('chooses the range for %s', (_, nodes, expected) => {
   const pool = new ActivationPool()
@@ -43,9 +46,9 @@ it.each([
   { length: 99 },
   { length: 1e9 },
   { indices: [5, 5] },
-  { indices: [0, 100] },
+  { indices: [0, 244] },
   { values: [1] },
   { values: [1, NaN] },
 ])('rejects a histogram with %j', (change) => {
-  expect(isActivationHistogram({ length: 100, indices: [0, 60], values: [10, 10], ...change })).toBe(false)
+  expect(isActivationHistogram({ length: 244, indices: [0, 60], values: [10, 10], ...change })).toBe(false)
 })

@@ -5,11 +5,11 @@ import { sum } from '#lib/sum.ts'
 import type { Statistic } from '../../wire/generated/tributary.ts'
 import { addCounts, increment, toSparse } from './statistic.ts'
 
-/** The bins cover 1/64 to 64 times the source's range. Runtimes reject scales that are much further apart. */
-const OCTAVES = 6
+/** The bins cover these powers of 2 times the source's range. A layer that started near 0 can grow that much. */
+const [LOWEST, HIGHEST] = [-6, 24]
 const BINS_PER_OCTAVE = 4
 /** Bin 0 counts the samples that do not reach this side at all. */
-const BINS = 2 * OCTAVES * BINS_PER_OCTAVE + 2
+const BINS = (HIGHEST - LOWEST) * BINS_PER_OCTAVE + 2
 /** The number of samples that a node measures, unless the floor needs more. It also bounds one node's influence. */
 export const CALIBRATION_SAMPLES = 256
 /** In a large fleet, a few nodes with extreme data must not coarsen everyone's form. */
@@ -25,7 +25,7 @@ export class ActivationCollector {
   add(reach: Float32Array): void {
     this.#sides = reach.length
     reach.forEach((value, side) => {
-      const bin = Math.ceil(BINS_PER_OCTAVE * (Math.log2(value) + OCTAVES)) + 1
+      const bin = Math.ceil(BINS_PER_OCTAVE * (Math.log2(value) - LOWEST)) + 1
       increment(this.#counts, side * BINS + (value > 0 ? Math.min(BINS - 1, Math.max(1, bin)) : 0))
     })
   }
@@ -34,12 +34,16 @@ export class ActivationCollector {
   finish(minimum: number): Statistic | undefined {
     const entries: [number, number][] = []
     for (let side = 0; side < this.#sides; side++) {
-      for (let index = (side + 1) * BINS - 1, held = 0; index >= side * BINS; index--) {
+      let held = 0
+      for (let index = (side + 1) * BINS - 1; index >= side * BINS; index--) {
         held += this.#counts.get(index) ?? 0
         if (held < Math.max(1, minimum)) continue
         entries.push([index, held])
         held = 0
       }
+      // The total is known, so dropping the few innermost samples would reveal their number.
+      const last = entries.at(-1)
+      if (last) last[1] += held
     }
     return entries.length > 0 ? toSparse(this.#sides * BINS, entries) : undefined
   }
@@ -73,7 +77,7 @@ export class ActivationPool {
       const counts = Array.from({ length: BINS }, (_count, bin) => this.#counts.get(side * BINS + bin) ?? 0)
       let clippable = CLIPPED_SHARE * sum(counts)
       const bin = counts.findLastIndex((count) => (clippable -= count) < 0)
-      return bin < 1 ? 0 : Number((HEADROOM * 2 ** ((bin - 1) / BINS_PER_OCTAVE - OCTAVES)).toPrecision(3))
+      return bin < 1 ? 0 : Number((HEADROOM * 2 ** ((bin - 1) / BINS_PER_OCTAVE + LOWEST)).toPrecision(3))
     })
   }
 }
