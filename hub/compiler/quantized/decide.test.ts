@@ -25,3 +25,11 @@ it.each<[Record<string, [number, number]>, QuantizationPlan, string, boolean]>([
     offered: plan.offerUnevaluated ?? false,
   })
 })
+
+it('fails a form that lacks a metric which the float32 model has', () => {
+  const evaluation = { digest: 'form', nodes: 1, samples: 100, float32: { r2: 0.9 }, quantized: {} }
+  expect(decideOffer('form', { evaluation }, { offerUnevaluated: true })).toMatchObject({
+    state: 'Failed',
+    offered: false,
+  })
+})

@@ -27,16 +27,17 @@ export function decideOffer(
   if (evaluation.digest !== digest) return unevaluated('the nodes evaluated other weights')
   const metric = plan.metric ?? DEFAULT_METRICS.find((name) => name in evaluation.float32) ?? 'loss'
   const [before, after] = [evaluation.float32[metric], evaluation.quantized[metric]]
-  if (before === undefined || after === undefined)
+  if (before === undefined)
     return unevaluated(
       `the campaign has no ${metric}; add it to evaluation.metrics, or change quantization.metric`,
     )
   const values = {
     float32: round(before),
-    quantized: round(after),
+    quantized: after && round(after),
     limit: round(getLimit(metric, before, plan)),
   }
-  const offered = !isBetter(metric, values.limit, values.quantized)
+  // The hub drops a metric that is not finite.
+  const offered = values.quantized !== undefined && !isBetter(metric, values.limit, values.quantized)
   const { nodes, samples } = evaluation
   return { state: offered ? 'Passed' : 'Failed', offered, metric, ...values, nodes, samples, note }
 }
