@@ -13,6 +13,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { FORMATS } from '#datasets/formats/testing/files.ts'
 import { readFolderManifests } from '#local/folder/campaign-folder.ts'
+import { readFixture } from '#training/tflite/testing/fixtures.ts'
 import { planWithoutManifests } from '../data/without-manifests.ts'
 import { init } from './init.ts'
 import { buildModel } from './model/build-model.ts'
@@ -184,6 +185,11 @@ it("matches the user's model, and proposes the same manifests as data inspect", 
     readFileSync(join(dir, 'samples', 'manifests', `${name}.yaml`), 'utf8').replace(/^.*\n/, ''),
   )
   expect((await planWithoutManifests(join(dir, 'mine'), undefined))?.suggestion).toBe(written.join('---\n'))
+})
+
+it('does not call a .tflite file damaged', async () => {
+  const flags = { data: [write('all.csv', CHURN)], model: write('model.tflite', readFixture('int8')) }
+  await expect(init(folder, flags)).rejects.toThrow('init takes only ONNX files')
 })
 
 it('names the flag if it cannot ask', async () => {

@@ -8,6 +8,7 @@ import { formatCommand } from '#local/folder/trainers.ts'
 import { isBlocker } from '#simulation/start/finding.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import { readModel } from '#training/onnx/read.ts'
+import { isTflite } from '#training/tflite/file/model.ts'
 import { checkFolder } from '../check/folder.ts'
 import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
 import type { InitFlags } from './flags.ts'
@@ -63,6 +64,10 @@ async function verify(folder: string, isQuick: boolean, { draft }: InitFlags): P
 
 async function readModelFile(path: string): Promise<Uint8Array> {
   const bytes = await readBounded(path, MAX_MODEL_BYTES)
+  if (isTflite(bytes))
+    throw new Error(
+      `--model ${path}: init takes only ONNX files; docs/guides/tflite.md shows how to start from a .tflite file`,
+    )
   await withPath(`--model ${path}`, Promise.resolve(bytes).then(readModel))
   return bytes
 }
