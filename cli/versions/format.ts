@@ -42,8 +42,8 @@ export function formatVersions(items: readonly VersionSummary[], isWide: boolean
     const texts = isInUse ? [warning, describeUnprotected(privacy)] : []
     return texts.flatMap((text) => (text ? `warning: v${version}: ${text}` : []))
   })
-  const forms = items.flatMap(({ version, quantization }, index) =>
-    quantization && (isWide || index === 0)
+  const forms = items.flatMap(({ version, quantization, nodes }, index) =>
+    quantization && (isWide || index === 0 || nodes.count > 0)
       ? `${quantization.offered ? 'note' : 'warning'}: ${describeVerdict(quantization, `v${version}`)}`
       : [],
   )

@@ -7,7 +7,7 @@ import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { type ManifestsContext, nextSigningTime, putManifest } from './version-manifests.ts'
 import { limitImports, listImports } from './imports/lineage.ts'
 import { composePrivacy, type Training } from './lineage-privacy.ts'
-import type { TfliteForm } from './tflite-form.ts'
+import { markUncovered, type TfliteForm } from './tflite-form.ts'
 import type { Model } from './stored-model.ts'
 import { getHighestVersion } from '../recovery/lost-versions.ts'
 
@@ -53,7 +53,8 @@ export async function addVersion(
   const privacy = training ? composePrivacy(model, { ...training, version }) : details.privacy
   const imports = limitImports(listImports(model), MAX_IMPORTS.manifest)
   const lineage = { origin, parameterCount, warning, imports, ...(privacy && { privacy }) }
-  const metadata = { createdMs, campaign, round, metrics, participants, samples, ...lineage, ...details.form }
+  const form = privacy ? markUncovered(details.form) : details.form
+  const metadata = { createdMs, campaign, round, metrics, participants, samples, ...lineage, ...form }
   const format = await detectFormat(context.blobs.path(file.digest))
   const described = { version, ...file, ...format, parentDigest, ...metadata }
   const manifest = await putManifest(context, model.identity, described)

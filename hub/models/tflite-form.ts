@@ -7,6 +7,7 @@ import {
 } from '#federation/coordinator/compiler.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { MAX_NOTE_LENGTH } from '#training/tflite/quantized/verdict.ts'
 import type { Model } from './stored-model.ts'
 import { mayHaveTfliteForm } from './tflite-marker.ts'
 
@@ -18,21 +19,39 @@ export interface TfliteContext {
 export type TfliteForm = Pick<VersionRecord, 'tflite' | 'tfliteOmission' | 'quantization'>
 
 /**
- * Runs a job that may have to withhold a quantized form. The last good form is that of the stable version, because a
- * newer one may still be rejected.
+ * Runs a job that may have to withhold a quantized form. The last good form is the newest that is not rejected, or the
+ * pinned one. If its version is rejected later, the rollout also rejects the versions that carry it.
  */
 export async function withFormSettings<Result>(
   blobs: BlobStore,
-  { plan, base }: Pick<Model, 'plan' | 'base'>,
+  model: Model,
   run: (settings: FormSettings) => Promise<Result>,
 ): Promise<Result> {
+  const { plan, versions, rollout } = model
+  const isGood = (record: VersionRecord): boolean =>
+    record.tflite !== undefined &&
+    ![record.version, getFormVersion(record)].some((each) => rollout?.isPinnedOrRejected(each))
+  const base = versions.findLast(isGood) ?? model.base
   if (!base?.tflite) return run({ plan: plan.quantization })
   const fallback = {
     path: blobs.path(base.tflite.digest),
-    version: base.quantization?.fallbackVersion ?? base.version,
+    version: getFormVersion(base),
   }
   // The version may be pruned while the job waits.
   return run({ plan: plan.quantization, fallback }).finally(blobs.pin(base.tflite))
+}
+
+function getFormVersion({ version, quantization }: VersionRecord): number {
+  return quantization?.fallbackVersion ?? version
+}
+
+/** A guarantee covers a version's ancestry, but the last good form may come from another campaign. */
+export function markUncovered(form: TfliteForm): TfliteForm {
+  if (form.quantization?.fallbackVersion === undefined) return form
+  const note = [form.quantization.note, "the version's guarantee says nothing about its .tflite file"]
+    .filter(Boolean)
+    .join('; ')
+  return { ...form, quantization: { ...form.quantization, note: note.slice(-MAX_NOTE_LENGTH) } }
 }
 
 /** Returns nothing for an ordinary model. A form that cannot be extracted does not prevent the ONNX version. */
@@ -57,10 +76,11 @@ export async function storeTfliteForm(
 /** For a version from a node, whose manifest is already signed. The record gets no form that the signature lacks. */
 export async function restoreTfliteForm(
   context: TfliteContext,
-  { model, tflite: signed }: ModelVersionManifest,
+  { model, tflite: signed, quantization }: ModelVersionManifest,
   signal: AbortSignal,
 ): Promise<TfliteForm> {
   const form = await storeTfliteForm(context, model, signal)
-  if (form.tfliteOmission !== undefined || form.tflite?.digest === signed?.digest) return form
+  if (form.tfliteOmission !== undefined || form.tflite?.digest === signed?.digest)
+    return { ...form, ...(quantization && { quantization }) }
   return { tfliteOmission: 'the recovered file does not yield the .tflite form that its manifest signs' }
 }

@@ -63,7 +63,7 @@ export class Decider {
     const { progress: stored } = this.#file
     if (!stored || !plan.rollout) return latest
     const { spec } = this.#getRules(plan.rollout)
-    const input = { spec, versions: toNumbers(versions), nowMs: this.#context.clock.now() }
+    const input = { spec, ...toPlanned(versions), nowMs: this.#context.clock.now() }
     const { progress } = applyRequests(input, stored)
     // If no node serves the model, no version becomes stable. Campaigns must still build on each other.
     const isUnserved = plan.servingNodes.length === 0 && spec.pin === undefined
@@ -185,7 +185,7 @@ export class Decider {
     })
     const plan = planRollout({
       spec: rules.spec,
-      versions: toNumbers(versions),
+      ...toPlanned(versions),
       progress: this.#progress,
       nodes,
       nowMs,
@@ -249,3 +249,13 @@ function getNextWakeMs({ plan, switchTime }: Decision, nowMs: number): number {
 }
 
 const toNumbers = (versions: readonly VersionRecord[]): number[] => versions.map(({ version }) => version)
+
+function toPlanned(records: readonly VersionRecord[]): {
+  versions: number[]
+  fallbacks: Map<number, number>
+} {
+  const pairs = records.flatMap(({ version, quantization }) =>
+    quantization?.fallbackVersion === undefined ? [] : [[version, quantization.fallbackVersion] as const],
+  )
+  return { versions: toNumbers(records), fallbacks: new Map(pairs) }
+}

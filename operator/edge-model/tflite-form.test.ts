@@ -20,7 +20,7 @@ it.each<[Partial<ModelVersion>[], string[]]>([
       },
     ],
     [
-      'False: the quantized form of version 2 is withheld, and its .tflite file is that of version 1: it was not evaluated; a cause',
+      'False: the quantized form of version 2 is withheld: it was not evaluated; a cause; the version carries the older .tflite file of version 1 instead',
     ],
   ],
   [[{ version: 1 }], []],

@@ -13,7 +13,8 @@ export function buildTfliteConditions(
   { model }: { readonly model: Pick<Observation['model'], 'spec' | 'status'> },
   state: ModelState | undefined,
 ): ConditionInput[] {
-  if (state) return describeLatest(state.versions, model.spec.quantization !== undefined)
+  if (state)
+    return describeQuantized(state) ?? describeLatest(state.versions, model.spec.quantization !== undefined)
   const last = model.status?.conditions?.find(({ type }) => type === TYPE)
   return last ? report(REASONS.find((reason) => reason === last.reason) ?? 'TfliteOmitted', last.message) : []
 }
@@ -23,16 +24,24 @@ export function toQuantizationStatus({ quantization }: ModelVersion): { quantiza
   return verdict ? { quantization: verdict } : {}
 }
 
+/** Describes the version that the fleet is to serve, because that decides what devices get. */
+function describeQuantized({ versions, rollout }: ModelState): ConditionInput[] | undefined {
+  const find = (number: number | undefined) => versions.find(({ version }) => version === number)
+  const target = find(rollout?.candidate) ?? find(rollout?.stable) ?? versions[0]
+  const verdict = target && toQuantizationStatus(target).quantization
+  return (
+    verdict &&
+    report(verdict.offered ? TYPE : 'TfliteWithheld', describeVerdict(verdict, `version ${target.version}`))
+  )
+}
+
 function describeLatest(versions: readonly ModelVersion[], hasSettings: boolean): ConditionInput[] {
   const [latest] = versions
   if (!latest) return []
-  const { quantization: verdict } = toQuantizationStatus(latest)
-  if (verdict)
-    return report(
-      verdict.offered ? TYPE : 'TfliteWithheld',
-      describeVerdict(verdict, `version ${latest.version}`),
-    )
-  const unused = hasSettings ? '; spec.quantization has no effect, because the version is not quantized' : ''
+  const unused =
+    hasSettings && latest.quantization === undefined
+      ? '; spec.quantization has no effect, because the version is not quantized'
+      : ''
   if (latest.tflite)
     return report(TYPE, `the newest version, ${latest.version}, is published as ONNX and as .tflite${unused}`)
   return describeOmission(

@@ -289,3 +289,22 @@ describe('removing a pin', () => {
     },
   )
 })
+
+describe('a version that carries the .tflite file of version 2', () => {
+  const failed = [{ version: 2, reason: 'GateFailed', message: '', atMs: 0 }]
+  const served = { stable: 3, previous: [1, 2], refused: [] }
+  it.each<[string, Progress, Partial<RolloutSpec>, number, number[]]>([
+    ['stays while that version is good', served, {}, 3, []],
+    ['does not start after that version has failed', { stable: 1, refused: failed }, {}, 1, [2, 3]],
+    ['is rolled back when the user rejects that version', served, { reject: [2] }, 1, [2, 3]],
+    ['stays with a warning if it is pinned', served, { reject: [2], pin: 3 }, 3, [2]],
+  ])('%s', (_, before, spec, stable, rejected) => {
+    const { progress, warnings } = plan(
+      { versions: [1, 2, 3], fallbacks: new Map([[3, 2]]), progress: before },
+      spec,
+    )
+    expect(progress).toMatchObject({ stable, refused: rejected.map((version) => ({ version })) })
+    expect(progress.refused.at(-1)?.reason).toBe(progress.refused[0]?.reason)
+    expect(warnings).toHaveLength(spec.pin ? 1 : 0)
+  })
+})

@@ -33,6 +33,8 @@ export interface PlannerInput {
   readonly spec: RolloutSpec
   /** Published versions, ascending. */
   readonly versions: readonly number[]
+  /** For each version whose quantized form is withheld, the version whose form it carries instead. */
+  readonly fallbacks?: ReadonlyMap<number, number>
   /** Absent before the first version. */
   readonly progress: Progress | undefined
   /** Serving nodes, in selection order. */

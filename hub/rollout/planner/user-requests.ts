@@ -10,9 +10,10 @@ import {
   withoutCandidate,
   withoutRejection,
   type Progress,
+  type Rejection,
 } from './progress.ts'
 
-type Input = Pick<PlannerInput, 'spec' | 'versions' | 'nowMs'>
+type Input = Pick<PlannerInput, 'spec' | 'versions' | 'fallbacks' | 'nowMs'>
 type OneTimeField = 'retry' | 'promote'
 
 interface Outcome {
@@ -48,6 +49,26 @@ export function applyRequests(input: Input, before: Progress): { progress: Progr
   if (promote) {
     const apply = (): Outcome => applyPromote(input, progress, promote)
     recordOutcome('promote', promote.version, applyOnce(progress, toRequestKey('promote', promote), apply))
+  }
+  return rejectCarriers(input, progress, warnings)
+}
+
+/** Devices would otherwise get a rejected version's .tflite file with each version that carries it. */
+function rejectCarriers(
+  input: Input,
+  before: Progress,
+  warnings: string[],
+): { progress: Progress; warnings: string[] } {
+  let progress = before
+  for (const [version, fallback] of input.fallbacks ?? []) {
+    const first = progress.refused.find((each) => each.version === fallback)
+    if (!first) continue
+    const cause = `carries the .tflite file of the rejected version ${fallback}`
+    // The newest rejection drives the alerts, so it must keep the reason of a failed gate.
+    const message = `version ${version} ${cause}: ${first.message}`
+    const outcome = applyReject(input, progress, version, { reason: first.reason, gate: first.gate, message })
+    progress = outcome.progress
+    if (outcome.problem) warnings.push(`version ${version} ${cause}, but ${outcome.problem}`)
   }
   return { progress, warnings }
 }
@@ -101,7 +122,12 @@ function applyAbort({ versions, nowMs }: Input, progress: Progress, version: num
   return { progress: withRejection(progress, { version, reason: 'Aborted', message, atMs: nowMs }) }
 }
 
-function applyReject({ spec, versions, nowMs }: Input, progress: Progress, version: number): Outcome {
+function applyReject(
+  { spec, versions, nowMs }: Input,
+  progress: Progress,
+  version: number,
+  cause?: Pick<Rejection, 'reason' | 'gate' | 'message'>,
+): Outcome {
   if (isRejected(progress, version)) return { progress }
   if (!versions.includes(version)) return { progress, problem: describeMissing(versions) }
   if (version === spec.pin) return { progress, problem: 'spec.rollout.version pins it' }
@@ -110,7 +136,7 @@ function applyReject({ spec, versions, nowMs }: Input, progress: Progress, versi
     return { progress, problem: 'no earlier stable version is known; pin one with spec.rollout.version' }
   const message = `version ${version} was rejected by spec.rollout.reject`
   const { gates: _gates, ...rest } = withStable(progress, stable)
-  return { progress: withRejection(rest, { version, reason: 'Rejected', message, atMs: nowMs }) }
+  return { progress: withRejection(rest, { version, reason: 'Rejected', message, atMs: nowMs, ...cause }) }
 }
 
 /** `active` is the candidate before any request was applied. */

@@ -1,6 +1,8 @@
 /* Whether devices get a version's quantized form, and why. The ONNX file, the signed manifest and the status show it. */
 import * as z from 'zod'
 
+export const MAX_NOTE_LENGTH = 512
+
 export const QuantizationVerdict = z.object({
   state: z
     .enum(['Imported', 'Passed', 'Failed', 'Unevaluated'])
@@ -15,7 +17,11 @@ export const QuantizationVerdict = z.object({
   limit: z.number().optional().describe('The worst value that passes.'),
   nodes: z.int().min(0).optional().describe('Nodes that evaluated the form.'),
   samples: z.int().min(0).optional().describe('Their held-out samples, of which each uses at most 1,024.'),
-  note: z.string().max(512).optional().describe('Why nodes did not evaluate or calibrate the form.'),
+  note: z
+    .string()
+    .max(MAX_NOTE_LENGTH)
+    .optional()
+    .describe('Why nodes did not evaluate or calibrate the form, and whether it clips values.'),
 })
 export type QuantizationVerdict = z.infer<typeof QuantizationVerdict>
 
@@ -52,10 +58,10 @@ export function describeVerdict(verdict: QuantizationVerdict, subject: string): 
   const { state, offered, fallbackVersion, note } = verdict
   const form = `the quantized form of ${subject}`
   if (state === 'Imported') return `${form} is the imported file`
-  const instead =
-    fallbackVersion === undefined ? '' : `, and its .tflite file is that of version ${fallbackVersion}`
   const finding = state === 'Unevaluated' ? 'it was not evaluated' : describeMetric(verdict)
-  return `${form} is ${offered ? 'offered' : `withheld${instead}`}: ${finding}${note === undefined ? '' : `; ${note}`}`
+  const instead =
+    fallbackVersion && `the version carries the older .tflite file of version ${fallbackVersion} instead`
+  return `${form} is ${offered ? 'offered' : 'withheld'}: ${[finding, note, instead].filter(Boolean).join('; ')}`
 }
 
 function describeMetric({ metric, quantized, float32, limit, samples, nodes }: QuantizationVerdict): string {
