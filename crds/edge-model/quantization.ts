@@ -10,7 +10,7 @@ export const Quantization = z
     worseByAtMost: z
       .number()
       .min(0)
-      .max(100)
+      .lt(1)
       .optional()
       .describe(
         'How much worse than float32 the quantized form may be. For a score such as accuracy, this is a difference (default: 0.02). For an error or the loss, it is a share of the float32 value (default: 0.1).',

@@ -1151,7 +1151,8 @@ spec:
                         value (default: 0.1)."
                       type: number
                       minimum: 0
-                      maximum: 100
+                      maximum: 1
+                      exclusiveMaximum: true
                     offerUnevaluated:
                       description: "Also offers forms that no node has evaluated, as after privacy or a container trainer. Default:
                         false."
@@ -1453,7 +1454,7 @@ spec:
                             type: integer
                             minimum: 0
                           note:
-                            description: Why nodes did not evaluate or calibrate the form.
+                            description: Why nodes did not evaluate or calibrate the form, and whether it clips values.
                             type: string
                             maxLength: 512
                         required:

@@ -83,6 +83,7 @@ async function writeFolder(folder: string): Promise<void> {
     toObject('DeviceProfile', 'pumps', { nodeSelector: { matchLabels: { zone: 'hall' } }, datasets }),
     toObject('EdgeModel', MODEL.name, {
       source: { storageUri: 'configmap://pump/model.tflite' },
+      quantization: { worseByAtMost: 0.05 },
       serving: { nodeSelector: { matchLabels: { name: 'a' } } },
       rollout: { steps: [{ nodes: '100%', minReadySeconds: 0 }] },
     }),
@@ -239,7 +240,9 @@ it('calibrates and evaluates a trained form through an edge controller, and the 
     nodes: 3,
     samples: 180,
   })
-  expect(getStatus().versions?.[0]?.quantization?.quantized).toBeGreaterThan(0.9)
+  const { quantized, float32 = NaN, limit } = getStatus().versions?.[0]?.quantization ?? {}
+  expect(quantized).toBeGreaterThan(0.9)
+  expect(limit).toBeCloseTo(float32 - 0.05, 4)
   await expectAgreement(2)
   expect(await readFile(join(root, 'first/a.tflite'))).toHaveLength(SOURCE.length)
 })
@@ -251,20 +254,29 @@ it('withholds a form whose input saturates, and gives a new device the last good
     fallbackVersion: 2,
   })
   expect(getCondition()).toMatchObject({ status: 'False', reason: 'TfliteWithheld' })
+  expect(getCondition()?.message).toContain("nodes whose inputs exceed the file's fixed range: 3")
   await expect.poll(() => events, WAIT).toContainEqual({ event: 'unchanged', version: 3 })
   await waitForRun(startDevice('second'), 3)
   expect(await readFile(join(root, 'second/b.tflite'))).toEqual(await readFile(join(root, 'first/a.tflite')))
 })
 
 it('neither evaluates nor offers the form of a private campaign', async () => {
-  const verdict = await train(4, { privacy: { secureAggregation: { minMembers: 3 } } })
+  const verdict = await train(4, {
+    privacy: { guarantee: { type: 'Nodes', epsilon: 8, delta: 0.001, maxRounds: 1 } },
+    aggregation: { clipping: { type: 'Fixed', fixed: { maximumNorm: 0.01 } } },
+  })
   expect(verdict).toMatchObject({ state: 'Unevaluated', offered: false, fallbackVersion: 2 })
-  expect(getCondition()?.message).toContain('under privacy')
+  expect(getCondition()?.message).toContain(
+    "under privacy; the version's guarantee says nothing about its .tflite file",
+  )
   const { status } = campaign.caches.campaigns.get({ ...MODEL, name: 'v4' }) ?? {}
   expect(JSON.stringify(status)).toContain('quantization.offerUnevaluated')
 })
 
-it('rolls the device back to the source', async () => {
-  await campaign.client.mergePatch(edgeModels, MODEL, { spec: { rollout: { version: 1 } } })
+it('rolls the device back to the source when the version with its form is rejected', async () => {
+  await campaign.client.mergePatch(edgeModels, MODEL, { spec: { rollout: { reject: { versions: [2] } } } })
   await expectAgreement(1)
+  await expect
+    .poll(getCondition, WAIT)
+    .toMatchObject({ status: 'True', message: 'the quantized form of version 1 is the imported file' })
 })

@@ -5,6 +5,7 @@ import { getNodesGuarantee } from '#federation/coordinator/plan/protection.ts'
 import { getTrainer, usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { StartRecord } from '#federation/coordinator/store/records.ts'
 import type { Statistics } from '#federation/survey/aggregator.ts'
+import { findMetric, MEAN_METRICS, readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { explainNoFormEvaluation } from './results/form-results.ts'
 import { type BaseVersion, resolveConfiguration } from './survey-phase.ts'
 
@@ -68,9 +69,16 @@ export function warnOfWithheldForm(
   plan: Campaign['plan'],
   { quantization }: Pick<BaseVersion, 'quantization'>,
 ): string[] {
-  const cause = explainNoFormEvaluation(plan)
+  const cause = explainNoFormEvaluation(plan) ?? explainNoMetric(plan, quantization?.metric)
   if (cause === undefined || plan.task || !quantization || quantization.offerUnevaluated) return []
   return [
     `${cause}, so devices get this campaign's result only if the EdgeModel sets quantization.offerUnevaluated`,
   ]
+}
+
+function explainNoMetric(plan: Campaign['plan'], name = 'loss'): string | undefined {
+  const { metrics, also = [] } = readEvaluationSettings(plan.training.local.evaluation) ?? {}
+  const isChosen = metrics ? metrics.includes(name) : findMetric(name)?.byDefault !== 'Never'
+  if (isChosen || [...MEAN_METRICS, ...also].includes(name)) return undefined
+  return `the EdgeModel's quantization.metric is ${name}, which evaluation.metrics does not list`
 }

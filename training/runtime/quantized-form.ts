@@ -3,7 +3,7 @@ import { computeDigest } from '#lib/digest.ts'
 import { readManifest, type TrainingManifest } from '../manifest.ts'
 import { readMetadata } from '../onnx/proto/metadata.ts'
 import { listTrainedWeights } from '../onnx/trained-weights.ts'
-import { FORM_GRAPH_KEY, FormGraph, REACH } from '../tflite/quantized/form-graph.ts'
+import { FORM_GRAPH_KEY, FormGraph, OVERSHOOT, REACH } from '../tflite/quantized/form-graph.ts'
 import { type Ranges, requantize, type Weights } from '../tflite/quantized/requantize.ts'
 import { listFeeds, ROUNDS } from '../tflite/quantized/simulate.ts'
 import { evaluateSamples } from './evaluation.ts'
@@ -25,10 +25,13 @@ export interface LoadedForm extends AsyncDisposable {
   readonly manifest: TrainingManifest
   /** The parameters for `evaluate` that select the quantized form, or the float32 model. */
   readonly parameters: Readonly<Record<'quantized' | 'float32', Float32Array>>
-  /** Whether the form has activation ranges to calibrate. */
+  /** Whether the form has activation ranges to measure. */
   readonly hasRanges: boolean
-  /** Calls `onReach` for each batch, which is one sample unless the model has a larger, fixed batch. */
-  evaluate: (request: EvaluateRequest, onReach?: (reach: Float32Array) => void) => Promise<EvaluateResult>
+  /** Calls `onProbe` for each batch, which is one sample unless the model has a larger, fixed batch. */
+  evaluate: (
+    request: EvaluateRequest,
+    onProbe?: (reach: Float32Array, overshoot: Float32Array) => void,
+  ) => Promise<EvaluateResult>
 }
 
 /** @param file the result of `compileQuantizedForm` */
@@ -38,11 +41,11 @@ export async function loadQuantizedForm(file: Uint8Array, round: RoundParameters
   const graph = await loadOnCpu(file, manifest.threads, {})
   return {
     ...built,
-    hasRanges: graph.outputNames.includes(REACH),
-    evaluate: async (request, onReach) => {
+    hasRanges: graph.outputNames.some((name) => name === REACH || name === OVERSHOOT),
+    evaluate: async (request, onProbe) => {
       const evaluate = async (feeds: Tensors) => {
-        const { [REACH]: reach, ...outputs } = await graph.run(feeds)
-        if (reach) onReach?.(reach.data as Float32Array)
+        const { [REACH]: reach, [OVERSHOOT]: overshoot, ...outputs } = await graph.run(feeds)
+        onProbe?.(toValues(reach), toValues(overshoot))
         return outputs
       }
       return await evaluateSamples(
@@ -52,6 +55,10 @@ export async function loadQuantizedForm(file: Uint8Array, round: RoundParameters
     },
     [Symbol.asyncDispose]: graph.release,
   }
+}
+
+function toValues(output: { data: unknown } | undefined): Float32Array {
+  return (output?.data as Float32Array | undefined) ?? new Float32Array()
 }
 
 function buildForm(

@@ -159,8 +159,8 @@ export const FEATURES = {
   TfliteWithheld: {
     conditions: { TfliteAvailable: 'Warning' },
     advice: warning(
-      'Devices keep the last good form, because the newest quantized form is too inaccurate or was not evaluated.',
-      'Find the cause and its remedy in docs/guides/tflite.md, or change spec.quantization and publish a new version.',
+      'Devices keep the last good form, because the quantized form of this version is too inaccurate or was not evaluated.',
+      'Remove the cause, or set worseByAtMost or offerUnevaluated in spec.quantization, and publish a new version (docs/guides/tflite.md).',
     ),
   },
   UnprotectedAncestors: {

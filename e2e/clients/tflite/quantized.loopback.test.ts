@@ -60,3 +60,14 @@ describe.each(CASES)('$file with $configuration, after its weights have grown by
     expect(getRelativeError(optimized, float32)).toBeLessThan(0.04)
   })
 })
+
+it.each([
+  [0, 0.5, undefined],
+  [0, 2, "nodes whose inputs exceed the file's fixed range: 1"],
+  [1, 0.9, "nodes whose predictions exceed the file's fixed output range: 1"],
+])('reports clipping after a growth of %d, with inputs up to %d', async (growth, reach, note) => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-forms-'))
+  const training = { growth: growth + 0.01, toInput: (value: number) => reach * value }
+  const { verdict } = await runRound(readFixture('int8-autoencoder'), training, join(folder.path, 'file'))
+  expect([verdict?.nodes, verdict?.note]).toEqual([1, note])
+})

@@ -18,6 +18,8 @@ import type { DividedSamples } from '../data/campaign-samples.ts'
 const MAX_SAMPLES = 1_024
 /** The round's own statistics may already fill most of a message. */
 const MAX_VALUES = 20_000
+/** A value that exceeds its range by a smaller share of it is not reported as clipped. */
+const MAX_OVERSHOOT = 0.02
 
 export interface FormRequest extends RoundParameters {
   readonly samples: Pick<DividedSamples, 'training' | 'heldOut'>
@@ -59,10 +61,7 @@ async function compare(
   }
 }
 
-async function calibrate(
-  form: LoadedForm,
-  request: FormRequest,
-): Promise<Pick<FormEvaluation, 'activations' | 'isTooSmall'>> {
+async function calibrate(form: LoadedForm, request: FormRequest): Promise<Omit<FormEvaluation, 'digest'>> {
   if (!form.hasRanges) return {}
   const {
     signal,
@@ -70,12 +69,23 @@ async function calibrate(
   } = request
   // The floor hides the most extreme samples, so they must be a small share.
   const samples = draw(request.samples.training, Math.max(CALIBRATION_SAMPLES, 4 * minimumSamples))
+  if (samples.count < minimumSamples) return { isTooSmall: true }
   const collector = new ActivationCollector()
-  await form.evaluate({ parameters: form.parameters.float32, samples, signal }, (reach) =>
-    collector.add(reach),
+  const clipped = { inputs: 0, outputs: 0 }
+  await form.evaluate(
+    { parameters: form.parameters.float32, samples, signal },
+    (reach, [inputs = 0, outputs = 0]) => {
+      collector.add(reach)
+      clipped.inputs += Number(inputs > MAX_OVERSHOOT)
+      clipped.outputs += Number(outputs > MAX_OVERSHOOT)
+    },
   )
-  const activations = collector.finish(minimumSamples)
-  return activations ? { activations } : { isTooSmall: true }
+  const floor = Math.max(1, minimumSamples)
+  return {
+    activations: collector.finish(floor),
+    clipsInputs: clipped.inputs >= floor,
+    clipsOutputs: clipped.outputs >= floor,
+  }
 }
 
 /** Draws the same samples in every round. */

@@ -37,7 +37,7 @@ export class ActivationCollector {
       let held = 0
       for (let index = (side + 1) * BINS - 1; index >= side * BINS; index--) {
         held += this.#counts.get(index) ?? 0
-        if (held < Math.max(1, minimum)) continue
+        if (held < minimum) continue
         entries.push([index, held])
         held = 0
       }

@@ -284,7 +284,12 @@ export interface FormEvaluation {
     | boolean
     | undefined;
   /** why all other fields are empty */
-  failure?: string | undefined;
+  failure?:
+    | string
+    | undefined;
+  /** Whether at least the survey's minimum of samples exceed the fixed range of an input, or of an output. */
+  clipsInputs?: boolean | undefined;
+  clipsOutputs?: boolean | undefined;
 }
 
 /**
@@ -3834,6 +3839,8 @@ function createBaseFormEvaluation(): FormEvaluation {
     activations: undefined,
     isTooSmall: undefined,
     failure: undefined,
+    clipsInputs: undefined,
+    clipsOutputs: undefined,
   };
 }
 
@@ -3856,6 +3863,12 @@ export const FormEvaluation: MessageFns<FormEvaluation> = {
     }
     if (message.failure !== undefined) {
       writer.uint32(50).string(message.failure);
+    }
+    if (message.clipsInputs !== undefined) {
+      writer.uint32(56).bool(message.clipsInputs);
+    }
+    if (message.clipsOutputs !== undefined) {
+      writer.uint32(64).bool(message.clipsOutputs);
     }
     return writer;
   },
@@ -3921,6 +3934,22 @@ export const FormEvaluation: MessageFns<FormEvaluation> = {
             message.failure = reader.string();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.clipsInputs = reader.bool();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.clipsOutputs = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3950,6 +3979,8 @@ export const FormEvaluation: MessageFns<FormEvaluation> = {
       : undefined;
     message.isTooSmall = object.isTooSmall ?? undefined;
     message.failure = object.failure ?? undefined;
+    message.clipsInputs = object.clipsInputs ?? undefined;
+    message.clipsOutputs = object.clipsOutputs ?? undefined;
     return message;
   },
 };

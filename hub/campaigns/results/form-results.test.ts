@@ -2,7 +2,9 @@ import { expect, it } from 'vitest'
 import { sanitizeForm } from '#federation/coordinator/nodes/validate-evaluation.ts'
 import type { FormEvaluation } from '#federation/wire/generated/tributary.ts'
 import { computeDigest } from '#lib/digest.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { FormAggregator } from './form-results.ts'
+import { warnOfWithheldForm } from '../compile-settings.ts'
 
 const report = (samples: number, accuracy: number, file = 'form'): FormEvaluation => ({
   digest: computeDigest(Buffer.from(file)),
@@ -40,4 +42,20 @@ it('keeps the ranges if no node calibrates', () => {
     note: 'nodes with too few samples to calibrate it: 1',
   })
   expect(summarize()).toMatchObject({ nextRanges: [0, 2], evaluation: undefined })
+})
+
+it.each([
+  [undefined, { metrics: ['auc'] }, 0],
+  ['macroF1', {}, 0],
+  ['macroF1', { metrics: ['loss'] }, 1],
+  ['auc', {}, 1],
+  ['auc', { also: ['auc'] }, 0],
+])('warns before training if the metric %s is missing from %j', (metric, settings, count) => {
+  const training = {
+    transfer: '{}',
+    local: { evaluation: JSON.stringify({ minimumSamples: 10, ...settings }) },
+  }
+  expect(warnOfWithheldForm({ training } as Campaign['plan'], { quantization: { metric } })).toHaveLength(
+    count,
+  )
 })

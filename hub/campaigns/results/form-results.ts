@@ -81,6 +81,9 @@ export class FormAggregator {
     if (!reported.quantized)
       return (this.#failure ??= `that failed to evaluate it (${participant}: ${reported.failure})`)
     if (reported.quantized.samples === 0) return 'without held-out samples'
+    // Clipped inputs are the more likely cause, so they are named first.
+    if (reported.clipsInputs) return "whose inputs exceed the file's fixed range"
+    if (reported.clipsOutputs) return "whose predictions exceed the file's fixed output range"
     return reported.isTooSmall ? 'with too few samples to calibrate it' : undefined
   }
 

@@ -134,8 +134,11 @@ it("offers a container trainer's form only on request, with the last measured ra
 
 it.each([
   ['int8-mlp', /^$/],
-  ['int8', /input or output of the file is float32, and was int8 with scale 0\.0078/],
-  ['mlp', /the file is not quantized, and was full-integer/],
+  [
+    'int8',
+    /"x" is float32, and was int8 with scale 0\.0078.*; "output_0" is float32, and was .*\(0 to 0.996\)/,
+  ],
+  ['mlp', /the file is float32, with the scales of spec.inputs built in, and was full-integer/],
 ])('warns if %s differs from what the firmware expects', async (name, expected) => {
   const [current, next] = [await save(await push(SOURCE)), await save(await push(readFixture(name)))]
   const { differences, warning = '' } = await compare({ current, next, data: '' }, output)

@@ -1,7 +1,7 @@
 // Lists why the clients of one model file could not use another. Each difference describes the new file first. Pure.
 import { truncate } from '#lib/text/shorten.ts'
 import type { DataDescription } from '#training/data/data-description.ts'
-import { formatPort } from '#training/tflite/quantized/record.ts'
+import { formatPort, type SourceDescription } from '#training/tflite/quantized/record.ts'
 import type { Signature, TensorSignature } from './signature.ts'
 
 type Role = 'input' | 'output' | 'tensor'
@@ -25,17 +25,24 @@ export function listDifferences(current: Signature, next: Signature): string[] {
 
 /** This is only a warning, because firmware may read the types and scales from the file. */
 export function describeOtherForm(current: Signature, next: Signature): string | undefined {
-  const [before = [], after = []] = [current, next].map((signature) => {
-    const form = signature.format === 'ONNX' ? signature.form : undefined
-    return [
-      form?.kind ?? 'not quantized',
-      ...[...(form?.inputs ?? []), ...(form?.outputs ?? [])].map(formatPort),
-    ]
-  })
-  const at = after.findIndex((each, index) => each !== before[index])
-  if (at < 0) return undefined
-  const subject = at === 0 ? 'the file' : 'an input or output of the file'
-  return `${subject} is ${after[at]}, and was ${before[at]}; check that the firmware of your devices can follow`
+  const [before, after] = [current, next].map((signature) =>
+    signature.format === 'ONNX' ? signature.form : undefined,
+  )
+  const changes = before && after ? comparePorts(before, after) : []
+  if (before?.kind !== after?.kind)
+    changes.unshift(`the file is ${describeKind(after)}, and was ${describeKind(before)}`)
+  return changes.length > 0 ? `devices may need other firmware, because ${changes.join('; ')}` : undefined
+}
+
+function describeKind(form: SourceDescription | undefined): string {
+  return form?.kind ?? 'float32, with the scales of spec.inputs built in'
+}
+
+function comparePorts(before: SourceDescription, after: SourceDescription): string[] {
+  const known = new Map([...before.inputs, ...before.outputs].map((port) => [port.name, formatPort(port)]))
+  return [...after.inputs, ...after.outputs]
+    .filter((port) => known.get(port.name) !== formatPort(port))
+    .map((port) => `${format(port.name)} is ${formatPort(port)}, and was ${known.get(port.name)}`)
 }
 
 function compareTensors(

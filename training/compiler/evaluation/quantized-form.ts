@@ -1,26 +1,23 @@
 /* Compiles the graph with which nodes evaluate and calibrate the quantized form of a campaign's parameters. */
 import { toBytes } from '#lib/typed-arrays.ts'
 import { getLossActivation, readConfiguration, type TrainingConfiguration } from '../../configuration.ts'
-import { floatTensor, type Graph, int, int64Tensor, operator } from '../../graph/graph.ts'
 import { elementCount, type TrainingManifest } from '../../manifest.ts'
 import { ActivationMatcher } from '../../onnx/final-activation.ts'
 import { withMetadata } from '../../onnx/proto/metadata.ts'
 import { type Model, readModel } from '../../onnx/read.ts'
 import { collectConstants } from '../../onnx/transforms/fixed-batch.ts'
 import { COMPILED_OPSET, writeModel } from '../../onnx/write.ts'
-import { FORM_GRAPH_KEY, type FormGraph, REACH } from '../../tflite/quantized/form-graph.ts'
+import { FORM_GRAPH_KEY, type FormGraph } from '../../tflite/quantized/form-graph.ts'
 import { warnAboutPixelRange } from '../../tflite/quantized/pixel-range.ts'
 import { readRecord } from '../../tflite/quantized/record.ts'
-import { getWidth } from '../../tflite/quantized/requantize.ts'
-import { findScaleGroups } from '../../tflite/quantized/scale-groups.ts'
-import { EXACT, withRounding } from '../../tflite/quantized/simulate.ts'
+import { withRounding } from '../../tflite/quantized/simulate.ts'
 import type { QuantizedSource } from '../../tflite/quantized/source.ts'
 import { openVersion } from '../../tflite/quantized/version.ts'
-import { translate } from '../../tflite/translate.ts'
 import { type AnalyzedModel, analyzeModel } from '../analyze.ts'
 import { estimateFileBytes } from '../memory/estimate.ts'
 import { prepareSupervised } from '../labels/resolve.ts'
 import { describeEvaluation } from './compile.ts'
+import { withProbes } from './form-probes.ts'
 import { buildEvaluation } from './sizing.ts'
 
 /** A node holds the source's weights, their rounded values and one vector each for both modes, besides garbage. */
@@ -59,7 +56,7 @@ export async function compileQuantizedForm(
       .map(([name, values]) => [name, toBase64(values)]),
     ranges: record?.nextRanges ?? record?.ranges,
   }
-  const graph = writeModel(withReach(evaluation.graph, source), 'quantized-form', COMPILED_OPSET)
+  const graph = writeModel(withProbes(evaluation.graph, source), 'quantized-form', COMPILED_OPSET)
   const file = withMetadata(graph, FORM_GRAPH_KEY, JSON.stringify(described))
   const weightBytes = WEIGHT_COPIES * Float32Array.BYTES_PER_ELEMENT * manifest.parameterCount
   const memoryBytes = estimateFileBytes(file.length) + evaluation.arenaBytes + weightBytes
@@ -97,33 +94,4 @@ function describeFed({
     return { name, shape: [...shape], offset, trainable: true, output: name, initializer: name }
   })
   return { parameters, parameterCount: count, trainableCount: count }
-}
-
-/** A group that the trained output does not depend on reaches 0, and so keeps the source's range. */
-function withReach(graph: Graph, source: QuantizedSource): Graph {
-  const { groups } = findScaleGroups(source)
-  if (groups.length === 0) return graph
-  const { names } = translate(source.trained.model, source.trained.weights)
-  const computed = new Set(graph.nodes.flatMap(({ outputs }) => outputs))
-  const [nodes, zero, flat, units] = [[...graph.nodes], `${REACH}.zero`, `${REACH}.flat`, `${REACH}.units`]
-  const add = (op: string, inputs: string[], attributes = {}): string => {
-    const name = `${REACH}.${nodes.length}`
-    nodes.push(operator(op, inputs, name, attributes))
-    return name
-  }
-  const ends = groups.flatMap((group) => {
-    const values = group
-      .map((member) => `${names.get(member)}${EXACT}`)
-      .filter((value) => computed.has(value))
-      .map((value) => add('Reshape', [value, flat]))
-    return ['Min', 'Max'].map((op) => add(op, [zero, ...values.map((value) => add(`Reduce${op}`, [value]))]))
-  })
-  const joined = add('Concat', ends, { axis: int(0) })
-  const widths = groups.flatMap(([{ encoding }]) => [-getWidth(encoding), getWidth(encoding)])
-  const initializers = new Map(graph.initializers)
-    .set(zero, floatTensor([0], [1]))
-    .set(flat, int64Tensor([-1]))
-    .set(units, floatTensor(widths, [widths.length]))
-  const outputs = [...graph.outputs, { name: REACH }]
-  return { ...graph, initializers, outputs, nodes: [...nodes, operator('Div', [joined, units], REACH)] }
 }

@@ -8,6 +8,8 @@ export const FORM_GRAPH_KEY = 'tributary.form'
 
 /** An output with two numbers for each scale group: how far its activations reach, in the unit of `Ranges`. */
 export const REACH = 'tributary.reach'
+/** An output with two numbers: how far the inputs and the outputs exceed their fixed ranges, as shares of those. */
+export const OVERSHOOT = 'tributary.overshoot'
 
 export const FormGraph = z.object({
   formatVersion,

@@ -51,8 +51,10 @@ export function readRecord(file: Uint8Array): QuantizationRecord | undefined {
   throw new ModelError(`the model's metadata ${RECORD_KEY}: ${error.issues[0]?.message}`)
 }
 
-export function formatPort({ type, scale, zeroPoint }: QuantizedPort): string {
-  return scale === undefined
-    ? type
-    : `${type} with scale ${Number(scale.toPrecision(8))} and zero point ${zeroPoint}`
+export function formatPort({ type, scale, zeroPoint = 0 }: QuantizedPort): string {
+  if (scale === undefined) return type
+  const ends = (type === 'int8' ? [-128, 127] : [0, 255]).map((end) =>
+    Number((scale * (end - zeroPoint)).toPrecision(3)),
+  )
+  return `${type} with scale ${Number(scale.toPrecision(8))} and zero point ${zeroPoint} (${ends.join(' to ')})`
 }

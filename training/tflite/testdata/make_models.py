@@ -366,6 +366,7 @@ def variants() -> dict[str, Callable[[], bytes]]:
         ),
         "int8-mlp": lambda: quantize(pretrained(mlp())),
         "int8-resnet": lambda: quantize(pretrained(resnet())),
+        "int8-autoencoder": lambda: quantize(pretrained(autoencoder())),
         "int8-unet": lambda: quantize(unet()),
         "uint8-ds-cnn": lambda: quantize(
             pretrained(ds_cnn()), tf.uint8, _experimental_disable_per_channel=True

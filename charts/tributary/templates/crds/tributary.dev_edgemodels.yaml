@@ -1055,7 +1055,8 @@ spec:
                       description: "How much worse than float32 the quantized form may be. For a score such as accuracy, this is a difference (default: 0.02). For an error or the loss, it is a share of the float32 value (default: 0.1)."
                       type: number
                       minimum: 0
-                      maximum: 100
+                      maximum: 1
+                      exclusiveMaximum: true
                     offerUnevaluated:
                       description: "Also offers forms that no node has evaluated, as after privacy or a container trainer. Default: false."
                       type: boolean
@@ -1333,7 +1334,7 @@ spec:
                             type: integer
                             minimum: 0
                           note:
-                            description: Why nodes did not evaluate or calibrate the form.
+                            description: Why nodes did not evaluate or calibrate the form, and whether it clips values.
                             type: string
                             maxLength: 512
                         required:
