@@ -71,3 +71,12 @@ it.each([
   const { verdict } = await runRound(readFixture('int8-autoencoder'), training, join(folder.path, 'file'))
   expect([verdict?.nodes, verdict?.note]).toEqual([1, note])
 })
+
+it.each([
+  [1, { samples: 1, note: 'nodes with too few samples to calibrate it: 1' }],
+  [1_025, { samples: 512 }],
+])('describes no single one of %d samples by a histogram or a difference', async (count, expected) => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-forms-'))
+  const { verdict } = await runRound(readFixture('int8-mlp'), { count }, join(folder.path, 'file'))
+  expect(verdict).toMatchObject(expected)
+})

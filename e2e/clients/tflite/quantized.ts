@@ -19,7 +19,6 @@ import { readRecord } from '#training/tflite/quantized/record.ts'
 import type { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 import { getPath, type Training } from './train.ts'
 
-const SAMPLES = 40
 const SETTINGS = { minimumSamples: 2 }
 /** With this loss, predictions are the model's plain outputs. */
 const CONFIGURATION = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 1 }
@@ -33,12 +32,13 @@ export interface RoundResult {
   readonly float32: number[]
 }
 
-/** @param training `growth` is the mean share by which the weights grow */
-export async function runRound(
-  source: Uint8Array,
-  training: Training & { growth?: number },
-  prefix: string,
-): Promise<RoundResult> {
+interface Round extends Training {
+  /** The mean share by which the weights grow. */
+  readonly growth?: number
+  readonly count?: number
+}
+
+export async function runRound(source: Uint8Array, training: Round, prefix: string): Promise<RoundResult> {
   const output = createOutputWriter(prefix)
   const admitted = await admit({ kind: 'admit', model: (await output(source)).path, data: '' }, output)
   const model = getPath(admitted.described)
@@ -96,9 +96,12 @@ function drawNumbers(count: number): Float32Array {
   return values.map((value) => 2 * value - 1)
 }
 
-function drawSamples({ input, label }: TrainingManifest, { toInput = (value) => value }: Training): Samples {
-  const draw = (shape: readonly number[]): Float32Array => drawNumbers(SAMPLES * elementCount(shape.slice(1)))
-  return { x: draw(input.shape).map(toInput), y: draw(label.shape), count: SAMPLES }
+function drawSamples(
+  { input, label }: TrainingManifest,
+  { toInput = (value) => value, count = 40 }: Round,
+): Samples {
+  const draw = (shape: readonly number[]): Float32Array => drawNumbers(count * elementCount(shape.slice(1)))
+  return { x: draw(input.shape).map(toInput), y: draw(label.shape), count }
 }
 
 async function predict(graph: string, round: RoundParameters, samples: Samples) {

@@ -298,7 +298,7 @@ describe('a version that carries the .tflite file of version 2', () => {
     ['does not start after that version has failed', { stable: 1, refused: failed }, {}, 1, [2, 3]],
     ['is rolled back when the user rejects that version', served, { reject: [2] }, 1, [2, 3]],
     ['stays with a warning if it is pinned', served, { reject: [2], pin: 3 }, 3, [2]],
-  ])('%s', (_, before, spec, stable, rejected) => {
+  ])('%s', (_, before, spec, ...[stable, rejected]) => {
     const { progress, warnings } = plan(
       { versions: [1, 2, 3], fallbacks: new Map([[3, 2]]), progress: before },
       spec,
