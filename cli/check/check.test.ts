@@ -48,11 +48,11 @@ it("warns if a campaign's local model needs more memory than its pods have", asy
 it('warns of a model that the hub would reject', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tributary-check-'))
   onTestFinished(async () => await rm(folder, { recursive: true }))
-  await writeFile(join(folder, 'model.onnx'), readFixture('int8'))
+  await writeFile(join(folder, 'model.onnx'), readFixture('int16'))
   const objects = [minimalModel(), minimalRound()]
   await writeFile(join(folder, 'all.yaml'), objects.map((object) => JSON.stringify(object)).join('\n---\n'))
   const { stdout } = await promisify(execFile)(process.execPath, [CLI_PROGRAM, 'check', folder])
-  expect(stdout).toMatch(/warning: the .tflite file is quantized.*\n2 valid/)
+  expect(stdout).toMatch(/warning: .* the .tflite file is quantized to int16.*\n2 valid/)
 })
 
 it('warns if a served model is too large for the agents, even without a campaign', async () => {
