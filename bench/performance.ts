@@ -122,6 +122,14 @@ export const PERFORMANCE: Page = {
         'models are scored on new rows from the middle node’s distribution. The recipes were tuned on seed 1. ' +
         'The one-step forecast misses the goal of 5 % narrowly, with an error 5.4 % above the peer’s.',
     },
+    quantized: {
+      text:
+        'Distances are relative RMS differences of outputs, on 32 random inputs. A file’s quantization noise is the distance ' +
+        'between LiteRT on that file and LiteRT on a float32 copy of its weights. Four nodes fine-tune the int8 models of ' +
+        'MLPerf Tiny on traffic lights and spoken digits, with one seed. These tasks are new to the models, so they start near chance. ' +
+        'The detectors only show that one round works: they get red lights and spectra of speech. Agreement covers all samples, and the report covers ' +
+        'the held-out ones. Each row has the worse of TensorFlow Lite Micro and LiteRT, both on x64.',
+    },
     'first-run': {
       text:
         '`init`, `check --strict` and `run` on [twelve public data sets](../../bench/first-run/data-sets.json), without an edit. ' +
