@@ -9,6 +9,7 @@ import { readBounded, withFileErrors } from '#lib/files/bounded.ts'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
 import { fsyncPath, writeDurably } from '#lib/files/durable.ts'
 import { describeVerdict } from '#training/tflite/quantized/verdict.ts'
+import { sanitize } from '#insights/sanitize.ts'
 import { ModelApi, type ModelApiFlags } from '../cluster/model-api.ts'
 import { ProgressBar } from '../cluster/progress-bar.ts'
 import { download } from './download.ts'
@@ -56,7 +57,7 @@ export async function pull(name: string, flags: PullFlags): Promise<void> {
   process.stdout.write(
     `EdgeModel ${name}: pulled version ${version} (${what} ${wanted.digest})\n` +
       `verified with key ${keyId(key)} from ${source}\n` +
-      (form ? `${describeVerdict(form, `version ${version}`)}\n` : '') +
+      (form ? `${sanitize(describeVerdict(form, `version ${version}`))}\n` : '') +
       paths.map((path) => `wrote ${path}\n`).join(''),
   )
 }

@@ -3,6 +3,7 @@ import { formatWithError } from '#crds/common/with-error.ts'
 import { describeGuarantee, describeUnprotected } from '#crds/edge-model/privacy-text.ts'
 import type { VersionSummary } from '#federation/wire/subresources.ts'
 import { describeVerdict } from '#training/tflite/quantized/verdict.ts'
+import { sanitize } from '#insights/sanitize.ts'
 import { alignColumns } from '../output/table.ts'
 
 const NONE = '-'
@@ -47,7 +48,7 @@ export function formatVersions(items: readonly VersionSummary[], isWide: boolean
       ? `${quantization.offered ? 'note' : 'warning'}: ${describeVerdict(quantization, `v${version}`)}`
       : [],
   )
-  return [table, ...warnings, ...forms].join('\n')
+  return [table, ...warnings, ...forms.map(sanitize)].join('\n')
 }
 
 function formatParent({ parent }: VersionSummary): string {

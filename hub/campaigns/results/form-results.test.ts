@@ -22,7 +22,7 @@ it.each([
   [undefined, 'nodes whose pod or edge controller is too old to evaluate it: 1'],
   [report(900, 0, 'other'), 'nodes that built another form: 1'],
   [report(0, 0), 'nodes without held-out samples: 1'],
-  [{ digest: '', failure: 'no memory' }, 'nodes that failed to evaluate it (n0: no memory): 1'],
+  [{ digest: '', failure: 'no memory' }, 'nodes that failed to evaluate it (no memory): 1'],
   [report(10, NaN), 'accuracy is NaN'],
   [{ ...report(10, 0), float32: undefined }, 'the evaluation is incomplete'],
 ])('leaves out a node that reports %j, and says so', (odd, note) => {

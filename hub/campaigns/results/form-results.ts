@@ -44,7 +44,7 @@ export class FormAggregator {
   /** Add nodes in order of name. */
   add(participant: string, reported: FormEvaluation | undefined): void {
     const { digest = '', float32, quantized, activations } = reported ?? {}
-    const gap = this.#describeGap(participant, reported)
+    const gap = this.#describeGap(reported)
     if (gap !== undefined) increment(this.#gaps, gap)
     if (activations) this.#activations.add(activations)
     if (!float32 || !quantized?.samples) return
@@ -76,10 +76,10 @@ export class FormAggregator {
     }
   }
 
-  #describeGap(participant: string, reported: FormEvaluation | undefined): string | undefined {
+  /** The text is signed with the version, which never names a node. */
+  #describeGap(reported: FormEvaluation | undefined): string | undefined {
     if (!reported) return 'whose pod or edge controller is too old to evaluate it'
-    if (!reported.quantized)
-      return (this.#failure ??= `that failed to evaluate it (${participant}: ${reported.failure})`)
+    if (!reported.quantized) return (this.#failure ??= `that failed to evaluate it (${reported.failure})`)
     if (reported.quantized.samples === 0) return 'without held-out samples'
     // Clipped inputs are the more likely cause, so they are named first.
     if (reported.clipsInputs) return "whose inputs exceed the file's fixed range"
