@@ -46,8 +46,11 @@ export function buildModelState(model: Model): ModelState {
 export function buildHistoryState(model: Model): HistoryState {
   const { uid, revision, lost } = model.history.record
   const { reason = '', message = '' } = model.pending ?? {}
+  // A recovered version is stored a moment before the history drops it.
+  const stored = new Set(model.versions.map(({ version }) => version))
   const lostVersions = lost
     .map(({ version }) => version)
+    .filter((version) => !stored.has(version))
     .sort((a, b) => b - a)
     .slice(0, MAX_VERSIONS_SHOWN)
   const imports = limitImports(listImports(model), MAX_IMPORTS.status)
