@@ -28,7 +28,7 @@ it.each([
     name: 'a check without a model file',
     args: ['check', 'manifests'],
     without: 'model.onnx',
-    files: 40,
+    files: 45,
     kilobytes: 1050,
     runsModels: false,
   },
