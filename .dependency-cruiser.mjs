@@ -256,7 +256,7 @@ const rules = [
   ]),
   ...layered('datasets-layers', 'datasets', [
     'media/',
-    'time/',
+    '(time|readings)/',
     'table/',
     'files/',
     'formats/',

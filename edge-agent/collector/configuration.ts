@@ -1,4 +1,5 @@
 // Schema of TRIBUTARY_COLLECTION: the DeviceProfile's sensors and actuators, plus their models' input columns.
+import { AGGREGATES } from '#datasets/readings/rules.ts'
 import * as z from 'zod'
 
 import { Actuator } from './actuators/settings.ts'
@@ -25,7 +26,7 @@ const Property = z.strictObject({
   default: z.number().optional(),
   carryForwardSeconds: z.int().min(1).optional(),
   median: z.int().min(3).max(15).optional(),
-  aggregate: z.enum(['Mean', 'Minimum', 'Maximum', 'Sum', 'Last']).default('Mean'),
+  aggregate: z.enum(AGGREGATES).default('Mean'),
 })
 export type Property = z.infer<typeof Property>
 

@@ -1,10 +1,8 @@
 // Looks up fields in a decoded message and converts them to numbers. Error messages must not quote values.
+import { SWITCH_WORDS } from '#datasets/readings/rules.ts'
 import type { Property } from '../configuration.ts'
 
 const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
-export const SWITCH_WORDS: ReadonlyMap<string, number> = new Map(
-  Object.entries({ on: 1, off: 0, true: 1, false: 0, yes: 1, no: 0 }),
-)
 /** LIST[KEY=VALUE].REST, where LIST and REST may be absent. */
 const SELECTOR = /^([^[]*)\[([^=\]]+)=([^\]]*)\](?:\.(.+))?$/
 

@@ -1,5 +1,6 @@
 // Selects each message's decoder. If no format is configured, the format is detected, starting with JSON.
-import { PayloadError, SWITCH_WORDS, isNumber } from './fields.ts'
+import { SWITCH_WORDS } from '#datasets/readings/rules.ts'
+import { PayloadError, isNumber } from './fields.ts'
 import { type Decoder, type DecoderContext, type Entry, MAX_BYTES } from './decoder.ts'
 import { decodeInflux } from './influx.ts'
 import { isOneReading, parseJson, splitJson } from './json.ts'

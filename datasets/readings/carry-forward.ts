@@ -1,6 +1,10 @@
 // Tracks one device's latest values for properties with carryForwardSeconds.
-import type { Property } from '../configuration.ts'
-import type { Reading, Withdrawal } from '../payloads/read.ts'
+import type { ReadingRules } from './rules.ts'
+
+interface Reading {
+  readonly timeMs: number
+  readonly values: readonly (number | undefined)[]
+}
 
 interface LastValue {
   readonly value: number
@@ -15,10 +19,10 @@ interface LastValue {
 export type SavedValues = readonly (readonly [name: string, last: LastValue])[]
 
 export class CarriedValues {
-  readonly #properties: readonly Property[]
+  readonly #properties: readonly ReadingRules[]
   readonly #last: Map<string, LastValue>
 
-  constructor(properties: readonly Property[], saved: SavedValues = []) {
+  constructor(properties: readonly ReadingRules[], saved: SavedValues = []) {
     this.#properties = properties
     this.#last = new Map(saved)
   }
@@ -27,23 +31,26 @@ export class CarriedValues {
    * Returns whether anything changed. `isUndated` marks a retained message without a timestamp. The broker resends such
    * a message on every connect, so it must not reset the age of a known value.
    */
-  record({ timeMs, values }: Omit<Reading, 'device'>, nowMs: number, isUndated = false): boolean {
+  record({ timeMs, values }: Reading, nowMs: number, isUndated = false): boolean {
     let isChanged = false
-    for (const [index, { name, carryForwardSeconds }] of this.#properties.entries()) {
-      const value = values[index]
-      if (value === undefined || carryForwardSeconds === undefined) continue
-      const last = this.#last.get(name)
-      // If the stored value is dated in the future, replace it. It was recorded before the clock was corrected.
-      const isOutdated = last !== undefined && timeMs < last.timeMs && last.timeMs <= nowMs
-      if (isOutdated || (isUndated && last?.value === value)) continue
-      this.#last.set(name, { value, timeMs, previous: last && { ...last, previous: undefined } })
-      isChanged = true
-    }
+    for (const [index, value] of values.entries())
+      if (value !== undefined && this.recordOne(index, { value, timeMs }, nowMs, isUndated)) isChanged = true
     return isChanged
   }
 
+  recordOne(index: number, { value, timeMs }: LastValue, nowMs: number, isUndated = false): boolean {
+    const { name, carryForwardSeconds } = this.#properties[index] as ReadingRules
+    if (carryForwardSeconds === undefined) return false
+    const last = this.#last.get(name)
+    // If the stored value is dated in the future, replace it. It was recorded before the clock was corrected.
+    const isOutdated = last !== undefined && timeMs < last.timeMs && last.timeMs <= nowMs
+    if (isOutdated || (isUndated && last?.value === value)) return false
+    this.#last.set(name, { value, timeMs, previous: last && { ...last, previous: undefined } })
+    return true
+  }
+
   /** Invalidates a carried value. Returns whether anything changed. */
-  withdraw({ place: index, timeMs }: Withdrawal, nowMs: number): boolean {
+  withdraw({ place: index, timeMs }: { place: number; timeMs: number }, nowMs: number): boolean {
     const name = this.#properties[index]?.name ?? ''
     const last = this.#last.get(name)
     if (!last || last.untilMs !== undefined || timeMs < last.timeMs) return false

@@ -1,5 +1,5 @@
-// Aggregates the values within a time step, and computes the running median of a device's latest values.
-import type { Property } from '../configuration.ts'
+// Reduces the values within a time step to one.
+import type { AggregateKind } from './rules.ts'
 
 export interface Totals {
   count: number
@@ -36,27 +36,9 @@ export class Aggregate {
   }
 
   /** Returns undefined if no value was added. */
-  compute(kind: Property['aggregate']): number | undefined {
+  compute(kind: AggregateKind): number | undefined {
     const { count, total, smallest, largest, last } = this.totals
     if (count === 0) return undefined
     return { Mean: total / count, Minimum: smallest, Maximum: largest, Sum: total, Last: last }[kind]
-  }
-}
-
-/** Median of the last `length` values. Uses all values if there are fewer. */
-export class RunningMedian {
-  readonly #length: number
-  readonly #values: number[] = []
-
-  constructor(length: number) {
-    this.#length = length
-  }
-
-  add(value: number): number {
-    this.#values.push(value)
-    if (this.#values.length > this.#length) this.#values.shift()
-    const sorted = this.#values.toSorted((one, other) => one - other)
-    const middle = (sorted.length - 1) / 2
-    return ((sorted[Math.floor(middle)] ?? value) + (sorted[Math.ceil(middle)] ?? value)) / 2
   }
 }
