@@ -6,6 +6,7 @@ import * as z from 'zod'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { AudioSettings, Augmentation, ImageSettings } from '#training/data/media.ts'
 import { TIME_FORMATS } from './time/parse-time.ts'
+import { ReadingRules } from './readings/rules.ts'
 
 const ColumnName = z.string().min(1).max(256)
 
@@ -116,7 +117,7 @@ const Fields = z.strictObject({
   longForm: z
     .strictObject({
       tagColumn: ColumnName,
-      valueColumn: ColumnName,
+      valueColumn: ColumnName.optional(),
       stepSeconds: z.number().gt(0).optional(),
     })
     .optional(),
@@ -131,8 +132,14 @@ const Fields = z.strictObject({
   rename: z.record(z.string().max(256), ColumnName).optional(),
   /** Whether the rows are sensor readings stored by a collector. */
   collected: z.literal(true).optional(),
-  /** For collected rows: the interval that each row covers, starting at its timestamp. */
-  stepSeconds: z.int().min(1).optional(),
+  /** The interval that each row covers, starting at its timestamp. The rows of files are reduced to it. */
+  stepSeconds: z.number().gt(0).optional(),
+  /** Columns that are read like a sensor's properties. Pods of 0.3.0 and older reject this key. */
+  columns: z
+    .array(ReadingRules.extend({ unit: z.string().min(1).optional() }))
+    .max(256)
+    .optional(),
+  fillSteps: z.boolean().optional(),
   /** Delayed labels are in a sibling file. A sample gets its group's next label if that label arrives in time. */
   labelsFrom: z
     .strictObject({

@@ -33,6 +33,8 @@ export interface Dataset extends Table {
   /** Whether a row of the files may be part of several samples. */
   readonly sharesRows?: true
   readonly ignoresLabels?: true
+  /** Whether the DeviceProfile allows samples with missing values to be skipped. */
+  readonly skipsMissing?: true
 }
 
 /** @param previous the extent of an earlier read; rows appended after that read are ignored */
@@ -51,6 +53,7 @@ export async function readDataset(
     ...(stratified && { stratified }),
     ...(mayShareRows(configuration) && { sharesRows: true as const }),
     ...(options.ignoredLabels && { ignoresLabels: true as const }),
+    ...(options.columns && { skipsMissing: true as const }),
     grows,
     collected: options.collected,
     extent: { source, ends: grows ? ends : undefined },
@@ -128,7 +131,7 @@ export function toTableSource(read: Table, manifest: TrainingManifest): LabeledS
   checkIntegers(table, { ...reader, kind: 'label' }, manifest.label.integers, manifest.label.ignores)
   const { features: x, rows: count, starts, picks, lastKnown, weights } = table
   const labels = manifest.label.type === 'int32' ? toClassIndices(table.labels) : table.labels
-  const extras = { labels, weights, ...(lastKnown && { lastKnown }) }
+  const extras = { labels, weights, readingRows: table.readingRows, ...(lastKnown && { lastKnown }) }
   if (!starts && !picks) return { ...toSource({ x, y: labels, count, weights }), ...extras }
   const fill: LabeledSource['fill'] = (indices, into) => {
     copyInputs(table, indices, into.x)

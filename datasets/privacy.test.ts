@@ -97,6 +97,12 @@ const settings = fc.record(
     time: fc.constant({ column: 'y', format: 'Auto', timeZone: 'UTC' } as const),
     groupBy: fc.constantFrom(['y'], ['z']),
     collected: fc.constantFrom(true, false, false, false),
+    columns: fc.constantFrom(
+      [{ name: '*', validRange: { maximum: 0 } }],
+      [{ name: 'a', unit: 'kW', carryForwardSeconds: 9 }],
+    ),
+    stepSeconds: fc.constant(60),
+    fillSteps: fc.boolean(),
     grows: fc.boolean(),
     independentRows: fc.boolean(),
     lastRow: fc.constantFrom(0, 1, 2),

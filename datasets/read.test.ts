@@ -209,9 +209,10 @@ describe('readTable', () => {
         'line 9, column 2 is not a plain number: it has a unit, spaces or other characters; ' +
         'line 10 has no numbers; ' +
         'expected a finite decimal number within float32, such as 12.5 or -3e-4; ' +
-        "fill in the missing values, remove their rows, or set missing for the column in the EdgeModel's inputs; " +
+        `to skip such rows, add { name: "*", whenMissing: Skip } to the data set's columns; to fill them, set missing for the column in the EdgeModel's inputs; ` +
         "name its classes in the EdgeModel's outputs; " +
         "name the model's columns in the EdgeModel's inputs, so that others are not read; " +
+        "declare a unit in the data set's columns; " +
         "remove lines of units, totals and comments, or list them in the data set's csv.skipLines",
     )
   })

@@ -92,7 +92,7 @@ async function readSamples(
   try {
     const ownLabels = withWeightColumn(labelsFrom ? [] : labelColumns, model.weightColumn)
     const rowSettings = { ...settings, lastRow: ends?.rows, labelColumns: ownLabels }
-    const { rows: read, isPivoted, groupIds } = await readSeries(createSource(path), rowSettings)
+    const { rows: read, mayLackValues, groupIds } = await readSeries(createSource(path), rowSettings)
     const rows = takeWeights(read, 'labels', model.weightColumn)
     const delayed =
       labelsFrom &&
@@ -108,7 +108,7 @@ async function readSamples(
     file = path
     onRows?.(rows)
     checkPadded(rows, settings)
-    const forSamples = { ...settings, groupIds, mayLackValues: isPivoted || model.collected }
+    const forSamples = { ...settings, groupIds, mayLackValues }
     return {
       path,
       classes: countClasses(model),

@@ -6,6 +6,7 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 import type { DatasetConfiguration } from './configuration.ts'
 import type { SplitOptions } from './sample-set.ts'
+import { combinesRows } from './table/column-rules.ts'
 
 export function getRowsOptions(
   guarantee: RowsGuarantee | undefined,
@@ -15,8 +16,11 @@ export function getRowsOptions(
 }
 
 /** A forecast reads a row as one sample's input and another's label, and a delayed label serves several samples. */
-export function mayShareRows({ window, ahead, labelsFrom, frames }: DatasetConfiguration): boolean {
-  return (window?.rows ?? 1) > 1 || (ahead ?? labelsFrom ?? frames) !== undefined
+export function mayShareRows(configuration: DatasetConfiguration): boolean {
+  const { window, ahead, labelsFrom, frames } = configuration
+  return (
+    combinesRows(configuration) || (window?.rows ?? 1) > 1 || (ahead ?? labelsFrom ?? frames) !== undefined
+  )
 }
 
 interface Traits {
@@ -49,7 +53,7 @@ export function assertRowsProtectable({
     )
   if (sharesRows)
     reject(
-      'windows, forecasts, delayed labels or frames, because samples share rows; store one sample per row, or use Nodes',
+      'windows, forecasts, delayed labels, frames, stepSeconds, aggregate or carryForwardSeconds, because samples share rows; store one sample per row, or use Nodes',
     )
   if (splitsGroups) reject('a Groups split, because one row can move a whole group; use Random or Tail')
   if (stratified)

@@ -6,6 +6,7 @@ import { type SampleSource, selectRows, selectSource } from '#training/runtime/s
 
 import type { LastRows } from './read.ts'
 import type { LocalReport } from './table/notes.ts'
+import { pickRows } from './windows/select.ts'
 
 /** Identifies a data set and how far it was read, so that the same samples can be read again. */
 export interface Extent {
@@ -41,6 +42,8 @@ export interface LabeledSource extends SampleSource {
    * With `w` values per sample here (usually 1), label `j` of sample `i` corresponds to `lastKnown[i * w + (j % w)]`.
    */
   readonly lastKnown?: Float32Array | undefined
+  /** See HeldValues. */
+  readonly readingRows?: Uint32Array | undefined
 }
 
 export interface Division extends SplitIndices {
@@ -88,15 +91,25 @@ export interface SampleSet {
 }
 
 export interface SplitSources {
-  readonly training: SampleSource
+  readonly training: LabeledSource
   /** May be empty. */
   readonly heldOut: LabeledSource
 }
 
 export function applySplit(source: LabeledSource, { training, heldOut }: SplitIndices): SplitSources {
-  const lastKnown = source.lastKnown && selectRows(source.lastKnown, source.count, heldOut)
+  return { training: selectLabeled(source, training, false), heldOut: selectLabeled(source, heldOut) }
+}
+
+/** @param isEvaluated only an evaluation needs `lastKnown` */
+export function selectLabeled(
+  source: LabeledSource,
+  indices: Uint32Array,
+  isEvaluated = true,
+): LabeledSource {
+  const { count, lastKnown, readingRows } = source
   return {
-    training: selectSource(source, training),
-    heldOut: { ...selectSource(source, heldOut), ...(lastKnown && { lastKnown }) },
+    ...selectSource(source, indices),
+    ...(isEvaluated && lastKnown && { lastKnown: selectRows(lastKnown, count, indices) }),
+    ...(readingRows && { readingRows: pickRows(readingRows, count, indices) }),
   }
 }

@@ -61,7 +61,7 @@ function sharedRowsError(path: string): TrainingFailure {
   const remedy = 'set evaluation.split of the FederatedRound to Tail'
   return mismatchError(
     { path },
-    `randomly held-out windows would share rows with training windows; ${remedy}`,
+    `randomly held-out windows would share rows with training windows, and so would held labels; ${remedy}`,
   )
 }
 
@@ -74,7 +74,10 @@ function splitInTime(
   const split = splitAtTime(spans, newest, earliest)
   if (split.training.length > 0) return split
   const problem = `the newest ${newest} of its ${count} samples are held out, and all others overlap them`
-  throw mismatchError({ path }, `${problem}; lower evaluation.holdoutFraction or add more rows`)
+  throw mismatchError(
+    { path },
+    `${problem}; lower evaluation.holdoutFraction or add more rows; if labels are held, lower their carryForwardSeconds`,
+  )
 }
 
 function shuffleSamples(count: number, seed: number): Uint32Array {

@@ -12,7 +12,9 @@ import { pickRows } from './windows/select.ts'
 /** All elements of an array, and all rows of a window, count toward the same column. */
 export function summarizeTable(
   table: FeatureTable &
-    Pick<Table, 'labels' | 'classes' | 'labelShape'> & { readonly labelRows?: Float64Array | undefined },
+    Pick<Table, 'labels' | 'classes' | 'labelShape' | 'featureRows' | 'readingRows'> & {
+      readonly labelRows?: Float64Array | undefined
+    },
   samples: Uint32Array,
   request: SurveyRequest,
 ): Summary {
@@ -27,13 +29,15 @@ export function summarizeTable(
     width: width / (window?.rows ?? 1),
     rows: listRows(table, samples),
     columnOf: ownerOf,
+    origins: table.featureRows,
   }
   const read = createInputReader(table)
   const x = { width, source, read: (sample: number) => read(samples[sample] ?? 0) }
   const y = selectRows(table.labels, table.rows, samples)
   const labelRows = table.labelRows && pickRows(table.labelRows, table.rows, samples)
+  const readingRows = table.readingRows && pickRows(table.readingRows, table.rows, samples)
   return summarize(
-    { x, y, labelRows, count: samples.length },
+    { x, y, labelRows, readingRows, count: samples.length },
     { classes, ...request, columnOf, countsSamples: owners !== undefined, steps: table.labelShape?.[0] },
   )
 }

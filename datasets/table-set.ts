@@ -53,7 +53,7 @@ export function divideTable(
   const { grows, spans } = data
   if (options.protectsRows) {
     assertRowsProtectable(data)
-    assertNoRowsChosen(data.skipped)
+    assertNoRowsChosen({ ...data.skipped, ...(data.skipsMissing && { missingValue: 0, noLabel: 0 }) })
   }
   const split = toSplit(data, options)
   if (split.fraction < 1) checkSplit(data, manifest, split.kind)
@@ -65,8 +65,15 @@ export function divideTable(
     source,
     ...indices,
     columns: columnsDigest(data),
-    notes: [...notes, ...noteGroups(data, split, indices)],
+    notes: [...notes, ...noteGroups(data, split, indices), ...noteHeldLabels(data, indices)],
   }
+}
+
+function noteHeldLabels({ rows, readingRows }: Dataset, { training, heldOut }: SplitIndices): string[] {
+  const unused = rows - training.length - heldOut.length
+  return readingRows && unused > 0
+    ? [`${unused} samples are not used, because their window or held label crosses the split`]
+    : []
 }
 
 /** A split by time measures the groups' future, so it is meant to divide them. */

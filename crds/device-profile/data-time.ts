@@ -46,7 +46,9 @@ export const DataTime = z
 export const LongForm = z
   .object({
     tagColumn: ColumnName.describe('Column with the name of the measurement.'),
-    valueColumn: ColumnName.describe('Column with the value.'),
+    valueColumn: ColumnName.optional().describe(
+      'Column with the value. If unset, each row is an event with the value 1.',
+    ),
     stepSeconds: z
       .number()
       .gt(0)
@@ -58,7 +60,9 @@ export const LongForm = z
   })
   .meta(
     validations(
-      rule('self.tagColumn != self.valueColumn', 'must differ from tagColumn', { fieldPath: '.valueColumn' }),
+      rule('!has(self.valueColumn) || self.tagColumn != self.valueColumn', 'must differ from tagColumn', {
+        fieldPath: '.valueColumn',
+      }),
     ),
   )
   .describe(

@@ -7,6 +7,7 @@ import { ObjectName, Quantity } from '../common/kubernetes.ts'
 import { type Rule, patternString, rule, seconds, validations } from '../common/rules.ts'
 import { ShortName } from './sensors.ts'
 import { SqliteSettings } from './sqlite.ts'
+import { PREPARATION_FIELDS, PREPARATION_RULES } from './reading-rules.ts'
 
 const [CSV, SQLITE] = [
   ['csv', 'tsv', 'txt'],
@@ -44,10 +45,11 @@ const FILE_FIELDS = [
   'longForm',
   'reread',
   'weightColumn',
+  'columns',
 ]
 
 /** Fields that apply to rows, and those among them that also apply to a table of labels. */
-const ROW_FIELDS = ['sqlite', 'time', 'groupBy', 'longForm', 'minCellCount']
+const ROW_FIELDS = ['sqlite', 'time', 'groupBy', 'longForm', 'minCellCount', 'columns']
 const LABEL_TABLE_FIELDS = ['labelColumns', 'weightColumn', 'csv', 'missing', 'rename']
 
 const MEDIA_RULES = [
@@ -158,7 +160,7 @@ export const Dataset = z
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .optional()
       .describe(
-        'Additional strings and numbers treated as missing, such as "?", Offline or -200; quote decimals. Empty cells, NA, NaN, null and similar are always missing.',
+        'Additional strings and numbers treated as missing, such as "?", Offline or -200; quote decimals. Empty cells, NA, NaN, INF, null and similar are always missing.',
       ),
     rename: z
       .record(z.string().max(256), ColumnName)
@@ -168,6 +170,7 @@ export const Dataset = z
     time: DataTime.optional(),
     groupBy: GroupBy.optional(),
     longForm: LongForm.optional(),
+    ...PREPARATION_FIELDS,
     reread: z
       .enum(['Never', 'EachRound'])
       .optional()
@@ -195,6 +198,7 @@ export const Dataset = z
         fieldPath: '.report',
       }),
       ...MEDIA_RULES,
+      ...PREPARATION_RULES,
       rule(`!has(self.sensor) || !${ALLOWS_TRAINERS}`, 'requires hostPath and cannot be used with sensor', {
         fieldPath: '.allowTrainers',
       }),

@@ -21,8 +21,6 @@ export type FileDataset = Omit<Dataset, 'sensor' | 'hostPath'> & {
   collected?: true
   /** Set if the file holds the frames of a camera. The table settings then apply to the file with their labels. */
   frames?: true
-  /** Interval between the rows of one device, if the sensor has a fixed step. */
-  stepSeconds?: number
 }
 
 /** Uses namespace and name, not the UID, so a recreated profile finds its rows. Names cannot contain `_`. */

@@ -5,6 +5,7 @@ import { TimeZone } from './data-time.ts'
 import { MqttSource } from './mqtt.ts'
 import { OpcUaSource } from './opcua.ts'
 import { patternString, required, rule, seconds, validations } from '../common/rules.ts'
+import { Aggregate, BAD_READING_FIELDS, READING_RULES } from './reading-rules.ts'
 
 /** Name of a sensor or actuator; also used in file, volume and metric names. */
 export const ShortName = patternString(
@@ -66,13 +67,17 @@ const Property = z
       .max(15)
       .optional()
       .describe('Window size of a median filter that removes single outliers. Must be odd.'),
-    aggregate: z
-      .enum(['Mean', 'Minimum', 'Maximum', 'Sum', 'Last'])
-      .default('Mean')
-      .describe('How values within one stepSeconds interval are combined.'),
+    aggregate: Aggregate.default('Mean').describe('How values within one stepSeconds interval are combined.'),
+    ...BAD_READING_FIELDS,
   })
   .meta(
     validations(
+      ...READING_RULES,
+      rule(
+        "self.aggregate != 'Count' || !has(self.default)",
+        'cannot be used with Count, which is 0 without readings: remove it',
+        { fieldPath: '.default' },
+      ),
       rule('!has(self.median) || self.median % 2 == 1', 'must be an odd number', { fieldPath: '.median' }),
       rule(
         '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
@@ -205,6 +210,11 @@ const Sensor = z
         "!has(self.requestRebirth) || (has(self.mqtt) && (has(self.format) ? self.format == 'SparkplugB' : self.mqtt.topic.contains('spBv1.0/')))",
         'applies to Sparkplug B only: remove it',
         { fieldPath: '.requestRebirth' },
+      ),
+      rule(
+        "(has(self.mqtt) && has(self.stepSeconds)) || !has(self.properties) || self.properties.all(p, p.aggregate != 'Count')",
+        'aggregate Count requires mqtt and stepSeconds',
+        { fieldPath: '.properties' },
       ),
       rule(
         'has(self.opcua) || !has(self.properties) || self.properties.all(p, !has(p.index))',

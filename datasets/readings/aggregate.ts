@@ -34,11 +34,12 @@ export class Aggregate {
     totals.lastMs = Math.max(totals.lastMs ?? timeMs, timeMs)
     if (totals.lastMs === timeMs) totals.last = value
   }
+}
 
-  /** Returns undefined if no value was added. */
-  compute(kind: AggregateKind): number | undefined {
-    const { count, total, smallest, largest, last } = this.totals
-    if (count === 0) return undefined
-    return { Mean: total / count, Minimum: smallest, Maximum: largest, Sum: total, Last: last }[kind]
-  }
+/** Returns undefined for a step without values, unless they are counted. */
+export function reduceStep(kind: AggregateKind, aggregate: Aggregate | undefined): number | undefined {
+  if (kind === 'Count') return aggregate?.totals.count ?? 0
+  if (!aggregate?.totals.count) return undefined
+  const { count, total, smallest, largest, last } = aggregate.totals
+  return { Mean: total / count, Minimum: smallest, Maximum: largest, Sum: total, Last: last }[kind]
 }

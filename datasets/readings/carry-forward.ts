@@ -51,7 +51,8 @@ export class CarriedValues {
 
   /** Invalidates a carried value. Returns whether anything changed. */
   withdraw({ place: index, timeMs }: { place: number; timeMs: number }, nowMs: number): boolean {
-    const name = this.#properties[index]?.name ?? ''
+    const { name = '', whenMissing } = this.#properties[index] ?? {}
+    if (whenMissing === 'Hold') return false
     const last = this.#last.get(name)
     if (!last || last.untilMs !== undefined || timeMs < last.timeMs) return false
     this.#last.set(name, { ...last, untilMs: Math.min(timeMs, nowMs) })

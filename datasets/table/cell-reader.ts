@@ -3,9 +3,9 @@
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { ParsedCell } from './parse-cell.ts'
-import { type CellFormat, type ColumnRole, readCell } from './columns.ts'
+import { type CellFormat, type ColumnRole, readCell, lacksValue } from './columns.ts'
 import { DecimalMarks } from './decimal-marks.ts'
-import { DeclaredMissing, isMissing } from './missing.ts'
+import { DeclaredMissing } from './missing.ts'
 import { LOST_IN_FLOAT32, PrecisionCheck } from './precision.ts'
 import { type Problem, Problems, type Unit } from './problems.ts'
 import type { TableSettings } from './settings.ts'
@@ -80,10 +80,12 @@ export class CellReader {
   }
 
   /** For a cell that `read` rejected: returns the reason to skip its row, or undefined if the problem is fatal. */
-  skipReason(cell: string, { key, isLabel, isWeight }: ColumnRole): SkipReason | undefined {
+  skipReason(cell: string, { key, classes, isLabel, isWeight }: ColumnRole): SkipReason | undefined {
     if (isWeight) return undefined
     if (key) return this.#timeColumns.includes(key.name) ? 'invalidTime' : 'missingGroup'
-    return isLabel && (isMissing(cell) || this.form.missing.has(cell)) ? 'missingLabel' : undefined
+    return isLabel && (lacksValue(cell, { classes }) || this.form.missing.has(cell))
+      ? 'missingLabel'
+      : undefined
   }
 
   /** Skips the row if this invalid cell justifies that. After a true result, report nothing else for the row. */

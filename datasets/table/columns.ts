@@ -1,13 +1,15 @@
 // Assigns each file column its role: feature, label or key.
-import { type ParsedCell, parseNumber } from './parse-cell.ts'
+import { type ParsedCell, parseNumber, isBlank } from './parse-cell.ts'
 import type { KeyColumn } from './row-keys.ts'
-import type { ModelColumns } from './settings.ts'
+import type { ModelColumns, ColumnRules } from './settings.ts'
 import { type FoundArray, locateNames } from './arrays.ts'
 import { Classes } from './classes.ts'
 import type { DecimalMark } from './decimal-marks.ts'
-import { type DeclaredMissing, isMissing } from './missing.ts'
+import { type DeclaredMissing, isMissing, isMissingNumber } from './missing.ts'
 import { UnreadableError } from './errors.ts'
 import { quote } from './diagnosis.ts'
+import { BAD_READING, createRuleFinder, removeUnit } from './column-rules.ts'
+import { SWITCH_WORDS } from '../readings/rules.ts'
 
 /** A time or group column. */
 export interface KeyRole extends ColumnRole {
@@ -24,6 +26,8 @@ export interface ColumnRole {
   /** Maps class or category names to indices. Absent for numeric columns. */
   readonly classes: ReadonlyMap<string, number> | undefined
   readonly isOptional?: boolean
+  /** A column with rules is always optional. */
+  readonly rules?: ColumnRules
   readonly isLabel?: boolean
   /** The weights are stored with the labels, but a row cannot lack its weight. */
   readonly isWeight?: boolean
@@ -49,14 +53,38 @@ export function readCell(
   role: ColumnRole,
   { decimal, missing }: CellFormat,
 ): ParsedCell | undefined {
-  const { classes, isOptional, key } = role
+  const { classes, isOptional, key, rules } = role
   if (key) return withoutMark(key.read(cell))
   const listed = withoutMark(classes?.get(cell.trim()))
   if (listed) return listed
-  const isDeclaredMissing = missing.has(cell)
-  if (isOptional && (isDeclaredMissing || isMissing(cell))) return { value: NaN, use: 0 }
-  if (isDeclaredMissing) return undefined
-  return classes ? withoutMark(role.other) : parseNumber(cell, decimal)
+  const text = rules ? toPlainReading(cell, rules, missing) : cell
+  if (missing.has(text) || (isOptional && lacksValue(text, role)))
+    return withoutMark(toMissingValue(cell, role))
+  return classes ? withoutMark(role.other) : parseNumber(text, decimal)
+}
+
+export function lacksValue(cell: string, { classes }: Pick<ColumnRole, 'classes'>): boolean {
+  return classes ? isMissing(cell) : isMissingNumber(cell)
+}
+
+function toMissingValue(cell: string, { isOptional, rules }: ColumnRole): number | undefined {
+  if (!isOptional) return undefined
+  return rules && !isBlank(cell) ? BAD_READING : NaN
+}
+
+/** Removes the unit, and turns on and off into booleans as a collector does. */
+export function toPlainReading(
+  cell: string,
+  { unit }: Pick<ColumnRules, 'unit'>,
+  missing: DeclaredMissing,
+): string {
+  if (missing.has(cell)) return cell
+  const state = SWITCH_WORDS.get(cell.trim().toLowerCase())
+  return state === undefined ? removeUnit(cell, unit) : String(state === 1)
+}
+
+export function withRules(role: ColumnRole, rules: ColumnRules | undefined): ColumnRole {
+  return rules && !role.isWeight ? { ...role, title: role.title, rules, isOptional: true } : role
 }
 
 function withoutMark(value: number | undefined): ParsedCell | undefined {
@@ -101,15 +129,17 @@ export function assignRoles(
     return positions.map((column) => ({ column, title, ...traits }))
   }
   const { labelColumns, labelClasses, featureColumns } = model
+  const findRules = createRuleFinder(model)
+  const addRules = (role: ColumnRole): ColumnRole => withRules(role, findRules(columns[role.column] ?? ''))
   const classes = labelClasses && new Classes(labelClasses, model.ignoredLabels)
   const labels = labelColumns.flatMap((name) =>
-    named(name, name === model.weightColumn ? WEIGHT : { classes, isLabel: true }),
+    named(name, name === model.weightColumn ? WEIGHT : { classes, isLabel: true }).map(addRules),
   )
   const keys = keyColumns.flatMap((key) =>
     named(key.name, { classes: undefined }).map((role) => ({ ...role, key })),
   )
   if (!featureColumns)
-    return { labels, keys, features: listOtherColumns(columns, [...labels, ...keys], model) }
+    return { labels, keys, features: listOtherColumns(columns, [...labels, ...keys], model).map(addRules) }
   const optional = new Set(model.optionalColumns)
   const features = featureColumns.flatMap((name) => {
     const categories = model.featureCategories?.[name]
@@ -119,7 +149,7 @@ export function assignRoles(
       ...(model.otherCategory && { other: categories?.length }),
     })
   })
-  return { labels, keys, features }
+  return { labels, keys, features: features.map(addRules) }
 }
 
 function listOtherColumns(

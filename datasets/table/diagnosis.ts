@@ -4,12 +4,12 @@ import { MISSING_MARKER } from './missing.ts'
 
 /** In all messages, "the data set" is the data set entry of the DeviceProfile. */
 const NUMBER = 'expected a finite decimal number within float32, such as 12.5 or -3e-4'
-const MISSING =
-  "fill in the missing values, remove their rows, or set missing for the column in the EdgeModel's inputs"
+const MISSING = `to skip such rows, add { name: "*", whenMissing: Skip } to the data set's columns; to fill them, set missing for the column in the EdgeModel's inputs`
 export const NO_NUMBERS: Diagnosis = {
   what: 'has no numbers',
   remedies: ["remove lines of units, totals and comments, or list them in the data set's csv.skipLines"],
 }
+export const UNIT = "declare a unit in the data set's columns"
 const WORD = "list words that mean a missing value in the data set's missing"
 export const DECLARED_MISSING: Diagnosis = {
   what: "holds a value listed in the data set's missing",
@@ -43,7 +43,7 @@ const KINDS: readonly (readonly [form: RegExp, diagnosis: Diagnosis])[] = [
   [/^[+-]?inf(?:inity)?$/i, { what: 'is infinite', remedies: [NUMBER, MISSING] }],
   [
     /^\D{0,3}\d[\d.,'\s]*\D{0,5}$/,
-    { what: 'is not a plain number: it has a unit, spaces or other characters', remedies: [NUMBER] },
+    { what: 'is not a plain number: it has a unit, spaces or other characters', remedies: [NUMBER, UNIT] },
   ],
 ]
 const TEXT: Diagnosis = { what: 'is not a number', remedies: [NUMBER, WORD, LIST_CATEGORIES, NAME_COLUMNS] }

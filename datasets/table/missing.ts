@@ -8,6 +8,14 @@ export function isMissing(cell: string): boolean {
   return text === '' || MISSING_MARKER.test(text)
 }
 
+/** As loggers, C libraries and JavaScript print them. */
+const NOT_FINITE = /^[+-]?(?:inf(?:inity)?|∞|nan(?:\(\w*\))?|1\.#(?:inf|ind|qnan)0*)$/i
+
+/** Like `isMissing`, for a column of numbers. In another column, INF may be a category. */
+export function isMissingNumber(cell: string): boolean {
+  return isMissing(cell) || NOT_FINITE.test(cell.trim())
+}
+
 /** The DeviceProfile's missing-value markers. -200 also matches -200.0, and Bad also matches BAD. */
 export class DeclaredMissing {
   readonly #words: ReadonlySet<string>

@@ -2,6 +2,7 @@
 import type { Delimiter } from './parse-cell.ts'
 import type { RowKeySettings } from './row-keys.ts'
 import type { DecimalMark } from './decimal-marks.ts'
+import type { ReadingRules } from '../readings/rules.ts'
 
 export interface ListPadding {
   readonly size: number
@@ -13,7 +14,19 @@ export interface ListPadding {
   readonly cut?: boolean | undefined
 }
 
-export interface ModelColumns extends RowKeySettings {
+export type ColumnRules = ReadingRules & { readonly unit?: string | undefined }
+
+/** How the rows of files are prepared like a sensor's readings. */
+export interface Preparation {
+  readonly columns?: readonly ColumnRules[] | undefined
+  readonly stepSeconds?: number | undefined
+  /** Whether steps without any reading get rows. Default: true. */
+  readonly fillSteps?: boolean | undefined
+  /** Whether the rows are sensor readings, which a collector has already prepared. */
+  readonly collected?: boolean | undefined
+}
+
+export interface ModelColumns extends RowKeySettings, Preparation {
   readonly labelColumns: readonly string[]
   /** The one of `labelColumns` that holds sample weights. See weights.ts. */
   readonly weightColumn?: string | undefined
@@ -59,8 +72,6 @@ export interface TableSettings extends ModelColumns {
   readonly sqlite?: { readonly table: string } | undefined
   /** Additional strings and numbers that mark a missing value. */
   readonly missing?: readonly (string | number)[] | undefined
-  /** Whether the rows are sensor readings stored by a collector. */
-  readonly collected?: boolean | undefined
   /** Whether the files may still be written to (`reread: EachRound`). */
   readonly grows?: boolean | undefined
   /** Rows after this row number are ignored. To reproduce an earlier read, pass that read's `lastRow`. */

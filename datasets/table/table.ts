@@ -12,6 +12,8 @@ export interface Rows extends Parts, RowKeys {
   readonly rows: number
   /** One per row. Set by `takeWeights`, not by the readers. */
   readonly weights?: Float32Array
+  /** Set if values are held: for each value of `features` and `labels`, the row in which it was read. */
+  readonly origins?: { readonly features: Uint32Array; readonly labels: Uint32Array }
   /** One name per value, so arrays are expanded. */
   readonly featureColumns: readonly string[]
   /** Absent unless a manifest names a whole array. */

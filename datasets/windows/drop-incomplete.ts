@@ -3,19 +3,30 @@ import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
 import { quote } from '../table/diagnosis.ts'
 import type { WindowSet } from './windows.ts'
+import { toArrayName } from '../table/column-rules.ts'
 
 const REMEDY =
-  "let the EdgeModel's inputs fill in missing values, give the sensor's properties a default, or name fewer columns in inputs"
+  "let the EdgeModel's inputs fill in missing values, give the sensor's properties a default, set carryForwardSeconds, or name fewer columns in inputs"
 
-/** @param optional columns whose values may be missing */
-export function dropIncomplete(cut: WindowSet, table: Rows, optional: readonly string[] = []): WindowSet {
+interface Columns {
+  /** Absent if the names come from the file, so that no message may quote them. */
+  readonly featureColumns?: readonly string[] | undefined
+  readonly optionalColumns?: readonly string[] | undefined
+}
+
+export function dropIncomplete(
+  cut: WindowSet,
+  table: Rows,
+  { featureColumns: named, optionalColumns: optional = [] }: Columns,
+): WindowSet {
   const { features, featureColumns } = table
   if (!features.includes(NaN)) return cut
   const { order, begins, form } = cut
   const width = featureColumns.length
-  const needed = [...featureColumns.keys()].filter(
-    (column) => !optional.includes(featureColumns[column] ?? ''),
-  )
+  const isOptional = (name: string): boolean =>
+    optional.includes(name) ||
+    (table.arrays?.has(toArrayName(name)) === true && optional.includes(toArrayName(name)))
+  const needed = [...featureColumns.keys()].filter((column) => !isOptional(featureColumns[column] ?? ''))
   const lacks = (row: number, column: number): boolean => Number.isNaN(features[row * width + column])
   /** Prefix sums of the number of incomplete rows. */
   const before = new Uint32Array(order.rows.length + 1)
@@ -25,7 +36,8 @@ export function dropIncomplete(cut: WindowSet, table: Rows, optional: readonly s
   if (whole.length > 0) return { ...cut, begins: whole }
   const counts = needed.flatMap((column) => {
     const rows = order.rows.filter((row) => lacks(row, column)).length
-    return rows > 0 ? [`${rows} rows lack column ${quote(featureColumns[column] ?? '')}`] : []
+    const title = named ? `column ${quote(featureColumns[column] ?? '')}` : `input ${column + 1}`
+    return rows > 0 ? [`${rows} rows lack ${title}`] : []
   })
   throw new MismatchError(
     `none of its ${begins.length} samples has all values: ${counts.join(', ')}; ${REMEDY}`,

@@ -3,21 +3,23 @@
 import type { Note } from '../table/notes.ts'
 import { parseNumber } from '../table/parse-cell.ts'
 import { Classes } from '../table/classes.ts'
-import { type CellFormat, type ColumnRole, readCell } from '../table/columns.ts'
+import { type CellFormat, type ColumnRole, readCell, toPlainReading, withRules } from '../table/columns.ts'
 import { DecimalMarks } from '../table/decimal-marks.ts'
-import { DeclaredMissing, isMissing } from '../table/missing.ts'
+import { DeclaredMissing, isMissingNumber } from '../table/missing.ts'
 import { matchColumns, renameColumns, toLooseName } from '../table/match-columns.ts'
 import { LOST_IN_FLOAT32, PrecisionCheck } from '../table/precision.ts'
 import type { Rows } from '../table/table.ts'
 import type { TableSettings } from '../table/settings.ts'
 import { UnreadableError } from '../table/errors.ts'
-import { diagnoseUnknownClass, quote, diagnoseCell } from '../table/diagnosis.ts'
+import { diagnoseUnknownClass, quote, diagnoseCell, UNIT } from '../table/diagnosis.ts'
 import { KeyColumn } from '../table/key-column.ts'
 import { withReport } from '../table/report.ts'
+import { BAD_READING, createRuleFinder } from '../table/column-rules.ts'
 
 export interface LongForm {
   readonly tagColumn: string
-  readonly valueColumn: string
+  /** Without it, each row is an event with the value 1. */
+  readonly valueColumn?: string | undefined
   /** Values within this interval form one row. By default, only values with identical timestamps form a row. */
   readonly stepSeconds?: number | undefined
 }
@@ -44,6 +46,11 @@ export class LongCells {
   readonly #form: CellFormat
   readonly #tag: KeyColumn
   readonly #value: KeyColumn
+  /** Reads the value's cell again, for the index of its unit in `#units`. */
+  readonly #unit: KeyColumn
+  /** The longest is first, so that kW is not taken for W. */
+  readonly #units: readonly string[]
+  readonly #hasRules: boolean
   readonly #tags = new Map<string, number>()
   /** Values that match a class or category of some tag. */
   readonly #texts = new Map<string, number>()
@@ -55,25 +62,30 @@ export class LongCells {
   }[]
   readonly #classes: readonly ReadonlyMap<string, number>[]
 
-  constructor(settings: TableSettings, { tagColumn, valueColumn }: LongForm) {
+  constructor(settings: TableSettings, { tagColumn, valueColumn = '' }: LongForm) {
     this.#settings = settings
     this.#form = { decimal: settings.csv?.decimal, missing: new DeclaredMissing(settings.missing) }
     this.#tag = new KeyColumn(tagColumn, (text) => this.#numberTag(text), diagnoseCell)
     this.#value = new KeyColumn(valueColumn, (text) => this.#encode(text), diagnoseCell)
     this.#roles = assignTagRoles(settings)
+    const rules = this.#roles.flatMap(({ input, label }) => (input ?? label)?.rules ?? [])
+    this.#hasRules = rules.length > 0
+    this.#units = [...new Set(rules.flatMap(({ unit }) => unit ?? []))].sort((a, b) => b.length - a.length)
+    this.#unit = new KeyColumn(valueColumn, (text) => this.#findUnit(text), diagnoseCell)
     this.#classes = [
       ...new Set(this.#roles.flatMap(({ input, label }) => [input?.classes, label?.classes])),
     ].filter((classes) => classes !== undefined)
   }
 
   get columns(): readonly KeyColumn[] {
-    return [this.#tag, this.#value]
+    if (this.#value.name === '') return [this.#tag]
+    return [this.#tag, this.#value, ...(this.#units.length > 0 ? [this.#unit] : [])]
   }
 
   /** @param file the rows that were read with `columns` as extra key columns */
   interpret(file: Rows): Rows {
     const { indices, notes } = this.#matchTags()
-    const [tags, codes] = [this.#tag.values(file.rows), this.#value.values(file.rows)]
+    const [tags, codes] = [this.#tag.values(file.rows), this.#readCodes(file.rows, indices)]
     const texts = [...this.#texts.keys()]
     const features = new Float32Array(file.rows * LONG_WIDTH)
     for (let row = 0; row < file.rows; row++) {
@@ -89,6 +101,22 @@ export class LongCells {
     return withReport(table, {
       notes: [...notes, ...this.#checkPrecision(table, codes), ...this.#checkDecimals(file)],
     })
+  }
+
+  #readCodes(rows: number, indices: Int32Array): Float64Array {
+    const codes = this.#value.values(rows)
+    if (this.#value.name === '') return codes.fill(1)
+    if (this.#units.length === 0) return codes
+    const [tags, units] = [this.#tag.values(rows), this.#unit.values(rows)]
+    return codes.map((code, row) => {
+      const { input, label = input } = this.#roles[indices[tags[row] as number] as number] ?? {}
+      const unit = this.#units[units[row] as number]
+      return code < TEXT && unit !== undefined && unit !== label?.rules?.unit ? NOT_A_NUMBER : code
+    })
+  }
+
+  #findUnit(text: string): number {
+    return this.#units.findIndex((unit) => text.endsWith(unit))
   }
 
   #numberTag(text: string): number {
@@ -107,9 +135,14 @@ export class LongCells {
       if (!this.#texts.has(text)) this.#texts.set(text, this.#texts.size + 1)
       return (this.#texts.get(text) as number) * TEXT
     }
+    if (!this.#hasRules) return this.#parse(text)
+    return this.#parse(toPlainReading(text, { unit: this.#units[this.#findUnit(text)] }, this.#form.missing))
+  }
+
+  #parse(text: string): number {
     if (this.#form.missing.has(text)) return NaN
     const reading = parseNumber(text, this.#form.decimal)
-    if (!reading) return isMissing(text) ? NaN : NOT_A_NUMBER
+    if (!reading) return isMissingNumber(text) ? NaN : NOT_A_NUMBER
     if (reading.mark) this.#marks.record(reading.mark, reading.use, 0, 0)
     else this.#marks.recordInteger(reading.value, 0)
     // Keep full precision for the float32 precision check.
@@ -124,7 +157,13 @@ export class LongCells {
       role.classes && !Number.isNaN(cell)
         ? diagnoseUnknownClass(role.classes)
         : diagnoseCell(Number.isNaN(cell) ? 'NaN' : 'text')
-    throw new UnreadableError([`row ${row + 1}, ${role.title} ${what}`, ...remedies.slice(0, 2)].join('; '))
+    throw new UnreadableError(
+      [
+        `row ${row + 1}, ${role.title} ${what}`,
+        ...remedies.slice(0, 2),
+        ...(cell === NOT_A_NUMBER && !role.classes ? [UNIT] : []),
+      ].join('; '),
+    )
   }
 
   /** Tags are matched like column names. */
@@ -175,7 +214,9 @@ export class LongCells {
   }
 }
 
-function checkNumber(value: number, { classes, isOptional, other }: ColumnRole): number | undefined {
+function checkNumber(value: number, { classes, isOptional, other, rules }: ColumnRole): number | undefined {
+  // The row exists only to report this tag, so even an empty cell is a bad reading.
+  if (Number.isNaN(value) && rules) return BAD_READING
   if (Number.isNaN(value)) return isOptional ? NaN : undefined
   if (classes) return other
   return value === NOT_A_NUMBER ? undefined : value
@@ -194,15 +235,19 @@ function assignTagRoles(
   const categories = new Map(
     Object.entries(featureCategories).map(([name, texts]) => [name, new Classes(texts)]),
   )
+  const findRules = createRuleFinder(settings)
   return listTags(settings).map((name, column) => {
     const tag = { column, title: `tag ${quote(name)}` }
     const other = settings.otherCategory ? featureCategories[name]?.length : undefined
     return {
       input: inputs.has(name)
-        ? { ...tag, classes: categories.get(name), isOptional: optional.has(name), other }
+        ? withRules(
+            { ...tag, classes: categories.get(name), isOptional: optional.has(name), other },
+            findRules(name),
+          )
         : undefined,
       // Unlabeled samples are counted later.
-      label: labels.has(name) ? { ...tag, classes, isOptional: true } : undefined,
+      label: labels.has(name) ? withRules({ ...tag, classes, isOptional: true }, findRules(name)) : undefined,
     }
   })
 }

@@ -1,42 +1,33 @@
 // Pivots long form (time, tag, value) into a wide table. Each tag becomes a column, and each (group, time) pair becomes
-// a row. Missing values are NaN: nothing is interpolated or carried forward.
+// a row. Missing values are NaN, unless the data set's columns hold them.
 import { formatList } from '#lib/text/shorten.ts'
 import type { Rows } from '../table/table.ts'
-import type { TableSettings } from '../table/settings.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { quote } from '../table/diagnosis.ts'
 import { areEqual } from './duplicates.ts'
 import { INPUT, LABEL, LONG_WIDTH, type LongForm, getTag, listTags } from './long-form.ts'
 import { withReport } from '../table/report.ts'
-import { sortRows } from './row-order.ts'
 import { checkSize } from './size-limit.ts'
+import { combinesRows } from '../table/column-rules.ts'
+import { type Placement, planPlacement } from './placement.ts'
+import { getStepSeconds, ReadingColumns, type StepSettings } from './reading-columns.ts'
+import { combineRows, type Readings } from './steps.ts'
 
-export interface PivotSettings extends TableSettings {
+export interface PivotSettings extends StepSettings {
   readonly longForm: LongForm
-  readonly maximumBytes: number
-  readonly ahead?: number | undefined
-}
-
-/** The sorted long-form rows. Each one is paired with its row in the wide table. */
-interface Placement {
-  readonly sources: Uint32Array
-  readonly targets: Uint32Array
-  /** One per wide row. */
-  readonly times: Float64Array
-  readonly groups: Uint32Array
 }
 
 const TOLERATED_SHARE = 0.1
 const MAX_NAMES = 10
 const ALIGN =
-  'if tags are recorded at different moments, set longForm.stepSeconds to the interval in which each has a value'
+  "if tags are recorded at different moments, set longForm.stepSeconds to the interval in which each has a value; if they are written only on change, set or raise carryForwardSeconds in the data set's columns"
 const GROUP = 'name the device id column in groupBy'
 
 /** `long` must have no unused tags. Its `labels` are set only if the labels are separate columns. */
 export function pivot(long: Rows, settings: PivotSettings): Rows {
-  const { featureColumns = [], labelColumns, longForm, maximumBytes } = settings
+  const { featureColumns = [], labelColumns, maximumBytes } = settings
   checkTags(long, settings)
-  const placement = planPlacement(long, longForm)
+  const placement = planPlacement(long, getStepSeconds(settings))
   const rows = placement.times.length
   const width = featureColumns.length + labelColumns.length
   checkSize(
@@ -44,20 +35,14 @@ export function pivot(long: Rows, settings: PivotSettings): Rows {
     maximumBytes,
     (size) => `its ${rows} times with ${width} tags need ${size}; ${ALIGN}`,
   )
-  const features = spread(long, placement, { settings, columns: featureColumns, part: INPUT })
-  const labels =
-    long.labels.length > 0
-      ? lastLabels(long, placement)
-      : spread(long, placement, { settings, columns: labelColumns, part: LABEL })
-  const wide = {
-    ...long,
-    rows,
-    featureColumns,
-    features,
-    labels,
-    times: placement.times,
-    ...(long.groups && { groups: placement.groups }),
-  }
+  const columns = new ReadingColumns(featureColumns, labelColumns, settings)
+  const wide = combineRows(
+    { ...long, featureColumns },
+    { placement, columns, readings: listReadings(long, settings) },
+    settings,
+  )
+  // Several values in a step are then expected, and none is lost.
+  if (combinesRows(settings)) return withReport(wide, { notes: checkAlignment(wide, settings) })
   const { replaced, conflicts } = countReplaced(long, placement, width)
   const conflict = `${conflicts} of its ${long.rows} values conflict with another row that has the same time and tag`
   if (conflicts > Math.ceil(long.rows * TOLERATED_SHARE)) throw new UnreadableError(`${conflict}; ${GROUP}`)
@@ -82,58 +67,21 @@ function checkTags(long: Rows, settings: PivotSettings): void {
   throw new MismatchError(message)
 }
 
-function planPlacement(long: Rows, { stepSeconds }: LongForm): Placement {
-  const order = sortRows(long.rows, long)
-  const step = stepSeconds && stepSeconds * 1000
-  const [targets, groups, times] = [
-    new Uint32Array(long.rows),
-    new Uint32Array(long.rows),
-    new Float64Array(long.rows),
-  ]
-  let last = -1
-  for (let at = 0; at < long.rows; at++) {
-    const exact = order.times[at] as number
-    const time = step ? startOfStep(exact, step) : exact
-    const group = long.groups?.[order.rows[at] as number] ?? 0
-    if (time !== times[last] || group !== groups[last]) {
-      last += 1
-      times[last] = time
-      groups[last] = group
-    }
-    targets[at] = last
-  }
-  return { sources: order.rows, targets, times: times.slice(0, last + 1), groups: groups.slice(0, last + 1) }
-}
-
-/** float64 rounds some times down, such as 2.01 s. The epsilon keeps them out of the previous step. */
-function startOfStep(time: number, step: number): number {
-  return Math.floor((time + 2 * Number.EPSILON * Math.abs(time)) / step) * step
-}
-
-function spread(
-  long: Rows,
-  { sources, targets, times }: Placement,
-  { settings, columns, part }: { settings: PivotSettings; columns: readonly string[]; part: number },
-): Float32Array {
-  const byName = Map.groupBy(columns.keys(), (column) => columns[column])
+function listReadings(long: Rows, settings: PivotSettings): Readings {
+  const { featureColumns = [], labelColumns } = settings
+  const labelWidth = long.labels.length / long.rows
+  const names = labelWidth > 0 ? featureColumns : [...featureColumns, ...labelColumns]
+  const byName = Map.groupBy(names.keys(), (column) => names[column])
   const columnsOfTag = listTags(settings).map((name) => byName.get(name) ?? [])
-  const values = new Float32Array(times.length * columns.length).fill(NaN)
-  for (let at = 0; at < sources.length; at++) {
-    const row = sources[at] as number
-    const value = long.features[row * LONG_WIDTH + part] as number
-    if (Number.isNaN(value)) continue
+  return (row, add) => {
     for (const column of columnsOfTag[getTag(long, row)] ?? [])
-      values[(targets[at] as number) * columns.length + column] = value
+      add(
+        column,
+        long.features[row * LONG_WIDTH + (column < featureColumns.length ? INPUT : LABEL)] as number,
+      )
+    for (let at = 0; at < labelWidth; at++)
+      add(names.length + at, long.labels[row * labelWidth + at] as number)
   }
-  return values
-}
-
-function lastLabels({ labels, rows }: Rows, { sources, targets, times }: Placement): Float32Array {
-  const width = labels.length / rows
-  const values = new Float32Array(times.length * width)
-  for (const [at, row] of sources.entries())
-    values.set(labels.subarray(row * width, (row + 1) * width), (targets[at] as number) * width)
-  return values
 }
 
 /** Returns a note if labels conflict at one timestamp. A label that changes within a time step is normal. */

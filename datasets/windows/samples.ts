@@ -15,6 +15,7 @@ import { checkWeights } from '../table/weights.ts'
 import { type RowOrder, sortRows } from './row-order.ts'
 import { checkSize } from './size-limit.ts'
 import { dropIncomplete, dropUnlabeled } from './drop-incomplete.ts'
+import { type HeldValues, traceHeldValues } from './held-values.ts'
 
 interface Window extends WindowShape {
   /** Time between window starts. */
@@ -29,12 +30,13 @@ export interface SampleSettings extends LabelEncoding {
   readonly ahead?: number | undefined
   /** Number of consecutive rows in the label, starting at `ahead`. Default: 1. */
   readonly steps?: number | undefined
-  /** True for sensor readings and pivoted rows, which may have NaN in required columns. */
+  /** True for sensor readings, and pivoted or prepared rows, which may have NaN in required columns. */
   readonly mayLackValues?: boolean | undefined
   /** See size-limit.ts. */
   readonly maximumBytes?: number
   /** The duration that each row covers. It begins at the row's timestamp. */
   readonly stepSeconds?: number | undefined
+  readonly featureColumns?: readonly string[] | undefined
   readonly optionalColumns?: readonly string[] | undefined
   readonly weightColumn?: string | undefined
   readonly independentRows?: boolean | undefined
@@ -46,7 +48,10 @@ export interface SampleSettings extends LabelEncoding {
 
 /** A table of samples. Read their inputs with the functions of inputs.ts. */
 export interface SampleRows
-  extends TableInputs, Omit<Rows, keyof TableInputs | 'times' | 'groups' | 'lastRow' | 'clockChanges'> {
+  extends
+    TableInputs,
+    HeldValues,
+    Omit<Rows, keyof TableInputs | 'origins' | 'times' | 'groups' | 'lastRow' | 'clockChanges'> {
   /** Start and end time of each sample in milliseconds. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array
   /** The id of each sample's group. */
@@ -85,13 +90,12 @@ function dropWeightless(samples: SampleRows, { weightColumn }: SampleSettings): 
 }
 
 function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: DelayedLabels): SampleRows {
-  const { times, groups, lastRow: _lastRow, ...content } = table
-  const { window, ahead = 0 } = settings
-  const isOrdered = times ?? groups ?? window ?? ahead > 0
-  if (!isOrdered || table.rows === 0) return content
+  const { times: _times, groups: _groups, origins: _origins, lastRow: _lastRow, ...content } = table
+  const { window } = settings
+  if (areSamples(table, settings)) return content
   const breaks = createBreaks()
   const all = cutTable(orderRows(table, settings), toWindowSpec(settings), breaks)
-  const whole = settings.mayLackValues ? dropIncomplete(all, table, settings.optionalColumns) : all
+  const whole = settings.mayLackValues ? dropIncomplete(all, table, settings) : all
   const { labels: found, labelRows } = gatherLabels(whole, table, delayedLabels, settings)
   const { cut, labels } = dropUnlabeled(whole, found)
   const skipped = {
@@ -100,6 +104,7 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     noLabel: whole.begins.length - cut.begins.length,
   }
   if (window) checkWindow(table, window, settings)
+  const spans = computeSpans(cut)
   return {
     ...withReport(content, { skipped, notes: [...noteShortGroups(all), ...noteSpannedGaps(cut)] }),
     ...(window ? viewWindows(table, cut, window) : gatherRows(table, cut)),
@@ -109,8 +114,17 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     ...gatherLastKnown(table, cut),
     ...gatherWeights(table, cut, settings),
     ...gatherGroups(table, cut, settings),
-    spans: computeSpans(cut),
+    ...traceHeldValues(table, cut, spans, settings),
+    spans,
   }
+}
+
+/** Whether each row already is a sample, in file order. */
+function areSamples(
+  { rows, times, groups }: Rows,
+  { window, ahead, mayLackValues }: SampleSettings,
+): boolean {
+  return rows === 0 || ![times, groups, window, ahead, mayLackValues].some(Boolean)
 }
 
 /** Without times, groups are interleaved by row number, so one row would shift all later rows of its group. */

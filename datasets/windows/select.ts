@@ -11,23 +11,20 @@ export interface PerSample {
   readonly lastKnown?: Float32Array
   readonly labelRows?: Float64Array
   readonly weights?: Float32Array
+  /** See HeldValues. */
+  readonly featureRows?: Uint32Array
+  readonly readingRows?: Uint32Array
 }
 
+const PER_SAMPLE = ['labels', 'spans', 'groups', 'lastKnown', 'weights', 'labelRows', 'readingRows'] as const
+
 export function selectSamples<Table extends PerSample>(table: Table, samples: Uint32Array): Table {
-  const { rows, features, starts, labels, spans, groups, lastKnown, labelRows, weights } = table
-  return {
-    ...table,
-    rows: samples.length,
-    ...(starts
-      ? { starts: pickRows(starts, rows, samples) }
-      : { features: pickRows(features, rows, samples) }),
-    labels: pickRows(labels, rows, samples),
-    ...(spans && { spans: pickRows(spans, rows, samples) }),
-    ...(groups && { groups: pickRows(groups, rows, samples) }),
-    ...(lastKnown && { lastKnown: pickRows(lastKnown, rows, samples) }),
-    ...(weights && { weights: pickRows(weights, rows, samples) }),
-    ...(labelRows && { labelRows: pickRows(labelRows, rows, samples) }),
-  }
+  const inputs = table.starts ? (['starts'] as const) : (['features', 'featureRows'] as const)
+  const picked = [...inputs, ...PER_SAMPLE].flatMap((key) => {
+    const values: PerSample[typeof key] = table[key]
+    return values ? [[key, pickRows(values, table.rows, samples)] as const] : []
+  })
+  return { ...table, ...Object.fromEntries(picked), rows: samples.length }
 }
 
 /** Copies the given rows of a row-major matrix with `count` rows. */

@@ -11,41 +11,52 @@ import { UNUSED, getTag, listTags } from './long-form.ts'
 import { pivot } from './pivot.ts'
 import type { SampleSettings } from './samples.ts'
 import type { DataSource, RawTable, SourceSettings } from './data-source.ts'
+import { combinesRows } from '../table/column-rules.ts'
+import { prepareWide } from './prepare.ts'
 
 type SeriesSettings = SourceSettings & SampleSettings & { readonly maximumBytes: number }
 
 export interface Series {
   readonly rows: Rows
-  readonly isPivoted: boolean
+  /** See SampleSettings. */
+  readonly mayLackValues: boolean
   /** By group number. Absent unless a split or a warning needs them. See `hashGroupIds`. */
   readonly groupIds?: Float64Array | undefined
 }
 
 export async function readSeries(source: DataSource, settings: SeriesSettings): Promise<Series> {
   // A collector writes one row per device and time, in UTC, so no cleaning is needed.
-  if (settings.collected) return { rows: (await source.read(settings)).table, isPivoted: false }
+  if (settings.collected) return { rows: (await source.read(settings)).table, mayLackValues: true }
   checkLongForm(settings)
   const hasWindows = (settings.window?.rows ?? 1) + (settings.ahead ?? 0) > 1
-  const raw = await readWithGuesses(source, settings, hasWindows)
+  const isSeries = hasWindows || combinesRows(settings)
+  const raw = await readWithGuesses(source, settings, isSeries)
   if (raw.settings.longForm) checkLongTable(raw)
   const { longForm, groupBy, groupNumbers } = raw.settings
   const needsIds = settings.splitsGroups ?? !hasWindows
   const groupIds = groupBy && needsIds ? hashGroupIds(groupNumbers.listGroupCells(groupBy)) : undefined
   // In wide form, the keys only order the samples. In long form, they decide which lines form a sample.
-  const timed = settings.independentRows && !longForm ? raw.table : reconcileKeys(raw, settings, hasWindows)
-  if (!longForm) return { rows: hasWindows ? dropDuplicates(timed) : timed, isPivoted: false, groupIds }
+  const timed = settings.independentRows && !longForm ? raw.table : reconcileKeys(raw, settings, isSeries)
+  if (!longForm) return { ...cleanWide(timed, settings, hasWindows), groupIds }
   const unused = new Uint8Array(timed.rows).map((_, row) => Number(getTag(timed, row) === UNUSED))
   return {
     rows: pivot(dropRows(timed, unused, 'unusedTag'), { ...settings, longForm }),
-    isPivoted: true,
+    mayLackValues: true,
     groupIds,
   }
 }
 
+function cleanWide(table: Rows, settings: SeriesSettings, hasWindows: boolean): Series {
+  // Within a step, equal rows may be separate events.
+  const rows = hasWindows && !settings.stepSeconds ? dropDuplicates(table) : table
+  const mayLackValues = (settings.columns ?? settings.stepSeconds) !== undefined
+  return { rows: mayLackValues ? prepareWide(rows, settings) : rows, mayLackValues }
+}
+
 /** Corrects group ids and times by comparing rows with each other. */
-function reconcileKeys(raw: RawTable, settings: SeriesSettings, hasWindows: boolean): Rows {
+function reconcileKeys(raw: RawTable, settings: SeriesSettings, isSeries: boolean): Rows {
   const { longForm, groupNumbers, groupBy = [] } = raw.settings
-  const needsOrder = hasWindows || longForm !== undefined
+  const needsOrder = isSeries || longForm !== undefined
   // Do not merge groups if delayed labels refer to the same group numbers.
   const mayMerge = needsOrder && !settings.groupNumbers
   const grouped = mayMerge ? mergeSpellings(raw.table, groupNumbers.listGroupCells(groupBy)) : raw.table

@@ -1,5 +1,5 @@
 // Schema of TRIBUTARY_COLLECTION: the DeviceProfile's sensors and actuators, plus their models' input columns.
-import { AGGREGATES } from '#datasets/readings/rules.ts'
+import { AggregateKind, ReadingRules } from '#datasets/readings/rules.ts'
 import * as z from 'zod'
 
 import { Actuator } from './actuators/settings.ts'
@@ -26,7 +26,8 @@ const Property = z.strictObject({
   default: z.number().optional(),
   carryForwardSeconds: z.int().min(1).optional(),
   median: z.int().min(3).max(15).optional(),
-  aggregate: z.enum(AGGREGATES).default('Mean'),
+  aggregate: AggregateKind.default('Mean'),
+  ...ReadingRules.pick({ validRange: true, whenMissing: true }).shape,
 })
 export type Property = z.infer<typeof Property>
 

@@ -9,10 +9,12 @@ import { StatisticsAccumulator, withhold } from './accumulator.ts'
 import type { Target } from './metric.ts'
 import type { EvaluationSettings } from './settings.ts'
 import { blurWeights, isRough } from './weights.ts'
+import { type HeldSamples, raiseFloor } from '../statistics/held-floor.ts'
 
 export interface StatisticsRequest extends Pick<EvaluateRequest, 'parameters' | 'samplingSeed' | 'signal'> {
   /** May be empty. Forecasts have `lastKnown`: each sample's last known value of each label column. */
-  readonly samples: EvaluateRequest['samples'] & { readonly lastKnown?: Float32Array | undefined }
+  readonly samples: EvaluateRequest['samples'] &
+    HeldSamples & { readonly lastKnown?: Float32Array | undefined }
 }
 
 export interface Evaluation {
@@ -44,8 +46,9 @@ export function describeTarget(
 export async function evaluateWithStatistics(
   trainer: Pick<LocalTrainer, 'manifest' | 'evaluate'>,
   request: StatisticsRequest,
-  settings: EvaluationSettings | undefined,
+  requested: EvaluationSettings | undefined,
 ): Promise<Evaluation> {
+  const settings = withRaisedFloor(requested, request.samples)
   const { count, lastKnown, weights } = request.samples
   const nothing = { samples: 0, metrics: {}, ...(settings && { statistics: withhold('TooFewSamples') }) }
   if (count === 0) return nothing
@@ -71,4 +74,11 @@ export async function evaluateWithStatistics(
   if (!accumulator) return { samples, metrics }
   const hasRoughWeights = weights && blurred && isRough(weights, blurred)
   return { samples, metrics, statistics: accumulator.finish(sums.weight, hasRoughWeights) }
+}
+
+function withRaisedFloor(
+  settings: EvaluationSettings | undefined,
+  samples: HeldSamples,
+): EvaluationSettings | undefined {
+  return settings && { ...settings, minimumSamples: raiseFloor(settings.minimumSamples, samples) }
 }

@@ -10,6 +10,8 @@ export interface Cells {
   readonly rows: Uint32Array
   /** The column's positions within a row. An array has several. */
   readonly places: readonly number[]
+  /** One per value, if values are held. The copies of a reading have the same number. */
+  readonly origins?: Uint32Array | undefined
 }
 
 interface Moments {
@@ -32,7 +34,7 @@ export function protectMoments<Column extends Moments>(
 ): (Column & { readonly coarse?: true }) | undefined {
   const floor = Math.min(minimum, DEFAULT_MIN_CELL_COUNT)
   let [rows, center] = [0, undefined as number | undefined]
-  for (const cells of parts) {
+  for (const cells of parts.map(mergeCopies)) {
     const median = findMedian(cells)
     const squares = listSquares(cells, median)
     rows = Math.max(rows, squares.length)
@@ -49,6 +51,29 @@ export function protectMoments<Column extends Moments>(
     squares: exact.count * deviation ** 2,
     coarse: true,
   }
+}
+
+type Readings = Cells & { readonly copies?: Uint32Array }
+
+/** Keeps one row of each held reading, and counts its copies, because a reading that is held long can dominate. */
+function mergeCopies(cells: Cells): Readings {
+  const {
+    values,
+    origins,
+    width,
+    rows,
+    places: [place = 0],
+  } = cells
+  if (!origins) return cells
+  const getOrigin = (row: number): number => origins[row * width + place] as number
+  const present = rows.filter((row) => !Number.isNaN(values[row * width + place]))
+  const copies = new Uint32Array(values.length / width)
+  let first: number | undefined
+  for (const row of present.sort((one, other) => getOrigin(one) - getOrigin(other) || other - one)) {
+    if (first === undefined || getOrigin(row) !== getOrigin(first)) first = row
+    copies[first] = (copies[first] as number) + 1
+  }
+  return { ...cells, copies, rows: present.filter((row) => copies[row] !== 0) }
 }
 
 /** Returns all that may be reported about the values of too few rows: their order of magnitude, or 1 for zeros. */
@@ -73,7 +98,7 @@ function findMedian({ values, width, rows, places }: Cells): number {
 }
 
 /** Returns the squared distance from the median of each row that has a value. */
-function listSquares({ values, width, rows, places }: Cells, median: number): Float64Array {
+function listSquares({ values, width, rows, places, copies }: Readings, median: number): Float64Array {
   const squares = new Float64Array(rows.length)
   let count = 0
   for (const row of rows) {
@@ -82,7 +107,7 @@ function listSquares({ values, width, rows, places }: Cells, median: number): Fl
       const value = values[row * width + place] as number
       if (!Number.isNaN(value)) sum = (sum ?? 0) + (value - median) ** 2
     }
-    if (sum !== undefined) squares[count++] = sum
+    if (sum !== undefined) squares[count++] = sum * (copies?.[row] ?? 1)
   }
   return squares.subarray(0, count)
 }

@@ -1,6 +1,7 @@
 // Summarizes a node's training samples: count, mean and spread per column, and the count per class. The survey's
 // minimum sample count and the rule in coarse.ts keep the summary from revealing an individual sample's values.
 import { type Cells, getMagnitude, protectMoments } from './coarse.ts'
+import { type HeldSamples, raiseFloor } from '../statistics/held-floor.ts'
 
 export interface ColumnSummary {
   /** Number of non-missing values. */
@@ -41,13 +42,12 @@ interface RowReader {
   readonly source: Omit<Cells, 'places'> & Pick<SurveyOptions, 'columnOf'>
 }
 
-export interface SurveySamples {
+export interface SurveySamples extends HeldSamples {
   /** Row-major, samples × values. NaN marks a missing value. */
   readonly x: Float32Array | RowReader
   readonly y: Values
   /** For delayed labels: the row that each label comes from, or NaN if the label is the default. */
   readonly labelRows?: Float64Array | undefined
-  readonly count: number
 }
 
 export interface SurveyOptions {
@@ -79,17 +79,30 @@ interface Sums {
   squares: number
 }
 
-export function summarize({ x, y, labelRows, count }: SurveySamples, options: SurveyOptions): Summary {
+export function summarize(samples: SurveySamples, options: SurveyOptions): Summary {
+  const { x, y, labelRows, count } = samples
   const { minimum, classes, labels = 0, steps } = options
-  if (count < minimum) return { samples: 0, columns: [], classes: [] }
+  if (count < raiseFloor(minimum, samples)) return { samples: 0, columns: [], classes: [] }
   const labelOptions = { minimum, columns: 1, columnOf: () => 0, countsSamples: true, steps }
-  const readLabels = (): RowReader => toRowReader(y, count, labelOptions.columnOf, labelRows)
+  const readLabels = (): RowReader => {
+    const reader = toRowReader(y, count, labelOptions.columnOf, labelRows)
+    return { ...reader, source: { ...reader.source, origins: listLabelOrigins(samples) } }
+  }
   return {
     samples: count,
     columns: summarizeColumns(x, count, { ...options, steps: 1 }),
     classes: classes === 0 ? [] : countClasses(y, classes),
     ...(labels > 0 && { labels: { columns: summarizeColumns(readLabels(), count, labelOptions) } }),
   }
+}
+
+/** The first column of `readingRows` describes the inputs. */
+function listLabelOrigins({ y, count, readingRows }: SurveySamples): Uint32Array | undefined {
+  if (!readingRows) return undefined
+  const [values, width] = [y.length / count, readingRows.length / count]
+  return new Uint32Array(y.length).map(
+    (_, at) => readingRows[Math.floor(at / values) * width + 1 + (at % (width - 1))] as number,
+  )
 }
 
 function summarizeColumns(

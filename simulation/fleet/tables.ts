@@ -130,17 +130,22 @@ function combineTables(tables: readonly [Table, ...Table[]]): Table {
     ...(first.weights && {
       weights: toSharedArray(...tables.flatMap(({ weights }) => (weights ? [weights] : []))),
     }),
-    ...(first.labelRows && { labelRows: concatenateLabelRows(tables) }),
+    ...(first.labelRows && { labelRows: Float64Array.from(concatenateRows(tables, 'labelRows')) }),
+    ...(first.readingRows && {
+      readingRows: Uint32Array.from(concatenateRows(tables, 'readingRows')),
+      featureRows: Uint32Array.from(concatenateRows(tables, 'featureRows')),
+    }),
     ...(first.groups && { groups: Float64Array.from(tables.flatMap(({ groups = [] }) => [...groups])) }),
     ...(first.spans && { spans: Float64Array.from(tables.flatMap(({ spans = [] }) => [...spans])) }),
   }
 }
 
 /** Each file numbers its own rows, so the numbers are interleaved to keep them distinct. */
-function concatenateLabelRows(tables: readonly Table[]): Float64Array {
-  return Float64Array.from(
-    tables.flatMap(({ labelRows = [] }, file) => Array.from(labelRows, (row) => row * tables.length + file)),
-  )
+function concatenateRows(
+  tables: readonly Table[],
+  key: 'labelRows' | 'readingRows' | 'featureRows',
+): number[] {
+  return tables.flatMap((table, file) => Array.from(table[key] ?? [], (row) => row * tables.length + file))
 }
 
 /** Reads one device's data. A read error fails only that device, as on a cluster. */

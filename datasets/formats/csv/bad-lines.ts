@@ -71,7 +71,7 @@ export class BadLines {
     if (reason) return reason
     if (hasSameNames && line.cells.length === columns) return 'repeatedHeader'
     const isBelowHeader = line.line - this.#repeatedAt <= (this.#skipped.units ? MAX_UNIT_LINES : 0)
-    return isBelowHeader && mayBeUnits(line, columns) && !this.#looksLikeRow(line, layout)
+    return isBelowHeader && mayBeUnits(line, layout) && !this.#looksLikeRow(line, layout)
       ? 'units'
       : undefined
   }
@@ -92,8 +92,7 @@ export class BadLines {
   /** A line without numbers directly below the header holds units, unless one of its cells looks like data. */
   #reasonAtTop(line: SplitLine, layout: Layout): SkipReason | undefined {
     const units = this.#skipped.units ?? 0
-    if (!this.#isAtTop(layout) || units >= MAX_UNIT_LINES || !mayBeUnits(line, layout.columns.length))
-      return undefined
+    if (!this.#isAtTop(layout) || units >= MAX_UNIT_LINES || !mayBeUnits(line, layout)) return undefined
     if (!this.#looksLikeRow(line, layout)) return 'units'
     // Release 0.2.0 skipped a first line without numbers, whatever its label cell contained.
     const lacksLabel = line.wrong.some((role) => this.#getSkipReason(line, role) === 'missingLabel')
@@ -112,7 +111,10 @@ export class BadLines {
       // A group cell accepts any string, so of the key cells only a valid time shows that the line is data.
       return role.key ? this.#getSkipReason(line, role) === 'invalidTime' : !isMissing(getCell(role))
     }
-    return used.some(isEvidence) || used.every((role) => isMissing(getCell(role)))
+    return (
+      used.some(isEvidence) ||
+      (used.some(({ rules }) => rules) ? line.cells : used.map(getCell)).every(isMissing)
+    )
   }
 
   #getSkipReason({ cells }: SplitLine, role: ColumnRole): SkipReason | undefined {

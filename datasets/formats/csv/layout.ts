@@ -130,10 +130,12 @@ function planDestinations(
   const taken = [...features, ...labels, ...keys].map(({ column }) => column)
   if (new Set(taken).size < taken.length) return undefined
   const destinations = Array.from({ length: columns }, (): Destination => ({ part: 'nowhere', place: 0 }))
-  for (const [place, { column, classes, isOptional }] of features.entries())
-    destinations[column] = { part: 'features', place, classes, isOptional }
-  for (const [place, { column, classes }] of labels.entries())
-    destinations[column] = { part: 'labels', place, classes }
+  for (const [part, roles] of [
+    ['features', features],
+    ['labels', labels],
+  ] as const)
+    for (const [place, { column, classes, isOptional, rules }] of roles.entries())
+      destinations[column] = { part, place, classes, isOptional, hasRules: rules !== undefined }
   for (const { column, key } of keys)
     destinations[column] = { part: 'nowhere', place: 0, consume: (text) => key.put(nextRow(), text) }
   return destinations

@@ -51,9 +51,10 @@ function isHeader(cells: readonly string[], header: readonly string[]): boolean 
   )
 }
 
-/** A full-width line with no numbers and an invalid label may be a line of units. */
-export function mayBeUnits({ cells, wrong }: SplitLine, columns: number): boolean {
-  return cells.length === columns && !cells.some(isNumber) && wrong.some(({ isLabel }) => isLabel)
+/** A full-width line with no numbers and an invalid label may be a line of units. With rules, a label may be empty. */
+export function mayBeUnits({ cells, wrong }: SplitLine, { columns, labels }: Layout): boolean {
+  const isInvalid = wrong.some(({ isLabel }) => isLabel ?? labels[0]?.rules)
+  return cells.length === columns.length && !cells.some(isNumber) && isInvalid
 }
 
 /** NUL bytes may have overwritten the first digits of a number. */

@@ -161,8 +161,7 @@ describe('CSV files that need a setting', () => {
       name: 'a sentinel number for missing values',
       content: 'bar,temp,open\n4.5,20,0\n-200,21,1\n',
       without: { missing: [-200] },
-      wantError:
-        "line 3, column 1 holds a value listed in the data set's missing; fill in the missing values, remove their rows, or set missing for the column in the EdgeModel's inputs",
+      wantError: "line 3, column 1 holds a value listed in the data set's missing; to skip such rows",
       settings: { ...OPTIONAL, missing: [-200] },
       want: [
         [4.5, 20, 0],

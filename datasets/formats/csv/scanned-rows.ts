@@ -2,6 +2,7 @@
 import type { ColumnRole, Roles } from '../../table/columns.ts'
 import type { MatrixBlock } from '../../table/matrix.ts'
 import { MISSING } from './scanner.ts'
+import { BAD_READING } from '../../table/column-rules.ts'
 
 type Numbers = Pick<Roles, 'features' | 'labels'>
 
@@ -30,19 +31,21 @@ export function resolveMissingValues(
   { numbers, first }: { readonly numbers: readonly number[]; readonly first: number },
 ): { readonly role: ColumnRole; readonly row: number }[] {
   const wrong: { readonly role: ColumnRole; readonly row: number }[] = []
-  const mayLack = roles.features.some(({ isOptional }) => isOptional)
+  const mayLack = [roles.features, roles.labels].some((part) => part.some(({ isOptional }) => isOptional))
   if (!mayLack && numbers.length === 0) return wrong
   for (const { roles: own, values } of getParts(target, roles, first)) {
     for (const at of findAll(MISSING, values)) values[at] = NaN
     for (const at of numbers.flatMap((number) => [...findAll(number, values)])) {
       const role = own[at % own.length]
       if (!role || role.classes) continue
-      if (role.isOptional) values[at] = NaN
+      if (role.isOptional) values[at] = toMissing(role)
       else wrong.push({ role, row: first + Math.floor(at / own.length) })
     }
   }
   return wrong
 }
+
+const toMissing = ({ rules }: ColumnRole): number => (rules ? BAD_READING : NaN)
 
 function* findAll(number: number, values: Float32Array): Generator<number> {
   for (let at = values.indexOf(number); at >= 0; at = values.indexOf(number, at + 1)) yield at

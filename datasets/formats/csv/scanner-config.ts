@@ -8,6 +8,8 @@ export interface Destination {
   /** Maps class names to indices. Absent for numeric columns. */
   readonly classes?: ReadonlyMap<string, number> | undefined
   readonly isOptional?: boolean | undefined
+  /** Markers such as NaN then differ from empty cells, and take the slow path. */
+  readonly hasRules?: boolean | undefined
   /** For key columns: consumes the cell's text and returns whether it is valid. */
   readonly consume?: (text: string) => boolean
 }

@@ -161,6 +161,7 @@ export class RowScanner {
     let at = start
     while (!isTextEnd(this.#bytes[at] as number, this.#config.delimiter)) at += 1
     this.#at = at
+    if (at > start && this.#config.columns[column].hasRules) return NaN
     return isMissing(this.#bytes.toString('latin1', start, at)) ? MISSING : NaN
   }
 

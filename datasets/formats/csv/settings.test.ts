@@ -151,7 +151,7 @@ describe('data set settings', () => {
   it('reports the line where a required column contains the number that marks a missing value', async () => {
     const rows = Array.from({ length: 200 }, (_, row) => (row === 150 ? '1,-200,0' : '-200,2,0'))
     const message = await readError(['a,b,y', ...rows, ''].join('\n'), { ...optional, missing: [-200] })
-    expect(message).toContain(`line 152, column "b" holds a value listed in the data set's missing; fill in`)
+    expect(message).toContain(`line 152, column "b" holds a value listed in the data set's missing; to skip`)
   })
 
   it.each<{ name: string; content: string; settings: Given; wantError: string }>([

@@ -1,5 +1,5 @@
 // Aggregates one device's readings over one step. Late readings reopen a closed step and are merged into its row.
-import { Aggregate, type Totals } from '#datasets/readings/aggregate.ts'
+import { Aggregate, reduceStep, type Totals } from '#datasets/readings/aggregate.ts'
 import type { Property } from '../configuration.ts'
 import type { Reading } from '../payloads/read.ts'
 import type { Row, StepOrigin } from '../row.ts'
@@ -90,7 +90,7 @@ export class Step {
     const replaces = this.#closed?.map((closed) => closed?.value ?? null)
     const values = this.#properties.map(
       ({ aggregate }, index) =>
-        this.#aggregates[index]?.compute(aggregate) ?? replaces?.[index] ?? fallback(index),
+        reduceStep(aggregate, this.#aggregates[index]) ?? replaces?.[index] ?? fallback(index),
     )
     const origin = { readings: this.#readings, replaces }
     this.#closed = values.map((value, index) => ({ value, covered: this.#aggregates[index]?.range }))

@@ -1,5 +1,5 @@
 // Looks up fields in a decoded message and converts them to numbers. Error messages must not quote values.
-import { SWITCH_WORDS } from '#datasets/readings/rules.ts'
+import { isOutOfRange, SWITCH_WORDS } from '#datasets/readings/rules.ts'
 import type { Property } from '../configuration.ts'
 
 const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
@@ -68,6 +68,7 @@ export function toPropertyValue(property: Property, raw: unknown): number | unde
   const number = typeof raw === 'string' ? parseText(property, raw.trim()) : raw
   const isNumeric = ['number', 'bigint', 'boolean'].includes(typeof number) && Number.isFinite(Number(number))
   if (!isNumeric) throw new PayloadError(`field ${property.field ?? property.name} is not a number`)
+  if (isOutOfRange(Number(number), property)) throw new PayloadError(`${property.name} is outside validRange`)
   return scaleValue(property, Number(number))
 }
 

@@ -9,8 +9,9 @@ import { redactGraphError } from '#lib/redact-errors.ts'
 import { sumBy } from '#lib/sum.ts'
 import { Random } from '#training/random.ts'
 import { type LoadedForm, loadQuantizedForm, type RoundParameters } from '#training/runtime/quantized-form.ts'
-import { selectRows, selectSource } from '#training/runtime/sample-source.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
+import { selectLabeled } from '#datasets/sample-set.ts'
+import { raiseFloor } from '#federation/statistics/held-floor.ts'
 
 import type { DividedSamples } from '../data/campaign-samples.ts'
 
@@ -69,7 +70,8 @@ async function calibrate(form: LoadedForm, request: FormRequest): Promise<Omit<F
   } = request
   // The floor hides the most extreme samples, so they must be a small share.
   const samples = draw(request.samples.training, Math.max(CALIBRATION_SAMPLES, 4 * minimumSamples))
-  if (samples.count < minimumSamples) return { isTooSmall: true }
+  const floor = Math.max(1, raiseFloor(minimumSamples, samples))
+  if (samples.count < floor) return { isTooSmall: true }
   const collector = new ActivationCollector()
   const clipped = { inputs: 0, outputs: 0 }
   await form.evaluate(
@@ -80,7 +82,6 @@ async function calibrate(form: LoadedForm, request: FormRequest): Promise<Omit<F
       clipped.outputs += Number(outputs > MAX_OVERSHOOT)
     },
   )
-  const floor = Math.max(1, minimumSamples)
   return {
     activations: collector.finish(floor),
     clipsInputs: clipped.inputs >= floor,
@@ -92,10 +93,5 @@ async function calibrate(form: LoadedForm, request: FormRequest): Promise<Omit<F
 function draw(source: DividedSamples['heldOut'], count: number): DividedSamples['heldOut'] {
   const order = sequentialIndices(source.count)
   new Random(1).shuffle(order)
-  const indices = order.slice(0, count).sort()
-  const { lastKnown } = source
-  return {
-    ...selectSource(source, indices),
-    ...(lastKnown && { lastKnown: selectRows(lastKnown, source.count, indices) }),
-  }
+  return selectLabeled(source, order.slice(0, count).sort())
 }

@@ -197,6 +197,8 @@ export function buildNodeDataset(
   return {
     // Keep the key order: see serializeDataset in profile-config.ts.
     ...described,
+    // Older pods accept stepSeconds but ignore it for files. They reject columns.
+    ...(described.stepSeconds && !described.collected && { columns: described.columns ?? [] }),
     labelColumns,
     ...model,
     // Only Statistics pods get the floor, so editing it replaces no training pod.

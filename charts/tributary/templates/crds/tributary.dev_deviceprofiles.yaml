@@ -362,7 +362,7 @@ spec:
                           - table
                         description: Settings for SQLite databases with several tables.
                       missing:
-                        description: Additional strings and numbers treated as missing, such as "?", Offline or -200; quote decimals. Empty cells, NA, NaN, null and similar are always missing.
+                        description: Additional strings and numbers treated as missing, such as "?", Offline or -200; quote decimals. Empty cells, NA, NaN, INF, null and similar are always missing.
                         minItems: 1
                         maxItems: 64
                         type: array
@@ -440,10 +440,10 @@ spec:
                             maxLength: 256
                             description: Column with the name of the measurement.
                           valueColumn:
+                            description: Column with the value. If unset, each row is an event with the value 1.
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: Column with the value.
                           stepSeconds:
                             description: "For tags recorded at different times: the last value of each tag within a step forms one row. If unset, only values with identical timestamps do."
                             type: number
@@ -452,12 +452,85 @@ spec:
                             maximum: 31622400
                         required:
                           - tagColumn
-                          - valueColumn
                         x-kubernetes-validations:
-                          - rule: self.tagColumn != self.valueColumn
+                          - rule: "!has(self.valueColumn) || self.tagColumn != self.valueColumn"
                             message: must differ from tagColumn
                             fieldPath: .valueColumn
                         description: Reads files in long format, with one row per time and tag. Each tag named by the EdgeModel's inputs or the labels becomes a column. Requires time.
+                      columns:
+                        description: Columns that are read like a sensor's properties. A missing value in them does not fail the node, and on, off, yes and no are numbers.
+                        minItems: 1
+                        maxItems: 256
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                              description: A column or tag, after rename. The entry "*" has the defaults for all inputs and labels.
+                            unit:
+                              description: Text that follows each number, such as °C or %.
+                              type: string
+                              minLength: 1
+                              maxLength: 32
+                            validRange:
+                              description: A reading outside this range is missing. The range applies before any scale.
+                              type: object
+                              properties:
+                                minimum:
+                                  description: Lowest valid value.
+                                  type: number
+                                maximum:
+                                  description: Highest valid value.
+                                  type: number
+                              x-kubernetes-validations:
+                                - rule: "!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum"
+                                  message: must not be greater than maximum
+                                  fieldPath: .minimum
+                            whenMissing:
+                              description: "Skip: a bad reading ends the held value, and a sample without a value is skipped unless the EdgeModel's missing fills it. Hold: the last good value stays, up to carryForwardSeconds. Default: Skip."
+                              type: string
+                              enum:
+                                - Skip
+                                - Hold
+                            carryForwardSeconds:
+                              description: "For values written only on change: a row without the value reuses its group's last one, up to this age. Requires time."
+                              type: integer
+                              minimum: 1
+                              maximum: 31536000
+                            aggregate:
+                              description: "How the values within a step are combined. Default: Mean, but Last for categories, classes, labels with ignore, and longForm.stepSeconds."
+                              type: string
+                              enum:
+                                - Mean
+                                - Minimum
+                                - Maximum
+                                - Sum
+                                - Last
+                                - Count
+                          required:
+                            - name
+                          x-kubernetes-validations:
+                            - rule: "!has(self.whenMissing) || self.whenMissing != 'Hold' || has(self.carryForwardSeconds)"
+                              message: Hold requires carryForwardSeconds, which limits the age of the value
+                              fieldPath: .whenMissing
+                            - rule: "!has(self.aggregate) || self.aggregate != 'Count' || !has(self.carryForwardSeconds)"
+                              message: "cannot be used with Count, which is 0 without readings: remove it"
+                              fieldPath: .carryForwardSeconds
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - name
+                      stepSeconds:
+                        description: Reduces each group's rows to one per step, as a sensor does. Steps are counted from midnight UTC of 1970-01-01. Requires time.
+                        type: number
+                        minimum: 0
+                        exclusiveMinimum: true
+                        maximum: 31622400
+                      fillSteps:
+                        description: "Whether a step without any reading gets a row of held values and zero counts. A sensor stores no such row. Default: true."
+                        type: boolean
                       reread:
                         description: "Never: a pod reads the data once, when it first trains. EachRound: it rereads the data before each round. Default: Never."
                         type: string
@@ -504,6 +577,9 @@ spec:
                       - rule: "!has(self.sensor) || !has(self.weightColumn)"
                         message: requires hostPath and cannot be used with sensor
                         fieldPath: .weightColumn
+                      - rule: "!has(self.sensor) || !has(self.columns)"
+                        message: requires hostPath and cannot be used with sensor
+                        fieldPath: .columns
                       - rule: "!has(self.report) || has(self.sensor)"
                         message: "requires sensor: files have no devices to report on"
                         fieldPath: .report
@@ -528,6 +604,9 @@ spec:
                       - rule: "!has(self.labels) || !has(self.minCellCount)"
                         message: applies only to tables and cannot be used with labels
                         fieldPath: .minCellCount
+                      - rule: "!has(self.labels) || !has(self.columns)"
+                        message: applies only to tables and cannot be used with labels
+                        fieldPath: .columns
                       - rule: "!has(self.labels) || !has(self.labelColumns) || self.labels.type == 'Table'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .labelColumns
@@ -543,6 +622,21 @@ spec:
                       - rule: "!has(self.labels) || !has(self.rename) || self.labels.type == 'Table'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .rename
+                      - rule: "!has(self.stepSeconds) || has(self.time)"
+                        message: requires time, which assigns rows to steps
+                        fieldPath: .stepSeconds
+                      - rule: "!has(self.stepSeconds) || !(has(self.longForm) && has(self.longForm.stepSeconds))"
+                        message: "longForm.stepSeconds is also set: remove one"
+                        fieldPath: .stepSeconds
+                      - rule: "!has(self.fillSteps) || (has(self.columns) && (has(self.stepSeconds) || (has(self.longForm) && has(self.longForm.stepSeconds))))"
+                        message: requires stepSeconds and columns
+                        fieldPath: .fillSteps
+                      - rule: "!has(self.columns) || (has(self.stepSeconds) || (has(self.longForm) && has(self.longForm.stepSeconds))) || self.columns.all(c, !has(c.aggregate))"
+                        message: aggregate requires the data set's stepSeconds
+                        fieldPath: .columns
+                      - rule: "!has(self.columns) || has(self.time) || self.columns.all(c, !has(c.carryForwardSeconds))"
+                        message: carryForwardSeconds requires the data set's time
+                        fieldPath: .columns
                       - rule: "!has(self.sensor) || !(has(self.allowTrainers) && self.allowTrainers)"
                         message: requires hostPath and cannot be used with sensor
                         fieldPath: .allowTrainers
@@ -894,9 +988,39 @@ spec:
                                 - Maximum
                                 - Sum
                                 - Last
+                                - Count
+                            validRange:
+                              description: A reading outside this range is missing. The range applies before any scale.
+                              type: object
+                              properties:
+                                minimum:
+                                  description: Lowest valid value.
+                                  type: number
+                                maximum:
+                                  description: Highest valid value.
+                                  type: number
+                              x-kubernetes-validations:
+                                - rule: "!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum"
+                                  message: must not be greater than maximum
+                                  fieldPath: .minimum
+                            whenMissing:
+                              description: "Skip: a bad reading ends the held value, and a sample without a value is skipped unless the EdgeModel's missing fills it. Hold: the last good value stays, up to carryForwardSeconds. Default: Skip."
+                              type: string
+                              enum:
+                                - Skip
+                                - Hold
                           required:
                             - name
                           x-kubernetes-validations:
+                            - rule: "!has(self.whenMissing) || self.whenMissing != 'Hold' || has(self.carryForwardSeconds)"
+                              message: Hold requires carryForwardSeconds, which limits the age of the value
+                              fieldPath: .whenMissing
+                            - rule: "!has(self.aggregate) || self.aggregate != 'Count' || !has(self.carryForwardSeconds)"
+                              message: "cannot be used with Count, which is 0 without readings: remove it"
+                              fieldPath: .carryForwardSeconds
+                            - rule: self.aggregate != 'Count' || !has(self.default)
+                              message: "cannot be used with Count, which is 0 without readings: remove it"
+                              fieldPath: .default
                             - rule: "!has(self.median) || self.median % 2 == 1"
                               message: must be an odd number
                               fieldPath: .median
@@ -977,6 +1101,9 @@ spec:
                       - rule: "!has(self.requestRebirth) || (has(self.mqtt) && (has(self.format) ? self.format == 'SparkplugB' : self.mqtt.topic.contains('spBv1.0/')))"
                         message: "applies to Sparkplug B only: remove it"
                         fieldPath: .requestRebirth
+                      - rule: (has(self.mqtt) && has(self.stepSeconds)) || !has(self.properties) || self.properties.all(p, p.aggregate != 'Count')
+                        message: aggregate Count requires mqtt and stepSeconds
+                        fieldPath: .properties
                       - rule: has(self.opcua) || !has(self.properties) || self.properties.all(p, !has(p.index))
                         message: "index is for OPC UA arrays: select an element of a JSON list with a field such as values.0"
                         fieldPath: .properties

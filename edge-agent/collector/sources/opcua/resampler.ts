@@ -75,7 +75,9 @@ export class SecondResampler {
     if (!this.hasValues) return
     const values = this.#aggregates.map((aggregate, index) => {
       const { mean, smallest, largest, last } = this.#summaries[index] ?? {}
-      return { Mean: mean, Sum: mean, Minimum: smallest, Maximum: largest, Last: last }[aggregate]
+      return { Mean: mean, Sum: mean, Minimum: smallest, Maximum: largest, Last: last, Count: last }[
+        aggregate
+      ]
     })
     this.#summaries = []
     this.#onSecond(beginMs, values)

@@ -1,5 +1,6 @@
 // Builds a sensor's readings from OPC UA notifications. Readings require a server confirmation, so they stop if the
 // server hangs. An unusable value is reported and recorded as missing; other nodes are unaffected.
+import { isOutOfRange } from '#datasets/readings/rules.ts'
 import type { Property, Sensor } from '../../configuration.ts'
 import { PayloadError, toPropertyValue } from '../../payloads/fields.ts'
 import type { Reading } from '../../payloads/read.ts'
@@ -160,6 +161,7 @@ function readNumber(property: Property, value: unknown): number | string {
     return toPropertyValue(property, element) ?? `array has no element ${index ?? 0}`
   } catch (error) {
     if (!(error instanceof PayloadError)) throw error
+    if (isOutOfRange(Number(element), property)) return 'value is outside validRange'
     return typeof element === 'string'
       ? 'value is a string: map it with values'
       : 'value is not a finite number'

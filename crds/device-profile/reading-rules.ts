@@ -1,0 +1,114 @@
+// The fields that a sensor's properties and a file's columns share, so that both give the same samples.
+import * as z from 'zod'
+import { rule, seconds, validations } from '../common/rules.ts'
+
+export const Aggregate = z.enum(['Mean', 'Minimum', 'Maximum', 'Sum', 'Last', 'Count'])
+
+export const BAD_READING_FIELDS = {
+  validRange: z
+    .object({
+      minimum: z.number().optional().describe('Lowest valid value.'),
+      maximum: z.number().optional().describe('Highest valid value.'),
+    })
+    .meta(
+      validations(
+        rule(
+          '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
+          'must not be greater than maximum',
+          { fieldPath: '.minimum' },
+        ),
+      ),
+    )
+    .optional()
+    .describe('A reading outside this range is missing. The range applies before any scale.'),
+  whenMissing: z
+    .enum(['Skip', 'Hold'])
+    .optional()
+    .describe(
+      "Skip: a bad reading ends the held value, and a sample without a value is skipped unless the EdgeModel's missing fills it. Hold: the last good value stays, up to carryForwardSeconds. Default: Skip.",
+    ),
+}
+
+export const READING_RULES = [
+  rule(
+    "!has(self.whenMissing) || self.whenMissing != 'Hold' || has(self.carryForwardSeconds)",
+    'Hold requires carryForwardSeconds, which limits the age of the value',
+    { fieldPath: '.whenMissing' },
+  ),
+  rule(
+    "!has(self.aggregate) || self.aggregate != 'Count' || !has(self.carryForwardSeconds)",
+    'cannot be used with Count, which is 0 without readings: remove it',
+    { fieldPath: '.carryForwardSeconds' },
+  ),
+]
+
+const Column = z
+  .object({
+    name: z
+      .string()
+      .min(1)
+      .max(256)
+      .describe('A column or tag, after rename. The entry "*" has the defaults for all inputs and labels.'),
+    unit: z.string().min(1).max(32).optional().describe('Text that follows each number, such as °C or %.'),
+    ...BAD_READING_FIELDS,
+    carryForwardSeconds: seconds(1, 31_536_000)
+      .optional()
+      .describe(
+        "For values written only on change: a row without the value reuses its group's last one, up to this age. Requires time.",
+      ),
+    aggregate: Aggregate.optional().describe(
+      'How the values within a step are combined. Default: Mean, but Last for categories, classes, labels with ignore, and longForm.stepSeconds.',
+    ),
+  })
+  .meta(validations(...READING_RULES))
+
+export const PREPARATION_FIELDS = {
+  columns: z
+    .array(Column)
+    .min(1)
+    .max(256)
+    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+    .optional()
+    .describe(
+      "Columns that are read like a sensor's properties. A missing value in them does not fail the node, and on, off, yes and no are numbers.",
+    ),
+  stepSeconds: z
+    .number()
+    .gt(0)
+    .max(31_622_400)
+    .optional()
+    .describe(
+      "Reduces each group's rows to one per step, as a sensor does. Steps are counted from midnight UTC of 1970-01-01. Requires time.",
+    ),
+  fillSteps: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether a step without any reading gets a row of held values and zero counts. A sensor stores no such row. Default: true.',
+    ),
+}
+
+const HAS_LONG_STEPS = '(has(self.longForm) && has(self.longForm.stepSeconds))'
+const HAS_STEPS = `(has(self.stepSeconds) || ${HAS_LONG_STEPS})`
+
+export const PREPARATION_RULES = [
+  rule('!has(self.stepSeconds) || has(self.time)', 'requires time, which assigns rows to steps', {
+    fieldPath: '.stepSeconds',
+  }),
+  rule(`!has(self.stepSeconds) || !${HAS_LONG_STEPS}`, 'longForm.stepSeconds is also set: remove one', {
+    fieldPath: '.stepSeconds',
+  }),
+  rule(`!has(self.fillSteps) || (has(self.columns) && ${HAS_STEPS})`, 'requires stepSeconds and columns', {
+    fieldPath: '.fillSteps',
+  }),
+  rule(
+    `!has(self.columns) || ${HAS_STEPS} || self.columns.all(c, !has(c.aggregate))`,
+    "aggregate requires the data set's stepSeconds",
+    { fieldPath: '.columns' },
+  ),
+  rule(
+    '!has(self.columns) || has(self.time) || self.columns.all(c, !has(c.carryForwardSeconds))',
+    "carryForwardSeconds requires the data set's time",
+    { fieldPath: '.columns' },
+  ),
+]

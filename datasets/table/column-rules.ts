@@ -1,0 +1,34 @@
+// Finds the rules of a column in the data set's `columns`.
+import type { ReadingRules } from '../readings/rules.ts'
+import { toLooseName } from './match-columns.ts'
+import type { ColumnRules, Preparation } from './settings.ts'
+
+/** Readers store this for a bad reading in a column with rules. NaN is an empty cell, which does not end a held value. */
+export const BAD_READING = -Infinity
+export const ALL_COLUMNS = '*'
+
+/** Whether a row's values may come from other rows. */
+export function combinesRows({ columns = [], stepSeconds, collected }: Preparation): boolean {
+  const combines = (rules: ReadingRules): boolean =>
+    (rules.aggregate ?? rules.carryForwardSeconds) !== undefined
+  return !collected && (stepSeconds !== undefined || columns.some(combines))
+}
+
+/** The name of the array that an element belongs to, or the name of a plain column. */
+export const toArrayName = (name: string): string => name.replace(/(?:\.\d+)+$/, '')
+
+/** If rows are combined, all columns have rules, because any of them may lack a value in some rows. */
+export function createRuleFinder(settings: Preparation): (name: string) => ColumnRules | undefined {
+  const listed = new Map(settings.columns?.map((rules) => [toLooseName(rules.name), rules]))
+  const defaults = listed.get(ALL_COLUMNS) ?? (combinesRows(settings) ? {} : undefined)
+  if (listed.size === 0 && !defaults) return () => undefined
+  return (name) => {
+    const own = listed.get(toLooseName(name)) ?? listed.get(toLooseName(toArrayName(name)))
+    return (own ?? defaults) && { name: ALL_COLUMNS, ...defaults, ...own }
+  }
+}
+
+export function removeUnit(cell: string, unit: string | undefined): string {
+  const text = cell.trimEnd()
+  return unit !== undefined && text.endsWith(unit) ? text.slice(0, -unit.length) : cell
+}

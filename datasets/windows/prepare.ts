@@ -1,0 +1,27 @@
+// Applies the data set's `columns` and `stepSeconds` to a table with one column per quantity.
+import { expandArrays } from '../table/arrays.ts'
+import { combinesRows } from '../table/column-rules.ts'
+import { withReport } from '../table/report.ts'
+import type { Rows } from '../table/table.ts'
+import { planPlacement } from './placement.ts'
+import { ReadingColumns, type StepSettings } from './reading-columns.ts'
+import { combineRows, type Readings } from './steps.ts'
+
+export function prepareWide(table: Rows, settings: StepSettings): Rows {
+  const { features, labels, featureColumns } = table
+  const labelColumns = expandArrays(settings.labelColumns, table.arrays)
+  const [inputs, outputs] = [featureColumns.length, labelColumns.length]
+  const columns = new ReadingColumns(featureColumns, labelColumns, settings)
+  if (!combinesRows(settings)) {
+    for (const [at, value] of features.entries()) if (columns.rejects(at % inputs, value)) features[at] = NaN
+    for (const [at, value] of labels.entries())
+      if (columns.rejects(inputs + (at % outputs), value)) labels[at] = NaN
+    return withReport(table, { notes: columns.listNotes() })
+  }
+  const readings: Readings = (row, add) => {
+    for (let at = 0; at < inputs; at++) add(at, features[row * inputs + at] as number)
+    for (let at = 0; at < outputs; at++) add(inputs + at, labels[row * outputs + at] as number)
+  }
+  const placement = planPlacement(table, settings.stepSeconds, settings.stepSeconds !== undefined)
+  return combineRows(table, { placement, columns, readings }, settings)
+}

@@ -1,0 +1,137 @@
+// The rules of a table's inputs and labels, with their defaults, and the counts of what the rules did.
+import { formatList } from '#lib/text/shorten.ts'
+import { type AggregateKind, isOutOfRange, type ReadingRules } from '../readings/rules.ts'
+import {
+  ALL_COLUMNS,
+  BAD_READING,
+  combinesRows,
+  createRuleFinder,
+  toArrayName,
+} from '../table/column-rules.ts'
+import { quote } from '../table/diagnosis.ts'
+import { MismatchError } from '../table/errors.ts'
+import type { SourceSettings } from './data-source.ts'
+
+export interface StepSettings extends SourceSettings {
+  readonly maximumBytes: number
+  readonly window?: { readonly rows: number } | undefined
+  readonly ahead?: number | undefined
+}
+
+type Event = keyof typeof EVENTS
+
+export interface ReadingColumn extends ReadingRules {
+  readonly aggregate: AggregateKind
+  /** Whether a row without this value gives no sample. */
+  readonly isRequired: boolean
+  /** Names the column in notes. */
+  readonly title: string
+  readonly counts: Record<Event, number>
+}
+
+const EVENTS = {
+  bad: 'readings that are missing or infinite',
+  outOfRange: 'readings outside validRange',
+  held: 'values that are held from an earlier reading',
+  repeated: 'readings with the time of the previous one, as from overlapping files or a missing groupBy',
+}
+const MAX_NAMES = 5
+
+export const getStepSeconds = ({ stepSeconds, longForm }: SourceSettings): number | undefined =>
+  stepSeconds ?? longForm?.stepSeconds
+
+export class ReadingColumns {
+  /** The inputs, and then the labels. */
+  readonly all: readonly ReadingColumn[]
+  readonly #settings: StepSettings
+  readonly #unused: Set<string>
+
+  constructor(inputs: readonly string[], labels: readonly string[], settings: StepSettings) {
+    const {
+      featureColumns,
+      featureCategories = {},
+      labelClasses,
+      ignoredLabels,
+      window,
+      ahead = 0,
+    } = settings
+    const [findRules, optional] = [createRuleFinder(settings), new Set(settings.optionalColumns)]
+    this.#settings = settings
+    this.#unused = new Set(settings.columns?.map(({ name }) => name).filter((name) => name !== ALL_COLUMNS))
+    const describe = (name: string, hasClasses: boolean, isState = hasClasses) => {
+      const rules = findRules(name) ?? { name: ALL_COLUMNS }
+      this.#unused.delete(rules.name)
+      const { aggregate, ...others } = hasClasses ? fitToClasses(rules, settings) : rules
+      return { ...others, aggregate: aggregate ?? (isState || !settings.stepSeconds ? 'Last' : 'Mean') }
+    }
+    const columns = [
+      ...inputs.map((name) => ({
+        ...describe(
+          name,
+          [name, toArrayName(name)].some((one) => Object.hasOwn(featureCategories, one)),
+        ),
+        isRequired: !optional.has(name) && !optional.has(toArrayName(name)),
+        // Notes leave the node, so they name only the columns that a manifest names.
+        title: featureColumns ? quote(toArrayName(name)) : 'the inputs',
+      })),
+      ...labels.map((name) => ({
+        ...(name === settings.weightColumn
+          ? { ...describe(name, false), validRange: undefined }
+          : describe(name, labelClasses !== undefined, (labelClasses ?? ignoredLabels) !== undefined)),
+        isRequired: name === settings.weightColumn || (window?.rows ?? 1) + ahead === 1,
+        title: `label ${quote(toArrayName(name))}`,
+      })),
+    ]
+    this.all = columns.map((column, index) => ({
+      ...column,
+      // A column can be both an input and a label, and held values are kept by name.
+      name: String(index),
+      ...((this.#isStatistics || column.aggregate === 'Count') && { carryForwardSeconds: undefined }),
+      counts: { bad: 0, outOfRange: 0, held: 0, repeated: 0 },
+    }))
+  }
+
+  /** The floors of a Statistics task count rows, so a held value would pass them by itself. */
+  get #isStatistics(): boolean {
+    return this.#settings.otherCategory === true
+  }
+
+  /** Counts the reading if it is bad. */
+  rejects(index: number, value: number): boolean {
+    const column = this.all[index] as ReadingColumn
+    if (value === BAD_READING) column.counts.bad += 1
+    else if (isOutOfRange(value, column)) column.counts.outOfRange += 1
+    else return false
+    return true
+  }
+
+  listNotes(): string[] {
+    const { columns } = this.#settings
+    if (!columns && !combinesRows(this.#settings)) return []
+    const notes = Object.entries(EVENTS).flatMap(([event, text]) => {
+      const sums = new Map<string, number>()
+      for (const { title, counts } of this.all)
+        sums.set(title, (sums.get(title) ?? 0) + counts[event as Event])
+      const parts = [...sums].flatMap(([title, count]) => (count > 0 ? `${count} in ${title}` : []))
+      return parts.length > 0 ? `${text}: ${formatList(parts, MAX_NAMES)}` : []
+    })
+    if (this.#unused.size > 0)
+      notes.push(
+        `the data set's columns list ${formatList([...this.#unused].map(quote), MAX_NAMES)}, which the model does not use`,
+      )
+    if (this.#isStatistics && columns?.some(({ carryForwardSeconds }) => carryForwardSeconds))
+      notes.push('statistics describe real readings, so carryForwardSeconds does not apply')
+    return notes
+  }
+}
+
+/** Classes are stored as indices, so the rules for numbers that "*" sets do not apply to them. */
+function fitToClasses(rules: ReadingRules, { columns }: StepSettings): ReadingRules {
+  const own = rules.name === ALL_COLUMNS ? undefined : columns?.find(({ name }) => name === rules.name)
+  const { aggregate = 'Last', validRange } = own ?? {}
+  if (validRange || !['Last', 'Minimum', 'Maximum'].includes(aggregate))
+    throw new MismatchError(
+      `column ${quote(rules.name)} holds classes or categories; in the data set's columns, give it no validRange, and the aggregate Last, Minimum or Maximum`,
+    )
+  return { ...rules, aggregate, validRange }
+}
