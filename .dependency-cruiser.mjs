@@ -255,6 +255,7 @@ const rules = [
     'zoo/',
   ]),
   ...layered('datasets-layers', 'datasets', [
+    'unsupported/',
     'media/',
     '(time|readings)/',
     'table/',

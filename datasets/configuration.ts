@@ -7,6 +7,7 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { AudioSettings, Augmentation, ImageSettings } from '#training/data/media.ts'
 import { TIME_FORMATS } from './time/parse-time.ts'
 import { ReadingRules } from './readings/rules.ts'
+import { isValidPattern } from './time/pattern.ts'
 
 const ColumnName = z.string().min(1).max(256)
 
@@ -108,6 +109,11 @@ const Fields = z.strictObject({
       column: ColumnName,
       timeOfDayColumn: ColumnName.optional(),
       format: z.enum(TIME_FORMATS).default('Auto'),
+      pattern: z
+        .string()
+        .max(64)
+        .refine(isValidPattern, 'expected each part of a time at most once')
+        .optional(),
       timeZone: z.string().min(1).max(64).default('UTC'),
     })
     .optional(),
@@ -123,6 +129,7 @@ const Fields = z.strictObject({
     .optional(),
   csv: CsvConfiguration.optional(),
   sqlite: z.strictObject({ table: z.string().min(1).max(256) }).optional(),
+  sheet: z.string().min(1).max(256).optional(),
   /** Additional strings and numbers that mark a missing value. */
   missing: z
     .array(z.union([z.string().max(64), z.number()]))

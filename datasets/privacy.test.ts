@@ -103,6 +103,7 @@ const settings = fc.record(
     ),
     stepSeconds: fc.constant(60),
     fillSteps: fc.boolean(),
+    sheet: fc.constant('Data'),
     grows: fc.boolean(),
     independentRows: fc.boolean(),
     lastRow: fc.constantFrom(0, 1, 2),

@@ -260,7 +260,11 @@ describe('readTable', () => {
     { name: 'an unclosed quote', content: 'a,y\n"1,2\n', want: 'double quote' },
     { name: 'a file with only label columns', content: 'y\n1\n', want: 'every column is a label' },
     { name: 'cells that end in NUL bytes', content: 'a,y\n1\0\0,2\0\n', want: 'line 2 has zero bytes' },
-    { name: 'a spreadsheet', content: Buffer.from('PK\u0003\u0004…'), want: 'a spreadsheet; save it as CSV' },
+    {
+      name: 'a spreadsheet',
+      content: Buffer.from('PK\u0003\u0004…'),
+      want: 'not a valid ZIP, .xlsx or .npz file',
+    },
   ])('rejects $name', async ({ content, want }) => {
     const error = await readError(content)
     expect(error.reason).toBe('DatasetUnreadable')

@@ -27,15 +27,36 @@ export const DataTime = z
         'Microseconds',
         'Nanoseconds',
         'Compact',
+        'Excel',
       ])
       .default('Auto')
       .describe(
-        'Auto: ISO 8601, dates with the year first, an English month name or dots (31.12.2026), yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst, MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin.',
+        'Auto: ISO 8601, dates with the year first, an English month name or dots (31.12.2026), ctime, yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst, MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin. Excel: serial dates, such as 46082.5. A year of two digits is from 1969 to 2068.',
+      ),
+    pattern: patternString(
+      /^([^%]|%-?[YymbBdejaAHIpMSfzZFT%])+$/,
+      64,
+      'a pattern with %Y, %y, %m, %b, %B, %d, %e, %j, %a, %A, %H, %I, %p, %M, %S, %f, %z, %Z, %F and %T',
+    )
+      .optional()
+      .describe(
+        'Notation of column for strftime, such as "%y%m%d_%H%M%S", if no format fits. Month names are English. %Z reads UTC and GMT, and takes any other name for timeZone.',
       ),
     timeZone: TimeZone.default('UTC').describe('IANA time zone of timestamps that have no offset.'),
   })
   .meta(
     validations(
+      rule("!has(self.pattern) || self.format == 'Auto'", 'replaces format: remove one of them', {
+        fieldPath: '.pattern',
+      }),
+      rule("!has(self.pattern) || self.pattern.matches('%-?[YyF]')", 'needs the year, as %Y or %y', {
+        fieldPath: '.pattern',
+      }),
+      rule(
+        "!has(self.pattern) || !self.pattern.matches('%-?I') || self.pattern.contains('%p')",
+        '%I needs %p: use %H for hours from 0 to 23',
+        { fieldPath: '.pattern' },
+      ),
       rule('!has(self.timeOfDayColumn) || self.timeOfDayColumn != self.column', 'must differ from column', {
         fieldPath: '.timeOfDayColumn',
       }),

@@ -1,15 +1,15 @@
 // datasets[].labels of a DeviceProfile: marks a folder of images or WAV files, and says where their labels are.
 import * as z from 'zod'
 import { type Rule, patternString, rule, validations } from '../common/rules.ts'
+import { toSegment } from './path-segment.ts'
 
-/** A path segment. It cannot start with a dot, so a path cannot escape the data set's directory. */
-const PART = '[A-Za-z0-9_-][A-Za-z0-9._ -]*'
+const PART = toSegment('*?')
 
 const relativePath = (example: string): z.ZodString =>
   patternString(
     new RegExp(`^${PART}([/]${PART})*$`),
     256,
-    `a path below hostPath, such as ${example}, using letters, digits, spaces, -, _ and ., without hidden or parent directories`,
+    `a path below hostPath, such as ${example}, without hidden or parent directories, control characters, $, * or ?`,
   )
 
 const onlyFor = (type: string, field: string): Rule =>

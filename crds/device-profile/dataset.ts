@@ -8,6 +8,7 @@ import { type Rule, patternString, rule, seconds, validations } from '../common/
 import { ShortName } from './sensors.ts'
 import { SqliteSettings } from './sqlite.ts'
 import { PREPARATION_FIELDS, PREPARATION_RULES } from './reading-rules.ts'
+import { toSegment } from './path-segment.ts'
 
 const [CSV, SQLITE] = [
   ['csv', 'tsv', 'txt'],
@@ -15,15 +16,14 @@ const [CSV, SQLITE] = [
 ]
 const OTHERS = ['jsonl', 'ndjson', 'parquet', 'npy', 'npz']
 const ARROW = ['arrow', 'arrows', 'feather', 'ipc']
-export const TABLE_EXTENSIONS = [...CSV, ...OTHERS, ...ARROW, ...SQLITE]
+export const TABLE_EXTENSIONS = [...CSV, ...OTHERS, ...ARROW, ...SQLITE, 'xlsx']
 
-/** One segment of a glob. It cannot start with a dot, so the glob cannot escape its directory. */
-const PATTERN_PART = '[A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*'
-
+/** One segment of a glob. Only * and ? are wildcards, so it has none of the characters that other globs use. */
+const PATTERN_PART = toSegment(String.raw`\[\]{}()\\`)
 /** One path segment, with its leading slash. */
-const PART = '/[A-Za-z0-9_-][A-Za-z0-9._-]*'
+const PART = `/${toSegment('*?')}`
 const IS_PLAIN = new RegExp(`^(${PART})+$`)
-const LETTERS = 'using letters, digits, -, _ and ., without hidden or parent directories'
+const LETTERS = 'without hidden or parent directories, control characters, $, * or ?'
 
 /** @param endings file extensions to which the field does not apply */
 const fileFormatRule = (field: string, what: string, endings: readonly string[]): Rule =>
@@ -38,6 +38,7 @@ const FILE_FIELDS = [
   'files',
   'csv',
   'sqlite',
+  'sheet',
   'missing',
   'rename',
   'time',
@@ -50,7 +51,7 @@ const FILE_FIELDS = [
 
 /** Fields that apply to rows, and those among them that also apply to a table of labels. */
 const ROW_FIELDS = ['sqlite', 'time', 'groupBy', 'longForm', 'minCellCount', 'columns']
-const LABEL_TABLE_FIELDS = ['labelColumns', 'weightColumn', 'csv', 'missing', 'rename']
+const LABEL_TABLE_FIELDS = ['labelColumns', 'weightColumn', 'csv', 'sheet', 'missing', 'rename']
 
 const MEDIA_RULES = [
   rule(
@@ -114,16 +115,16 @@ export const Dataset = z
     hostPath: z
       .string()
       .max(1024)
-      // On the API server, the CEL rules below enforce this path format and also check the file extension.
+      // On the API server, the CEL rules below enforce this path format.
       .refine((path) => IS_PLAIN.test(path), `must be an absolute path ${LETTERS}`)
       .optional()
       .describe(
-        'Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the format is auto-detected.',
+        'Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the content decides the format.',
       ),
     files: patternString(
       new RegExp(`^${PATTERN_PART}([/]${PATTERN_PART})*$`),
       256,
-      'a file pattern, such as counts-*.csv or site=*/*.parquet, using letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories',
+      'a file pattern, such as counts-*.csv or site=*/*.parquet, without hidden or parent directories, control characters, brackets, backslashes or $',
     )
       .optional()
       .describe(
@@ -153,6 +154,12 @@ export const Dataset = z
     ),
     csv: CsvSettings.optional(),
     sqlite: SqliteSettings.optional(),
+    sheet: z
+      .string()
+      .min(1)
+      .max(256)
+      .optional()
+      .describe('Name of the sheet to read in Excel workbooks. Default: the first visible one.'),
     missing: z
       .array(MissingValue)
       .min(1)
@@ -212,8 +219,8 @@ export const Dataset = z
       ),
       // Training pods mount the file's directory, which must not be the node's root.
       rule(
-        `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${TABLE_EXTENSIONS.join('|')})([.](gz|zst))?$') || (${ALLOWS_TRAINERS} && self.hostPath.matches(r'^(${PART}){2,}$'))`,
-        `must be an absolute file path outside /, such as /srv/x.csv, ${LETTERS}, ending in .${TABLE_EXTENSIONS.join(', .')}, optionally plus .gz or .zst (any ending with allowTrainers); or a directory, if files is set`,
+        `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}$')`,
+        `must be an absolute file path outside /, such as /srv/x.csv, ${LETTERS}; or a directory, if files is set`,
         { fieldPath: '.hostPath', value: 'self.hostPath' },
       ),
       rule(
@@ -222,6 +229,7 @@ export const Dataset = z
         { fieldPath: '.hostPath', value: 'self.hostPath' },
       ),
       fileFormatRule('csv', 'CSV files', [...OTHERS, ...SQLITE]),
+      fileFormatRule('sheet', 'Excel workbooks', [...CSV, ...OTHERS, ...ARROW, ...SQLITE]),
       fileFormatRule('sqlite', 'SQLite databases', [...CSV, ...OTHERS]),
       rule(
         `!has(self.hostPath) || has(self.files) || !(has(self.csv) || has(self.sqlite)) || !self.hostPath.matches(r'[.](${ARROW.join('|')})$')`,

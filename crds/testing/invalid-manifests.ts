@@ -21,6 +21,7 @@ import { sensorsAndActuators } from './invalid-sensors.ts'
 import { tasks } from './invalid-tasks.ts'
 import { trainers } from './invalid-trainers.ts'
 import { lateUpdates, zones } from './invalid-zones.ts'
+import { INVALID_FILE_SETTINGS } from './invalid-file-settings.ts'
 
 const regression = { loss: { type: 'MeanSquaredError' } }
 
@@ -447,16 +448,11 @@ const modelsAndProfiles: InvalidManifest[] = [
     manifest: dataset({ hostPath: '/srv/../etc/shadow.csv' }),
     says: ['spec.datasets[0].hostPath', '"/srv/../etc/shadow.csv"', 'without hidden or parent directories'],
   },
-  {
-    name: 'an unsupported file extension',
-    manifest: dataset({ hostPath: '/srv/digits.png' }),
-    says: ['spec.datasets[0].hostPath', '"/srv/digits.png"', 'ending in .csv, .tsv'],
-  },
-  {
-    name: 'a directory without files',
-    manifest: dataset({ hostPath: '/srv/digits' }),
-    says: ['spec.datasets[0].hostPath', '"/srv/digits"', 'a directory, if files is set'],
-  },
+  ...INVALID_FILE_SETTINGS.map(([fields, field, text]) => ({
+    name: `a data set with ${JSON.stringify(fields)}`,
+    manifest: dataset({ hostPath: '/srv/x.csv', ...fields }),
+    says: [`spec.datasets[0].${field}`, text],
+  })),
   {
     name: 'a files pattern that leaves its directory',
     manifest: dataset({ hostPath: '/srv/digits', files: '../*.csv' }),

@@ -103,11 +103,4 @@ export const trainers: InvalidManifest[] = [
     manifest: profileWithSensor({ datasets: [{ name: 'traffic', sensor: 'segments', allowTrainers: true }] }),
     says: ['spec.datasets[0].allowTrainers', 'cannot be used with sensor'],
   },
-  {
-    name: 'a file of any format without allowTrainers',
-    manifest: minimalProfile({
-      datasets: [{ name: 'notes', hostPath: '/srv/notes.pt', allowTrainers: false }],
-    }),
-    says: ['spec.datasets[0].hostPath', 'any ending with allowTrainers'],
-  },
 ]

@@ -55,7 +55,7 @@ export async function listFiles(path: string): Promise<DataFiles | undefined> {
   return { files: [...files.values()], skipped, notes }
 }
 
-/** Returns the base directory. A hostPath has no `=`, so key=value directories are part of the pattern. */
+/** Returns the base directory. A pod mounts hostPath at /data, so key=value directories are part of the pattern. */
 async function findBaseDirectory(path: string): Promise<string> {
   let dir = dirname(path)
   // In a local campaign, a directory name may contain a literal `*` or `?`.

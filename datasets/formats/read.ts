@@ -12,7 +12,7 @@ import { readText } from './text.ts'
 const READERS: Readonly<Record<BinaryFormat, ReadFile>> = {
   Parquet: async (...given) => await (await import('./parquet/parquet.ts')).readParquet(...given),
   npy: async (...given) => await (await import('./numpy/numpy.ts')).readNpy(...given),
-  npz: async (...given) => await (await import('./numpy/numpy.ts')).readNpz(...given),
+  ZIP: async (...given) => await (await import('./archive.ts')).readArchive(...given),
   SQLite: async (...given) => await (await import('./sqlite/sqlite.ts')).readSqlite(...given),
   Arrow: async (...given) => await (await import('./arrow/arrow.ts')).readArrow(...given),
   'Feather 1': () => {

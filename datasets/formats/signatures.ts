@@ -3,7 +3,7 @@
 const SIGNATURES = [
   ['PAR1', 'Parquet'],
   ['\u0093NUMPY', 'npy'],
-  ['PK\u0003\u0004', 'npz'],
+  ['PK\u0003\u0004', 'ZIP'],
   ['SQLite format 3\0', 'SQLite'],
   ['ARROW1\0\0', 'Arrow'],
   ['FEA1\0\0\0\0', 'Feather 1'],

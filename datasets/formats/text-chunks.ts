@@ -5,22 +5,21 @@ import { type Transform, pipeline } from 'node:stream'
 import { type Zlib, createGunzip, createZstdDecompress } from 'node:zlib'
 
 import { UnreadableError } from '../table/errors.ts'
+import { adviseByContent, UNSUPPORTED_BYTES } from '../unsupported/formats.ts'
 
 const CHUNK_BYTES = 256 * 1024
-/** Bytes needed to detect the file type. */
+/** Bytes needed to detect UTF-16. */
 const START_BYTES = 64
 
 const GZIP = '\u001F\u008B'
 const ZSTD = '(\u00B5/\u00FD'
 
-/** Magic bytes of unsupported formats that often contain tables. */
+/** Magic bytes of unsupported compressions. */
 const UNSUPPORTED_FORMATS: readonly (readonly [start: RegExp, name: string])[] = [
-  [/^\u00D0\u00CF\cQ\u00E0/, 'a legacy Excel spreadsheet'],
   // Also matches the first block's magic number or the end-of-stream marker, because a column name may start with BZh.
   // The block's checksum is followed by a flag and a 24-bit offset whose first byte is a control character.
   [/^BZh[1-9](?:1AY&SY[\s\S]{0,8}[^\t\n\r -\u00FF]|\cWrE8P)/, 'compressed with bzip2'],
   [/^\u00FD7zXZ/, 'compressed with xz'],
-  [/^\u0089HDF/, 'an HDF5 file'],
 ]
 
 export interface TextChunk {
@@ -59,10 +58,12 @@ export async function* readTextChunks(
 }
 
 async function detectCompression(file: FileHandle): Promise<TextChunk['compression']> {
-  const { buffer, bytesRead } = await file.read(Buffer.alloc(START_BYTES), 0, START_BYTES, 0)
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(UNSUPPORTED_BYTES), 0, UNSUPPORTED_BYTES, 0)
   const start = buffer.toString('latin1', 0, bytesRead)
   if (start.startsWith(GZIP)) return 'gzip'
   if (start.startsWith(ZSTD)) return 'zstd'
+  const advice = adviseByContent(buffer.subarray(0, bytesRead))
+  if (advice) throw new UnreadableError(`it is ${advice}`)
   const other = UNSUPPORTED_FORMATS.find(([first]) => first.test(start))
   if (other)
     throw new UnreadableError(`it is ${other[1]}; save it as CSV, plain or compressed with gzip or zstd`)

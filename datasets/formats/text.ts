@@ -1,4 +1,4 @@
-// Reads a plain or compressed text file as CSV or JSON lines.
+// Reads a plain or compressed text file as CSV, JSON lines or a JSON array.
 import { readTextChunks } from './text-chunks.ts'
 import type { DetectedFormat } from '../table/detected-format.ts'
 import { toNotesField } from '../table/notes.ts'
@@ -10,6 +10,7 @@ import { type Leniency, CsvReader } from './csv/csv.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { JsonLinesReader, looksLikeJson } from './json/json-lines.ts'
 import { detectBinaryFormat } from './signatures.ts'
+import { JsonArrayReader, looksLikeJsonArray } from './json/json-array.ts'
 
 const COMPRESSED_BINARY = 'only text files may be compressed with gzip or zstd; decompress it'
 const RETURNS_AS_SPACES = 'carriage returns inside lines are read as spaces'
@@ -20,6 +21,7 @@ interface Attempt extends Leniency {
   readonly onStart?: (chunk: Buffer) => void
 }
 
+type TextReader = Pick<CsvReader, 'read' | 'end'>
 type Read = (attempt: Attempt) => Promise<Rows>
 
 export async function readText(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
@@ -69,7 +71,7 @@ async function readOnce(
   limits: Limits,
   attempt: Attempt,
 ): Promise<Rows> {
-  let reader: JsonLinesReader | CsvReader | undefined
+  let reader: TextReader | undefined
   let wrapping: Omit<DetectedFormat, 'format'> = {}
   for await (const content of readTextChunks(path, limits.maximumBytes, settings.csv?.encoding)) {
     const { chunk, total, compression, encoding = 'UTF-8' } = content
@@ -98,7 +100,8 @@ function countBroken({ skipped }: Rows): number {
 /** Log rotation can cut off the start of the first line. The rest of that line then looks like CSV. */
 function hasObjectInSecondLine(text: string): boolean {
   const [first = '', second = ''] = text.split('\n', 2)
-  return !looksLikeJson(Buffer.from(first, 'latin1')) && /^\{\s*".*\}$/.test(second.trim())
+  const isCut = first.trimStart().startsWith('[') || !looksLikeJson(Buffer.from(first, 'latin1'))
+  return isCut && /^\{\s*".*\}$/.test(second.trim())
 }
 
 /** `paste` leaves a CR before the comma when it joins CRLF files. In such files only LF ends a line. */
@@ -120,8 +123,10 @@ function createTextReader(
   settings: TableSettings,
   limits: Limits,
   attempt: Attempt,
-): JsonLinesReader | CsvReader {
+): TextReader {
   if (detectBinaryFormat(start)) throw new UnreadableError(COMPRESSED_BINARY)
+  if (!attempt.isJson && !settings.csv && looksLikeJsonArray(start))
+    return new JsonArrayReader(settings, limits)
   if (attempt.isJson || (!settings.csv && looksLikeJson(start))) return new JsonLinesReader(settings, limits)
   return new CsvReader(settings, limits.maximumRows, attempt)
 }

@@ -167,12 +167,16 @@ function listOtherColumns(
   return features
 }
 
-export function checkUniqueNames(columns: readonly string[]): void {
+/** Columns that the model does not use may share a name. */
+export function checkUniqueNames(columns: readonly string[], used: readonly ColumnRole[]): void {
+  const isUsed = new Set(used.map(({ column }) => column))
   const places = new Map<string, number>()
   for (const [place, name] of columns.entries()) {
     const first = places.get(name)
-    if (first !== undefined)
-      throw new UnreadableError(`the header gives columns ${first + 1} and ${place + 1} the same name`)
-    places.set(name, place)
+    if (first === undefined) places.set(name, place)
+    else if (isUsed.has(first) || isUsed.has(place))
+      throw new UnreadableError(
+        `the header gives columns ${first + 1} and ${place + 1} the same name; to use the first, give it another name in the data set's rename`,
+      )
   }
 }

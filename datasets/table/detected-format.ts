@@ -1,7 +1,7 @@
 // The detected format and dialect of a file. Shown by `tributary data inspect`; never leaves the node.
 
 export interface DetectedFormat {
-  /** CSV, JSON lines, Parquet, Arrow, npy, npz or SQLite. */
+  /** CSV, JSON lines, JSON array, Excel, Parquet, Arrow, npy, npz or SQLite. */
   readonly format: string
   /** Path relative to the data set's directory; absent for a single-file data set. */
   readonly file?: string

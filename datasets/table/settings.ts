@@ -70,6 +70,8 @@ export interface TableSettings extends ModelColumns {
   readonly csv?: CsvSettings | undefined
   /** The table to read if the database has several. */
   readonly sqlite?: { readonly table: string } | undefined
+  /** The sheet to read if the workbook has several. */
+  readonly sheet?: string | undefined
   /** Additional strings and numbers that mark a missing value. */
   readonly missing?: readonly (string | number)[] | undefined
   /** Whether the files may still be written to (`reread: EachRound`). */

@@ -1,5 +1,6 @@
 // Parses timestamps for all file formats. If a notation is ambiguous, the error names the setting to use.
 import { type LocalTime, TimeZone } from './time-zone.ts'
+import { compilePattern } from './pattern.ts'
 
 export const TIME_FORMATS = [
   'Auto',
@@ -11,6 +12,7 @@ export const TIME_FORMATS = [
   'Microseconds',
   'Nanoseconds',
   'Compact',
+  'Excel',
 ] as const
 
 export interface TimeSettings {
@@ -18,6 +20,8 @@ export interface TimeSettings {
   /** If set, `column` holds only dates. */
   readonly timeOfDayColumn?: string | undefined
   readonly format: (typeof TIME_FORMATS)[number]
+  /** In strftime notation. It replaces `format`. */
+  readonly pattern?: string | undefined
   readonly timeZone: string
 }
 
@@ -52,11 +56,20 @@ const COMPACT = /^(?:1[89]|20)\d{6}(?:\d\d){1,3}$/
 const CLOCK =
   /^(?:(?<hour>\d{1,2})(?::?(?<minute>\d\d)(?::?(?<second>\d\d)(?:[.,](?<fraction>\d+))?)?)?\s*(?<half>[ap]\.?m\.?)?\s*(?<offset>Z|UTC|GMT|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)?)?(?:\s*\[[\w/+-]+\])?$/i
 const YEAR_FIRST = /^(?<year>\d{4})([-/.]?)(?<month>\d\d?)\2(?<day>\d\d?)(?:[T ]\s*|$)/i
-const DOTS = /^(?<day>\d\d?)\.(?<month>\d\d?)\.(?<year>\d{4})(?:,?\s+|$)/
-const NUMBERS = /^(?<first>\d\d?)([-/])(?<second>\d\d?)\2(?<year>\d{4})(?:,?\s+|$)/
+const DOTS = /^(?<day>\d\d?)\.(?<month>\d\d?)\.(?<year>\d{4}|\d\d)(?:,?\s+|$)/
+const NUMBERS = /^(?<first>\d\d?)([-/])(?<second>\d\d?)\2(?<year>\d{4}|\d\d)(?:,?\s+|$)/
 const DAY_AND_NAME =
-  /^(?:[a-z]{3},\s*)?(?<day>\d\d?)[-/ ](?<name>[a-z]{3})[a-z]*[-/ ,]+(?<year>\d{4})(?:[:,]?\s*|$)/i
-const NAME_AND_DAY = /^(?:[a-z]{3},?\s+)?(?<name>[a-z]{3})[a-z]* (?<day>\d\d?),?\s+(?<year>\d{4})(?:,?\s+|$)/i
+  /^(?:[a-z]{3},\s*)?(?<day>\d\d?)[-/ ](?<name>[a-z]{3})[a-z]*[-/ ,]+(?<year>\d{4}|\d\d(?=$|,?\s(?![ap]\.?m)|(?::\d\d){3}))(?:[:,]?\s*|$)/i
+const NAME_AND_DAY =
+  /^(?:[a-z]{3},?\s+)?(?<name>[a-z]{3})[a-z]* (?<day>\d\d?),?\s+(?<year>\d{4}|\d\d)(?:,?\s+|$)/i
+/** As C's ctime and the date command print it: Sun Mar  1 08:00:00 2026. */
+const CTIME = /^(?:[a-z]{3} )?([a-z]{3}) +(\d\d?) (\d\d?:[\d:.]+(?: [ap]m)?(?: UTC| GMT| [+-]\d+)?) (\d{4})$/i
+const UNPADDED = /^(\d\d?):(\d\d?)(?::(\d\d?))?(?!\d)/
+/** Day 0 of Excel's serial dates, for all dates since March 1900. */
+const EXCEL_EPOCH_MS = Date.UTC(1899, 11, 30)
+/** The first day of the year 10000. */
+const MAX_EXCEL_DAYS = 2_958_466
+const PATTERN_REMEDY = 'or describe them in time.pattern, such as "%y-%m-%d %H.%M"'
 const ZONE_NAME = /\d (?!UTC|GMT)[A-Z]{2,4}T$/
 const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
 
@@ -69,23 +82,17 @@ const DATE_FORMS = new Map([
 
 type Parts = Readonly<Record<string, string | undefined>>
 
-interface ParsedDate {
-  readonly length: number
-  readonly format: string
-  readonly year: number
-  readonly month: number
-  readonly day: number
-}
-
 export class TimeParser {
   readonly #settings: TimeSettings
   readonly #zone: TimeZone
   readonly #forms = new Map(DATE_FORMS)
+  readonly #matchPattern: ((text: string) => Parts | undefined) | undefined
 
   /** Throws a RangeError for an unknown time zone. */
   constructor(settings: TimeSettings) {
     this.#settings = settings
     this.#zone = new TimeZone(settings.timeZone)
+    if (settings.pattern !== undefined) this.#matchPattern = compilePattern(settings.pattern)
     if (settings.format === 'DayFirst') this.#forms.set(NUMBERS, 'dd/mm/yyyy')
     if (settings.format === 'MonthFirst') this.#forms.set(NUMBERS, 'mm/dd/yyyy')
   }
@@ -97,7 +104,18 @@ export class TimeParser {
 
   parse(text: string): ParsedTime | undefined {
     const { format } = this.#settings
+    if (this.#matchPattern) {
+      const parts = text.length > MAX_LENGTH ? undefined : this.#matchPattern(text)
+      return parts && this.#toTime(this.#getMidnight(parts), parts, 'time.pattern')
+    }
     if (format in UNITS) return NUMBER.test(text) ? parseCount(text, format, '') : undefined
+    if (format === 'Excel' && NUMBER.test(text))
+      return this.#toTime(fromExcelDays(parseDecimal(text)), {}, 'Excel serial date')
+    return this.#detect(text)
+  }
+
+  #detect(text: string): ParsedTime | undefined {
+    const { format } = this.#settings
     const digits = DIGITS.exec(text)?.[1]?.length
     if (digits === undefined) return text.length > MAX_LENGTH ? undefined : this.#parseDateTime(text)
     const unit = format === 'Compact' ? undefined : UNIX_UNITS[digits]
@@ -108,6 +126,11 @@ export class TimeParser {
 
   diagnose(text: string): { readonly what: string; readonly remedies: readonly string[] } {
     const { format } = this.#settings
+    if (this.#matchPattern)
+      return {
+        what: 'is not a valid time in the notation of time.pattern',
+        remedies: ['the pattern must describe the whole cell'],
+      }
     if (format in UNITS)
       return {
         what: `is not a number, which ${SETTING} requires`,
@@ -118,12 +141,17 @@ export class TimeParser {
     if (NUMBER.test(text))
       return {
         what: 'is a number with an unknown time unit',
-        remedies: [`set ${SETTING} to Seconds or Minutes, or to Milliseconds, Microseconds or Nanoseconds`],
+        remedies: [
+          `set ${SETTING} to Seconds or Minutes, or to Milliseconds, Microseconds or Nanoseconds, or to Excel for serial dates`,
+        ],
       }
     if (NUMBERS.test(text) && !this.#forms.has(NUMBERS))
       return {
         what: 'may begin with the day or with the month',
-        remedies: [`set ${SETTING} to DayFirst or MonthFirst`],
+        remedies: [
+          `set ${SETTING} to DayFirst or MonthFirst`,
+          'if it begins with the year, set time.pattern, such as "%y/%m/%d %H:%M"',
+        ],
       }
     if (text.includes(':') && parseTimeOfDay(text) !== undefined)
       return {
@@ -133,46 +161,77 @@ export class TimeParser {
     const zone = ZONE_NAME.test(text)
       ? ['zone names such as CEST are not read; write the offset, or set time.timeZone']
       : []
-    return { what: 'is not a valid time', remedies: ['write times as in 2026-12-31T23:59:00Z', ...zone] }
+    return {
+      what: 'is not a valid time',
+      remedies: ['write times as in 2026-12-31T23:59:00Z', ...zone, PATTERN_REMEDY],
+    }
   }
 
   #parseDateTime(text: string): ParsedTime | undefined {
-    const date = this.#parseDate(text)
-    const clock = date && CLOCK.exec(text.slice(date.length))?.groups
-    if (!clock) return undefined
-    const wallClock = addTimeOfDay(getMidnight(date), clock)
+    for (const [form, format] of this.#forms) {
+      const date = form.exec(text)
+      if (!date) continue
+      const clock = matchClock(text.slice(date[0].length))
+      return clock && this.#toTime(this.#getMidnight(date.groups as Parts), clock, format)
+    }
+    const reordered = CTIME.test(text) && this.#parseDateTime(text.replace(CTIME, '$1 $2 $4 $3'))
+    return reordered ? { ...reordered, format: 'ctime' } : undefined
+  }
+
+  #toTime(midnight: number, clock: Parts, format: string): ParsedTime | undefined {
+    const wallClock = addTimeOfDay(midnight, clock)
     if (Number.isNaN(wallClock)) return undefined
     const { offset } = clock
-    if (offset === undefined) return { ...this.#zone.toUtc(wallClock), format: date.format }
-    return { time: wallClock - parseOffset(offset) * 60_000, format: date.format }
+    if (offset === undefined) return { ...this.#zone.toUtc(wallClock), format }
+    return { time: wallClock - parseOffset(offset) * 60_000, format }
   }
 
-  #parseDate(text: string): ParsedDate | undefined {
-    for (const [form, format] of this.#forms) {
-      const found = form.exec(text)
-      if (found) return { length: found[0].length, format, ...this.#toDateParts(found.groups as Parts) }
+  #getMidnight({ year, month, day, dayOfYear, name, first, second }: Parts): number {
+    const full = toFullYear(year)
+    if (dayOfYear !== undefined) {
+      const date = new Date(Date.UTC(full, 0, Number(dayOfYear)))
+      return date.getUTCFullYear() === full ? date.getTime() : NaN
     }
-    return undefined
-  }
-
-  #toDateParts({ year, month, day, name, first, second }: Parts): Pick<ParsedDate, 'year' | 'month' | 'day'> {
     const [one, other] = this.#settings.format === 'DayFirst' ? [second, first] : [first, second]
     const number = name === undefined ? Number(month ?? one) : MONTHS.indexOf(name.toLowerCase()) + 1
-    return { year: Number(year), month: number, day: Number(day ?? other) }
+    return getMidnight(full, number, Number(day ?? other))
   }
+}
+
+/** As in POSIX, two digits are a year from 1969 to 2068. */
+function toFullYear(text = ''): number {
+  const year = Number(text)
+  return text.length > 2 ? year : year + (year < 69 ? 2000 : 1900)
+}
+
+/** Returns the wall-clock time, rounded to milliseconds as Excel shows it, or NaN. */
+export function fromExcelDays(days: number): number {
+  return days >= 0 && days < MAX_EXCEL_DAYS ? EXCEL_EPOCH_MS + Math.round(days * 86_400_000) : NaN
+}
+
+/** Whether a valid time could be the start of another, as 31.12.20 and 8:3 are. */
+export function mayBeCutTime(text: string, hasDate: boolean): boolean {
+  return (
+    /:\d$/.test(text) || (hasDate && /^(?!.*\d{4})(?:\w+[-/., ]+){2,3}\d\d$/.test(text.slice(0, MAX_LENGTH)))
+  )
+}
+
+function matchClock(text: string): Parts | undefined {
+  const pad = (clock: string): string => clock.replaceAll(/:(?=\d\b)/g, ':0')
+  return (CLOCK.exec(text) ?? CLOCK.exec(text.replace(UNPADDED, pad)))?.groups
 }
 
 /** Parses 18:05, 18.05.00, 6:05 PM, 1805 or 18 as ms since midnight. Rejects 3 digits, which may be minutes. */
 export function parseTimeOfDay(text: string): number | undefined {
   if (text.length > MAX_LENGTH || /^\d{3}$|^\d{5}$/.test(text)) return undefined
-  const clock = CLOCK.exec(text.replace(/^(\d\d?)\.(\d\d)\.(?=\d\d$)/, '$1:$2:'))?.groups
+  const clock = matchClock(text.replace(/^(\d\d?)\.(\d\d)\.(?=\d\d$)/, '$1:$2:'))
   if (clock?.['hour'] === undefined || clock['offset'] !== undefined) return undefined
   const time = addTimeOfDay(0, clock)
   return Number.isNaN(time) ? undefined : time
 }
 
 /** Returns NaN for an invalid date. */
-function getMidnight({ year, month, day }: ParsedDate): number {
+function getMidnight(year: number, month: number, day: number): number {
   // .NET writes the year 1 for an unset time, and Date.UTC would read that year as 1901.
   const date = new Date(0)
   date.setUTCFullYear(year, month - 1, day)

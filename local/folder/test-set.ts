@@ -8,7 +8,7 @@ type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files' | 'collected'>
 
 /** The reader detects the format from the content. The extension only tells a test set from test.py or test.yaml. */
 const TEST_FILE =
-  /^test\.(csv|tsv|txt|jsonl|ndjson|parquet|pq|arrow|arrows|feather|ipc|npy|npz|sqlite3?|db)(\.(gz|zst))?$/
+  /^test\.(csv|tsv|txt|jsonl|ndjson|parquet|pq|arrow|arrows|feather|ipc|npy|npz|xlsx|sqlite3?|db)(\.(gz|zst))?$/
 
 const EXTENSION = /\.[^.]+(\.(gz|zst))?$/
 

@@ -177,8 +177,16 @@ async function readInputColumns(
 }
 
 async function readColumns({ root, configuration }: Folder, columns: Partial<ModelColumns>): Promise<Rows> {
-  const { labels, csv, missing, rename, reread } = configuration
-  const settings = { csv, missing, rename, grows: reread === 'EachRound', labelColumns: [], ...columns }
+  const { labels, csv, sheet, missing, rename, reread } = configuration
+  const settings = {
+    csv,
+    sheet,
+    missing,
+    rename,
+    grows: reread === 'EachRound',
+    labelColumns: [],
+    ...columns,
+  }
   return await readRows(join(root, labels?.file ?? ''), settings, configuration)
 }
 

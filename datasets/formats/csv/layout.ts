@@ -46,7 +46,6 @@ export function createLayout(
   const ignoresUnnamed = settings.independentRows && settings.featureColumns
   const columns = trimEmptyColumns(header, ignoresUnnamed ? [] : firstRow)
   const width = (ignoresUnnamed ? header.columns : columns).length
-  checkUniqueNames(columns)
   const roles = assignRoles(columns, { places: positions, keyColumns }, settings)
   const matrix = new Matrix({ features: roles.features.length, labels: roles.labels.length, maximumRows })
   // The scanner accepts a few lines that the slow path skips, and earlier rows decide which path a line takes.
@@ -59,6 +58,7 @@ export function createLayout(
   const used = [...roles.features, ...roles.labels, ...roles.keys].sort(
     (one, other) => one.column - other.column,
   )
+  checkUniqueNames(columns, used)
   const neededCells = (used.findLast(({ isOptional }) => !isOptional)?.column ?? 0) + 1
   return { ...roles, columns, width, used, neededCells, firstLine, matrix, scanner, mark }
 }

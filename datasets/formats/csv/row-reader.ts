@@ -28,6 +28,7 @@ import type { Line } from './line-joiner.ts'
 import { type Sink, Totals } from './totals.ts'
 import { UnreadableError } from '../../table/errors.ts'
 import { DECLARED_MISSING, type Diagnosis } from '../../table/diagnosis.ts'
+import { mayBeCutTime } from '../../time/parse-time.ts'
 
 const DECIMAL_MARK = "name the decimal mark in the data set's csv.decimal"
 /** Maximum number of non-data lines between the header and the row that determines the layout. */
@@ -200,9 +201,18 @@ export class CsvRowReader {
       if (role.column >= cells.length) break
       // In an unterminated line, the writer may still fill an empty last cell. Do not treat that cell as missing.
       const isOpen = isUnterminated && role.column === cells.length - 1
-      if (!this.#read(cells, isOpen ? { ...role, isOptional: false } : role)) wrong.push(role)
+      if (!(isOpen ? this.#isComplete(cells, role) : this.#read(cells, role))) wrong.push(role)
     }
     return wrong
+  }
+
+  #isComplete(cells: readonly string[], role: ColumnRole): boolean {
+    const cell = cells[role.column] ?? ''
+    const isTime = this.#cells.skipReason(cell, role) === 'invalidTime'
+    return (
+      !(isTime && mayBeCutTime(cell, role.key?.name === this.#settings.time?.column)) &&
+      this.#read(cells, { ...role, isOptional: false }) !== undefined
+    )
   }
 
   #isRow(line: SplitLine, layout: Layout): boolean {

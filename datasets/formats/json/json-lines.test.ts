@@ -120,7 +120,7 @@ describe('JSON lines', () => {
     { name: 'a missing label column', content: '{"a":1}\n', want: 'label column "y" is not in the file' },
     { name: 'a file with only a label', content: '{"y":1}\n', want: 'every column is a label' },
     { name: 'a pretty-printed object', content: '{\n"a": 1,\n"y": 2\n}\n', want: 'it has no JSON objects' },
-    { name: 'an array of objects', content: '[{"a":1,"y":2}]\n', want: 'it has no JSON objects' },
+    { name: 'an empty array', content: '[]\n', want: 'it has no JSON objects' },
     { name: 'too many rows', content: '{"a":1,"y":2}\n'.repeat(3001), want: 'it has more than 3000 rows' },
     {
       name: 'a new field after 1000 lines',

@@ -5,7 +5,7 @@ import { type SkipReason, type Skipped, countSkipped, sumSkipped } from '#federa
 import { locateNames } from '../../table/arrays.ts'
 import { type Note, noteAtLine, toNotesField } from '../../table/notes.ts'
 import { matchColumns, renameColumns } from '../../table/match-columns.ts'
-import { getBadRowLimit } from '../../table/problems.ts'
+import { getBadRowLimit, type Unit } from '../../table/problems.ts'
 import type { Rows } from '../../table/table.ts'
 import type { Limits, TableSettings } from '../../table/settings.ts'
 import { NoRowsError, UnreadableError } from '../../table/errors.ts'
@@ -63,6 +63,7 @@ export function looksLikeJson(start: Buffer): boolean {
 export class JsonLinesReader {
   readonly #settings: TableSettings
   readonly #limits: Limits
+  readonly #unit: Unit
   #characters = 0
   #total: number | undefined
   /** Chunks of the current incomplete line. */
@@ -81,7 +82,8 @@ export class JsonLinesReader {
   readonly #notes: { lateFields?: Note; zeros?: Note } = {}
   #uncovered: Note[] = []
 
-  constructor(settings: TableSettings, limits: Limits) {
+  constructor(settings: TableSettings, limits: Limits, unit: Unit = 'line') {
+    this.#unit = unit
     this.#settings = settings
     this.#limits = limits
   }
@@ -174,10 +176,10 @@ export class JsonLinesReader {
       this.#firstLines.map(({ object }) => object),
       this.#settings,
     )
-    const columns = new PaddedLists(known.fields, this.#settings, 'line')
+    const columns = new PaddedLists(known.fields, this.#settings, this.#unit)
     for (const path of columns.paths) known.allowAnyLength(path)
     const names = columns.fields.map(({ name }) => name)
-    const rows = new TypedRows(names, this.#settings, { ...this.#limits, unit: 'line' })
+    const rows = new TypedRows(names, this.#settings, { ...this.#limits, unit: this.#unit })
     this.#table = { known, columns, rows }
     if (this.#settings.independentRows)
       this.#uncovered = checkFields(this.#firstLines, this.#table, this.#settings)
@@ -188,9 +190,12 @@ export class JsonLinesReader {
   }
 
   #noObjectsError(): UnreadableError {
-    const message = "it has no JSON objects; write one per line, as jq -c '.[]' does"
+    const message =
+      "it has no JSON objects; write an array of them or one per line, as jq -c '.data[]' does for a field data"
     const isCutObject = this.#lineCount === 1 && Buffer.concat(this.#rest).toString().trim().startsWith('{')
-    return isCutObject ? new NoRowsError(message, this.#skipped) : new UnreadableError(message)
+    return isCutObject || this.#unit === 'row'
+      ? new NoRowsError(message, this.#skipped)
+      : new UnreadableError(message)
   }
 
   #add(table: Table, { object, number, share }: Line): void {

@@ -1,7 +1,7 @@
 // Reads .npy and .npz files. Each element of a row becomes a column. Rejects pickles, which could run code.
 import { type FileHandle, open as openFile } from 'node:fs/promises'
 
-import { type Entry, type ZipFile, openPromise } from 'yauzl'
+import type { Entry, ZipFile } from 'yauzl'
 
 import { locateNames } from '../../table/arrays.ts'
 import { listNamedColumns, renameColumns } from '../../table/match-columns.ts'
@@ -16,9 +16,6 @@ import { TypedColumns } from '../common/typed-columns.ts'
 import { MAX_COLUMNS, checkNameCharacters } from '../common/typed-layout.ts'
 
 const SUFFIX = '.npy'
-const NO_ARRAYS =
-  'it is a ZIP archive or a spreadsheet; save it as CSV, plain or compressed with gzip or zstd'
-const MAX_ENTRIES = 2 ** 15
 /** Leaves room for arrays that are skipped, such as x_test. */
 const MAX_ARCHIVE_COLUMNS = 4 * MAX_COLUMNS
 /** maximumBytes limits the float32 table; the source may store the same numbers as float64, at twice the size. */
@@ -44,42 +41,32 @@ export async function readNpy(path: string, settings: TableSettings, limits: Lim
   return withReport(rows, { notes: unread > 0 ? [note] : [], detected: [{ format: 'npy' }] })
 }
 
-export async function readNpz(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
-  await using file = await openFile(path)
-  const archive = await openPromise(path, { autoClose: false, lazyEntries: true }).catch(throwNotNpz)
-  try {
-    const all = await listArrays(archive, file)
-    const arrays = selectArrays(all, settings)
-    const rows = await readArrays(arrays, settings, limits)
-    const notes = [
-      ...noteSkipped(
-        all.length - arrays.length,
-        'its arrays, whose row count differs from the named columns',
-      ),
-      ...noteSkipped(archive.entryCount - all.length, 'its entries, which are not arrays'),
-    ]
-    const compression = arrays.some(({ isCompressed }) => isCompressed) && { compression: 'deflate' }
-    return withReport(rows, { notes, detected: [{ format: 'npz', ...compression }] })
-  } finally {
-    archive.close()
-  }
+interface Npz {
+  readonly archive: ZipFile
+  readonly entries: readonly Entry[]
+  readonly file: FileHandle
+}
+
+export async function readNpz(npz: Npz, settings: TableSettings, limits: Limits): Promise<Rows> {
+  const all = await listArrays(npz)
+  const arrays = selectArrays(all, settings)
+  const rows = await readArrays(arrays, settings, limits)
+  const notes = [
+    ...noteSkipped(all.length - arrays.length, 'its arrays, whose row count differs from the named columns'),
+    ...noteSkipped(npz.entries.length - all.length, 'its entries, which are not arrays'),
+  ]
+  const compression = arrays.some(({ isCompressed }) => isCompressed) && { compression: 'deflate' }
+  return withReport(rows, { notes, detected: [{ format: 'npz', ...compression }] })
 }
 
 function noteSkipped(count: number, what: string): string[] {
   return count === 0 ? [] : [`skipped ${count} of ${what}`]
 }
 
-/** Rethrows system errors. Replaces ZIP library errors, because they may quote the file. */
-function throwNotNpz(error: NodeJS.ErrnoException): never {
-  throw error.syscall === undefined ? new UnreadableError(NO_ARRAYS) : error
-}
-
-async function listArrays(archive: ZipFile, file: FileHandle): Promise<NamedArray[]> {
-  if (archive.entryCount > MAX_ENTRIES)
-    throw new UnreadableError(`it has more than ${MAX_ENTRIES} entries; stack the arrays into one`)
+async function listArrays({ archive, entries, file }: Npz): Promise<NamedArray[]> {
   const arrays: NamedArray[] = []
   let [columns, characters] = [0, 0]
-  for await (const entry of archive.eachEntry()) {
+  for (const entry of entries) {
     if (!entry.fileName.endsWith(SUFFIX)) continue
     const open = async () => new NpyReader(await openEntry(archive, file, entry).catch(throwCorrupt))
     const header = await readHeader(open)
@@ -91,7 +78,6 @@ async function listArrays(archive: ZipFile, file: FileHandle): Promise<NamedArra
     const names = nameColumns(entry.fileName.slice(0, -SUFFIX.length), header)
     arrays.push({ names, header, open, isCompressed: entry.compressionMethod !== 0 })
   }
-  if (arrays.length === 0) throw new UnreadableError(NO_ARRAYS)
   return arrays
 }
 

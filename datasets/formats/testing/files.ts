@@ -6,6 +6,7 @@ import { float64, tableFromArrays, tableToIPC } from '@uwdata/flechette'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 
 import { zip } from './zip.ts'
+import { toSheet, workbook } from './workbook.ts'
 
 export type Cell = number | string | boolean | null
 /** Keyed by column name. All columns have the same length. */
@@ -17,12 +18,16 @@ export const FORMATS: Readonly<Record<string, (path: string, columns: Columns) =
     writeFileSync(path, lines.map((cells) => `${cells.map(quoteCell).join(',')}\n`).join(''))
   },
   'JSON lines': (path, columns) => {
-    const names = Object.keys(columns)
-    const objects = toRows(columns).map((cells) =>
-      Object.fromEntries<Cell>(cells.map((cell, at) => [names[at] ?? '', cell])),
+    writeFileSync(
+      path,
+      toObjects(columns)
+        .map((object) => `${JSON.stringify(object)}\n`)
+        .join(''),
     )
-    writeFileSync(path, objects.map((object) => `${JSON.stringify(object)}\n`).join(''))
   },
+  'JSON array': (path, columns) => writeFileSync(path, JSON.stringify(toObjects(columns), undefined, 1)),
+  Excel: (path, columns) =>
+    writeFileSync(path, workbook({ Data: toSheet([Object.keys(columns), ...toRows(columns)]) })),
   Parquet: (path, columns) => {
     const columnData = Object.entries(columns).map(([name, data]) => ({
       name,
@@ -62,6 +67,13 @@ export const FORMATS: Readonly<Record<string, (path: string, columns: Columns) =
     })
     writeFileSync(path, zip(Object.fromEntries(arrays)))
   },
+}
+
+function toObjects(columns: Columns): object[] {
+  const names = Object.keys(columns)
+  return toRows(columns).map((cells) =>
+    Object.fromEntries<Cell>(cells.map((cell, at) => [names[at] ?? '', cell])),
+  )
 }
 
 function toRows(columns: Columns): Cell[][] {

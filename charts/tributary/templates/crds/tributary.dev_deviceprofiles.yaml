@@ -176,7 +176,7 @@ spec:
                           - model
                         description: Sends each device's name, latest prediction and actuator state to the hub, which serves them as twins. Readings stay on the node. Requires sensor. Logits pass through a softmax. Payloads are cut to 256 characters.
                       hostPath:
-                        description: "Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the format is auto-detected."
+                        description: "Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the content decides the format."
                         type: string
                         maxLength: 1024
                       files:
@@ -184,9 +184,9 @@ spec:
                         type: string
                         maxLength: 256
                         x-kubernetes-validations:
-                          - rule: self.matches(r'^[A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*([/][A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*)*$')
-                            message: must be a file pattern, such as counts-*.csv or site=*/*.parquet, using letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories
-                            messageExpression: "'\"' + self + '\": must be a file pattern, such as counts-*.csv or site=*/*.parquet, using letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories'"
+                          - rule: self.matches(r'^[^./$\x00-\x1f\x7f-\x9f\[\]{}()\\][^/$\x00-\x1f\x7f-\x9f\[\]{}()\\]*([/][^./$\x00-\x1f\x7f-\x9f\[\]{}()\\][^/$\x00-\x1f\x7f-\x9f\[\]{}()\\]*)*$')
+                            message: must be a file pattern, such as counts-*.csv or site=*/*.parquet, without hidden or parent directories, control characters, brackets, backslashes or $
+                            messageExpression: "'\"' + self + '\": must be a file pattern, such as counts-*.csv or site=*/*.parquet, without hidden or parent directories, control characters, brackets, backslashes or $'"
                       allowTrainers:
                         description: "If true, container trainers that the chart allows may read this data set, and could send it elsewhere. They get the named file, or with files the whole directory, and read it in their own way, so it may have any format. Default: false."
                         type: boolean
@@ -211,9 +211,9 @@ spec:
                             type: string
                             maxLength: 256
                             x-kubernetes-validations:
-                              - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._ -]*([/][A-Za-z0-9_-][A-Za-z0-9._ -]*)*$')
-                                message: must be a path below hostPath, such as labels.csv, using letters, digits, spaces, -, _ and ., without hidden or parent directories
-                                messageExpression: "'\"' + self + '\": must be a path below hostPath, such as labels.csv, using letters, digits, spaces, -, _ and ., without hidden or parent directories'"
+                              - rule: self.matches(r'^[^./$\x00-\x1f\x7f-\x9f*?][^/$\x00-\x1f\x7f-\x9f*?]*([/][^./$\x00-\x1f\x7f-\x9f*?][^/$\x00-\x1f\x7f-\x9f*?]*)*$')
+                                message: must be a path below hostPath, such as labels.csv, without hidden or parent directories, control characters, $, * or ?
+                                messageExpression: "'\"' + self + '\": must be a path below hostPath, such as labels.csv, without hidden or parent directories, control characters, $, * or ?'"
                           fileColumn:
                             description: "Table only: the column of file names. Default: a column with a name such as file, filename, path, image or id. If no listed path exists, the file name alone decides. A name that fits several files labels none."
                             type: string
@@ -224,9 +224,9 @@ spec:
                             type: string
                             maxLength: 256
                             x-kubernetes-validations:
-                              - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._ -]*([/][A-Za-z0-9_-][A-Za-z0-9._ -]*)*$')
-                                message: must be a path below hostPath, such as masks, using letters, digits, spaces, -, _ and ., without hidden or parent directories
-                                messageExpression: "'\"' + self + '\": must be a path below hostPath, such as masks, using letters, digits, spaces, -, _ and ., without hidden or parent directories'"
+                              - rule: self.matches(r'^[^./$\x00-\x1f\x7f-\x9f*?][^/$\x00-\x1f\x7f-\x9f*?]*([/][^./$\x00-\x1f\x7f-\x9f*?][^/$\x00-\x1f\x7f-\x9f*?]*)*$')
+                                message: must be a path below hostPath, such as masks, without hidden or parent directories, control characters, $, * or ?
+                                messageExpression: "'\"' + self + '\": must be a path below hostPath, such as masks, without hidden or parent directories, control characters, $, * or ?'"
                           suffix:
                             description: "Masks only: with _mask, the mask of a.jpg is a_mask.png. Default: a.png."
                             type: string
@@ -361,6 +361,11 @@ spec:
                         required:
                           - table
                         description: Settings for SQLite databases with several tables.
+                      sheet:
+                        description: "Name of the sheet to read in Excel workbooks. Default: the first visible one."
+                        type: string
+                        minLength: 1
+                        maxLength: 256
                       missing:
                         description: Additional strings and numbers treated as missing, such as "?", Offline or -200; quote decimals. Empty cells, NA, NaN, INF, null and similar are always missing.
                         minItems: 1
@@ -393,7 +398,7 @@ spec:
                             maxLength: 256
                           format:
                             default: Auto
-                            description: "Auto: ISO 8601, dates with the year first, an English month name or dots (31.12.2026), yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst, MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin. Default: Auto."
+                            description: "Auto: ISO 8601, dates with the year first, an English month name or dots (31.12.2026), ctime, yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst, MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin. Excel: serial dates, such as 46082.5. A year of two digits is from 1969 to 2068. Default: Auto."
                             type: string
                             enum:
                               - Auto
@@ -405,6 +410,15 @@ spec:
                               - Microseconds
                               - Nanoseconds
                               - Compact
+                              - Excel
+                          pattern:
+                            description: Notation of column for strftime, such as "%y%m%d_%H%M%S", if no format fits. Month names are English. %Z reads UTC and GMT, and takes any other name for timeZone.
+                            type: string
+                            maxLength: 64
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([^%]|%-?[YymbBdejaAHIpMSfzZFT%])+$')
+                                message: must be a pattern with %Y, %y, %m, %b, %B, %d, %e, %j, %a, %A, %H, %I, %p, %M, %S, %f, %z, %Z, %F and %T
+                                messageExpression: "'\"' + self + '\": must be a pattern with %Y, %y, %m, %b, %B, %d, %e, %j, %a, %A, %H, %I, %p, %M, %S, %f, %z, %Z, %F and %T'"
                           timeZone:
                             default: UTC
                             description: "IANA time zone of timestamps that have no offset. Default: UTC."
@@ -417,6 +431,15 @@ spec:
                         required:
                           - column
                         x-kubernetes-validations:
+                          - rule: "!has(self.pattern) || self.format == 'Auto'"
+                            message: "replaces format: remove one of them"
+                            fieldPath: .pattern
+                          - rule: "!has(self.pattern) || self.pattern.matches('%-?[YyF]')"
+                            message: needs the year, as %Y or %y
+                            fieldPath: .pattern
+                          - rule: "!has(self.pattern) || !self.pattern.matches('%-?I') || self.pattern.contains('%p')"
+                            message: "%I needs %p: use %H for hours from 0 to 23"
+                            fieldPath: .pattern
                           - rule: "!has(self.timeOfDayColumn) || self.timeOfDayColumn != self.column"
                             message: must differ from column
                             fieldPath: .timeOfDayColumn
@@ -556,6 +579,9 @@ spec:
                       - rule: "!has(self.sensor) || !has(self.sqlite)"
                         message: requires hostPath and cannot be used with sensor
                         fieldPath: .sqlite
+                      - rule: "!has(self.sensor) || !has(self.sheet)"
+                        message: requires hostPath and cannot be used with sensor
+                        fieldPath: .sheet
                       - rule: "!has(self.sensor) || !has(self.missing)"
                         message: requires hostPath and cannot be used with sensor
                         fieldPath: .missing
@@ -616,6 +642,9 @@ spec:
                       - rule: "!has(self.labels) || !has(self.csv) || self.labels.type == 'Table'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .csv
+                      - rule: "!has(self.labels) || !has(self.sheet) || self.labels.type == 'Table'"
+                        message: "applies only to tables: remove it, or set labels.type to Table"
+                        fieldPath: .sheet
                       - rule: "!has(self.labels) || !has(self.missing) || self.labels.type == 'Table'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .missing
@@ -646,17 +675,20 @@ spec:
                       - rule: "!has(self.longForm) || !has(self.weightColumn)"
                         message: "cannot be used with longForm, where several lines form a row: remove one of them"
                         fieldPath: .weightColumn
-                      - rule: "!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz|arrow|arrows|feather|ipc|sqlite|sqlite3|db)([.](gz|zst))?$') || ((has(self.allowTrainers) && self.allowTrainers) && self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}$'))"
-                        message: must be an absolute file path outside /, such as /srv/x.csv, using letters, digits, -, _ and ., without hidden or parent directories, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, optionally plus .gz or .zst (any ending with allowTrainers); or a directory, if files is set
-                        messageExpression: "'\"' + self.hostPath + '\": must be an absolute file path outside /, such as /srv/x.csv, using letters, digits, -, _ and ., without hidden or parent directories, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, optionally plus .gz or .zst (any ending with allowTrainers); or a directory, if files is set'"
+                      - rule: "!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(/[^./$\\x00-\\x1f\\x7f-\\x9f*?][^/$\\x00-\\x1f\\x7f-\\x9f*?]*){2,}$')"
+                        message: must be an absolute file path outside /, such as /srv/x.csv, without hidden or parent directories, control characters, $, * or ?; or a directory, if files is set
+                        messageExpression: "'\"' + self.hostPath + '\": must be an absolute file path outside /, such as /srv/x.csv, without hidden or parent directories, control characters, $, * or ?; or a directory, if files is set'"
                         fieldPath: .hostPath
-                      - rule: "!has(self.hostPath) || !has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$')"
-                        message: must be an absolute directory path, such as /srv/counts, using letters, digits, -, _ and ., without hidden or parent directories
-                        messageExpression: "'\"' + self.hostPath + '\": must be an absolute directory path, such as /srv/counts, using letters, digits, -, _ and ., without hidden or parent directories'"
+                      - rule: "!has(self.hostPath) || !has(self.files) || self.hostPath.matches(r'^(/[^./$\\x00-\\x1f\\x7f-\\x9f*?][^/$\\x00-\\x1f\\x7f-\\x9f*?]*)+$')"
+                        message: must be an absolute directory path, such as /srv/counts, without hidden or parent directories, control characters, $, * or ?
+                        messageExpression: "'\"' + self.hostPath + '\": must be an absolute directory path, such as /srv/counts, without hidden or parent directories, control characters, $, * or ?'"
                         fieldPath: .hostPath
                       - rule: "!has(self.csv) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](jsonl|ndjson|parquet|npy|npz|sqlite|sqlite3|db)([.]|$)')"
                         message: "csv applies only to CSV files: remove it for other files"
                         fieldPath: .csv
+                      - rule: "!has(self.sheet) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz|arrow|arrows|feather|ipc|sqlite|sqlite3|db)([.]|$)')"
+                        message: "sheet applies only to Excel workbooks: remove it for other files"
+                        fieldPath: .sheet
                       - rule: "!has(self.sqlite) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz)([.]|$)')"
                         message: "sqlite applies only to SQLite databases: remove it for other files"
                         fieldPath: .sqlite

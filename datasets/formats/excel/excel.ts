@@ -1,0 +1,155 @@
+// Reads one sheet of a workbook. Its rows go through the CSV reader, because sheets have the same titles, units and
+// totals as the CSV files that are saved from them. A line's number is that of its row.
+import { MismatchError } from '../../table/errors.ts'
+import { withReport } from '../../table/report.ts'
+import type { Limits, TableSettings } from '../../table/settings.ts'
+import type { Rows } from '../../table/table.ts'
+import { fromExcelDays } from '../../time/parse-time.ts'
+import { CsvReader } from '../csv/csv.ts'
+import { openWorkbook, RichText, type Workbook } from './workbook.ts'
+import { type Archive, type Attributes, corrupt, XmlParts } from './xml-parts.ts'
+
+const [MAX_ROWS, MAX_COLUMNS] = [2 ** 20, 2 ** 14]
+const MAX_ROW_LENGTH = 2 ** 22
+const BATCH_LENGTH = 2 ** 16
+
+export async function readWorkbook(archive: Archive, settings: TableSettings, limits: Limits): Promise<Rows> {
+  const parts = new XmlParts(archive, limits.maximumBytes)
+  const workbook = await openWorkbook(parts, settings.sheet)
+  try {
+    const rows = await readSheet(parts, workbook, settings, limits)
+    return withReport({ ...rows, detected: [{ format: 'Excel' }] }, { notes: workbook.notes })
+  } catch (error) {
+    throw error instanceof MismatchError
+      ? new MismatchError([error.message, ...workbook.notes].join('; '), error.places)
+      : error
+  }
+}
+
+async function readSheet(
+  parts: XmlParts,
+  workbook: Workbook,
+  settings: TableSettings,
+  limits: Limits,
+): Promise<Rows> {
+  /** The number of columns up to the header's last name, once the header is known. */
+  let named = settings.csv?.header?.length
+  let [widest, lastRow, beyond, batch] = [0, 0, 0, '']
+  const onHeader = (names: readonly string[]): void => {
+    named = names.findLastIndex((name) => name.trim() !== '') + 1
+    settings.onHeader?.(names)
+  }
+  const reader = new CsvReader(
+    { ...settings, csv: { ...settings.csv, delimiter: ',' }, onHeader },
+    limits.maximumRows,
+  )
+  const flush = (): void => {
+    // Shared strings and empty cells make the text longer than its XML.
+    parts.spend(batch.length)
+    reader.read(Buffer.from(batch))
+    batch = ''
+  }
+  const sheet = new SheetCells(workbook, settings.csv?.decimal ?? '.', (row, cells) => {
+    if (!(row > lastRow && row <= MAX_ROWS)) throw corrupt()
+    widest = Math.max(widest, cells.length)
+    if (cells.length > (named ?? widest)) beyond += 1
+    cells.length = named ?? widest
+    batch += `${'\n'.repeat(row - lastRow - 1)}${cells.join()}\n`
+    lastRow = row
+    if (named === undefined || batch.length > BATCH_LENGTH) flush()
+  })
+  await parts.read(workbook.sheet, sheet)
+  flush()
+  const notes = [
+    ...(beyond > 0 ? [`${beyond} rows have cells to the right of the header, which are not read`] : []),
+    ...(sheet.uncomputed > 0
+      ? [`${sheet.uncomputed} formulas have no stored result and are empty; open and save the workbook`]
+      : []),
+  ]
+  return withReport(await reader.end(), { notes })
+}
+
+/** Passes on each row that has a value, with its cells as they would be in a CSV file. Empty cells are holes. */
+class SheetCells {
+  uncomputed = 0
+  readonly #workbook: Workbook
+  readonly #decimal: string
+  readonly #onRow: (row: number, cells: string[]) => void
+  readonly #inline = new RichText()
+  #row = { number: 0, cells: [] as string[], column: -1, length: 0 }
+  #cell = { attributes: {} as Attributes, value: '', hasFormula: false }
+
+  constructor(workbook: Workbook, decimal: string, onRow: (row: number, cells: string[]) => void) {
+    this.#workbook = workbook
+    this.#decimal = decimal
+    this.#onRow = onRow
+  }
+
+  readonly open = (tag: string, getAttributes: () => Attributes): void => {
+    if (tag === 'c') this.#cell = { attributes: getAttributes(), value: '', hasFormula: false }
+    else if (tag === 'row')
+      this.#row = {
+        number: Number(getAttributes()['r'] ?? this.#row.number + 1),
+        cells: [],
+        column: -1,
+        length: 0,
+      }
+  }
+
+  readonly close = (tag: string, text: string): void => {
+    if (tag === 'v') this.#cell.value = text
+    else if (tag === 'c') this.#addCell()
+    else if (tag === 'f') this.#cell.hasFormula = true
+    else if (tag === 'is') this.#cell.value = this.#inline.take()
+    else if (tag !== 'row') this.#inline.close(tag, text)
+    else if (this.#row.cells.length > 0) this.#onRow(this.#row.number, this.#row.cells)
+  }
+
+  #addCell(): void {
+    const [row, { attributes, value, hasFormula }] = [this.#row, this.#cell]
+    const { r: reference, t: type } = attributes
+    row.column = reference === undefined ? row.column + 1 : toColumn(reference)
+    if (value === '' && hasFormula && type !== 'str') this.uncomputed += 1
+    const text = value && this.#format(value, attributes)
+    row.length += text.length
+    if (row.column < 0 || row.column >= MAX_COLUMNS || row.length > MAX_ROW_LENGTH) throw corrupt()
+    if (text !== '') row.cells[row.column] = toCsvCell(text)
+  }
+
+  #format(value: string, { t: type = 'n', s: style = '0' }: Attributes): string {
+    if (type === 'b') return String(value === '1' || value === 'true')
+    if (type === 'n') return this.#formatTime(Number(value), Number(style)) ?? this.#formatNumber(value)
+    const text = type === 's' ? this.#workbook.strings[Number(value)] : value
+    if (text === undefined) throw corrupt()
+    return text
+  }
+
+  #formatTime(days: number, style: number): string | undefined {
+    const kind = this.#workbook.kinds[style] ?? 'number'
+    if (kind === 'number') return undefined
+    if (kind === 'duration') return this.#formatNumber(String(Math.round(days * 86_400_000) / 1000))
+    const time = fromExcelDays(days + this.#workbook.dayOffset)
+    if (Number.isNaN(time)) return undefined
+    return new Date(time)
+      .toISOString()
+      .slice(days < 1 ? 11 : 0, -1)
+      .replace('.000', '')
+  }
+
+  /** A further 0 tells the CSV reader that 1.234 is no thousand. */
+  #formatNumber(text: string): string {
+    return (text.at(-4) === '.' && /\d{3}$/.test(text) ? `${text}0` : text).replace('.', this.#decimal)
+  }
+}
+
+function toColumn(reference: string): number {
+  let column = 0
+  for (let at = 0; reference.charCodeAt(at) > 64; at++) column = column * 26 + (reference.charCodeAt(at) & 31)
+  return column - 1
+}
+
+function toCsvCell(text: string): string {
+  return /[",\r\n\0\uFFFD]/.test(text)
+    ? `"${text.replaceAll('"', '""').replaceAll(/[\r\n\0\uFFFD]+/g, ' ')}"`
+    : text
+}

@@ -1,0 +1,86 @@
+// Reads a JSON array of objects as a stream, by giving each element a line of its own.
+import { UnreadableError } from '../../table/errors.ts'
+import { withReport } from '../../table/report.ts'
+import type { Limits, TableSettings } from '../../table/settings.ts'
+import type { Rows } from '../../table/table.ts'
+import { JsonLinesReader } from './json-lines.ts'
+
+const [LINE_FEED, SPACE, QUOTE, COMMA, BACKSLASH] = [0x0a, 0x20, 0x22, 0x2c, 0x5c]
+const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d]
+const UNCLOSED = 'the JSON array is not closed, so the file may be incomplete'
+
+export function looksLikeJsonArray(start: Buffer): boolean {
+  return /^\s*\[\s*(?:\{\s*["}]|\]\s*$)/.test(start.toString('utf8', 0, 1024))
+}
+
+export class JsonArrayReader {
+  readonly #lines: JsonLinesReader
+  readonly #grows: boolean
+  #last: number | undefined
+  #depth = 0
+  #elements = 0
+  #place: 'outside' | 'string' | 'escape' = 'outside'
+
+  constructor(settings: TableSettings, limits: Limits) {
+    this.#lines = new JsonLinesReader(settings, limits, 'row')
+    this.#grows = settings.grows === true
+  }
+
+  read(chunk: Buffer, total?: number): void {
+    const lines = Buffer.allocUnsafe(chunk.length)
+    for (let at = 0; at < chunk.length; at++)
+      lines[at] =
+        this.#place === 'outside'
+          ? this.#translate(chunk[at] as number)
+          : this.#readString(chunk[at] as number)
+    this.#last = chunk.findLast((byte) => byte > SPACE) ?? this.#last
+    this.#lines.read(lines, total)
+  }
+
+  async end(): Promise<Rows> {
+    // An element that lacks a brace or a quote has swallowed all later ones, unless it is still being written.
+    if (this.#depth > 0 && (this.#last === CLOSE_ARRAY || (this.#depth > 1 && !this.#grows)))
+      throw this.#invalid()
+    const notes = this.#depth > 0 ? [UNCLOSED] : []
+    return withReport(await this.#lines.end(), { notes, detected: [{ format: 'JSON array' }] })
+  }
+
+  #readString(byte: number): number {
+    if (byte === LINE_FEED) throw this.#invalid()
+    if (this.#place === 'escape') this.#place = 'string'
+    else if (byte === BACKSLASH) this.#place = 'escape'
+    else if (byte === QUOTE) this.#place = 'outside'
+    return byte
+  }
+
+  #translate(byte: number): number {
+    if (byte <= SPACE) return SPACE
+    if (this.#depth === 0) return this.#open(byte)
+    if (this.#depth === 1 && (byte === COMMA || byte === CLOSE_ARRAY)) {
+      this.#elements += 1
+      this.#depth -= Number(byte === CLOSE_ARRAY)
+      return LINE_FEED
+    }
+    this.#follow(byte)
+    return byte
+  }
+
+  /** Several arrays may follow each other, and the first may follow a byte-order mark. */
+  #open(byte: number): number {
+    if (byte === OPEN_ARRAY) this.#depth = 1
+    else if (this.#elements > 0) throw this.#invalid()
+    return SPACE
+  }
+
+  #follow(byte: number): void {
+    if (byte === QUOTE) this.#place = 'string'
+    else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) this.#depth += 1
+    else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) this.#depth -= 1
+  }
+
+  #invalid(): UnreadableError {
+    return new UnreadableError(
+      `it is not a valid JSON array from row ${this.#elements + 1} on; check it with jq`,
+    )
+  }
+}
