@@ -14,14 +14,15 @@ const TABLE = new RegExp(`^[.](${TABLE_EXTENSIONS.join('|')})([.](gz|zst))?$`)
 
 const getExtension = (name: string): string => EXTENSION.exec(name)?.[0] ?? ''
 
-/** Returns an extension that manifests accept. */
+/** Returns an extension by which a folder's test set is found. */
 export function getTableExtension(path: string): string {
   const extension = getExtension(path).toLowerCase()
   return TABLE.test(extension) ? extension : '.csv'
 }
 
 /** Notes often lie next to the data. */
-export const isTableFile = (name: string): boolean => TABLE.test(getExtension(name)) && !name.endsWith('.txt')
+export const isTableFile = (name: string): boolean =>
+  TABLE.test(getExtension(name).toLowerCase()) && !/\.txt$/i.test(name)
 
 /** Nodes detect a format from the content, so files of several formats can be linked under one name. */
 export async function locateTables(

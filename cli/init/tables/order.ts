@@ -72,7 +72,7 @@ function spansSplit({ cells }: Profile): boolean {
 function listWarnings(clock: Clock | undefined, series: Order['series'], isSeries: boolean): string[] {
   if (!clock) return isSeries ? ['no column holds times, so the rows are taken to be in time order'] : []
   const [name, format] = [JSON.stringify(clock.time.column), clock.time.format]
-  const order = `the dates of ${name} may begin with the day or the month; check time.format, which is ${format}`
+  const order = `the dates of ${name} may begin with the day or the month; check time.format, which is ${format}, or set time.pattern if they begin with the year`
   const repeats = `the times of ${name} repeat; name the columns that tell the series apart in groupBy`
   const isRepeated = isSeries && getRepeatedShare(series) > 0.01
   return [...(clock.isAmbiguous ? [order] : []), ...(isRepeated ? [repeats] : [])]
@@ -88,7 +88,8 @@ function readClock(column: Profile, columns: readonly Profile[]): Clock {
   // Swapping day and month makes a sorted column jump back and forth.
   const { format, times } = readings.reduce((best, other) => (other.distance < best.distance ? other : best))
   const time = { column: column.name, ...(format !== 'Auto' && { format }) }
-  const isAmbiguous = formats.length > 1
+  // Rows cannot prove the order: 26/03/01 also reads as a day, a month and a year.
+  const isAmbiguous = format !== 'Auto'
   const hasOnlyDates = times.every((own) => own.every((value) => !(value % DAY_MS)))
   const hours = hasOnlyDates ? columns.find(isTimeOfDay) : undefined
   if (!hours) return { time, times, isAmbiguous }

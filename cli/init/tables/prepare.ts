@@ -13,6 +13,7 @@ import { proposeForTables, type Tables } from './propose.ts'
 import { readTable } from './read-table.ts'
 import { formatCsv, splitByColumn, splitEvenly } from './split.ts'
 import type { Table } from './table.ts'
+import { withoutUnits } from './units.ts'
 
 export interface Prepared {
   readonly proposal: Proposal
@@ -73,8 +74,12 @@ export async function readTables(name: string, { sources, test, label, isSplit }
   const budget = isSplit ? { kept: MAX_SPLIT_CELLS, counted: MAX_SPLIT_CELLS } : shared
   const options = { ...location, label, budget, expandsArrays: isSplit === true }
   const nodes = new Map<string, Table>()
-  for (const [node, source] of sources) nodes.set(node, await readTable(source, options))
-  return { location, nodes, test: test && (await readTable(test, { ...options, budget: shared })) }
+  for (const [node, source] of sources) nodes.set(node, withoutUnits(await readTable(source, options)))
+  return {
+    location,
+    nodes,
+    test: test && withoutUnits(await readTable(test, { ...options, budget: shared })),
+  }
 }
 
 function split(data: Tables, flags: InitFlags, propose: (tables: Tables) => Proposal) {

@@ -17,7 +17,7 @@ export const REASONS = {
   clock: 'a time of day',
   identifier: 'an identifier',
   weight: "a sample weight, which counts once you name it in the data set's weightColumn",
-  text: 'free text, an identifier, numbers with a unit, or too many different values',
+  text: 'free text, an identifier, numbers with several units, or too many different values',
   constant: 'always the same',
   empty: 'always empty',
   absent: 'not in all of the data',
@@ -39,6 +39,7 @@ export interface Profile {
   readonly isInteger: boolean
   /** The number of elements of an array. */
   readonly size?: number | undefined
+  readonly unit?: string | undefined
 }
 
 /** A value in fewer rows may point to a person. */
@@ -80,7 +81,14 @@ export function profileColumns(nodes: readonly Table[], test?: Table): Profile[]
     const present = found.filter((cells) => cells !== undefined)
     const cells = found.slice(0, nodes.length).map((column) => column?.first ?? [])
     const testCells = found[nodes.length]?.first
-    const column = { name, cells, testCells, size: present[0]?.size, ...sortValues(present) }
+    const column = {
+      name,
+      cells,
+      testCells,
+      size: present[0]?.size,
+      unit: present.find(({ unit }) => unit)?.unit,
+      ...sortValues(present),
+    }
     return { ...column, kind: present.length < tables.length ? 'absent' : findKind(column) }
   })
 }

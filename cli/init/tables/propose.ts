@@ -20,6 +20,7 @@ import {
 } from './profile.ts'
 import type { Table } from './table.ts'
 import { chooseTarget, findColumn, proposeScoring, type Target, type TargetFlags } from './target.ts'
+import { declareUnits } from './units.ts'
 
 export interface Tables {
   readonly nodes: ReadonlyMap<string, Table>
@@ -51,7 +52,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
     task: target.task,
     rows: new Map([...data.nodes].map(([name, { rows }]) => [name, rows])),
     dataset: {
-      fields: { ...data.location, ...order.fields, ...missing.fields },
+      fields: { ...data.location, ...order.fields, ...missing.fields, ...declareUnits(compared) },
       comments: { ...order.comments, ...missing.comments },
     },
     model: describeModel(inputs, target, { tables, dropped, leaks }),

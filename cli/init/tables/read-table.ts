@@ -109,14 +109,17 @@ function describeOmissions(path: string, parts: readonly FileReport[], { columns
       ([reason, count]) =>
         `${path}: skipped ${count} ${reason}: ${SKIP_REASONS[reason as SkipReason].meaning}`,
     ),
-    ...(lost.length > 0 ? [`left out ${formatList(lost.map(quote), 10)}: unnamed, or not in all files`] : []),
+    ...(lost.length > 0
+      ? [`left out ${formatList(lost.map(quote), 10)}: unnamed, repeated, or not in all files`]
+      : []),
   ]
 }
 
 async function readFile(path: string, options: ReadOptions): Promise<Table & FileReport> {
   const { budget, sqlite } = options
   const all = await listColumns(path, options)
-  const named = all.filter(({ name }) => name !== '')
+  const byName = Map.groupBy(all, ({ element }) => element)
+  const named = all.filter(({ name, element }) => name !== '' && byName.get(element)?.length === 1)
   if (named.length > MAX_COLUMNS)
     throw new Error(
       `it has ${named.length} columns, and a model can name ${MAX_COLUMNS}; store them as an array`,

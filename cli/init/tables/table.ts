@@ -8,6 +8,8 @@ export interface Cells {
   readonly counts: Map<string, number>
   /** Set for a large array, of which only one element is read. */
   readonly size?: number | undefined
+  /** The unit that was removed from the cells. */
+  readonly unit?: string | undefined
 }
 
 export interface Table {
