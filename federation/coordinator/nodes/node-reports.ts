@@ -118,7 +118,8 @@ async function saveEvaluation(
   const stored = (statistics ?? initial ?? form) && { initial: initial !== undefined }
   if (stored) await round.statistics.write(sender.participant, { statistics, initial, form })
   const ratios = statistics?.ratios && { ratios: statistics.ratios.values }
-  const details = { columns, heldOutChanged, device, data, trainer, stored }
+  const isBelowFloor = statistics?.withheld === 'TooFewSamples' || undefined
+  const details = { columns, heldOutChanged, isBelowFloor, device, data, trainer, stored }
   await round.addEvaluation({ ...sender, samples, metrics, ...ratios, ...details })
 }
 

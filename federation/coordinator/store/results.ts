@@ -18,6 +18,8 @@ export const EvaluationRecord = z.object({
   /** Digest of the node's feature column names. */
   columns: z.string().optional(),
   heldOutChanged: z.boolean().optional(),
+  /** Set if the node is below the floor. With held values, that can be so despite many samples. */
+  isBelowFloor: z.boolean().optional(),
   device: AcceleratorUse.optional(),
   data: DataReport.optional(),
   trainer: TrainerReport.optional(),

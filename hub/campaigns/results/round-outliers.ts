@@ -47,8 +47,8 @@ export function addRoundOutliers(
     updates: updates.map((update) =>
       isMeasuredLoss(plan, update.loss) ? update : { ...update, loss: undefined },
     ),
-    evaluationLosses: evaluations.flatMap(({ participant, samples, metrics: { loss } }) =>
-      loss === undefined || samples < minimumSamples ? [] : [[participant, loss] as const],
+    evaluationLosses: evaluations.flatMap(({ participant, samples, isBelowFloor, metrics: { loss } }) =>
+      loss === undefined || samples < minimumSamples || isBelowFloor ? [] : [[participant, loss] as const],
     ),
     diverged: [...round.failedInTraining()].filter(
       (node) => round.getFailure(node)?.reason === 'TrainingDiverged',

@@ -60,7 +60,7 @@ export class NodeResults {
     const evaluation = found?.evaluations.get(node)
     if (!found || !evaluation) return undefined
     const { samples } = evaluation
-    if (samples < this.#minimumSamples)
+    if (samples < this.#minimumSamples || evaluation.isBelowFloor)
       return { round: found.number, samples, metrics: {}, withheld: 'TooFewSamples' }
     const metrics = Object.entries(evaluation.metrics).map(([name, value]) => [name, round(value)] as const)
     return { round: found.number, samples, metrics: Object.fromEntries(metrics) }
