@@ -7,7 +7,7 @@ import { unpackPackages, type UnpackedPackages } from './debian.ts'
 import { copyInto, copyTree } from './npm-modules.ts'
 import { copyLibraries } from './shared-libraries.ts'
 import { toNodeArchitecture, type Architecture } from './platform.ts'
-import { listSharpLibraries } from './sharp.ts'
+import { listSharpLibraries } from './decoders.ts'
 
 const modulesDir = path.join(checkoutFolder, 'node_modules')
 

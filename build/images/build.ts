@@ -10,7 +10,7 @@ import { copyOnnxRuntime, makeBase } from './base-layer.ts'
 import { bundleImages, bundlePath, images, type ImageName } from './bundle.ts'
 import { type Image, type Layer, layerFile, packLayer, withImageLock, writeImage } from './oci.ts'
 import { toImageArchitecture, type Architecture } from './platform.ts'
-import { copySharp } from './sharp.ts'
+import { copyDecoders } from './decoders.ts'
 
 const maxImageBytes = 80_000_000
 
@@ -58,7 +58,7 @@ async function buildAll(architecture: Architecture, progress: Progress, line: St
     await copyOnnxRuntime(path.join(root, 'app', 'node_modules'), architecture)
     await addKernels(path.join(root, 'app'), architecture, progress)
   })
-  const sharp = await buildLayer('sharp', (root) => copySharp(path.join(root, 'app'), architecture))
+  const sharp = await buildLayer('sharp', (root) => copyDecoders(path.join(root, 'app'), architecture))
   for (const image of images) {
     const bundle = path.dirname(bundlePath(image))
     const program = await buildLayer(image, (root) => cp(bundle, path.join(root, 'app'), { recursive: true }))

@@ -1,4 +1,4 @@
-// Bundles the operator, edge agent and CLI with all dependencies except ONNX Runtime and sharp. Dynamic imports become
+// Bundles the operator, edge agent and CLI with all dependencies except ONNX Runtime and the decoders. Dynamic imports become
 // separate chunks, because Node.js keeps all loaded source in memory. As a script, writes the bundles to dist/.
 import { chmod, cp, glob, rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -8,6 +8,7 @@ import { checkoutFolder } from '../common/paths.ts'
 import { buildAssets } from '../dashboard/assets.ts'
 import { dropKubernetesClients, dropUnusedGrpc, requireOnUse } from './bundle-packages.ts'
 import { bundlePartsSeparately } from './bundle-parts.ts'
+import { DECODERS } from './decoders.ts'
 
 export const images = ['operator', 'edge-agent'] as const
 export type ImageName = (typeof images)[number]
@@ -41,7 +42,7 @@ export async function bundleTogether(entries: Readonly<Record<string, string>>, 
       banner: { js: requireBanner },
       plugins: [parts, requireOnUse, dropUnusedGrpc, dropKubernetesClients],
       // A dependency of node-opcua optionally uses proper-lockfile. Tributary does not need it.
-      external: ['sharp', 'proper-lockfile'],
+      external: [...DECODERS, 'proper-lockfile'],
       legalComments: 'none',
       // Node.js keeps the source in memory, so strip whitespace. Keep identifiers for readable stack traces.
       minifyWhitespace: true,

@@ -8,7 +8,7 @@ import { addKernels, NoCrossCompilerError } from '../images/native-kernels.ts'
 import { copyOnnxRuntime } from '../images/base-layer.ts'
 import { formatMegabytes } from '../images/build.ts'
 import { bundleCli } from '../images/bundle.ts'
-import { copySharp } from '../images/sharp.ts'
+import { copyDecoders } from '../images/decoders.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 
 const MAX_PACKAGE_BYTES = 44_000_000
@@ -58,7 +58,7 @@ async function stagePackage(staged: string, progress: Progress): Promise<void> {
     })
   }
   // The native builds for both architectures would add 18 MB.
-  await copySharp(program, 'wasm')
+  await copyDecoders(program, 'wasm')
   for (const file of ['bin/tributary.mjs', 'bin/kubectl-complete.mjs', 'LICENSE', 'README.md']) {
     await cp(path.join(checkoutFolder, file), path.join(staged, file))
   }

@@ -96,4 +96,4 @@ export const Audio = z
       .optional()
       .describe("Length that recordings are cut or padded to. Default: the model's input size."),
   })
-  .describe('A sample is a WAV recording, mixed to mono, with values from -1 to 1.')
+  .describe('A sample is a WAV, FLAC or MP3 recording, mixed to mono, with values from -1 to 1.')

@@ -1,7 +1,6 @@
 // Campaigns with a container trainer, and data sets for one, that have one mistake each.
 import {
   containerRound,
-  minimalProfile,
   minimalRound,
   profileWithSensor,
   statisticsRound,

@@ -451,7 +451,7 @@ spec:
                             maximum: 86400
                         required:
                           - sampleRate
-                        description: A sample is a WAV recording, mixed to mono, with values from -1 to 1.
+                        description: A sample is a WAV, FLAC or MP3 recording, mixed to mono, with values from -1 to 1.
                       maskOf:
                         description: Makes this input a mask, such as attention_mask. It names the entry whose first column is padded,
                           and is 1 for that column's values and 0 for its padding. If the data has a column

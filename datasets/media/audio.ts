@@ -1,9 +1,12 @@
 // A record of a recording holds the model's samples as float32, and then one byte that says how they were fitted.
-import type { AudioDescription, Augmentation } from '#training/data/media.ts'
+import { type AudioDescription, type Augmentation, MAX_SAMPLE_RATE } from '#training/data/media.ts'
 import { Random } from '#training/random.ts'
 import type { Decoded, InputPreprocessor, Measurement } from './preprocessor.ts'
 import { countNeeded, resample } from './resample.ts'
 import { parseWav } from './wav.ts'
+import { corrupt, MediaError } from './errors.ts'
+import { DECODER_BYTES, type Recording, skipTags } from './recording.ts'
+import { requireFormat } from './sniff.ts'
 
 const ADJUSTMENTS = ['Padded', undefined, 'Cut'] as const
 
@@ -19,8 +22,8 @@ export function createAudioPreprocessor(
     id: JSON.stringify(['audio/1', sampleRate, samples]),
     recordBytes: 4 * samples + 1,
     values: samples,
-    decode: (bytes) => Promise.resolve().then(() => decodeAudio(bytes, audio)),
-    measure: (bytes) => Promise.resolve().then(() => measureAudio(bytes, audio)),
+    decode: (bytes) => decodeAudio(bytes, audio),
+    measure: (bytes) => measureAudio(bytes, audio),
     toInput(record, into, draw) {
       if (!(into instanceof Float32Array)) throw new TypeError('audio samples need a Float32Array')
       new Uint8Array(into.buffer, into.byteOffset, into.byteLength).set(record.subarray(0, 4 * samples))
@@ -35,27 +38,40 @@ export function createAudioPreprocessor(
   }
 }
 
-/** Keeps the start of a long recording, and pads the end of a short one with silence. */
-function decodeAudio(bytes: Uint8Array, { sampleRate, samples }: AudioDescription): Decoded {
-  const wav = parseWav(bytes)
-  const length = Math.ceil((wav.frames * sampleRate) / wav.sampleRate)
-  const record = new Uint8Array(4 * samples + 1)
-  const kept = new Float32Array(record.buffer, 0, Math.min(length, samples))
-  resample(
-    wav.readMono(countNeeded(kept.length, wav.sampleRate, sampleRate)),
-    wav.sampleRate,
-    sampleRate,
-    kept,
-  )
-  record[4 * samples] = 1 + Math.sign(length - samples)
-  const seconds = wav.frames / wav.sampleRate
-  return { record, recording: { sampleRate: wav.sampleRate, channels: wav.channels, seconds } }
+const READERS: Readonly<Record<string, (file: Buffer) => Promise<Recording>>> = {
+  FLAC: async (file) => (await import('./flac.ts')).parseFlac(file),
+  MP3: async (file) => (await import('./mp3.ts')).parseMp3(file),
 }
 
-function measureAudio(bytes: Uint8Array, { sampleRate, samples }: AudioDescription): Measurement {
-  const wav = parseWav(bytes)
-  const frames = Math.min(wav.frames, countNeeded(samples, wav.sampleRate, sampleRate))
-  return { workingBytes: 4 * (frames + samples), seconds: wav.frames / wav.sampleRate }
+async function openRecording(bytes: Uint8Array): Promise<Recording & { readonly decoderBytes: number }> {
+  const format = requireFormat(bytes, 'audio')
+  const recording = await (READERS[format] ?? parseWav)(skipTags(bytes))
+  if (recording.sampleRate === 0 || recording.frames <= 0) throw corrupt(format)
+  if (recording.sampleRate > MAX_SAMPLE_RATE)
+    throw new MediaError('UnsupportedFormat', `${format} of more than ${MAX_SAMPLE_RATE} Hz; resample it`)
+  return { ...recording, decoderBytes: format in READERS ? DECODER_BYTES : 0 }
+}
+
+/** Keeps the start of a long recording, and pads the end of a short one with silence. */
+async function decodeAudio(bytes: Uint8Array, { sampleRate, samples }: AudioDescription): Promise<Decoded> {
+  const file = await openRecording(bytes)
+  const length = Math.ceil((file.frames * sampleRate) / file.sampleRate)
+  const record = new Uint8Array(4 * samples + 1)
+  const kept = new Float32Array(record.buffer, 0, Math.min(length, samples))
+  const mono = await file.readMono(countNeeded(kept.length, file.sampleRate, sampleRate))
+  resample(mono, file.sampleRate, sampleRate, kept)
+  record[4 * samples] = 1 + Math.sign(length - samples)
+  const seconds = file.frames / file.sampleRate
+  return { record, recording: { sampleRate: file.sampleRate, channels: file.channels, seconds } }
+}
+
+async function measureAudio(
+  bytes: Uint8Array,
+  { sampleRate, samples }: AudioDescription,
+): Promise<Measurement> {
+  const file = await openRecording(bytes)
+  const frames = Math.min(file.frames, countNeeded(samples, file.sampleRate, sampleRate))
+  return { workingBytes: 4 * (frames + samples) + file.decoderBytes, seconds: file.frames / file.sampleRate }
 }
 
 function shift(values: Float32Array, delay: number): void {

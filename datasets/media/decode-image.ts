@@ -4,7 +4,7 @@
  */
 import type { Metadata } from 'sharp'
 
-import { MediaError } from './errors.ts'
+import { MediaError, corrupt } from './errors.ts'
 import { isUnfinishedJpeg, readJpegFrame } from './jpeg.ts'
 import { MemoryGate } from './memory-gate.ts'
 import { applyOrientation, findOverlookedOrientation, mayHaveXmpOrientation } from './orientation.ts'
@@ -14,6 +14,7 @@ import { MAX_PIXELS } from './preprocessor.ts'
 import { loadSharp } from './sharp.ts'
 import { requireFormat } from './sniff.ts'
 import { checkTiff, countThumbnails } from './tiff.ts'
+import { decodeBmp, readBmpSize } from './bmp.ts'
 
 /** Bounds the buffer between the two passes of a resize. */
 const MAX_SIDE = 32_768
@@ -43,8 +44,6 @@ type Header = Pick<Metadata, 'height' | 'width' | 'space' | 'depth' | 'hasAlpha'
   readonly overlookedOrientation?: number | undefined
 }
 
-const corrupt = (format: string): MediaError => new MediaError('Corrupt', `truncated or corrupt ${format}`)
-
 function rejectAs(format: string): (error: unknown) => never {
   return (error) => {
     // eslint-disable-next-line tributary/no-message-parsing -- libtiff's errors have no code
@@ -53,7 +52,9 @@ function rejectAs(format: string): (error: unknown) => never {
   }
 }
 
-async function readMetadata(bytes: Uint8Array, format: string): Promise<Metadata & Header> {
+async function readMetadata(bytes: Uint8Array, format: string): Promise<Partial<Metadata> & Header> {
+  if (format === 'BMP')
+    return { ...readBmpSize(bytes), channels: 3, space: 'srgb', depth: 'uchar', hasAlpha: false }
   if (format === 'TIFF') checkTiff(bytes)
   const metadata = await (await loadSharp())(bytes, OPTIONS).metadata().catch(rejectAs(format))
   return { ...metadata, overlookedOrientation: findOverlookedOrientation(bytes, format, metadata) }
@@ -82,7 +83,7 @@ export async function measureImage(bytes: Uint8Array, expected: Expected, side: 
   const { height, width, isProgressive } = header
   const orientation = header.overlookedOrientation ?? header.orientation ?? 1
   // Some decoders hold the whole image beside their output: a progressive JPEG as 16-bit coefficients.
-  const held = isProgressive || format === 'WebP' || format === 'TIFF' ? 2 : 0
+  const held = isProgressive || ['WebP', 'TIFF', 'BMP'].includes(format) ? 2 : 0
   const copies = 1 + held + Number(orientation > 1)
   return height * width * (getPixelBytes(header) * copies + 1) + 4 * Math.max(height, width) * side
 }
@@ -96,6 +97,8 @@ export async function decodeImage(bytes: Uint8Array, expected: Expected = {}): P
   const header = await readHeader(bytes, format)
   checkHeader(header, bytes, format, expected)
   if (format === 'JPEG' && isUnfinishedJpeg(bytes)) throw corrupt(format)
+  const memory = MAX_COPIES * header.height * header.width * getPixelBytes(header)
+  if (format === 'BMP') return await gate.run(memory, () => decodeBmp(bytes))
   // The limit holds even if the decoder reads another size than readJpegFrame.
   const image = (await loadSharp())(bytes, { ...OPTIONS, limitInputPixels: MAX_PIXELS })
   const { space, depth, hasAlpha, overlookedOrientation } = header
@@ -103,9 +106,8 @@ export async function decodeImage(bytes: Uint8Array, expected: Expected = {}): P
   if (hasAlpha) image.removeAlpha()
   // Keeping the file's color space prevents every conversion, including that of 16 bits to 8.
   if (space !== 'srgb') image.pipelineColourspace(space).toColourspace(space)
-  const { data, info } = await gate.run(
-    MAX_COPIES * header.height * header.width * getPixelBytes(header),
-    () => image.raw({ depth }).toBuffer({ resolveWithObject: true }).catch(rejectAs(format)),
+  const { data, info } = await gate.run(memory, () =>
+    image.raw({ depth }).toBuffer({ resolveWithObject: true }).catch(rejectAs(format)),
   )
   return toPixels(data, info, header)
 }

@@ -16,3 +16,6 @@ export type MediaRejection =
 export class MediaError extends ReasonedError<MediaRejection> {
   override readonly name = 'MediaError'
 }
+
+export const corrupt = (format: string): MediaError =>
+  new MediaError('Corrupt', `truncated or corrupt ${format}`)

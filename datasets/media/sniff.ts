@@ -1,5 +1,7 @@
 // Recognizes a file by its first bytes. Names and content types are never trusted.
 import { MediaError } from './errors.ts'
+import { adviseByContent } from '../unsupported/formats.ts'
+import { skipTags } from './recording.ts'
 
 export type MediaKind = 'image' | 'audio'
 
@@ -9,7 +11,6 @@ export interface MediaFormat {
   readonly isSupported: boolean
 }
 
-/** `sniffFormat` reads no more than this. */
 const SNIFF_BYTES = 256
 
 /* eslint-disable no-control-regex -- the signatures are binary, and are matched as Latin-1 */
@@ -39,19 +40,24 @@ const SIGNATURES: readonly (readonly [name: string, kind: MediaKind, signature: 
 ]
 /* eslint-enable no-control-regex -- the signatures end here */
 
-const SUPPORTED = new Set(['JPEG', 'PNG', 'WebP', 'TIFF', 'WAV'])
-const EXPECTED = { image: 'JPEG, PNG, WebP or TIFF', audio: 'WAV' }
+const SUPPORTED = new Set(['JPEG', 'PNG', 'WebP', 'TIFF', 'BMP', 'WAV', 'FLAC', 'MP3'])
+const EXPECTED = { image: 'JPEG, PNG, WebP, TIFF or BMP', audio: 'WAV, FLAC or MP3' }
 
 export function sniffFormat(bytes: Uint8Array): MediaFormat | undefined {
-  const start = Buffer.from(bytes.subarray(0, SNIFF_BYTES)).toString('latin1')
-  const found = SIGNATURES.find(([, , signature]) => signature.test(start))
+  const find = (content: Uint8Array) => {
+    const start = Buffer.from(content.subarray(0, SNIFF_BYTES)).toString('latin1')
+    return SIGNATURES.find(([, , signature]) => signature.test(start))
+  }
+  // Taggers also put ID3 tags before other kinds of audio.
+  const tagged = find(skipTags(bytes))
+  const found = tagged?.[1] === 'audio' ? tagged : find(bytes)
   return found && { name: found[0], kind: found[1], isSupported: SUPPORTED.has(found[0]) }
 }
 
 /** Returns the name of the format. Throws a MediaError unless it is a supported format of this kind. */
 export function requireFormat(bytes: Uint8Array, kind: MediaKind): string {
   const format = sniffFormat(bytes)
-  if (!format) throw new MediaError('NotMedia', `not a ${EXPECTED[kind]} file`)
+  if (!format) throw new MediaError('NotMedia', adviseByContent(bytes) ?? `not a ${EXPECTED[kind]} file`)
   if (format.kind !== kind)
     throw new MediaError(
       'UnsupportedFormat',
@@ -60,7 +66,7 @@ export function requireFormat(bytes: Uint8Array, kind: MediaKind): string {
   if (!format.isSupported)
     throw new MediaError(
       'UnsupportedFormat',
-      `${format.name} is not supported; convert it to ${EXPECTED[kind]}`,
+      adviseByContent(bytes) ?? `${format.name} is not supported; convert it to ${EXPECTED[kind]}`,
     )
   return format.name
 }

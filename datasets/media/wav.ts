@@ -1,16 +1,6 @@
 // Reads WAV files: PCM of 8 to 32 bits and float of 32 or 64, also as WAVE_FORMAT_EXTENSIBLE and RF64.
-import { MAX_SAMPLE_RATE } from '#training/data/media.ts'
-import { MediaError } from './errors.ts'
-import { requireFormat } from './sniff.ts'
-
-export interface Wav {
-  readonly sampleRate: number
-  readonly channels: number
-  /** Length in samples of one channel. */
-  readonly frames: number
-  /** Returns at most `count` frames from the start, as the mean of the channels. */
-  readMono(count: number): Float32Array
-}
+import { MediaError, corrupt } from './errors.ts'
+import { MAX_AMPLITUDE, type Recording } from './recording.ts'
 
 type ReadSample = (data: Buffer, at: number) => number
 
@@ -35,14 +25,9 @@ const CODECS: Record<number, string> = {
 }
 /** A recorder that writes to a pipe cannot know the size, and declares about 2 or 4 GiB. */
 const STREAMED_SIZE = 0x7fff0000
-/** Float samples may overshoot 1, but not as far as those that were stored on an integer scale. */
-const MAX_AMPLITUDE = 16
 
-const corrupt = (): MediaError => new MediaError('Corrupt', 'truncated or corrupt WAV')
-
-export function parseWav(bytes: Uint8Array): Wav {
-  requireFormat(bytes, 'audio')
-  const { format, data } = findChunks(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
+export function parseWav(file: Buffer): Recording {
+  const { format, data } = findChunks(file)
   const { sampleRate, channels, sampleBytes, read } = parseFormat(format)
   const frames = Math.floor(data.length / (channels * sampleBytes))
   if (frames === 0) throw new MediaError('Corrupt', 'WAV without samples')
@@ -72,7 +57,7 @@ function findChunks(file: Buffer): { format: Buffer; data: Buffer } {
     // Some writers omit the zero that pads a chunk of odd size.
     at = start + size + Number(size % 2 === 1 && !isChunk(file, start + size))
   }
-  throw corrupt()
+  throw corrupt('WAV')
 }
 
 /** Whether a chunk's printable name is at this offset, and no other starts one byte later. */
@@ -86,21 +71,19 @@ function sliceData(file: Buffer, start: number, size: number): Buffer {
   // A recorder that was interrupted leaves a size of 0, with samples instead of another chunk after it.
   const isUnfinished = size === 0 && (file.readUInt32LE(4) + 8 !== file.length || !isChunk(file, start))
   if (isUnfinished || size >= STREAMED_SIZE) return file.subarray(start)
-  if (start + size > file.length) throw corrupt()
+  if (start + size > file.length) throw corrupt('WAV')
   return file.subarray(start, start + size)
 }
 
 function parseFormat(format: Buffer) {
-  if (format.length < 16) throw corrupt()
+  if (format.length < 16) throw corrupt('WAV')
   const [tag, channels, sampleRate] = [format.readUInt16LE(0), format.readUInt16LE(2), format.readUInt32LE(4)]
   const [frameBytes, sampleBytes] = [format.readUInt16LE(12), Math.ceil(format.readUInt16LE(14) / 8)]
   const encoding = tag === EXTENSIBLE && format.length >= 26 ? format.readUInt16LE(24) : tag
   const read = findReader(encoding, sampleBytes)
-  if (channels === 0 || sampleRate === 0) throw corrupt()
+  if (channels === 0 || sampleRate === 0) throw corrupt('WAV')
   if (frameBytes !== channels * sampleBytes)
     throw new MediaError('Corrupt', 'WAV whose block size contradicts its channels and bits; convert it')
-  if (sampleRate > MAX_SAMPLE_RATE)
-    throw new MediaError('UnsupportedFormat', `WAV of more than ${MAX_SAMPLE_RATE} Hz; resample it`)
   return { sampleRate, channels, sampleBytes, read }
 }
 

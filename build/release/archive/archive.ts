@@ -10,7 +10,7 @@ import { bundleCli } from '../../images/bundle.ts'
 import { addKernels } from '../../images/native-kernels.ts'
 import { copyInto } from '../../images/npm-modules.ts'
 import { type Architecture, toNodeArchitecture } from '../../images/platform.ts'
-import { copySharp } from '../../images/sharp.ts'
+import { copyDecoders } from '../../images/decoders.ts'
 import { writeLicenses } from './licenses.ts'
 import { measureRequirements } from './requirements.ts'
 
@@ -47,7 +47,7 @@ export async function stageArchive(
   const program = into('program')
   await bundleCli(program)
   await copyOnnxRuntime(path.join(program, 'node_modules'), architecture)
-  await copySharp(program, architecture)
+  await copyDecoders(program, architecture)
   await addKernels(program, architecture, progress)
   await copyInto(await ensureNodeBinary(architecture), into('libexec/node'))
   await copyInto(path.join(import.meta.dirname, 'tributary.sh'), into('bin/tributary'))

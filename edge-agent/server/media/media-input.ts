@@ -7,7 +7,7 @@ import type { ModelDescription } from '../runtime/messages.ts'
 
 /** A longer recording is rejected instead of being cut: its first seconds would hardly represent it. */
 const MAX_SECONDS = 60
-const IMAGE_TYPES = ['image/jpeg', 'image/png', 'image/webp', 'image/tiff']
+const IMAGE_TYPES = ['image/jpeg', 'image/png', 'image/webp', 'image/tiff', 'image/bmp']
 
 export interface MediaInput {
   readonly name: string
@@ -43,6 +43,6 @@ export function getMaxSeconds({ samples, sampleRate }: AudioDescription): number
 /** The input's `parameters` in the model's metadata. */
 export function describeMediaInput({ media: { image, audio } }: MediaInput): object {
   return audio
-    ? { content_types: ['audio/wav'], audio, max_seconds: getMaxSeconds(audio) }
+    ? { content_types: ['audio/wav', 'audio/flac', 'audio/mpeg'], audio, max_seconds: getMaxSeconds(audio) }
     : { content_types: IMAGE_TYPES, image, max_pixels: MAX_PIXELS }
 }

@@ -1,4 +1,5 @@
-// Ships sharp, the image decoder. It stays outside the bundles, so that users can replace libvips, as its LGPL requires.
+// Ships the decoders of images and audio. They stay outside the bundles, so that users can replace libvips, mpg123 and
+// codec-parser, as their LGPL requires.
 import { globSync } from 'node:fs'
 import path from 'node:path'
 import { copyPackages, locatePackage } from './npm-modules.ts'
@@ -7,9 +8,11 @@ import { toNodeArchitecture, type Architecture } from './platform.ts'
 /** The WebAssembly build runs on every processor and decodes to the same bytes, at about half the speed. */
 type SharpBuild = Architecture | 'wasm'
 
-/** Copies sharp into `root`/node_modules. */
-export async function copySharp(root: string, build: SharpBuild): Promise<void> {
-  await copyPackages(['sharp', ...listBinaryPackages(build)], root)
+export const DECODERS = ['sharp', 'mpg123-decoder', '@wasm-audio-decoders/flac']
+
+/** Copies the decoders into `root`/node_modules. */
+export async function copyDecoders(root: string, build: SharpBuild): Promise<void> {
+  await copyPackages([...DECODERS, ...listBinaryPackages(build)], root)
 }
 
 /** Returns the paths of the add-on and of libvips. */

@@ -1,0 +1,62 @@
+// Reads BMP files, which libvips does not.
+import { corrupt, MediaError } from './errors.ts'
+import type { Pixels } from './pixels.ts'
+import type { Size } from './preprocessor.ts'
+
+/** Offsets in the file. */
+const [HEADER_SIZE, WIDTH, HEIGHT, BITS, COMPRESSION, DATA_SIZE, COLORS, MASKS] = [
+  14, 18, 22, 28, 30, 34, 46, 54,
+]
+const HEADER_SIZES = [40, 52, 56, 108, 124]
+/** The bits per pixel of each compression: none, RLE8, RLE4 and bit fields. */
+const DEPTHS = [[1, 4, 8, 16, 24, 32], [8], [4], [16, 32]]
+const BIT_FIELDS = 3
+
+export function readBmpSize(bytes: Uint8Array): Size {
+  const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  if (file.length < MASKS) throw corrupt('BMP')
+  const compression = file.readUInt32LE(COMPRESSION)
+  if (
+    !HEADER_SIZES.includes(file.readUInt32LE(HEADER_SIZE)) ||
+    !DEPTHS[compression]?.includes(file.readUInt16LE(BITS))
+  )
+    throw new MediaError(
+      'UnsupportedFormat',
+      'BMP of OS/2, or with an unusual compression; convert it to PNG',
+    )
+  // The decoder would fill in the rest of a truncated run-length image.
+  const isCut =
+    compression % BIT_FIELDS > 0 && file.readUInt32LE(10) + file.readUInt32LE(DATA_SIZE) > file.length
+  if (isCut || file.readUInt32LE(COLORS) > 2 ** 16) throw corrupt('BMP')
+  return { width: file.readUInt32LE(WIDTH), height: Math.abs(file.readInt32LE(HEIGHT)) }
+}
+
+/** Call `readBmpSize` first. */
+export async function decodeBmp(bytes: Uint8Array): Promise<Pixels> {
+  const { decode } = await import('bmp-ts')
+  const file = Buffer.from(bytes)
+  // The decoder would apply the color masks of a long header even where the file does not use them.
+  if (file.readUInt32LE(COMPRESSION) !== BIT_FIELDS && file.readUInt16LE(BITS) > 8)
+    file.writeUInt32LE(40, HEADER_SIZE)
+  try {
+    const { data, width, height } = decode(file, { toRGBA: true })
+    const maximums = listMaximums(file)
+    const rgb = new Uint8Array(data.buffer, data.byteOffset, 3 * width * height)
+    for (let pixel = 0; pixel < width * height; pixel++)
+      for (let channel = 0; channel < 3; channel++)
+        rgb[3 * pixel + channel] =
+          ((data[4 * pixel + channel] as number) * 255) / (maximums[channel] as number)
+    return { data: rgb, width, height, channels: 3 }
+  } catch {
+    throw corrupt('BMP')
+  }
+}
+
+/** The decoder pads a channel of 5 bits with zeros, so that white is 248. Pillow stretches it to 255. */
+function listMaximums(file: Buffer): number[] {
+  if (file.readUInt16LE(BITS) !== 16) return [255, 255, 255]
+  return [0, 4, 8].map((at) => {
+    const mask = file.readUInt32LE(COMPRESSION) === BIT_FIELDS ? file.readUInt32LE(MASKS + at) : 31
+    return (mask << Math.clz32(mask)) >>> 24
+  })
+}
