@@ -25,12 +25,16 @@ const RelativePath = z
   .regex(/^[^./][^/]*(\/[^./][^/]*)*$/, 'expected a path without hidden or parent directories')
 
 const FolderLabels = z.strictObject({
-  type: z.enum(['Folder', 'Table', 'Masks', 'None']),
+  type: z.enum(['Folder', 'Table', 'LabelStudio', 'Parquet', 'Masks', 'None']),
   level: z.int().optional(),
   file: RelativePath.optional(),
   fileColumn: ColumnName.optional(),
   directory: RelativePath.optional(),
   suffix: z.string().min(1).max(64).optional(),
+  colors: z
+    .array(z.strictObject({ color: z.string().regex(/^#[\da-f]{6}$/i), class: ColumnName }))
+    .max(256)
+    .optional(),
 })
 
 const ListPadding = z.strictObject({

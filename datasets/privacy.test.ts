@@ -115,6 +115,7 @@ const settings = fc.record(
       | 'groupNumbers'
       | 'extraKeys'
       | 'partitionValues'
+      | 'toRows'
       | 'onColumns'
       | 'onHeader'
     >,

@@ -10,7 +10,9 @@ type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files' | 'labels'>
 function findLocalPath(dir: string, { hostPath, files, labels }: DatasetLocation): string | undefined {
   const parts = hostPath.split('/').filter((part) => part !== '')
   const candidates = parts.map((_, index) => join(dir, ...parts.slice(index)))
-  const found = candidates.find((path) => existsSync(path) && !(labels && isPartOfDataset(path, dir, labels)))
+  const found = candidates.find(
+    (path) => existsSync(path) && !(labels && files && isPartOfDataset(path, dir, labels)),
+  )
   return found ?? (files !== undefined && existsSync(dir) ? dir : undefined)
 }
 

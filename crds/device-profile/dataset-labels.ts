@@ -1,4 +1,4 @@
-// datasets[].labels of a DeviceProfile: marks a folder of images or WAV files, and says where their labels are.
+// datasets[].labels of a DeviceProfile: marks a folder of images or recordings, and says where their labels are.
 import * as z from 'zod'
 import { type Rule, patternString, rule, validations } from '../common/rules.ts'
 import { toSegment } from './path-segment.ts'
@@ -12,17 +12,27 @@ const relativePath = (example: string): z.ZodString =>
     `a path below hostPath, such as ${example}, without hidden or parent directories, control characters, $, * or ?`,
   )
 
-const onlyFor = (type: string, field: string): Rule =>
-  rule(`!has(self.${field}) || self.type == '${type}'`, `applies only to type ${type}: remove it`, {
-    fieldPath: `.${field}`,
-  })
+/** The types whose labels are columns. */
+export const TABLE_TYPES = ['Table', 'LabelStudio', 'Parquet']
+
+export const isOneOf = (path: string, types: readonly string[]): string =>
+  types.map((type) => `${path} == '${type}'`).join(' || ')
+
+const onlyFor = (field: string, ...types: string[]): Rule =>
+  rule(
+    `!has(self.${field}) || ${isOneOf('self.type', types)}`,
+    `applies only to type ${types.join(' or ')}: remove it`,
+    {
+      fieldPath: `.${field}`,
+    },
+  )
 
 export const DatasetLabels = z
   .object({
     type: z
-      .enum(['Folder', 'Table', 'Masks', 'None'])
+      .enum(['Folder', 'Table', 'LabelStudio', 'Parquet', 'Masks', 'None'])
       .describe(
-        "Folder: a directory's name is the class of its files. Table: a file lists file names and labels. Masks: each image has a PNG with the class of each pixel. None: no labels, as for an autoencoder.",
+        "Folder: a directory's name is the class of its files. Table: a file lists file names and labels. LabelStudio: the same, exported by Label Studio as JSON, JSON-MIN or CSV. Parquet: each row has an image or a recording and its labels, as on Hugging Face; this is the default for .parquet files if the model takes images or audio. Masks: each image has a PNG with the class of each pixel. None: no labels, as for an autoencoder.",
       ),
     level: z
       .int()
@@ -34,14 +44,16 @@ export const DatasetLabels = z
       ),
     file: relativePath('labels.csv')
       .optional()
-      .describe('Table only, required: the table of file names and labels, relative to hostPath.'),
+      .describe(
+        'Relative to hostPath. Table, required: the table of file names and labels. LabelStudio: the export; default: the newest one with a name such as project-1-at-2026-12-31-….json. Masks: the colors of the classes, as in labelmap.txt of CVAT or label_colors.txt of CamVid.',
+      ),
     fileColumn: z
       .string()
       .min(1)
       .max(256)
       .optional()
       .describe(
-        'Table only: the column of file names. Default: a column with a name such as file, filename, path, image or id. If no listed path exists, the file name alone decides. A name that fits several files labels none.',
+        'Table and LabelStudio: the column of file names. Parquet: that of the images or recordings. Default: a column with a name such as file, filename, path, image or id. If no listed path exists, the file name alone decides. A name that fits several files labels none.',
       ),
     directory: relativePath('masks')
       .optional()
@@ -55,14 +67,34 @@ export const DatasetLabels = z
     )
       .optional()
       .describe('Masks only: with _mask, the mask of a.jpg is a_mask.png. Default: a.png.'),
+    colors: z
+      .array(
+        z.object({
+          color: patternString(/^#[0-9A-Fa-f]{6}$/, 7, 'a color in quotes, such as "#28781e"').describe(
+            'Red, green and blue, such as "#28781e".',
+          ),
+          class: z.string().min(1).max(256).describe("One of the EdgeModel's classes."),
+        }),
+      )
+      .min(1)
+      .max(256)
+      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['color'] })
+      .optional()
+      .describe(
+        "Masks only: the class of each color. Any other color has the value 255, which skips the mask unless it is in the EdgeModel's ignore.",
+      ),
   })
   .meta(
     validations(
-      onlyFor('Folder', 'level'),
-      onlyFor('Table', 'file'),
-      onlyFor('Table', 'fileColumn'),
-      onlyFor('Masks', 'directory'),
-      onlyFor('Masks', 'suffix'),
+      onlyFor('level', 'Folder'),
+      onlyFor('file', 'Table', 'LabelStudio', 'Masks'),
+      onlyFor('fileColumn', ...TABLE_TYPES),
+      onlyFor('directory', 'Masks'),
+      onlyFor('suffix', 'Masks'),
+      onlyFor('colors', 'Masks'),
+      rule('!has(self.colors) || !has(self.file)', 'file also has the colors: remove one of them', {
+        fieldPath: '.colors',
+      }),
       rule('!has(self.level) || self.level != 0', 'must not be 0: use 1 for the outermost directory', {
         fieldPath: '.level',
       }),
@@ -73,4 +105,4 @@ export const DatasetLabels = z
       ),
     ),
   )
-  .describe('Makes each file a sample, an image or a WAV recording, and says where its label is.')
+  .describe('Makes each file a sample, an image or a recording, and says where its label is.')

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { CsvSettings } from './csv.ts'
 import { DataTime, GroupBy, LongForm } from './data-time.ts'
-import { DatasetLabels } from './dataset-labels.ts'
+import { DatasetLabels, isOneOf, TABLE_TYPES } from './dataset-labels.ts'
 import { ObjectName, Quantity } from '../common/kubernetes.ts'
 import { type Rule, patternString, rule, seconds, validations } from '../common/rules.ts'
 import { ShortName } from './sensors.ts'
@@ -50,12 +50,12 @@ const FILE_FIELDS = [
 ]
 
 /** Fields that apply to rows, and those among them that also apply to a table of labels. */
-const ROW_FIELDS = ['sqlite', 'time', 'groupBy', 'longForm', 'minCellCount', 'columns']
+export const ROW_FIELDS = ['sqlite', 'time', 'groupBy', 'longForm', 'minCellCount', 'columns']
 const LABEL_TABLE_FIELDS = ['labelColumns', 'weightColumn', 'csv', 'sheet', 'missing', 'rename']
 
 const MEDIA_RULES = [
   rule(
-    '!has(self.labels) || (has(self.hostPath) && has(self.files))',
+    "!has(self.labels) || (has(self.hostPath) && (has(self.files) || self.labels.type == 'Parquet'))",
     'requires a directory as hostPath, and files, such as "**/*"',
     { fieldPath: '.labels' },
   ),
@@ -75,7 +75,7 @@ const MEDIA_RULES = [
   ),
   ...LABEL_TABLE_FIELDS.map((field) =>
     rule(
-      `!has(self.labels) || !has(self.${field}) || self.labels.type == 'Table'`,
+      `!has(self.labels) || !has(self.${field}) || ${isOneOf('self.labels.type', TABLE_TYPES)}`,
       'applies only to tables: remove it, or set labels.type to Table',
       { fieldPath: `.${field}` },
     ),

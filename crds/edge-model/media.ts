@@ -79,7 +79,7 @@ export const Image = z
     ),
   )
   .describe(
-    'A sample is a JPEG, PNG, WebP or TIFF image. The normalization is built into the model, so inference requests send a file or raw pixels.',
+    'A sample is a JPEG, PNG, WebP, TIFF or BMP image. The normalization is built into the model, so inference requests send a file or raw pixels.',
   )
 
 export const Audio = z

@@ -433,7 +433,7 @@ spec:
                           - rule: "!has(self.std) || self.std.size() != 2"
                             message: must have 1 or 3 values
                             fieldPath: .std
-                        description: A sample is a JPEG, PNG, WebP or TIFF image. The normalization is built into the model, so
+                        description: A sample is a JPEG, PNG, WebP, TIFF or BMP image. The normalization is built into the model, so
                           inference requests send a file or raw pixels.
                       audio:
                         type: object

@@ -4,6 +4,7 @@ import type { SkipReason, Skipped } from '#federation/wire/reports/skipped.ts'
 import type { FeatureTable } from '../named-inputs.ts'
 import type { Note } from '../table/notes.ts'
 import { pickRows } from '../windows/select.ts'
+import type { MaskColors } from '../media/mask.ts'
 
 export interface EncodedFile {
   readonly bytes: Uint8Array
@@ -12,7 +13,7 @@ export interface EncodedFile {
 }
 
 /** Why a listed file has no content. */
-export type ReadFailure = 'deletedFile' | 'unreadableFile' | 'oversizedFile'
+export type ReadFailure = 'deletedFile' | 'unreadableFile' | 'oversizedFile' | 'brokenFile'
 
 /** Receives the name of each skipped file, so only a local command may pass one. */
 export type OnSkip = (name: string, reason: SkipReason, detail?: string) => void
@@ -33,6 +34,7 @@ export interface EncodedFiles {
   /** For delayed labels: see MatchedLabels. */
   readonly labelRows?: Float64Array | undefined
   readonly hasMasks?: boolean
+  readonly colors?: MaskColors | undefined
   /** Unix seconds per file. With times, a Tail split holds out the newest files. */
   readonly times?: Float64Array | undefined
   /** How far a growing store was read. A restarted round passes it to the function that made this list. */
@@ -56,6 +58,7 @@ export function selectFiles(files: EncodedFiles, indices: Uint32Array): EncodedF
     path,
     labelColumns,
     hasMasks,
+    colors: files.colors,
     count: indices.length,
     skipped: {},
     notes: [],

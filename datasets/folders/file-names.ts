@@ -10,7 +10,8 @@ const STRAY =
 const AUXILIARY =
   /^(\.|(__MACOSX|@eaDir|#recycle|\$RECYCLE\.BIN|System Volume Information|lost\+found|Thumbs\.db|desktop\.ini|Icon\r)$)/i
 
-export const hasMediaExtension = (name: string): boolean => MEDIA.test(name)
+/** A row of a Parquet file counts too. */
+export const hasMediaExtension = (name: string): boolean => MEDIA.test(name) || /#row=\d+$/.test(name)
 export const hasStrayExtension = (name: string): boolean => STRAY.test(name)
 export const isAuxiliary = (name: string): boolean => AUXILIARY.test(name)
 

@@ -266,6 +266,7 @@ export class FileSet implements SampleSet {
       `none of its ${rows} files can be used`,
       `skipped: ${formatCounts(skipped) || 'none'}`,
       ...notes,
+      ...(skipped['unsupportedFile'] ? [] : this.#log.advice),
     ]
     return new DatasetFailure('DatasetUnreadable', this.#files.path, problems.join('; '))
   }

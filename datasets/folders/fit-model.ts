@@ -55,7 +55,11 @@ export function describeMasks(
   manifest: TrainingManifest | undefined,
 ): MaskLabels | undefined {
   if (!files.hasMasks || (manifest && countLabelValues(manifest) === 0)) return undefined
-  return { classes: (manifest && countClasses(manifest)) ?? labelClasses?.length, ignored: ignoredLabels }
+  return {
+    classes: (manifest && countClasses(manifest)) ?? labelClasses?.length,
+    ignored: ignoredLabels,
+    colors: files.colors,
+  }
 }
 
 /** Without a prediction to score, the compiler cannot measure which labels a model's own loss takes. */

@@ -14,7 +14,7 @@ import { listIndices, pickRows } from '../windows/select.ts'
 import { labelByDirectory, matchUndeclared } from './labels/directory-labels.ts'
 import { type EncodedFiles, type OnSkip, selectColumns } from './encoded-files.ts'
 import { hashText } from './hash.ts'
-import type { Folder, LabeledFiles } from './labels/labeled-files.ts'
+import type { Folder, LabeledFiles, Files } from './labels/labeled-files.ts'
 import { isMask, labelByMasks } from './labels/mask-labels.ts'
 import { SkipLog, suggestReadAccess } from './skip-log.ts'
 import { labelByTable } from './labels/table-labels.ts'
@@ -29,7 +29,31 @@ export interface ListOptions {
 
 const NEEDS_LABEL_TABLE =
   "the EdgeModel's inputs have columns, which come from a label table; set labels.type to Table"
-const LABELERS = { Folder: labelByDirectory, Table: labelByTable, Masks: labelByMasks, None: labelNothing }
+interface Layout {
+  readonly list?: (folder: Omit<Folder, 'files'>) => Promise<Files>
+  readonly label: (folder: Folder) => LabeledFiles | Promise<LabeledFiles>
+  /** Whether it has columns that a model can take besides the file. */
+  readonly hasColumns?: true
+}
+
+type LayoutName = NonNullable<DatasetConfiguration['labels']>['type']
+
+const LAYOUTS: Readonly<Record<LayoutName, Layout>> = {
+  Folder: { label: labelByDirectory },
+  Table: { label: labelByTable, hasColumns: true },
+  LabelStudio: {
+    label: async (folder) => await (await import('./labels/label-studio.ts')).labelByLabelStudio(folder),
+    hasColumns: true,
+  },
+  Parquet: {
+    list: async ({ configuration: { path, labels }, log }) =>
+      await (await import('./embedded-files.ts')).listEmbedded(path, labels?.fileColumn, log),
+    label: async (folder) => await (await import('./labels/parquet-labels.ts')).labelByColumns(folder),
+    hasColumns: true,
+  },
+  Masks: { label: labelByMasks },
+  None: { label: labelNothing },
+}
 
 /** Throws a TrainingFailure if no file has a label. */
 export async function listFolder(
@@ -38,21 +62,36 @@ export async function listFolder(
 ): Promise<EncodedFiles> {
   const log = new SkipLog(onSkip)
   try {
-    const { root, pattern } = splitPath(configuration)
-    const { type = 'None', file } = configuration.labels ?? {}
-    const isExcluded = (name: string) => name === file || (type === 'Masks' && isMask(name, configuration))
-    const isLastResort = matchUndeclared(configuration, pattern)
-    const files = await walkFolder(root, pattern, { log, signal, isExcluded, isLastResort })
+    const place = { ...splitPath(configuration), configuration, log, signal }
+    const { type = 'None' } = configuration.labels ?? {}
+    const files = await (LAYOUTS[type].list ?? listOnDisk)(place)
     if (files.count === 0) {
       await onEmpty?.()
-      throw noFilesError(pattern)
+      throw noFilesError(place.pattern)
     }
-    const folder = { root, pattern, files, configuration, log, signal }
+    const folder = { ...place, files }
     return toEncodedFiles(folder, encode(folder, await label(folder, type)))
   } catch (error) {
     signal?.throwIfAborted()
     throw toFailure(error, configuration.path, log)
   }
+}
+
+async function listOnDisk({
+  root,
+  pattern,
+  configuration,
+  log,
+  signal,
+}: Omit<Folder, 'files'>): Promise<Files> {
+  const { type, file } = configuration.labels ?? {}
+  const isExcluded = (name: string) => name === file || (type === 'Masks' && isMask(name, configuration))
+  return await walkFolder(root, pattern, {
+    log,
+    signal,
+    isExcluded,
+    isLastResort: matchUndeclared(configuration, pattern),
+  })
 }
 
 export function splitPath({ path, files }: DatasetConfiguration): { root: string; pattern: string } {
@@ -62,11 +101,11 @@ export function splitPath({ path, files }: DatasetConfiguration): { root: string
   return { root, pattern }
 }
 
-async function label(folder: Folder, type: keyof typeof LABELERS): Promise<LabeledFiles> {
+async function label(folder: Folder, type: LayoutName): Promise<LabeledFiles> {
   const { unlabeled, inputs, weightColumn } = folder.configuration
-  if (inputs && type !== 'Table') throw new MismatchError(NEEDS_LABEL_TABLE)
+  if (inputs && !LAYOUTS[type].hasColumns) throw new MismatchError(NEEDS_LABEL_TABLE)
   if (!unlabeled || inputs || weightColumn !== undefined || type === 'None')
-    return await LABELERS[type](folder)
+    return await LAYOUTS[type].label(folder)
   folder.log.notes.push(`the model takes no labels, so those of labels.type ${type} are not used`)
   return labelNothing(folder)
 }
@@ -107,6 +146,7 @@ function toEncodedFiles({ files, configuration, log }: Folder, labeled: LabeledF
     weights,
     columns,
     hasMasks: masks !== undefined,
+    colors: masks?.colors,
     skipped: log.skipped,
     notes: log.notes,
     getName: (sample) => files.getName(locate(sample)),
@@ -114,8 +154,8 @@ function toEncodedFiles({ files, configuration, log }: Folder, labeled: LabeledF
       const stamp = files.getStamp(locate(sample))
       return masks ? hashText(`${stamp} ${masks.files.getStamp(masks.indices[sample] as number)}`) : stamp
     },
-    read(sample) {
-      const bytes = files.read(locate(sample))
+    async read(sample) {
+      const bytes = await files.read(locate(sample))
       if (typeof bytes === 'string') return bytes
       const mask = masks?.files.read(masks.indices[sample] as number)
       return typeof mask === 'string' ? mask : { bytes, ...(mask && { mask }) }
@@ -128,13 +168,13 @@ function noFilesError(pattern: string): UnreadableError {
   return new UnreadableError(`no image or recording matches the pattern${hint}`)
 }
 
-function toFailure(error: unknown, path: string, { skipped, notes }: SkipLog): TrainingFailure {
+function toFailure(error: unknown, path: string, { skipped, notes, advice }: SkipLog): TrainingFailure {
   const isMismatch = error instanceof MismatchError
   const problem = isMismatch || error instanceof UnreadableError ? error.message : redactError(error)
   const counts = formatCounts(skipped)
   const isDenied =
     (error as NodeJS.ErrnoException | undefined)?.code === 'EACCES' || skipped.unreadableFile !== undefined
-  const message = [problem, ...(counts ? [`skipped: ${counts}`] : []), ...getNoteTexts(notes)]
+  const message = [problem, ...(counts ? [`skipped: ${counts}`] : []), ...getNoteTexts(notes), ...advice]
   if (isDenied) message.push(suggestReadAccess())
   return new DatasetFailure(isMismatch ? 'DatasetMismatch' : 'DatasetUnreadable', path, message.join('; '))
 }

@@ -17,8 +17,12 @@ export async function countMaskClasses(
   samples: Uint32Array,
   { classes, ignored }: MaskClasses,
 ): Promise<number[]> {
-  const preprocessor = createMaskPreprocessor({ ...GRID, interpolation: 'Bilinear', bitDepth: 8 })
-  const labels = listMaskLabels({ classes, ignored })
+  const preprocessor = createMaskPreprocessor(
+    { ...GRID, interpolation: 'Bilinear', bitDepth: 8 },
+    {},
+    files.colors,
+  )
+  const labels = listMaskLabels({ classes, ignored, colors: files.colors })
   const counts = new Float64Array(classes)
   await forEachFile(samples, async (sample) => {
     const content = await files.read(sample)

@@ -8,6 +8,7 @@ import { createMaskPreprocessor, createPreprocessor } from '../media/media.ts'
 import type { Decoded, Preprocessor } from '../media/preprocessor.ts'
 import { IGNORED_CLASS } from '../table/classes.ts'
 import type { EncodedFile } from './encoded-files.ts'
+import type { MaskColors } from '../media/mask.ts'
 
 /** The result of decoding a file. Its texts come from fixed sets, so they may leave the node. */
 export interface Verdict {
@@ -20,6 +21,7 @@ export interface MaskLabels {
   /** Absent if the values are not classes, as in a depth map. */
   readonly classes?: number | undefined
   readonly ignored?: readonly number[] | undefined
+  readonly colors?: MaskColors | undefined
 }
 
 const REASONS: Record<MediaRejection, SkipReason> = {
@@ -42,11 +44,13 @@ export class SampleCodec {
   readonly #mask: Preprocessor | undefined
   /** The label of each mask value, IGNORED_CLASS or INVALID. */
   readonly #maskLabels: Int32Array
+  readonly #hasColors: boolean
 
   constructor(media: MediaDescription, augmentation?: Augmentation, masks?: MaskLabels) {
     this.input = createPreprocessor(media, augmentation)
-    this.#mask = masks && media.image && createMaskPreprocessor(media.image, augmentation)
+    this.#mask = masks && media.image && createMaskPreprocessor(media.image, augmentation, masks.colors)
     this.#maskLabels = listMaskLabels(masks ?? {})
+    this.#hasColors = masks?.colors !== undefined
     this.id = JSON.stringify([this.input.id, this.#mask?.id, masks])
     this.recordBytes = this.input.recordBytes + (this.#mask?.recordBytes ?? 0)
   }
@@ -95,16 +99,18 @@ export class SampleCodec {
     if (size?.height !== image.size?.height || size?.width !== image.size?.width)
       return 'mask of another size than its image'
     if (!record.some((value) => this.#maskLabels[value] === INVALID)) return undefined
+    if (this.#hasColors)
+      return "mask with a color that has no class; list it, or add 255 to ignore in the EdgeModel's outputs to ignore all such pixels"
     return "mask with a value that is not a class; if it marks borders, add it to ignore in the EdgeModel's outputs"
   }
 }
 
 /** With two classes, white is class 1, as image editors save it. */
-export function listMaskLabels({ classes = Infinity, ignored = [] }: MaskLabels): Int32Array {
+export function listMaskLabels({ classes = Infinity, ignored = [], colors }: MaskLabels): Int32Array {
   return Int32Array.from({ length: WHITE + 1 }, (_, value) => {
     if (ignored.includes(value)) return IGNORED_CLASS
     if (value < classes) return value
-    return classes === 2 && value === WHITE ? 1 : INVALID
+    return classes === 2 && value === WHITE && !colors ? 1 : INVALID
   })
 }
 

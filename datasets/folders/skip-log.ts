@@ -4,10 +4,13 @@ import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/re
 import type { Note } from '../table/notes.ts'
 import type { OnSkip } from './encoded-files.ts'
 import { hasMediaExtension } from './file-names.ts'
+import { adviseByName } from '../unsupported/formats.ts'
 
 export class SkipLog {
   readonly skipped: Skipped = {}
   readonly notes: Note[] = []
+  /** How to convert the skipped files, in case no others are left. */
+  readonly advice = new Set<string>()
   readonly #onSkip: OnSkip | undefined
 
   constructor(onSkip?: OnSkip) {
@@ -16,6 +19,8 @@ export class SkipLog {
 
   add(name: string, reason: SkipReason, detail?: string): void {
     countSkipped(this.skipped, reason)
+    const advice = adviseByName(name)
+    if (advice) this.advice.add(`it has ${advice}`)
     this.#onSkip?.(name, reason, detail)
   }
 

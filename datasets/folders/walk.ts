@@ -11,7 +11,8 @@ import { hasMediaExtension, hasStrayExtension, isAuxiliary } from './file-names.
 import { hashText } from './hash.ts'
 import { type SkipLog, noteCount, suggestReadAccess } from './skip-log.ts'
 
-const [MAX_FILES, MAX_DIRECTORIES, MAX_DEPTH] = [5_000_000, 1_000_000, 32]
+export const MAX_FILES = 5_000_000
+const [MAX_DIRECTORIES, MAX_DEPTH] = [1_000_000, 32]
 /** The walk blocks, which is several times faster. It yields after this many entries, so that it can be aborted. */
 const ENTRIES_PER_TURN = 1024
 const GLOBSTAR = '**'

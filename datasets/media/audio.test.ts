@@ -122,10 +122,10 @@ describe('a WAV file', () => {
   )
 
   it.each([
-    ['MP3', Buffer.from('ID3\x04'), 'MP3 is not supported; convert it to WAV'],
-    ['FLAC', Buffer.from('fLaC'), 'FLAC is not supported'],
+    ['MP3', Buffer.from('ID3\x04'), 'truncated or corrupt MP3'],
+    ['FLAC', Buffer.from('fLaC'), 'truncated or corrupt FLAC'],
     ['Ogg', Buffer.from('OggS'), 'Ogg is not supported'],
-    ['text', Buffer.from('hello'), 'not a WAV file'],
+    ['text', Buffer.from('hello'), 'not a WAV, FLAC or MP3 file'],
     ['µ-law', wav({ tag: 7, bits: 8 }, PCM24), 'µ-law WAV; convert it to PCM'],
     ['float16', wav({ tag: 3 }, PCM16), 'neither PCM of 8 to 32 bits nor float'],
     ['truncated data', withSize(8), 'truncated or corrupt WAV'],

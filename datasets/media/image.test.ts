@@ -180,7 +180,7 @@ describe('an image', () => {
     ['a YCbCr TIFF', writeTiff(1, TWELVE, { 262: 6, 277: 3 }), 'UnsupportedFormat', 'YCbCr TIFF'],
     ['a TIFF with three gray bands', writeTiff(1, TWELVE, { 277: 3 }), 'UnsupportedFormat', 'not grayscale'],
     ['a TIFF of 12 bits', writeTiff(1, TWELVE, { 258: 12 }), 'BitDepth', '9 to 15 bits'],
-    ['an empty file', Buffer.alloc(0), 'NotMedia', 'not a JPEG, PNG, WebP or TIFF file'],
+    ['an empty file', Buffer.alloc(0), 'NotMedia', 'not a JPEG, PNG, WebP, TIFF or BMP file'],
     ['Thumbs.db', Buffer.from('d0cf11e0a1b11ae1', 'hex'), 'NotMedia', 'not a JPEG'],
     ['SVG', Buffer.from('<?xml version="1.0"?>\n<svg/>'), 'UnsupportedFormat', 'SVG is not supported'],
     ['GIF', Buffer.from('GIF89a'), 'UnsupportedFormat', 'GIF is not supported'],

@@ -57,7 +57,7 @@ export function sniffFormat(bytes: Uint8Array): MediaFormat | undefined {
 /** Returns the name of the format. Throws a MediaError unless it is a supported format of this kind. */
 export function requireFormat(bytes: Uint8Array, kind: MediaKind): string {
   const format = sniffFormat(bytes)
-  if (!format) throw new MediaError('NotMedia', adviseByContent(bytes) ?? `not a ${EXPECTED[kind]} file`)
+  if (!format) throw new MediaError('NotMedia', `not a ${EXPECTED[kind]} file`)
   if (format.kind !== kind)
     throw new MediaError(
       'UnsupportedFormat',

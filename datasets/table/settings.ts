@@ -78,6 +78,8 @@ export interface TableSettings extends ModelColumns {
   readonly grows?: boolean | undefined
   /** Rows after this row number are ignored. To reproduce an earlier read, pass that read's `lastRow`. */
   readonly lastRow?: number | undefined
+  /** Turns each JSON object into the objects that are read as rows. */
+  readonly toRows?: ((object: object) => object[]) | undefined
   /** Called with a typed file's column names, which must not leave the node. */
   readonly onColumns?: ((names: readonly string[]) => void) | undefined
   /** The same for the header of a CSV file. */

@@ -49,7 +49,10 @@ export async function checkData(dataset: string, dir: string, request: Preflight
 
 async function checkAccess(settings: DatasetConfiguration): Promise<Found['access']> {
   const { root, pattern } = splitPath(settings)
-  const media = settings.labels && (await walkFolder(root, pattern, { log: new SkipLog(), isStrict: true }))
+  const media =
+    settings.labels &&
+    settings.labels.type !== 'Parquet' &&
+    (await walkFolder(root, pattern, { log: new SkipLog(), isStrict: true }))
   const paths = media
     ? Array.from({ length: media.count }, (_, index) => join(root, media.getName(index)))
     : ((await listTables(settings.path))?.files ?? [settings]).map(({ path }) => path)

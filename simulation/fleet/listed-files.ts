@@ -74,6 +74,7 @@ function concatenateFiles(parts: readonly [EncodedFiles, ...EncodedFiles[]]): En
     path,
     labelColumns,
     hasMasks,
+    colors: parts[0].colors && mergeColors(parts),
     count: owners.length,
     labels: Float32Array.from(parts.flatMap(({ labels }) => [...labels])),
     columns: columns && {
@@ -94,6 +95,17 @@ function concatenateFiles(parts: readonly [EncodedFiles, ...EncodedFiles[]]): En
     getStamp: use(({ files, own }) => files.getStamp(own)),
     read: use(({ files, own }) => files.read(own)),
   }
+}
+
+function mergeColors(parts: readonly EncodedFiles[]): EncodedFiles['colors'] {
+  const merged = new Map(parts.flatMap(({ colors = [] }) => colors))
+  const odd = parts.find(({ colors = [] }) => colors.some(([color, label]) => merged.get(color) !== label))
+  if (odd)
+    throw new TrainingFailure(
+      'DatasetMismatch',
+      `data set ${odd.path}: another directory gives one of its colors another class, so their files cannot be pooled`,
+    )
+  return [...merged]
 }
 
 function digestNames(files: EncodedFiles): string {

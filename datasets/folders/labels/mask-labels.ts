@@ -10,6 +10,7 @@ import { HashMap, hashText } from '../hash.ts'
 import type { Folder, LabeledFiles } from './labeled-files.ts'
 import { SkipLog, formatCount, noteCount } from '../skip-log.ts'
 import { walkFolder } from '../walk.ts'
+import { findColors } from './mask-colors.ts'
 
 const SHARED_MASK = -2
 
@@ -51,7 +52,12 @@ export async function labelByMasks(folder: Folder): Promise<LabeledFiles> {
   const isUsed = new Uint8Array(masks.count)
   for (const mask of paired) isUsed[mask] = 1
   log.notes.push(...noteCount(isUsed.filter((flag) => flag === 0).length, 'masks without an image'))
-  return { indices, labelColumns: [], labels: new Float32Array(), masks: { files: masks, indices: paired } }
+  return {
+    indices,
+    labelColumns: [],
+    labels: new Float32Array(),
+    masks: { files: masks, indices: paired, colors: await findColors(folder) },
+  }
 }
 
 /** Returns each image's mask, or -1. A mask that fits images in several directories gives SHARED_MASK for each. */

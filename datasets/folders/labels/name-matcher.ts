@@ -12,7 +12,7 @@ const [WHOLE, END] = [0, 1]
 export class NameMatcher {
   readonly #files: HashMap
 
-  constructor(files: FileList) {
+  constructor(files: Pick<FileList, 'count' | 'getName'>) {
     let keys = 0
     for (let index = 0; index < files.count; index++) keys += 2 * files.getName(index).split('/').length
     this.#files = new HashMap(keys)

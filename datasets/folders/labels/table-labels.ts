@@ -4,7 +4,6 @@ import { join } from 'node:path'
 
 import { prefixNote, toDetailed } from '#datasets/table/notes.ts'
 import { type SkipReason, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
-import { redactError } from '#lib/redact-errors.ts'
 
 import { readRows } from '../../formats/read.ts'
 import type { FeatureTable } from '../../named-inputs.ts'
@@ -14,14 +13,14 @@ import { quote } from '../../table/diagnosis.ts'
 import { MismatchError, UnreadableError } from '../../table/errors.ts'
 import { KeyColumn } from '../../table/key-column.ts'
 import { noteCutLists, withReport } from '../../table/report.ts'
-import type { ModelColumns } from '../../table/settings.ts'
 import type { Rows } from '../../table/table.ts'
 import { checkWeights, takeWeights, withWeightColumn } from '../../table/weights.ts'
 import { listIndices, pickRows } from '../../windows/select.ts'
 import { selectColumns } from '../encoded-files.ts'
-import type { Folder, LabeledFiles } from './labeled-files.ts'
+import { type Folder, type LabeledFiles, rethrowFor } from './labeled-files.ts'
 import { NO_FILE, NameMatcher, SEVERAL_FILES } from './name-matcher.ts'
 import { formatCount, noteCount } from '../skip-log.ts'
+import type { TableSettings } from '../../table/settings.ts'
 
 /** Tried in order. Column names ignore case, spaces, - and _. */
 export const FILE_COLUMNS = [
@@ -41,7 +40,7 @@ export const FILE_COLUMNS = [
   'name',
   'id',
 ]
-const LABEL_COLUMNS = ['label', 'labels', 'class', 'classname', 'category', 'target']
+const LABEL_COLUMNS = ['label', 'labels', 'class', 'classname', 'category', 'target', 'choice']
 const [NO_ROW, CONFLICT] = [-1, -2]
 /** The match of an empty cell. Spreadsheets export their unused rows with empty cells. */
 const NO_NAME = -3
@@ -58,16 +57,43 @@ interface LabelTable extends Rows {
   readonly columns?: FeatureTable
 }
 
+/** A file of labels, and the way in which it names the samples' files. */
+interface LabelFile {
+  /** Names it in messages. */
+  readonly title: string
+  readonly path: string
+  readonly toRows?: TableSettings['toRows']
+  readonly matcher: Pick<NameMatcher, 'match' | 'matchBaseName'>
+}
+
+/** A folder with a way to read columns of its labels. */
+export interface Source extends Folder {
+  readonly read: (columns: Partial<TableSettings>) => Promise<Rows>
+}
+
 export async function labelByTable(folder: Folder): Promise<LabeledFiles> {
-  const { files, configuration, log } = folder
-  const table = await readLabelTable(folder).catch((error: unknown) => {
-    const title = `labels.file ${configuration.labels?.file}`
-    if (error instanceof MismatchError) throw new MismatchError(`${title}: ${error.message}`)
-    const problem = error instanceof UnreadableError ? error.message : redactError(error)
-    const isAbsent = (error as NodeJS.ErrnoException).code === 'ENOENT'
-    const hint = isAbsent ? '; the path is relative to hostPath, and case matters' : ''
-    throw new UnreadableError(`${title}: ${problem}${hint}`)
+  const path = folder.configuration.labels?.file ?? ''
+  return await labelByFile(folder, {
+    title: `labels.file ${path}`,
+    path,
+    matcher: new NameMatcher(folder.files),
   })
+}
+
+export async function labelByFile(
+  folder: Folder,
+  { title, path, toRows, matcher }: LabelFile,
+): Promise<LabeledFiles> {
+  const { root, configuration } = folder
+  const { csv, sheet, missing, rename, reread } = configuration
+  const settings = { csv, sheet, missing, rename, toRows, grows: reread === 'EachRound', labelColumns: [] }
+  const read: Source['read'] = (columns) =>
+    readRows(join(root, path), { ...settings, ...columns }, configuration)
+  return labelByRows(folder, await readLabelTable({ ...folder, read }, matcher).catch(rethrowFor(title)))
+}
+
+export function labelByRows(folder: Folder, table: LabelTable): LabeledFiles {
+  const { files, configuration, log } = folder
   Object.assign(log.skipped, sumSkipped([log.skipped, table.skipped]))
   const rows = assignRows(folder, table)
   const labeled = listIndices(files.count, (index) => {
@@ -98,10 +124,9 @@ function dropWeightless(
   return labeled.filter((file) => getWeight(file) > 0)
 }
 
-async function readLabelTable(folder: Folder): Promise<LabelTable> {
+async function readLabelTable(folder: Source, matcher: LabelFile['matcher']): Promise<LabelTable> {
   const { files, log, configuration } = folder
   const columns = await findColumns(folder)
-  const matcher = new NameMatcher(files)
   const table = await readMatches(folder, columns, (cell) => matcher.match(cell))
   if (table.matches.some((match) => match >= 0)) return table
   const byName = await readMatches(folder, columns, (cell) => matcher.matchBaseName(cell))
@@ -118,24 +143,43 @@ async function readLabelTable(folder: Folder): Promise<LabelTable> {
 }
 
 /** Reads the labels as optional features, so that an empty or unknown label skips its file instead of the table. */
-async function readMatches(
-  folder: Folder,
-  { file, labels }: Columns,
-  match: (cell: string) => number,
-): Promise<LabelTable> {
-  const { labelClasses, ignoredLabels = [], weightColumn } = folder.configuration
-  const createKey = (): KeyColumn => createKeyColumn(file, (cell) => (cell === '' ? NO_NAME : match(cell)))
-  const key = createKey()
+export async function readLabels(
+  { read, configuration }: Source,
+  labels: readonly string[],
+  extraKeys?: KeyColumn[],
+): Promise<Rows> {
+  const { labelClasses, ignoredLabels = [], weightColumn } = configuration
   const categories = labelClasses && [...labelClasses, ...ignoredLabels.map(String)]
   const names = withWeightColumn(labels, weightColumn)
-  const read = await readColumns(folder, {
+  const rows = await read({
     featureColumns: names,
     optionalColumns: names,
-    extraKeys: [key],
+    extraKeys,
     otherCategory: true,
     featureCategories: categories && Object.fromEntries(labels.map((name) => [name, categories])),
   })
-  const rows = takeWeights(read, 'features', weightColumn)
+  return takeWeights(rows, 'features', weightColumn)
+}
+
+export async function readInputs(
+  { read, configuration }: Source,
+  extraKeys?: KeyColumn[],
+): Promise<Rows & FeatureTable> {
+  const { path, featureColumns, optionalColumns, featureCategories, independentRows, padding } = configuration
+  const rows = noteCutLists(
+    await read({ featureColumns, optionalColumns, featureCategories, independentRows, padding, extraKeys }),
+  )
+  return { ...rows, path, ...measureFeatures(rows, configuration) }
+}
+
+async function readMatches(
+  folder: Source,
+  { file, labels }: Columns,
+  match: (cell: string) => number,
+): Promise<LabelTable> {
+  const createKey = (): KeyColumn => createKeyColumn(file, (cell) => (cell === '' ? NO_NAME : match(cell)))
+  const key = createKey()
+  const rows = await readLabels(folder, labels, [key])
   const hasLabel = (row: number): boolean => !getRow(rows, row).every(Number.isNaN)
   const named = key.values(rows.rows)
   const matches = named.map((found, row) => (found === NO_NAME && hasLabel(row) ? NO_FILE : found))
@@ -151,14 +195,11 @@ async function readMatches(
  * @param named the file of each row in the first read
  */
 async function readInputColumns(
-  folder: Folder,
+  folder: Source,
   key: KeyColumn,
   named: Float64Array,
 ): Promise<Rows & FeatureTable> {
-  const { configuration } = folder
-  const { path, featureColumns, optionalColumns, featureCategories, independentRows } = configuration
-  const settings = { featureColumns, optionalColumns, featureCategories, independentRows, extraKeys: [key] }
-  const rows = noteCutLists(await readColumns(folder, { ...settings, padding: configuration.padding }))
+  const rows = await readInputs(folder, [key])
   const again = key.values(rows.rows)
   // Whether a blank row is dropped depends on the columns, so only the rows with a name correspond.
   const candidates = listIndices(rows.rows, (row) => again[row] !== NO_NAME).values()
@@ -171,30 +212,14 @@ async function readInputColumns(
     ...rows,
     rows: own.length,
     features: pickRows(rows.features, rows.rows, own),
-    path,
-    ...measureFeatures(rows, configuration),
   }
-}
-
-async function readColumns({ root, configuration }: Folder, columns: Partial<ModelColumns>): Promise<Rows> {
-  const { labels, csv, sheet, missing, rename, reread } = configuration
-  const settings = {
-    csv,
-    sheet,
-    missing,
-    rename,
-    grows: reread === 'EachRound',
-    labelColumns: [],
-    ...columns,
-  }
-  return await readRows(join(root, labels?.file ?? ''), settings, configuration)
 }
 
 function createKeyColumn(name: string, parse: (cell: string) => number): KeyColumn {
   return new KeyColumn(name, parse, () => ({ what: 'is not a file name', remedies: [] }))
 }
 
-async function findColumns(folder: Folder): Promise<Columns> {
+async function findColumns(folder: Source): Promise<Columns> {
   const { labels, labelColumns } = folder.configuration
   const header = "; if the table has no header, name its columns in the data set's csv.header"
   const file = labels?.fileColumn ?? (await findColumn(folder, FILE_COLUMNS, labelColumns))
@@ -207,21 +232,26 @@ async function findColumns(folder: Folder): Promise<Columns> {
     folder.log.notes.push(
       'the label table\'s column "id" is taken for the file names; set labels.fileColumn to confirm or change this',
     )
-  if (folder.configuration.unlabeled) return { file, labels: [] }
-  if (labelColumns.length > 0) return { file, labels: labelColumns }
-  const label = await findColumn(folder, LABEL_COLUMNS, [file])
+  return { file, labels: await findLabelColumns(folder, [file]) }
+}
+
+export async function findLabelColumns(folder: Source, taken: readonly string[]): Promise<readonly string[]> {
+  const { unlabeled, labelColumns } = folder.configuration
+  if (unlabeled) return []
+  if (labelColumns.length > 0) return labelColumns
+  const label = await findColumn(folder, LABEL_COLUMNS, taken)
   if (label === undefined)
     throw new MismatchError("no column has a name such as label or class; set the data set's labelColumns")
-  return { file, labels: [label] }
+  return [label]
 }
 
 /** Each probe stops at the column's first cell. Other errors are left to the real read. */
-async function findColumn(folder: Folder, names: readonly string[], taken: readonly string[]) {
+async function findColumn(folder: Source, names: readonly string[], taken: readonly string[]) {
   const stop = (): never => {
     throw new UnreadableError('probe found the column')
   }
   for (const name of names.filter((candidate) => !taken.includes(candidate))) {
-    const probe = readColumns(folder, { featureColumns: [], extraKeys: [createKeyColumn(name, stop)] })
+    const probe = folder.read({ featureColumns: [], extraKeys: [createKeyColumn(name, stop)] })
     if (!((await probe.catch((error: unknown) => error)) instanceof MismatchError)) return name
   }
   return undefined

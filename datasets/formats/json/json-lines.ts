@@ -160,10 +160,16 @@ export class JsonLinesReader {
       json.startsWith('{') && json.endsWith('}') ? parse(json, this.#getReviver(json)) : undefined
     if (!isContainer(object)) return false
     const share = this.#total === undefined ? undefined : Math.max(1, this.#characters) / this.#total
-    const line = { object, number: this.#lineCount, share }
-    if (this.#table) this.#add(this.#table, line)
-    else if (this.#firstLines.push(line) === SAMPLE_LINES) this.#inferColumns()
+    this.#push({ object, number: this.#lineCount, share })
     return true
+  }
+
+  #push(given: Line): void {
+    for (const line of this.#settings.toRows?.(given.object).map((object) => ({ ...given, object })) ?? [
+      given,
+    ])
+      if (this.#table) this.#add(this.#table, line)
+      else if (this.#firstLines.push(line) === SAMPLE_LINES) this.#inferColumns()
   }
 
   #getReviver(json: string): Reviver | undefined {

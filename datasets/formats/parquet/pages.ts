@@ -15,6 +15,9 @@ export function* readPages(
   const reader = { view: new DataView(bytes), offset: 0 }
   let dictionary: DecodedArray | undefined
   let left = rows
+  const defined = decoder.schemaPath
+    .slice(1)
+    .filter(({ element }) => element.repetition_type !== 'REQUIRED').length
   while (left > 0) {
     const header = parquetHeader(reader)
     if (header.type === 'DICTIONARY_PAGE') {
@@ -27,7 +30,7 @@ export function* readPages(
     const { dataPage, definitionLevels } = decodePage(reader, header, decoder)
     const encoding = (header.data_page_header ?? header.data_page_header_v2)?.encoding ?? 'PLAIN'
     const values = convertWithDictionary(dataPage, dictionary, encoding, decoder)
-    const cells = insertNulls(values, definitionLevels)
+    const cells = insertNulls(values, definitionLevels, defined)
     left -= cells.length
     yield cells
   }
@@ -59,9 +62,13 @@ function decodePage(
   return readDataPageV2(whole, { ...header, data_page_header_v2: { ...v2, is_compressed: false } }, decoder)
 }
 
-/** @param levels definition levels, 0 for a null; absent if the page has no nulls */
-function insertNulls(values: DecodedArray, levels: ArrayLike<number> | undefined): ArrayLike<unknown> {
+/** @param levels definition levels, below `defined` for a null; absent if the page has no nulls */
+function insertNulls(
+  values: DecodedArray,
+  levels: ArrayLike<number> | undefined,
+  defined: number,
+): ArrayLike<unknown> {
   if (!levels?.length || levels.length === values.length) return values as ArrayLike<unknown>
   let next = 0
-  return Array.from(levels, (level) => (level === 0 ? undefined : (values[next++] as unknown)))
+  return Array.from(levels, (level) => (level < defined ? undefined : (values[next++] as unknown)))
 }

@@ -121,6 +121,6 @@ function parsePandas(metadata: FileMetaData): z.output<typeof Pandas> {
   }
 }
 
-function findValue({ key_value_metadata = [] }: FileMetaData, key: string): string | undefined {
+export function findValue({ key_value_metadata = [] }: FileMetaData, key: string): string | undefined {
   return key_value_metadata.find((entry) => entry.key === key)?.value
 }

@@ -23,7 +23,7 @@ import { readPages } from './pages.ts'
 
 /** Caps the output at the page's declared size. Node.js requires a limit of at least 1. */
 const limitOutput = (bytes: number) => ({ maxOutputLength: Math.max(1, bytes) })
-const COMPRESSORS: Compressors = {
+export const COMPRESSORS: Compressors = {
   GZIP: (bytes, length) => gunzipSync(bytes, limitOutput(length)),
   ZSTD: (bytes, length) => zstdDecompressSync(bytes, limitOutput(length)),
   BROTLI: (bytes, length) => brotliDecompressSync(bytes, limitOutput(length)),
@@ -34,7 +34,7 @@ const COMPRESSIONS = new Set(['UNCOMPRESSED', 'SNAPPY', ...Object.keys(COMPRESSO
 
 /** Keeps times as raw ticks, because a Date would truncate them to milliseconds. */
 const identity = (count: unknown): unknown => count
-const PARSERS = {
+export const PARSERS = {
   ...DEFAULT_PARSERS,
   timestampFromMilliseconds: identity,
   timestampFromMicroseconds: identity,

@@ -151,7 +151,7 @@ describe('images', () => {
     expect(await getInput('colors')).toMatchObject({
       datatype: 'FP32',
       parameters: {
-        content_types: ['image/jpeg', 'image/png', 'image/webp', 'image/tiff'],
+        content_types: ['image/jpeg', 'image/png', 'image/webp', 'image/tiff', 'image/bmp'],
         image: { height: 4, width: 4, resize: 4 },
         max_pixels: 52_000_000,
       },
@@ -164,7 +164,7 @@ describe('images', () => {
 })
 
 it.each<Sent & { name: string; model?: string; status: number; text: string }>([
-  { name: 'text', body: 'hello', status: 400, text: 'input x: not a JPEG, PNG, WebP or TIFF file' },
+  { name: 'text', body: 'hello', status: 400, text: 'input x: not a JPEG, PNG, WebP, TIFF or BMP file' },
   {
     name: 'a file mangled by curl -d',
     body: RED.subarray(0, 4),

@@ -1,6 +1,7 @@
 // Checks that a data set, the EdgeModel and the augmentation are of one medium, and that the labels fit the outputs.
 import type { FileDataset } from '#crds/device-profile/readings.ts'
-import type { ModelDataConfig } from '../training-pod/dataset-config.ts'
+import { TABLE_TYPES } from '#crds/device-profile/dataset-labels.ts'
+import { type ModelDataConfig, inferLabels } from '../training-pod/dataset-config.ts'
 
 const AUGMENTATIONS = {
   image: ['horizontalFlip', 'randomCropPixels', 'brightness', 'contrast'],
@@ -30,10 +31,11 @@ export function findAugmentationMismatch(config: ModelDataConfig): string | unde
 
 /** @param datasets all data sets of the same DeviceProfile */
 export function findDataMismatch(
-  dataset: FileDataset,
+  described: FileDataset,
   config: ModelDataConfig,
   datasets: readonly FileDataset[],
 ): string | undefined {
+  const dataset = { ...described, ...inferLabels(described, config) }
   const problem =
     checkMedium(dataset, config) ??
     checkFileColumns(dataset, config) ??
@@ -74,7 +76,7 @@ function checkFileColumns(
   { inputs = [] }: ModelDataConfig,
 ): string | undefined {
   const index = inputs.findIndex(({ columns }) => columns)
-  if (index < 0 || (labels ? labels.type === 'Table' : !frames)) return undefined
+  if (index < 0 || (labels ? TABLE_TYPES.includes(labels.type) : !frames)) return undefined
   const [has, remedy] = labels
     ? [`labels.type ${labels.type}`, 'set labels.type to Table, with one row per file']
     : ['camera frames', 'store the images in a folder with labels.type Table']
@@ -121,8 +123,8 @@ function checkFrameLabels({
 }
 
 function checkFolderLabels({ labels }: FileDataset, config: ModelDataConfig): string | undefined {
-  if (!labels || labels.type === 'Table' || config.unlabeled) return undefined
-  const problem = checkTableOutputs(config) ?? LABEL_CHECKS[labels.type](config)
+  if (!labels || TABLE_TYPES.includes(labels.type) || config.unlabeled) return undefined
+  const problem = checkTableOutputs(config) ?? LABEL_CHECKS[labels.type]?.(config)
   return problem && `has labels.type ${labels.type}, ${problem}`
 }
 
@@ -131,7 +133,7 @@ function checkTableOutputs(config: ModelDataConfig): string | undefined {
   return field && `but the EdgeModel's outputs[0].${field} needs type Table`
 }
 
-const LABEL_CHECKS: Record<'Folder' | 'Masks' | 'None', (config: ModelDataConfig) => string | undefined> = {
+const LABEL_CHECKS: Record<string, (config: ModelDataConfig) => string | undefined> = {
   Folder: ({ labelClasses, ignoredLabels }) => {
     if (ignoredLabels) return "but the EdgeModel's outputs[0].ignore needs type Table or Masks"
     return labelClasses

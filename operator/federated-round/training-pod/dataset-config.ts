@@ -14,6 +14,7 @@ import { memoize } from '#lib/memoize.ts'
 import { mergeInputs } from '#training/data/inputs.ts'
 import type { WindowShape } from '#training/data/windows.ts'
 import type { Augmentation, MediaSettings } from '#training/data/media.ts'
+import { ROW_FIELDS } from '#crds/device-profile/dataset.ts'
 
 type ListPadding = ResolvedPadding & { size: number }
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
@@ -197,6 +198,7 @@ export function buildNodeDataset(
   return {
     // Keep the key order: see serializeDataset in profile-config.ts.
     ...described,
+    ...inferLabels(described, model),
     // Older pods accept stepSeconds but ignore it for files. They reject columns.
     ...(described.stepSeconds && !described.collected && { columns: described.columns ?? [] }),
     labelColumns,
@@ -206,6 +208,16 @@ export function buildNodeDataset(
     ...(later && resolveLabelFile(later, datasets)),
     ...(cacheBytes !== undefined && { cacheBytes: toSafeSize(cacheBytes) }),
   }
+}
+
+/** A model of images or audio can only take the media that are inside a Parquet file. */
+export function inferLabels(
+  dataset: Omit<FileDataset, 'name'>,
+  { image, audio }: MediaSettings,
+): Pick<FileDataset, 'labels'> {
+  const isPlain = !dataset.labels && !ROW_FIELDS.some((field) => Reflect.get(dataset, field) !== undefined)
+  const isParquet = (dataset.files ?? dataset.hostPath).endsWith('.parquet')
+  return (image ?? audio) && isPlain && isParquet ? { labels: { type: 'Parquet' } } : {}
 }
 
 /** A container trainer gets only the location, so editing any other field replaces none of its pods. */

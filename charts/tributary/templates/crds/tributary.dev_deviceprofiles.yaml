@@ -198,16 +198,18 @@ spec:
                             enum:
                               - Folder
                               - Table
+                              - LabelStudio
+                              - Parquet
                               - Masks
                               - None
-                            description: "Folder: a directory's name is the class of its files. Table: a file lists file names and labels. Masks: each image has a PNG with the class of each pixel. None: no labels, as for an autoencoder."
+                            description: "Folder: a directory's name is the class of its files. Table: a file lists file names and labels. LabelStudio: the same, exported by Label Studio as JSON, JSON-MIN or CSV. Parquet: each row has an image or a recording and its labels, as on Hugging Face; this is the default for .parquet files if the model takes images or audio. Masks: each image has a PNG with the class of each pixel. None: no labels, as for an autoencoder."
                           level:
                             description: "Folder only: the directory that names the class. 1 is directly below hostPath; -1 holds the file. Default: the first directory that a wildcard of files matches."
                             type: integer
                             minimum: -16
                             maximum: 16
                           file:
-                            description: "Table only, required: the table of file names and labels, relative to hostPath."
+                            description: "Relative to hostPath. Table, required: the table of file names and labels. LabelStudio: the export; default: the newest one with a name such as project-1-at-2026-12-31-….json. Masks: the colors of the classes, as in labelmap.txt of CVAT or label_colors.txt of CamVid."
                             type: string
                             maxLength: 256
                             x-kubernetes-validations:
@@ -215,7 +217,7 @@ spec:
                                 message: must be a path below hostPath, such as labels.csv, without hidden or parent directories, control characters, $, * or ?
                                 messageExpression: "'\"' + self + '\": must be a path below hostPath, such as labels.csv, without hidden or parent directories, control characters, $, * or ?'"
                           fileColumn:
-                            description: "Table only: the column of file names. Default: a column with a name such as file, filename, path, image or id. If no listed path exists, the file name alone decides. A name that fits several files labels none."
+                            description: "Table and LabelStudio: the column of file names. Parquet: that of the images or recordings. Default: a column with a name such as file, filename, path, image or id. If no listed path exists, the file name alone decides. A name that fits several files labels none."
                             type: string
                             minLength: 1
                             maxLength: 256
@@ -235,17 +237,44 @@ spec:
                               - rule: self.matches(r'^[A-Za-z0-9._-]+$')
                                 message: must be a suffix such as _mask, using letters, digits, -, _ and .
                                 messageExpression: "'\"' + self + '\": must be a suffix such as _mask, using letters, digits, -, _ and .'"
+                          colors:
+                            description: "Masks only: the class of each color. Any other color has the value 255, which skips the mask unless it is in the EdgeModel's ignore."
+                            minItems: 1
+                            maxItems: 256
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                color:
+                                  type: string
+                                  maxLength: 7
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^#[0-9A-Fa-f]{6}$')
+                                      message: must be a color in quotes, such as "#28781e"
+                                      messageExpression: "'\"' + self + '\": must be a color in quotes, such as \"#28781e\"'"
+                                  description: Red, green and blue, such as "#28781e".
+                                class:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 256
+                                  description: One of the EdgeModel's classes.
+                              required:
+                                - color
+                                - class
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - color
                         required:
                           - type
                         x-kubernetes-validations:
                           - rule: "!has(self.level) || self.type == 'Folder'"
                             message: "applies only to type Folder: remove it"
                             fieldPath: .level
-                          - rule: "!has(self.file) || self.type == 'Table'"
-                            message: "applies only to type Table: remove it"
+                          - rule: "!has(self.file) || self.type == 'Table' || self.type == 'LabelStudio' || self.type == 'Masks'"
+                            message: "applies only to type Table or LabelStudio or Masks: remove it"
                             fieldPath: .file
-                          - rule: "!has(self.fileColumn) || self.type == 'Table'"
-                            message: "applies only to type Table: remove it"
+                          - rule: "!has(self.fileColumn) || self.type == 'Table' || self.type == 'LabelStudio' || self.type == 'Parquet'"
+                            message: "applies only to type Table or LabelStudio or Parquet: remove it"
                             fieldPath: .fileColumn
                           - rule: "!has(self.directory) || self.type == 'Masks'"
                             message: "applies only to type Masks: remove it"
@@ -253,6 +282,12 @@ spec:
                           - rule: "!has(self.suffix) || self.type == 'Masks'"
                             message: "applies only to type Masks: remove it"
                             fieldPath: .suffix
+                          - rule: "!has(self.colors) || self.type == 'Masks'"
+                            message: "applies only to type Masks: remove it"
+                            fieldPath: .colors
+                          - rule: "!has(self.colors) || !has(self.file)"
+                            message: "file also has the colors: remove one of them"
+                            fieldPath: .colors
                           - rule: "!has(self.level) || self.level != 0"
                             message: "must not be 0: use 1 for the outermost directory"
                             fieldPath: .level
@@ -260,7 +295,7 @@ spec:
                             message: type Table requires file, such as labels.csv
                           - rule: self.type != 'Masks' || has(self.directory) || has(self.suffix)
                             message: type Masks requires directory, such as masks, or suffix, such as _mask
-                        description: Makes each file a sample, an image or a WAV recording, and says where its label is.
+                        description: Makes each file a sample, an image or a recording, and says where its label is.
                       cacheSize:
                         description: "Images and audio only: disk space on each node for a campaign's decoded samples, and as much again for the features of a frozen backbone. 0 turns both caches off. Default: 2Gi."
                         x-kubernetes-int-or-string: true
@@ -609,7 +644,7 @@ spec:
                       - rule: "!has(self.report) || has(self.sensor)"
                         message: "requires sensor: files have no devices to report on"
                         fieldPath: .report
-                      - rule: "!has(self.labels) || (has(self.hostPath) && has(self.files))"
+                      - rule: "!has(self.labels) || (has(self.hostPath) && (has(self.files) || self.labels.type == 'Parquet'))"
                         message: requires a directory as hostPath, and files, such as "**/*"
                         fieldPath: .labels
                       - rule: "!has(self.cacheSize) || has(self.labels) || has(self.sensor)"
@@ -633,22 +668,22 @@ spec:
                       - rule: "!has(self.labels) || !has(self.columns)"
                         message: applies only to tables and cannot be used with labels
                         fieldPath: .columns
-                      - rule: "!has(self.labels) || !has(self.labelColumns) || self.labels.type == 'Table'"
+                      - rule: "!has(self.labels) || !has(self.labelColumns) || self.labels.type == 'Table' || self.labels.type == 'LabelStudio' || self.labels.type == 'Parquet'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .labelColumns
-                      - rule: "!has(self.labels) || !has(self.weightColumn) || self.labels.type == 'Table'"
+                      - rule: "!has(self.labels) || !has(self.weightColumn) || self.labels.type == 'Table' || self.labels.type == 'LabelStudio' || self.labels.type == 'Parquet'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .weightColumn
-                      - rule: "!has(self.labels) || !has(self.csv) || self.labels.type == 'Table'"
+                      - rule: "!has(self.labels) || !has(self.csv) || self.labels.type == 'Table' || self.labels.type == 'LabelStudio' || self.labels.type == 'Parquet'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .csv
-                      - rule: "!has(self.labels) || !has(self.sheet) || self.labels.type == 'Table'"
+                      - rule: "!has(self.labels) || !has(self.sheet) || self.labels.type == 'Table' || self.labels.type == 'LabelStudio' || self.labels.type == 'Parquet'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .sheet
-                      - rule: "!has(self.labels) || !has(self.missing) || self.labels.type == 'Table'"
+                      - rule: "!has(self.labels) || !has(self.missing) || self.labels.type == 'Table' || self.labels.type == 'LabelStudio' || self.labels.type == 'Parquet'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .missing
-                      - rule: "!has(self.labels) || !has(self.rename) || self.labels.type == 'Table'"
+                      - rule: "!has(self.labels) || !has(self.rename) || self.labels.type == 'Table' || self.labels.type == 'LabelStudio' || self.labels.type == 'Parquet'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .rename
                       - rule: "!has(self.stepSeconds) || has(self.time)"
