@@ -12,7 +12,7 @@ import {
   getModelDataConfig,
 } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { proposeForMedia } from '../init/media/propose.ts'
-import { findSets, guessMedium, isDirectory } from '../init/media/sets.ts'
+import { findSets, guessMedium, isDirectory, rejectUnsupported } from '../init/media/sets.ts'
 import type { Proposal } from '../init/proposal.ts'
 import { renderManifests } from '../init/render.ts'
 import { guessTables } from './guess-tables.ts'
@@ -34,7 +34,11 @@ export async function planWithoutManifests(
   if (!isDirectory(path) || (await hasManifests(path))) return undefined
   const root = resolve(path)
   const found = await findMedia(root)
-    .then(async (media) => media ?? (await guessTables(NAME, root)))
+    .then(async (media) => {
+      const data = media ?? (await guessTables(NAME, root))
+      if (!data) rejectUnsupported(root)
+      return data
+    })
     .catch((error: unknown) => {
       throw new InvalidFolderError([
         `${path}: no manifests found, and none can be proposed: ${getErrorMessage(error)}`,
@@ -54,7 +58,10 @@ async function hasManifests(path: string): Promise<boolean> {
 }
 
 async function findMedia(root: string): Promise<Found | undefined> {
-  const sets = await findSets(root)
+  const sets = (await findSets(root)).flatMap((set) => [
+    set,
+    ...(set.splits ?? []).filter(({ layout }) => layout.labels.type === set.layout.labels.type),
+  ])
   const medium = sets[0] && (await guessMedium(sets[0]))
   const nodes = new Map(sets.map((set) => [set.dir, set]))
   return medium && { proposal: proposeForMedia(NAME, { nodes, medium }, {}), dirs: [...nodes.keys()] }
@@ -78,6 +85,7 @@ function toPlan({ proposal, dirs }: Found, device: string | undefined): Plan {
     targets,
     notes: [
       'there are no manifests, so the labels are guessed and the samples are not checked against a model',
+      ...(proposal.layout === undefined ? [] : [`layout: ${proposal.layout}`]),
       ...proposal.notes,
       ...proposal.warnings,
     ],

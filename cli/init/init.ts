@@ -82,6 +82,7 @@ function summarize(folder: string, proposal: Proposal, flags: InitFlags): string
   return [
     `${folder}: ${task}${column === undefined ? '' : ` of ${column}`}${classes ? ` (${formatList(classes, 10)})` : ''}`,
     `  nodes   ${formatList(nodes, 8)}`,
+    ...(proposal.layout === undefined ? [] : [`  layout  ${proposal.layout}`]),
     `  inputs  ${formatList(inputs, 12)}`,
     `  model   ${flags.model ?? 'built in'}`,
     ...notes.map((text) => `note: ${text}`),

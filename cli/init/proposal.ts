@@ -19,6 +19,8 @@ export interface Commented<Fields> {
 
 export interface Proposal {
   readonly task: Task
+  /** The name of the layout of images or recordings. */
+  readonly layout?: string
   /** The number of samples of each node, by its name. It is an estimate if only a part of the data was read. */
   readonly rows: ReadonlyMap<string, number>
   readonly dataset: Commented<DatasetFields>

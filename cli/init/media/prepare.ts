@@ -1,7 +1,8 @@
 // Lists the user's images or recordings, and returns the proposal with the data files of its folder.
-import { basename, join, resolve } from 'node:path'
+import { basename, join, resolve, dirname } from 'node:path'
 import { sumBy } from '#lib/sum.ts'
 import { TEST_DIR } from '#simulation/test-set.ts'
+import { listExports } from '#datasets/folders/labels/label-studio.ts'
 import type { InitFlags } from '../flags.ts'
 import { checkSplit, nameSources } from '../sources.ts'
 import { readSignature } from '../tables/match-model.ts'
@@ -9,8 +10,8 @@ import type { Prepared } from '../tables/prepare.ts'
 import { formatCsv } from '../tables/split.ts'
 import { selectRows } from '../tables/table.ts'
 import type { Entry } from '../write-folder.ts'
-import { toStem } from './layout.ts'
-import { proposeForMedia } from './propose.ts'
+import { toStem, isTable, type Layout } from './layouts/layout.ts'
+import { proposeForMedia, PARQUET_FILE } from './propose.ts'
 import { findSets, guessMedium, isDirectory, listSet, type MediaSet } from './sets.ts'
 
 /** Returns undefined unless the data is images or recordings. */
@@ -22,19 +23,28 @@ export async function prepareMedia(
   const { sets, test } = await listSets(flags)
   const [first] = sets
   // A directory of tables may have a plot or two.
-  const isMedia = sumBy(sets, ({ media, tables }) => media.length - tables.length) > 0
+  const isMedia =
+    sumBy(
+      sets,
+      ({ media, others, layout }) => layout.embedded?.count ?? media.length - others.filter(isTable).length,
+    ) > 0
   const medium = first && isMedia ? await guessMedium(first) : undefined
   if (!first || !medium) return undefined
   if (!model)
     throw new Error('--model is required for images and audio, because the built-in model takes only tables')
   checkFlags(flags)
-  const sources = nameSources(sets.map(({ dir }) => ({ path: dir, isDirectory: true })))
+  const sources = nameSources(
+    sets.map(({ dir, splits }) => ({ path: splits ? dirname(dir) : dir, isDirectory: isDirectory(dir) })),
+  )
   checkSplit(flags, sources, 'directory')
   if (flags.task !== 'anomalies') checkLayouts(test ? [...sets, test] : sets)
   const names = [...sources.keys()]
   const nodes = new Map(sets.map((set, at) => [names[at] ?? '', set]))
   const proposal = proposeForMedia(name, { nodes, test, medium }, flags, readSignature(model))
-  const link = (path: string, { dir }: MediaSet): Entry => ({ path, target: resolve(dir) })
+  const link = (path: string, { dir }: MediaSet): Entry => ({
+    path: isDirectory(dir) ? path : join(path, PARQUET_FILE),
+    target: resolve(dir),
+  })
   const tests = test ? [link(TEST_DIR, test)] : []
   const links = [...nodes].map(([node, set]) => link(join('data', node), set))
   if ((flags.nodes ?? 1) === 1) return { proposal, entries: [...links, ...tests] }
@@ -52,13 +62,21 @@ export async function prepareMedia(
 async function listSets(flags: InitFlags): Promise<{ sets: MediaSet[]; test?: MediaSet | undefined }> {
   const { data, test } = flags
   const [only, ...others] = data
-  if (only === undefined || !data.every(isDirectory)) return { sets: [] }
-  const sets = others.length === 0 ? await findSets(only) : await Promise.all(data.map(listSet))
-  if (test !== undefined && sets.some(({ media }) => media.length > 0))
+  if (only === undefined || !data.every((path) => isDirectory(path) || path.endsWith('.parquet')))
+    return { sets: [] }
+  const sets =
+    others.length === 0 && isDirectory(only) ? await findSets(only) : await Promise.all(data.map(listSet))
+  if (test !== undefined && sets.some(({ media, layout }) => media.length > 0 || layout.embedded))
     return { sets: sets.filter(({ dir }) => resolve(dir) !== resolve(test)), test: await listSet(test) }
-  const found =
-    others.length === 0 && sets.length > 1 ? sets.find(({ dir }) => basename(dir) === TEST_DIR) : undefined
+  const found = findTestSet(sets, others.length === 0)
   return { sets: sets.filter((set) => set !== found), test: found }
+}
+
+/** A test split without labels, as on Kaggle, cannot score a model. */
+function findTestSet(sets: readonly MediaSet[], areSiblings: boolean): MediaSet | undefined {
+  const [first, second] = sets
+  if (!second) return first?.splits?.find(({ layout }) => layout.labels.type === first.layout.labels.type)
+  return areSiblings ? sets.find(({ dir }) => basename(dir) === TEST_DIR) : undefined
 }
 
 function checkFlags({ splitBy, horizon, ignore, task }: InitFlags): void {
@@ -71,10 +89,7 @@ function checkFlags({ splitBy, horizon, ignore, task }: InitFlags): void {
 /** One data set describes all nodes and the test set. */
 function checkLayouts([first, ...others]: readonly MediaSet[]): void {
   const describe = (set: MediaSet | undefined): string => JSON.stringify(set?.layout.labels)
-  if (first?.layout.labels.type === 'None')
-    throw new Error(
-      `${first.dir} has no directory per class, table of file names and labels, or masks; add labels, or pass --task anomalies`,
-    )
+  if (first?.layout.problem) throw new Error(`${first.dir} ${first.layout.problem}`)
   const odd = others.find((set) => describe(set) !== describe(first))
   if (odd)
     throw new Error(
@@ -83,23 +98,40 @@ function checkLayouts([first, ...others]: readonly MediaSet[]): void {
 }
 
 /** Deals the files in turn. An image, its mask and its row of the label table have the same stem and stay together. */
-function split({ dir, media, layout }: MediaSet, count: number) {
+function split({ dir, media, others, layout }: MediaSet, count: number) {
   const { labels, table } = layout
-  const { type, suffix = '', file = '', fileColumn = '' } = labels
+  const { type, suffix = '', file = listExports(others)[0] ?? '' } = labels
+  if (layout.embedded)
+    throw new Error(
+      '--nodes cannot split Parquet files of images or audio; pass one file or directory per node',
+    )
   const toKey = (name: string): string =>
-    type === 'Masks' || type === 'Table' ? toStem(name.replace(`${suffix}.png`, '.png')) : name
+    type === 'Masks' || table ? toStem(name.replace(`${suffix}.png`, '.png')) : name
   const keys = [...new Set(media.map(toKey))]
   if (keys.length < 2 * count) throw new Error(`--nodes ${count}: ${dir} has only ${keys.length} samples`)
-  if (table?.isPartial) throw new Error(`${file} is too large to split; pass one directory per node`)
   const owners = new Map(keys.map((key, at) => [key, `node-${(at % count) + 1}`]))
   const getOwner = (name: string): string => owners.get(toKey(name)) ?? 'node-1'
   const entries: Entry[] = media.map((name) => ({
     path: join('data', getOwner(name), name),
     original: join(dir, name),
   }))
-  const cells = table?.columns.get(fileColumn)?.first ?? []
-  for (const [node, rows] of Map.groupBy(cells.keys(), (row) => getOwner(cells[row] ?? '')))
-    if (table) entries.push({ path: join('data', node, file), content: formatCsv(selectRows(table, rows)) })
+  entries.push(...splitTable(layout, file, getOwner))
   const shares = Map.groupBy(owners.values(), (node) => node)
+  const copies = type === 'Masks' && file ? [...shares.keys()] : []
+  entries.push(...copies.map((node) => ({ path: join('data', node, file), original: join(dir, file) })))
   return { rows: new Map([...shares].map(([node, { length }]) => [node, length])), entries }
+}
+
+function splitTable(
+  { table, labels, rowFiles }: Layout,
+  file: string,
+  getOwner: (name: string) => string,
+): Entry[] {
+  if (!table) return []
+  if (table.isPartial) throw new Error(`${file} is too large to split; pass one directory per node`)
+  const cells = rowFiles ?? table.columns.get(labels.fileColumn ?? '')?.first ?? []
+  return [...Map.groupBy(cells.keys(), (row) => getOwner(cells[row] ?? ''))].map(([node, rows]) => ({
+    path: join('data', node, file),
+    content: formatCsv(selectRows(table, rows)),
+  }))
 }

@@ -1,6 +1,8 @@
 // Proposes manifests for images or recordings. It does no I/O.
 import { product } from '#lib/sum.ts'
 import type { MediaSettings } from '#training/data/media.ts'
+import { join } from 'node:path'
+import { formatList } from '#lib/text/shorten.ts'
 import type { Commented, ModelFields, Proposal } from '../proposal.ts'
 import { describeColumn } from '../tables/inputs.ts'
 import {
@@ -14,8 +16,10 @@ import {
 import { formatNames, MAX_CLASSES, type Profile, profileColumns } from '../tables/profile.ts'
 import { toCells } from '../tables/table.ts'
 import { findColumn, proposeScoring, type Target, type TargetFlags, toNumbers } from '../tables/target.ts'
-import { guessLabel, type Layout } from './layout.ts'
+import type { Layout } from './layouts/layout.ts'
 import { FILES, type MediaSet } from './sets.ts'
+import { UNKNOWN } from './layouts/index.ts'
+import { guessLabel } from './layouts/label-table.ts'
 
 export interface Media {
   readonly nodes: ReadonlyMap<string, MediaSet>
@@ -32,10 +36,13 @@ interface Goal {
 
 /** For a model that takes any size. Most pretrained networks use it. */
 const SIDE = 224
+export const PARQUET_FILE = 'samples.parquet'
 const NO_ORDER = { fields: {}, comments: {}, warnings: [], series: [] }
 const LAYOUTS = {
   Folder: "A directory's name is the class of its files.",
   Table: 'This table lists the files and their labels.',
+  LabelStudio: 'An export of Label Studio lists the files and their labels.',
+  Parquet: 'Each row has an image or a recording, and its labels.',
   Masks: 'Each image has a PNG with the class of each pixel.',
   None: 'The files have no labels.',
 }
@@ -43,9 +50,8 @@ const LAYOUTS = {
 /** `model` is the signature of the user's model. */
 export function proposeForMedia(name: string, data: Media, flags: TargetFlags, model?: Signature): Proposal {
   const layouts = [...data.nodes.values(), ...(data.test ? [data.test] : [])].map(({ layout }) => layout)
-  const found = layouts.find(({ labels }) => labels.type !== 'None')
-  const layout: Layout = found && flags.task !== 'anomalies' ? found : { labels: { type: 'None' } }
-  const { labels, otherFileColumns = [] } = layout
+  const layout = chooseLayout(layouts, flags)
+  const { labels, files = FILES } = layout
   const { target, columns, notes } = chooseGoal(layout, layouts, flags, countScores(model))
   const { fields, comments, guesses = [] } = describeInputs(data.medium, columns, model)
   const used = new Set(fields.inputs?.flatMap((input) => input.columns?.map(({ name }) => name) ?? []))
@@ -57,38 +63,99 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
   }
   const proposal = {
     task: target.task,
-    rows: new Map(
-      [...data.nodes].map(([node, { media }]) => [node, Math.ceil(media.length / (hasMasks ? 2 : 1))]),
-    ),
+    layout: layout.name,
+    rows: new Map([...data.nodes].map(([node, set]) => [node, set.layout.count ?? set.media.length])),
     dataset: {
-      fields: { hostPath: `/srv/tributary/${name}`, files: FILES, labels },
+      fields: {
+        hostPath: join('/srv/tributary', name, files ? '' : PARQUET_FILE),
+        ...(files && { files }),
+        labels,
+      },
       comments: { labels: LAYOUTS[labels.type] },
     },
-    model: hasMasks ? { fields, comments } : withOutput,
+    model: hasMasks ? { fields: { ...fields, ...describeMasks(layouts) }, comments } : withOutput,
     campaign: hasMasks ? scoreMasks(model) : proposeScoring(target, NO_ORDER, false),
     notes: [
       ...notes,
       ...guesses,
-      ...otherFileColumns.map(
-        (column) => `check labels.fileColumn: the names of the files also fit ${JSON.stringify(column)}`,
-      ),
+      ...listLayoutNotes(data, flags),
       ...(unused.length > 0 ? [`left out ${formatNames(unused)}: the model has no input for it`] : []),
-      ...describeClassOrder(target.classes),
+      ...describeClassOrder(layout.output ? [] : target.classes),
     ],
     warnings: [],
   }
   return model && !hasMasks ? fitOutput(proposal, model, target) : proposal
 }
 
+/** An anomaly detector takes the files without their labels. */
+function chooseLayout(layouts: readonly Layout[], { task }: TargetFlags): Layout {
+  const layout = layouts.find(({ labels }) => labels.type !== 'None') ?? layouts[0] ?? UNKNOWN
+  const { name, files = FILES, embedded, labels } = layout
+  return task === 'anomalies' ? { name, files, labels: embedded ? labels : { type: 'None' } } : layout
+}
+
+function listLayoutNotes({ nodes, test }: Media, { task }: TargetFlags): string[] {
+  const sets = [...nodes.values()]
+  const unused = sets
+    .flatMap(({ splits = [] }) => splits)
+    .filter((set) => set !== test && !sets.includes(set))
+  const classes = new Set(sets.filter(({ splits }) => splits).flatMap(({ layout }) => layout.parents ?? []))
+  const labeling = [
+    ...sets.flatMap(({ dir, layout: { notes = [], problem } }) => (problem ? `${dir} ${problem}` : notes)),
+    ...(classes.size === 1
+      ? ['the training split has a single class, so it suits only init with --task anomalies']
+      : []),
+  ]
+  return [
+    ...new Set(task === 'anomalies' ? [] : labeling),
+    ...(sets.some(({ splits }) => splits)
+      ? ["on a cluster, hostPath must name each node's training split"]
+      : []),
+    ...(unused.length > 0
+      ? [
+          `left out ${formatList(
+            unused.map(({ dir }) => dir),
+            4,
+          )}; --test names the test set`,
+        ]
+      : []),
+  ]
+}
+
+const listDeclared = (layouts: readonly Layout[]): string[] => [
+  ...new Set(layouts.flatMap(({ output }) => output?.classes ?? [])),
+]
+
+function describeMasks(layouts: readonly Layout[]): ModelFields {
+  const [output, classes] = [layouts[0]?.output, listDeclared(layouts)]
+  return output ? { outputs: [{ ...output, ...(classes.length > 0 && { classes }) }] } : {}
+}
+
+/** A model that was trained on these files scores the classes in the order that they declare. */
+function withDeclaredOrder(goal: Goal, layouts: readonly Layout[]): Goal {
+  const [{ target }, classes] = [goal, listDeclared(layouts)]
+  if (!target.classes || classes.length < 2 || layouts[0]?.output?.column !== target.label?.name) return goal
+  return { ...goal, target: { ...target, classes, output: { ...target.output, classes } } }
+}
+
+/** `scores` is NaN without a model. */
+function looksLikeClass({ name, isInteger, values }: Profile, scores: number): boolean {
+  return (
+    scores > 1 ||
+    values.size === 2 ||
+    (Number.isNaN(scores) && isInteger && /class|label|categ/i.test(name) && values.size <= MAX_CLASSES)
+  )
+}
+
 function chooseGoal(
-  { labels }: Layout,
+  { labels, table }: Layout,
   layouts: readonly Layout[],
   flags: TargetFlags,
   scores: number,
 ): Goal {
   const all = profileColumns(layouts.flatMap(({ table }) => table ?? []))
   const columns = all.filter(({ name }) => name !== labels.fileColumn)
-  if (labels.type === 'Table') return chooseColumn(columns, flags, scores)
+  if (table) return withDeclaredOrder(chooseColumn(columns, flags, scores), layouts)
   if (flags.label !== undefined || flags.task === 'regression')
     throw new Error(
       '--label and --task regression need a table of file names and labels in each directory of --data',
@@ -112,7 +179,7 @@ function chooseColumn(all: readonly Profile[], flags: TargetFlags, scores: numbe
   const notes = isSure
     ? []
     : [`check the label: ${formatNames([label])} is guessed, and --label names another column`]
-  const isClass = flags.task ? flags.task === 'classification' : scores > 1 || label.values.size === 2
+  const isClass = flags.task ? flags.task === 'classification' : looksLikeClass(label, scores)
   const target = isClass || !label.isNumeric ? toClasses(label) : toNumbers(label)
   return { target: { ...target, output: { column: label.name, ...target.output } }, columns, notes }
 }

@@ -14,7 +14,9 @@ import { dropNonData } from './non-data.ts'
 import type { Location } from './locate.ts'
 import { type Cells, countValue, ELEMENT, type Table } from './table.ts'
 
-export interface ReadOptions extends Pick<Location, 'files' | 'sqlite'> {
+export interface ReadOptions extends Pick<Location, 'files' | 'sqlite'>, Pick<TableSettings, 'toRows'> {
+  /** Whether a column is not worth reading. */
+  readonly omits?: (name: string) => boolean
   /** Tells the header from a title above it. */
   readonly label: string | undefined
   /** Makes each element of an array a column, as a CSV file needs. */
@@ -117,7 +119,7 @@ function describeOmissions(path: string, parts: readonly FileReport[], { columns
 
 async function readFile(path: string, options: ReadOptions): Promise<Table & FileReport> {
   const { budget, sqlite } = options
-  const all = await listColumns(path, options)
+  const all = (await listColumns(path, options)).filter(({ name }) => !options.omits?.(name))
   const byName = Map.groupBy(all, ({ element }) => element)
   const named = all.filter(({ name, element }) => name !== '' && byName.get(element)?.length === 1)
   if (named.length > MAX_COLUMNS)
@@ -135,7 +137,14 @@ async function readFile(path: string, options: ReadOptions): Promise<Table & Fil
   const reset = (): void => {
     for (const tap of taps) tap.reset()
   }
-  const settings = { ...NO_COLUMNS, sqlite, extraKeys: taps, onColumns: reset, onHeader: reset }
+  const settings = {
+    ...NO_COLUMNS,
+    sqlite,
+    toRows: options.toRows,
+    extraKeys: taps,
+    onColumns: reset,
+    onHeader: reset,
+  }
   const read = await readRows(path, settings, LIMITS).catch((error: unknown) => {
     if (error instanceof NoRowsError) return { rows: 0, detected: [], skipped: error.skipped }
     if (!(error instanceof Enough)) throw error
@@ -175,6 +184,7 @@ async function listColumns(path: string, options: ReadOptions): Promise<Named[]>
   const settings: TableSettings = {
     ...NO_COLUMNS,
     sqlite,
+    toRows: options.toRows,
     labelColumns: label === undefined ? [] : [label],
     onHeader: (names) => stop(names.map(toNamed)),
     onColumns: (names) => stop(expandsArrays ? names.map(toNamed) : groupArrays(names)),

@@ -1,13 +1,14 @@
 import { expect, it } from 'vitest'
 import { createFolder } from '#datasets/folders/testing/folder.ts'
-import { profileColumns } from '../tables/profile.ts'
-import { guessLabel, guessLayout } from './layout.ts'
+import { profileColumns } from '../../tables/profile.ts'
+import { recognizeLayout } from './index.ts'
+import { guessLabel } from './label-table.ts'
 
 it.each([
   [['red/a.jpg', 'red/holiday/b.jpg', 'green/c.jpg'], { type: 'Folder' }],
   [['north/red/a.jpg', 'south/green/b.jpg', 'green/c.jpg'], { type: 'Folder', level: -1 }],
 ])('finds the class directories of %j', async (media, labels) => {
-  expect(await guessLayout('', { media, tables: [] })).toMatchObject({
+  expect(await recognizeLayout({ dir: '', media, others: [] })).toMatchObject({
     labels,
     parents: expect.arrayContaining(['green', 'red']) as string[],
   })
@@ -19,8 +20,8 @@ it.each([
   ['photo,width,speed\na.jpg,1,3\nb.jpg,1,4\n', 'speed', false],
   ['photo,label,site\na.jpg,1,x\nb.jpg,2,x\n', 'label', true],
 ])('finds the label column of %j', async (table, name, isNamed) => {
-  const names = { media: ['a.jpg', 'b.jpg'], tables: ['t.csv'] }
-  const layout = await guessLayout(createFolder({ 't.csv': table }), names)
+  const names = { media: ['a.jpg', 'b.jpg'], others: ['t.csv'] }
+  const layout = await recognizeLayout({ dir: createFolder({ 't.csv': table }), ...names })
   expect(guessLabel(profileColumns([layout.table!]).slice(1))).toMatchObject({ label: { name }, isNamed })
 })
 
@@ -34,7 +35,13 @@ it.each([
   ['copy_of,id,label|1.png,3,a|,2,a|,1,b', 'id', []],
   ['id,label|1,a|2,a|3,b', 'id', []],
 ])('finds the file column of %j', async (table, fileColumn, alternatives) => {
-  const names = { media: ['p/1.png', 'p/2.png', 'p/3.png'], tables: ['t.csv'] }
-  const layout = await guessLayout(createFolder({ 't.csv': table.replaceAll('|', '\n') }), names)
-  expect([layout.labels.fileColumn, layout.otherFileColumns]).toEqual([fileColumn, alternatives])
+  const names = { media: ['p/1.png', 'p/2.png', 'p/3.png'], others: ['t.csv'] }
+  const layout = await recognizeLayout({
+    dir: createFolder({ 't.csv': table.replaceAll('|', '\n') }),
+    ...names,
+  })
+  expect([layout.labels.fileColumn, layout.notes]).toEqual([
+    fileColumn,
+    alternatives.map((name): unknown => expect.stringContaining(`"${name}"`)),
+  ])
 })

@@ -1,0 +1,54 @@
+// Recognizes exports of bounding boxes, so that their directories are not taken for classes.
+import { open } from 'node:fs/promises'
+import { join, parse } from 'node:path'
+import { readClassFolders } from './class-folders.ts'
+import { type Layout, type Listing, toStem } from './layout.ts'
+
+const PEEK_BYTES = 2 ** 16
+const MAX_PEEKS = 10
+const FORMATS = [
+  { tool: 'COCO', extension: '.json', content: /"bbox"\s*:/ },
+  { tool: 'LabelMe', extension: '.json', content: /"shape_type"\s*:/ },
+  { tool: 'Pascal VOC', extension: '.xml', content: /<bndbox>/ },
+  { tool: 'CVAT', extension: '.xml', content: /<(?:box|polygon) [^>]*label=/ },
+  { tool: 'YOLO', extension: '.txt', content: /^\d+(?: [01]\.\d+){4}/m },
+]
+
+export function toBoxes(tool: string): Layout {
+  return {
+    name: `bounding boxes or regions (${tool})`,
+    labels: { type: 'None' },
+    problem: `has bounding boxes or regions (${tool}), which the built-in engine does not train on; export masks, crop the objects into a directory per class, or use your own trainer (docs/guides/flower-nvflare.md)`,
+  }
+}
+
+export async function readBoxes(listing: Listing): Promise<Layout | undefined> {
+  const tool = await findTool(listing)
+  if (tool === undefined) return undefined
+  const folders = readClassFolders(listing)
+  if (!folders || new Set(folders.parents).size < 2) return toBoxes(tool)
+  return {
+    ...folders,
+    notes: [`the bounding boxes or regions (${tool}) are not read; check that the directories are classes`],
+  }
+}
+
+async function findTool({ dir, media, others }: Listing): Promise<string | undefined> {
+  const stems = new Set(media.map(toStem))
+  for (const { tool, extension, content } of media.length > 0 ? FORMATS : []) {
+    const files = others.filter(
+      (name) => name.endsWith(extension) && (extension !== '.txt' || stems.has(parse(name).name)),
+    )
+    for (const name of files.slice(0, MAX_PEEKS)) if (content.test(await peek(join(dir, name)))) return tool
+  }
+  return undefined
+}
+
+/** Returns the start and the end of a file, with one character per byte. */
+export async function peek(path: string): Promise<string> {
+  await using file = await open(path)
+  const { size } = await file.stat()
+  const read = async (position: number) =>
+    (await file.read(Buffer.alloc(Math.min(size, PEEK_BYTES)), { position })).buffer.toString('latin1')
+  return (await read(0)) + (await read(Math.max(0, size - PEEK_BYTES)))
+}

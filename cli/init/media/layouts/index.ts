@@ -1,0 +1,36 @@
+// Recognizes how a directory of images or recordings is labeled. Layouts with a file of their own come first.
+import { readBoxes } from './boxes.ts'
+import { readClassFolders } from './class-folders.ts'
+import { readMetadata } from './hugging-face.ts'
+import { readLabelStudio } from './label-studio.ts'
+import { readLabelTable } from './label-table.ts'
+import type { Layout, LayoutReader, Listing } from './layout.ts'
+import { readMasks } from './masks.ts'
+import { readParquet } from './parquet.ts'
+import { readVoc } from './voc.ts'
+
+const READERS: readonly LayoutReader[] = [
+  readParquet,
+  readLabelStudio,
+  readMetadata,
+  readVoc,
+  readMasks,
+  readLabelTable,
+  readBoxes,
+  readClassFolders,
+]
+
+export const UNKNOWN: Layout = {
+  name: 'unknown',
+  labels: { type: 'None' },
+  problem:
+    'has no directory per class, table of file names and labels, or masks; add one of them, such as a labels.csv with the columns file and label, or pass --task anomalies to init',
+}
+
+export async function recognizeLayout(listing: Listing): Promise<Layout> {
+  for (const read of READERS) {
+    const layout = await read(listing)
+    if (layout) return layout
+  }
+  return UNKNOWN
+}
