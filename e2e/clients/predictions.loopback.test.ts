@@ -131,7 +131,7 @@ it('serves predictions and readable errors to the Triton and KServe clients', as
         binary: names,
         base64: names,
         level: expect.closeTo(0.5, 3) as number,
-        refusal: 'input x, file 0: not a JPEG, PNG, WebP or TIFF file',
+        refusal: 'input x, file 0: not a JPEG, PNG, WebP, TIFF or BMP file',
       },
       kserve: { binary: names, base64: names },
     },

@@ -202,6 +202,21 @@ export const CAPABILITIES = {
     pod: 'The node neither evaluates nor calibrates the form, and the version counts it.',
     agent: 'One of 0.3.0 serves the version and provides its form, but its metadata lacks the scales.',
   },
+  preparedFiles: {
+    since: '0.4.0',
+    feature:
+      "A data set's `columns`, `stepSeconds`, `sheet` and `time.pattern`; a sensor's `Count`, `validRange` and `whenMissing`",
+    operator: 'It **ignores the new fields**.',
+    hub: "It lists a node's metrics even if its held labels come from too few readings.",
+    pod: 'The node fails with `DatasetUnreadable`.',
+    collector: COLLECTOR_EXITS,
+  },
+  fileFormats: {
+    since: '0.4.0',
+    feature: 'Excel, JSON arrays, FLAC, MP3, BMP, masks in color, the labels `LabelStudio` and `Parquet`',
+    pod: 'It skips and counts such images, masks and recordings, or the node fails with `DatasetUnreadable`.',
+    agent: 'It rejects such a file with status 400.',
+  },
   keyRotation: {
     since: '0.4.0',
     feature: '`keys rotate`, `hub.tlsSecret`',
