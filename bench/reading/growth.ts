@@ -21,7 +21,7 @@ interface Size {
 
 const TALL = { rows: 30_000, columns: 5 }
 const WIDE = { rows: 40, columns: 3000 }
-/** SQLite allows 2,000 columns, and an .npz archive with one array per column is rarely wider. */
+/** SQLite allows 2,000 columns and Excel 16,384, and an .npz archive with one array per column is rarely wider. */
 const LESS_WIDE = { rows: 600, columns: 199 }
 
 const WRITERS: typeof FORMATS = { ...FORMATS, 'npz with one matrix': writeMatrix }
@@ -37,7 +37,7 @@ export function measureGrowth(dir: string): Row[] {
         throw new Error(`${format}: the values read differ from those written`)
       return runs
     }
-    const wide = format === 'SQLite' || format === 'npz' ? LESS_WIDE : WIDE
+    const wide = ['SQLite', 'Excel', 'npz'].includes(format) ? LESS_WIDE : WIDE
     return [...compare(format, 'rows', TALL, measure), ...compare(format, 'columns', wide, measure)]
   })
 }

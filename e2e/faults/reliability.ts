@@ -65,7 +65,7 @@ export const RELIABILITY: Page = {
     },
     fuzz: {
       text:
-        'Valid messages, headers and updates of training pods and edge controllers are damaged at random. A parser must ' +
+        'Valid messages, headers and updates of training pods and edge controllers are damaged at random, and so are data files. A parser must ' +
         'reject an input, or return one that is safe to use. A real hub must end its round without an internal error, ' +
         'merge the honest update, and store and show only valid state. One seed; no coverage guidance.',
     },

@@ -1,5 +1,6 @@
 /*
  * Sends damaged versions of everything that training pods and edge controllers send, to the parsers and to a real hub.
+ * It also damages users' data files.
  * Usage: node e2e/faults/fuzz/main.ts [--seed 1] [--inputs 20000] [--rounds 150] [--only NAME] [--out FILE]
  */
 import { parseArgs } from 'node:util'

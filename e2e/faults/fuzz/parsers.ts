@@ -23,6 +23,7 @@ import { loadKernels } from '#kernels/native-kernels.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { COLUMN_STATISTICS, DIGEST, EVALUATIONS, REQUEST, SETTINGS, SUMMARY } from './samples.ts'
 import { assertFinite, type Target } from './target.ts'
+import { FILES } from './files.ts'
 
 const { kernels } = loadKernels()
 
@@ -165,4 +166,5 @@ export const PARSERS: Readonly<Record<string, Target>> = {
   'column statistics': fuzzColumnStatistics,
   'survey summaries': fuzzSurvey,
   'zone offers': fuzzOffer,
+  ...FILES,
 }
