@@ -45,6 +45,15 @@ describe('bad readings', () => {
     },
   )
 
+  it('applies a rule only to its own column or array', async () => {
+    const settings = {
+      featureColumns: ['a', 'a.1', 'A', 'v'],
+      columns: ['a', 'v'].map((name) => ({ name, validRange: { maximum: 1 } })),
+    }
+    const lines = [0, 5].map((y) => JSON.stringify({ a: 1, 'a.1': 9, A: 9, v: [0, y], y }))
+    expect((await readSamples(lines.join('\n'), settings)).y).toEqual([0])
+  })
+
   it('reports a listed column that the model does not use', async () => {
     expect((await readSamples(csv('a,y 1,1'), { columns: [{ name: 'aa' }] })).notes).toContain(
       'list "aa", which',
@@ -59,6 +68,19 @@ describe('held values', () => {
     { whenMissing: 'Hold', x: [5, 5, 5, 5, 6, 6], y: [0, 1, 2, 3, 4, 5] },
   ])('last up to their age, with whenMissing $whenMissing', async ({ whenMissing, x, y }) => {
     expect(await readSamples(LOG, { time, columns: hold(30, { whenMissing }) })).toMatchObject({ x, y })
+  })
+
+  it('end at a null in JSON, but not at an absent field', async () => {
+    const lines = [1, undefined, null, undefined].map((a, t) => ({ t, a, y: t }))
+    expect((await readSamples(JSON.stringify(lines), { time, columns: hold(9) })).y).toEqual([0, 1])
+  })
+
+  it('report a label that moves the split far', async () => {
+    const { data } = await readSamples(csv(`t,a,y ${repeat(100, (t) => `${t},${t},${t > 30 ? '' : t}`)}`), {
+      time,
+      columns: hold(99),
+    })
+    expect(divideTable(data, MANIFEST, TAIL).notes.join()).toContain('70 samples are held out instead of 20')
   })
 
   it('stay within their group', async () => {
@@ -116,6 +138,11 @@ describe('held values', () => {
       (t: number) => `${t},${t > 30 ? '' : t},${t},${t}`,
       { columns: [{ coarse: true }, { mean: 199.5 }] },
     ],
+    [
+      'a typical reading that fills nearly all rows',
+      (t: number) => `${t},${t > 15 ? '' : (t + 7) % 15},${t},${t}`,
+      { columns: [{ sparse: { magnitude: 10 } }, {}] },
+    ],
   ])('do not let the survey reveal %s', async (_, toLine, expected) => {
     const { data } = await readSamples(csv(`t,a,y,b ${repeat(500, toLine)}`), {
       time,
@@ -144,18 +171,21 @@ describe('steps', () => {
     ['Sum', [9, 9]],
     ['Last', [2, 9]],
     ['Count', [3, 1]],
-  ])('reduce unsorted rows with aggregate %s, and take the last class', async (aggregate, x) => {
-    const settings = {
-      time,
-      stepSeconds: 10,
-      labelClasses: ['ok', 'worn'],
-      columns: [{ name: '*', aggregate }],
-    }
-    expect(await readSamples(csv('t,a,y 9,2,worn 0,1,ok 3,INF, 5,6,ok 10,9,ok'), settings)).toMatchObject({
-      x,
-      y: [1, 0],
-    })
-  })
+  ])(
+    'reduce unsorted rows with aggregate %s, which classes take only if it is a minimum or maximum',
+    async (aggregate, x) => {
+      const settings = {
+        time,
+        stepSeconds: 10,
+        labelClasses: ['ok', 'worn'],
+        columns: [{ name: '*', aggregate }],
+      }
+      expect(await readSamples(csv('t,a,y 9,2,worn 0,1,ok 3,INF, 5,6,ok 10,9,ok'), settings)).toMatchObject({
+        x,
+        y: [Number(aggregate !== 'Minimum'), 0],
+      })
+    },
+  )
 
   it('count the events of a log without values, also as 0', async () => {
     const settings = {
@@ -168,6 +198,15 @@ describe('steps', () => {
       x: [2, 0, 0],
       y: [1, 0, 1],
     })
+  })
+
+  it('do not let generated zeros pass a floor', async () => {
+    const { data } = await readSamples(csv('t,a,y 0,1,1 999,1,1'), {
+      time,
+      stepSeconds: 1,
+      columns: [{ name: '*', aggregate: 'Count' }],
+    })
+    expect(await toSampleSet(data).summarize(TAIL, { minimum: 10, columns: 1 })).toMatchObject({ samples: 0 })
   })
 
   it('reject the mean of classes', async () => {

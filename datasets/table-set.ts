@@ -65,15 +65,27 @@ export function divideTable(
     source,
     ...indices,
     columns: columnsDigest(data),
-    notes: [...notes, ...noteGroups(data, split, indices), ...noteHeldLabels(data, indices)],
+    notes: [...notes, ...noteGroups(data, split, indices), ...noteHeldLabels(data, split, indices)],
   }
 }
 
-function noteHeldLabels({ rows, readingRows }: Dataset, { training, heldOut }: SplitIndices): string[] {
-  const unused = rows - training.length - heldOut.length
-  return readingRows && unused > 0
-    ? [`${unused} samples are not used, because their window or held label crosses the split`]
-    : []
+function noteHeldLabels(
+  { rows, readingRows }: Dataset,
+  { fraction, groups }: Split,
+  { training, heldOut }: SplitIndices,
+): string[] {
+  if (!readingRows || groups) return []
+  const [unused, wanted] = [rows - training.length - heldOut.length, countHeldOut(rows, fraction)]
+  return [
+    ...(unused > 0
+      ? [`${unused} samples are not used, because their window or held label crosses the split`]
+      : []),
+    ...(heldOut.length > 1.25 * wanted
+      ? [
+          `${heldOut.length} samples are held out instead of ${wanted}, because a held label stays on one side; to train on more, lower the label's carryForwardSeconds`,
+        ]
+      : []),
+  ]
 }
 
 /** A split by time measures the groups' future, so it is meant to divide them. */

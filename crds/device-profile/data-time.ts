@@ -46,6 +46,11 @@ export const DataTime = z
   })
   .meta(
     validations(
+      rule(
+        "!has(self.pattern) || !self.pattern.matches('%-?[de]') || self.pattern.matches('%-?[mbB]')",
+        'has a day but no month: %m is the month, and %M the minute',
+        { fieldPath: '.pattern' },
+      ),
       rule("!has(self.pattern) || self.format == 'Auto'", 'replaces format: remove one of them', {
         fieldPath: '.pattern',
       }),

@@ -48,7 +48,9 @@ const Column = z
       .string()
       .min(1)
       .max(256)
-      .describe('A column or tag, after rename. The entry "*" has the defaults for all inputs and labels.'),
+      .describe(
+        'A column or tag, spelled as in the EdgeModel. The entry "*" has the defaults for all inputs and labels.',
+      ),
     unit: z.string().min(1).max(32).optional().describe('Text that follows each number, such as °C or %.'),
     ...BAD_READING_FIELDS,
     carryForwardSeconds: seconds(1, 31_536_000)
@@ -84,7 +86,7 @@ export const PREPARATION_FIELDS = {
     .boolean()
     .optional()
     .describe(
-      'Whether a step without any reading gets a row of held values and zero counts. A sensor stores no such row. Default: true.',
+      'Whether a step or time without any valid reading gets a row of held values and zero counts. A sensor stores no such row. Default: true.',
     ),
 }
 
@@ -98,9 +100,13 @@ export const PREPARATION_RULES = [
   rule(`!has(self.stepSeconds) || !${HAS_LONG_STEPS}`, 'longForm.stepSeconds is also set: remove one', {
     fieldPath: '.stepSeconds',
   }),
-  rule(`!has(self.fillSteps) || (has(self.columns) && ${HAS_STEPS})`, 'requires stepSeconds and columns', {
-    fieldPath: '.fillSteps',
-  }),
+  rule(
+    '!has(self.fillSteps) || (has(self.columns) && has(self.time))',
+    'requires time, and columns that are held or counted',
+    {
+      fieldPath: '.fillSteps',
+    },
+  ),
   rule(
     `!has(self.columns) || ${HAS_STEPS} || self.columns.all(c, !has(c.aggregate))`,
     "aggregate requires the data set's stepSeconds",

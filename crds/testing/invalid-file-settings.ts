@@ -7,7 +7,7 @@ export const INVALID_FILE_SETTINGS: readonly (readonly [fields: object, field: s
     (hostPath) => [{ hostPath }, 'hostPath', 'without hidden or parent directories'] as const,
   ),
   [{ stepSeconds: 60 }, 'stepSeconds', 'requires time'],
-  [{ time, fillSteps: false }, 'fillSteps', 'requires stepSeconds'],
+  [{ time, fillSteps: false }, 'fillSteps', 'held or counted'],
   [column({ carryForwardSeconds: 9 }), 'columns', "requires the data set's time"],
   [column({ aggregate: 'Sum' }), 'columns', "requires the data set's stepSeconds"],
   [column({ whenMissing: 'Hold' }), 'columns[0].whenMissing', 'requires carryForwardSeconds'],
@@ -18,5 +18,6 @@ export const INVALID_FILE_SETTINGS: readonly (readonly [fields: object, field: s
   ],
   [{ time: { ...time, pattern: '%d.%m.' } }, 'time.pattern', 'needs the year'],
   [{ time: { ...time, pattern: '%Y %U' } }, 'time.pattern', 'a pattern with %Y'],
+  [{ time: { ...time, pattern: '%Y-%M-%d' } }, 'time.pattern', 'no month'],
   [{ sheet: 'Data' }, 'sheet', 'only to Excel workbooks'],
 ]

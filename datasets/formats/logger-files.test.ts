@@ -23,6 +23,7 @@ describe('times', () => {
     ['Sun Mar  1 08:05:03 2026', {}],
     ['Sun Mar  1 08:05:03 UTC 2026', { timeZone: 'Asia/Tokyo' }],
     ['46082.378506944', { format: 'Excel', timeZone: 'Europe/Berlin' }],
+    ['2026-03-01T08:05:03', { pattern: '%d.%m.%y' }],
     ['260301_080503', { pattern: '%y%m%d_%H%M%S' }],
     ['2026 060 (8.5.3 am)', { pattern: '%Y %j (%-I.%M.%S %p)' }],
     ['2026-03-01 09:05:03 CET', { pattern: '%F %T %Z', timeZone: 'Europe/Berlin' }],
@@ -108,7 +109,7 @@ describe('workbooks', () => {
     toSheet([['Report'], [], ['a', 'y'], ['kW', 'bar'], [value, 1234, null, 'a remark']])
 
   it('reads the first sheet or the named one, below its title', async () => {
-    const file = workbook({ First: table(1.125), 'R&amp;D': table(2) })
+    const file = workbook({ First: table(1.125), 'R&amp;&#x44;': table(2) })
     const first = await readSamples(file)
     expect(first).toMatchObject({ x: [1.125], y: [1234], skipped: { preamble: 1, units: 1 } })
     expect(first.notes).toMatch(
@@ -137,6 +138,17 @@ describe('workbooks', () => {
       x: [2],
       y: [129_600],
     })
+  })
+
+  it('reads a duration as a time of day where the manifest expects one', async () => {
+    const rows = toSheet([
+      ['day', 'clock', 'a', 'y'],
+      ['2026-03-01', 0.336840278, '1', '2'],
+    ])
+    const file = workbook({ Data: rows }, { 'xl/styles.xml': '<cellXfs><xf numFmtId="46"/></cellXfs>' })
+    expect((await readSamples(file, { time: { column: 'day', timeOfDayColumn: 'clock' } })).times).toEqual([
+      EIGHT,
+    ])
   })
 
   const HEADER = toSheet([['a', 'y', 'text']])
@@ -171,6 +183,7 @@ describe('JSON arrays', () => {
     '\uFEFF[{"a":1,"y":2,"s":"],\\"{"},\r\n{"a":3,"y":4}]',
     '[{"a":1,"y":2}]\n[{"a":3,"y":4}]',
     '[{"a":1,"y":2},{"a":3,"y":4},',
+    '[[{"a":1,"y":2}],[],[{"a":3,"y":4}]]',
   ])('reads %j', async (text) => {
     expect(await readSamples(text)).toMatchObject({ x: [1, 3], y: [2, 4] })
   })

@@ -49,9 +49,7 @@ it('rejects a damaged FLAC file only if the model needs the damaged part', async
 })
 
 it('reads a FLAC file that does not declare its length', async () => {
-  expect((await decode(read('stereo.flac').fill(0, 22, 26))).values).toEqual(
-    (await decode(read('stereo.flac'))).values,
-  )
+  expect(await decode(read('stereo.flac').fill(0, 22, 26))).toEqual(await decode(read('stereo.flac')))
 })
 
 it.each(['palette.bmp', '16-bits.bmp', 'long-header.bmp'])(

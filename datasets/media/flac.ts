@@ -24,7 +24,7 @@ export function parseFlac(file: Buffer): Recording {
   const declared = (packed & 15) * 2 ** 32 + file.readUInt32BE(22)
   const audio = skipMetadata(file)
   // An encoder that writes to a pipe cannot declare the length.
-  const frames = declared || sumBy(splitFrames(audio), () => file.readUInt16BE(10))
+  const frames = declared || sumBy(splitFrames(audio), countSamples)
   const readMono = async (count: number): Promise<Float32Array> => {
     const decoder = new FLACDecoder()
     await decoder.ready
@@ -52,8 +52,17 @@ function skipMetadata(file: Buffer): Buffer {
   throw corrupt('FLAC')
 }
 
+/** An uncommon block size follows the frame's number, whose first byte gives its length as in UTF-8. */
+function countSamples(frame: Buffer): number {
+  const code = frame.readUInt8(2) >> 4
+  if (code > 7) return 2 ** code
+  if (code < 6) return code === 1 ? 192 : 144 * 2 ** code
+  const at = 4 + Math.max(1, Math.clz32(~frame.readUInt8(4) << 24))
+  return frame.subarray(at, at + code - 5).reduce((size, byte) => size * 256 + byte, 0) + 1
+}
+
 /** A frame has no length. It ends where its checksum fits and the next header, a tag or the end follows. */
-function* splitFrames(audio: Buffer): Generator<Uint8Array> {
+function* splitFrames(audio: Buffer): Generator<Buffer> {
   let [start, crc] = [0, 0]
   for (let end = 1; end <= audio.length && end - start <= MAX_FRAME_BYTES; end++) {
     crc = ((crc << 8) & 0xffff) ^ (CRC_16[(crc >> 8) ^ (audio[end - 1] as number)] as number)
@@ -67,6 +76,7 @@ function* splitFrames(audio: Buffer): Generator<Uint8Array> {
 function isBoundary(audio: Buffer, at: number): boolean {
   if (at + 4 > audio.length) return at === audio.length
   const next = audio.readUInt32BE(at)
-  const isTag = next >>> 8 === 0x544147 && audio.length - at === 128
+  const text = audio.toString('latin1', at, at + 8)
+  const isTag = text === 'APETAGEX' || (text.startsWith('TAG') && audio.length - at === 128)
   return isTag || ((next ^ audio.readUInt32BE(0)) & 0xffff0f0f) === 0
 }

@@ -112,3 +112,11 @@ export function inferArrayShape(names: readonly string[]): number[] | undefined 
   }
   return expected.every((name, place) => name === names[place]) ? shape : undefined
 }
+
+/** Replaces the name of each element with that of its array. */
+export function toArrayNames(names: readonly string[], arrays: Arrays | undefined): string[] {
+  const owners = new Map(
+    [...(arrays ?? [])].flatMap(([array, elements]) => elements.map((name) => [name, array] as const)),
+  )
+  return names.map((name) => owners.get(name) ?? name)
+}

@@ -1,6 +1,5 @@
 // Finds the rules of a column in the data set's `columns`.
 import type { ReadingRules } from '../readings/rules.ts'
-import { toLooseName } from './match-columns.ts'
 import type { ColumnRules, Preparation } from './settings.ts'
 
 /** Readers store this for a bad reading in a column with rules. NaN is an empty cell, which does not end a held value. */
@@ -14,16 +13,13 @@ export function combinesRows({ columns = [], stepSeconds, collected }: Preparati
   return !collected && (stepSeconds !== undefined || columns.some(combines))
 }
 
-/** The name of the array that an element belongs to, or the name of a plain column. */
-export const toArrayName = (name: string): string => name.replace(/(?:\.\d+)+$/, '')
-
 /** If rows are combined, all columns have rules, because any of them may lack a value in some rows. */
 export function createRuleFinder(settings: Preparation): (name: string) => ColumnRules | undefined {
-  const listed = new Map(settings.columns?.map((rules) => [toLooseName(rules.name), rules]))
+  const listed = new Map(settings.columns?.map((rules) => [rules.name, rules]))
   const defaults = listed.get(ALL_COLUMNS) ?? (combinesRows(settings) ? {} : undefined)
   if (listed.size === 0 && !defaults) return () => undefined
   return (name) => {
-    const own = listed.get(toLooseName(name)) ?? listed.get(toLooseName(toArrayName(name)))
+    const own = listed.get(name)
     return (own ?? defaults) && { name: ALL_COLUMNS, ...defaults, ...own }
   }
 }

@@ -84,7 +84,7 @@ export function toPlainReading(
 }
 
 export function withRules(role: ColumnRole, rules: ColumnRules | undefined): ColumnRole {
-  return rules && !role.isWeight ? { ...role, title: role.title, rules, isOptional: true } : role
+  return rules && !role.isWeight && !role.key ? { ...role, title: role.title, rules, isOptional: true } : role
 }
 
 function withoutMark(value: number | undefined): ParsedCell | undefined {
@@ -123,23 +123,29 @@ export function assignRoles(
   { places, keyColumns, arrays }: Places,
   model: ModelColumns,
 ): Roles {
+  const findRules = createRuleFinder(model)
   const named = (name: string, traits: Omit<ColumnRole, 'column' | 'title'>): ColumnRole[] => {
     const title = `${arrays?.has(name) ? 'array' : 'column'} ${quote(name)}`
     const positions = arrays?.get(name)?.positions ?? [places.get(name) ?? -1]
-    return positions.map((column) => ({ column, title, ...traits }))
+    const rules = findRules(name)
+    return positions.map((column) => withRules({ column, title, ...traits }, rules))
   }
   const { labelColumns, labelClasses, featureColumns } = model
-  const findRules = createRuleFinder(model)
-  const addRules = (role: ColumnRole): ColumnRole => withRules(role, findRules(columns[role.column] ?? ''))
   const classes = labelClasses && new Classes(labelClasses, model.ignoredLabels)
   const labels = labelColumns.flatMap((name) =>
-    named(name, name === model.weightColumn ? WEIGHT : { classes, isLabel: true }).map(addRules),
+    named(name, name === model.weightColumn ? WEIGHT : { classes, isLabel: true }),
   )
   const keys = keyColumns.flatMap((key) =>
-    named(key.name, { classes: undefined }).map((role) => ({ ...role, key })),
+    named(key.name, { classes: undefined, key }).map((role) => ({ ...role, key })),
   )
   if (!featureColumns)
-    return { labels, keys, features: listOtherColumns(columns, [...labels, ...keys], model).map(addRules) }
+    return {
+      labels,
+      keys,
+      features: listOtherColumns(columns, [...labels, ...keys], model).map((role) =>
+        withRules(role, findRules(columns[role.column]?.trim() ?? '')),
+      ),
+    }
   const optional = new Set(model.optionalColumns)
   const features = featureColumns.flatMap((name) => {
     const categories = model.featureCategories?.[name]
@@ -149,7 +155,7 @@ export function assignRoles(
       ...(model.otherCategory && { other: categories?.length }),
     })
   })
-  return { labels, keys, features: features.map(addRules) }
+  return { labels, keys, features }
 }
 
 function listOtherColumns(

@@ -104,14 +104,18 @@ export class TimeParser {
 
   parse(text: string): ParsedTime | undefined {
     const { format } = this.#settings
-    if (this.#matchPattern) {
-      const parts = text.length > MAX_LENGTH ? undefined : this.#matchPattern(text)
-      return parts && this.#toTime(this.#getMidnight(parts), parts, 'time.pattern')
-    }
+    if (this.#matchPattern) return text.length > MAX_LENGTH ? undefined : this.#parsePattern(text)
     if (format in UNITS) return NUMBER.test(text) ? parseCount(text, format, '') : undefined
     if (format === 'Excel' && NUMBER.test(text))
       return this.#toTime(fromExcelDays(parseDecimal(text)), {}, 'Excel serial date')
     return this.#detect(text)
+  }
+
+  #parsePattern(text: string): ParsedTime | undefined {
+    const parts = this.#matchPattern?.(text)
+    if (parts) return this.#toTime(this.#getMidnight(parts), parts, 'time.pattern')
+    // A typed cell, as in a workbook, arrives in this form however it is displayed.
+    return /^\d{4}-\d\d-\d\dT/.test(text) ? this.#parseDateTime(text) : undefined
   }
 
   #detect(text: string): ParsedTime | undefined {

@@ -3,7 +3,7 @@ import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
 import { quote } from '../table/diagnosis.ts'
 import type { WindowSet } from './windows.ts'
-import { toArrayName } from '../table/column-rules.ts'
+import { toArrayNames } from '../table/arrays.ts'
 
 const REMEDY =
   "let the EdgeModel's inputs fill in missing values, give the sensor's properties a default, set carryForwardSeconds, or name fewer columns in inputs"
@@ -23,10 +23,8 @@ export function dropIncomplete(
   if (!features.includes(NaN)) return cut
   const { order, begins, form } = cut
   const width = featureColumns.length
-  const isOptional = (name: string): boolean =>
-    optional.includes(name) ||
-    (table.arrays?.has(toArrayName(name)) === true && optional.includes(toArrayName(name)))
-  const needed = [...featureColumns.keys()].filter((column) => !isOptional(featureColumns[column] ?? ''))
+  const names = toArrayNames(featureColumns, table.arrays)
+  const needed = [...featureColumns.keys()].filter((column) => !optional.includes(names[column] ?? ''))
   const lacks = (row: number, column: number): boolean => Number.isNaN(features[row * width + column])
   /** Prefix sums of the number of incomplete rows. */
   const before = new Uint32Array(order.rows.length + 1)

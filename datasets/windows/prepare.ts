@@ -1,5 +1,5 @@
 // Applies the data set's `columns` and `stepSeconds` to a table with one column per quantity.
-import { expandArrays } from '../table/arrays.ts'
+import { expandArrays, toArrayNames } from '../table/arrays.ts'
 import { combinesRows } from '../table/column-rules.ts'
 import { withReport } from '../table/report.ts'
 import type { Rows } from '../table/table.ts'
@@ -11,7 +11,11 @@ export function prepareWide(table: Rows, settings: StepSettings): Rows {
   const { features, labels, featureColumns } = table
   const labelColumns = expandArrays(settings.labelColumns, table.arrays)
   const [inputs, outputs] = [featureColumns.length, labelColumns.length]
-  const columns = new ReadingColumns(featureColumns, labelColumns, settings)
+  const columns = new ReadingColumns(
+    toArrayNames(featureColumns, table.arrays),
+    toArrayNames(labelColumns, table.arrays),
+    settings,
+  )
   if (!combinesRows(settings)) {
     for (const [at, value] of features.entries()) if (columns.rejects(at % inputs, value)) features[at] = NaN
     for (const [at, value] of labels.entries())

@@ -1,13 +1,7 @@
 // The rules of a table's inputs and labels, with their defaults, and the counts of what the rules did.
 import { formatList } from '#lib/text/shorten.ts'
 import { type AggregateKind, isOutOfRange, type ReadingRules } from '../readings/rules.ts'
-import {
-  ALL_COLUMNS,
-  BAD_READING,
-  combinesRows,
-  createRuleFinder,
-  toArrayName,
-} from '../table/column-rules.ts'
+import { ALL_COLUMNS, BAD_READING, combinesRows, createRuleFinder } from '../table/column-rules.ts'
 import { quote } from '../table/diagnosis.ts'
 import { MismatchError } from '../table/errors.ts'
 import type { SourceSettings } from './data-source.ts'
@@ -35,6 +29,7 @@ const EVENTS = {
   held: 'values that are held from an earlier reading',
   repeated: 'readings with the time of the previous one, as from overlapping files or a missing groupBy',
 }
+const OF_CLASSES: readonly AggregateKind[] = ['Last', 'Minimum', 'Maximum']
 const MAX_NAMES = 5
 
 export const getStepSeconds = ({ stepSeconds, longForm }: SourceSettings): number | undefined =>
@@ -66,20 +61,17 @@ export class ReadingColumns {
     }
     const columns = [
       ...inputs.map((name) => ({
-        ...describe(
-          name,
-          [name, toArrayName(name)].some((one) => Object.hasOwn(featureCategories, one)),
-        ),
-        isRequired: !optional.has(name) && !optional.has(toArrayName(name)),
+        ...describe(name, Object.hasOwn(featureCategories, name)),
+        isRequired: !optional.has(name),
         // Notes leave the node, so they name only the columns that a manifest names.
-        title: featureColumns ? quote(toArrayName(name)) : 'the inputs',
+        title: featureColumns ? quote(name) : 'the inputs',
       })),
       ...labels.map((name) => ({
         ...(name === settings.weightColumn
           ? { ...describe(name, false), validRange: undefined }
           : describe(name, labelClasses !== undefined, (labelClasses ?? ignoredLabels) !== undefined)),
         isRequired: name === settings.weightColumn || (window?.rows ?? 1) + ahead === 1,
-        title: `label ${quote(toArrayName(name))}`,
+        title: `label ${quote(name)}`,
       })),
     ]
     this.all = columns.map((column, index) => ({
@@ -125,11 +117,11 @@ export class ReadingColumns {
   }
 }
 
-/** Classes are stored as indices, so the rules for numbers that "*" sets do not apply to them. */
+/** Classes are stored as indices, so they take no range, mean, sum or count from "*". */
 function fitToClasses(rules: ReadingRules, { columns }: StepSettings): ReadingRules {
   const own = rules.name === ALL_COLUMNS ? undefined : columns?.find(({ name }) => name === rules.name)
-  const { aggregate = 'Last', validRange } = own ?? {}
-  if (validRange || !['Last', 'Minimum', 'Maximum'].includes(aggregate))
+  const { aggregate = OF_CLASSES.find((kind) => kind === rules.aggregate) ?? 'Last', validRange } = own ?? {}
+  if (validRange || !OF_CLASSES.includes(aggregate))
     throw new MismatchError(
       `column ${quote(rules.name)} holds classes or categories; in the data set's columns, give it no validRange, and the aggregate Last, Minimum or Maximum`,
     )

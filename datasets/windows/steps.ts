@@ -61,12 +61,16 @@ class StepBuilder {
   readonly #origins: Uint32Array
   #carried: CarriedValues
   #group = 0
+  /** Whether a row has been generated since the last reading. */
+  #isSilent = false
   #generated = 0
   #dropped = 0
 
   constructor({ columns, placement }: Plan, inputs: number, settings: StepSettings) {
     const { all } = columns
-    const holds = all.some(({ carryForwardSeconds }) => carryForwardSeconds !== undefined)
+    const holds = all.some(
+      ({ carryForwardSeconds, aggregate }) => carryForwardSeconds !== undefined || aggregate === 'Count',
+    )
     this.#columns = columns
     this.#stepMs = (getStepSeconds(settings) ?? 0) * 1000
     this.#dropsEmpty = combinesRows(settings)
@@ -84,6 +88,7 @@ class StepBuilder {
 
   startGroup(group: number): void {
     this.#group = group
+    this.#isSilent = false
     this.#carried = new CarriedValues(this.#columns.all)
   }
 
@@ -96,6 +101,7 @@ class StepBuilder {
     const aggregate = (this.#aggregates[index] ??= new Aggregate())
     if (aggregate.totals.lastMs === timeMs) (this.#columns.all[index] as ReadingColumn).counts.repeated += 1
     aggregate.add(value, timeMs)
+    this.#isSilent = false
     this.#carried.recordOne(index, { value, timeMs }, Infinity)
   }
 
@@ -136,6 +142,7 @@ class StepBuilder {
     if (++this.#generated > MAX_GENERATED_ROWS)
       throw new UnreadableError(`more than ${MAX_GENERATED_ROWS} of its steps have no reading; ${FEWER_ROWS}`)
     this.#store(beginMs)
+    this.#isSilent = true
     return true
   }
 
@@ -146,13 +153,19 @@ class StepBuilder {
       // No later reading has been added yet, so the row needs no end.
       const value = Math.fround(own ?? this.#carried.valueFor(index, beginMs, Number.MAX_VALUE) ?? NaN)
       this.#values[index] = Number.isFinite(value) ? value : NaN
-      if (own !== undefined) this.#origins[index] = this.#output.rows
+      // The zero counts of one silence are a single observation.
+      if (own !== undefined && !this.#isSilent) this.#origins[index] = this.#output.rows
     }
   }
 
   #store(beginMs: number): void {
-    for (const [index, { counts }] of this.#columns.all.entries())
-      if (this.#origins[index] !== this.#output.rows && !Number.isNaN(this.#values[index])) counts.held += 1
+    for (const [index, { counts, aggregate }] of this.#columns.all.entries())
+      if (
+        aggregate !== 'Count' &&
+        this.#origins[index] !== this.#output.rows &&
+        !Number.isNaN(this.#values[index])
+      )
+        counts.held += 1
     this.#output.push(beginMs, this.#group, this.#values, this.#origins)
   }
 }

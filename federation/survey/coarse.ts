@@ -22,6 +22,7 @@ interface Moments {
 
 /** The largest power of ten in float32. */
 const MAX_EXPONENT = 38
+const MAX_HELD_SHARE = 0.95
 
 /**
  * Returns `exact` if it passes the rule, and undefined if it comes from too few rows.
@@ -73,7 +74,9 @@ function mergeCopies(cells: Cells): Readings {
     if (first === undefined || getOrigin(row) !== getOrigin(first)) first = row
     copies[first] = (copies[first] as number) + 1
   }
-  return { ...cells, copies, rows: present.filter((row) => copies[row] !== 0) }
+  // The mean would be that one reading, however many others there are.
+  const isOneReading = copies.some((count) => count > 1 && count > MAX_HELD_SHARE * present.length)
+  return { ...cells, copies, rows: present.filter((row) => !isOneReading && copies[row] !== 0) }
 }
 
 /** Returns all that may be reported about the values of too few rows: their order of magnitude, or 1 for zeros. */

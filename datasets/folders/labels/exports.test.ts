@@ -38,6 +38,13 @@ describe('Label Studio', () => {
     expect((await read([name, 'other.png'], [aTask(url, 'green')])).labels).toEqual({ [name]: 1 })
   })
 
+  it('takes no label from the imported data', async () => {
+    const tasks = [aTask('a.png', 'green'), { ...aTask('b.png'), annotations: [{ result: [] }] }].map(
+      (task) => ({ ...task, data: { ...task.data, label: 'red', choice: 'red' } }),
+    )
+    expect((await read(['a.png', 'b.png'], tasks)).labels).toEqual({ 'a.png': 1 })
+  })
+
   it('skips files without one agreed choice, and reads only the newest export', async () => {
     const canceled = {
       ...aTask('c.png'),
@@ -52,7 +59,7 @@ describe('Label Studio', () => {
     const found = await read(['a.png', 'b.png', 'c.png', 'd.png'], tasks)
     expect(found.labels).toEqual({ 'a.png': 0 })
     expect(found.skipped).toMatchObject({ conflictingLabel: 1, noLabel: 1, unknownLabel: 1 })
-    expect(getNoteTexts(found.files.notes)).toContain('older exports of Label Studio, which are not read: 1')
+    expect(getNoteTexts(found.files.notes)).toContain('other exports of Label Studio, which are not read: 1')
   })
 })
 

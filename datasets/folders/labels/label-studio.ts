@@ -8,7 +8,8 @@ import { MismatchError, UnreadableError } from '../../table/errors.ts'
 import { noteCount } from '../skip-log.ts'
 import type { Files, Folder, LabeledFiles } from './labeled-files.ts'
 import { NameMatcher, NO_FILE } from './name-matcher.ts'
-import { labelByFile } from './table-labels.ts'
+import { LABEL_COLUMNS, labelByFile } from './table-labels.ts'
+import { toLooseName } from '../../table/match-columns.ts'
 
 const EXPORT_NAME = /^project-\d+-at-([^/]+)\.(?:json|[ct]sv)$/
 const REGIONS =
@@ -40,7 +41,7 @@ export async function labelByLabelStudio(folder: Folder): Promise<LabeledFiles> 
     throw new UnreadableError(
       'it has no export with a name such as project-1-at-….json; name the export in labels.file',
     )
-  log.notes.push(...noteCount(older.length, 'older exports of Label Studio, which are not read'))
+  log.notes.push(...noteCount(older.length, 'other exports of Label Studio, which are not read'))
   const title = named === undefined ? 'the export of Label Studio' : `labels.file ${named}`
   const match = createUrlMatcher(files)
   const labeled = await labelByFile(folder, {
@@ -68,8 +69,12 @@ export function toAnnotations(object: object): object[] {
   const task = Task.safeParse(object).data
   if (!task) return [toCells(object)]
   const { data, completions = [], annotations = completions } = task
+  // A label that was imported with the task must not pass for an annotation.
+  const imported = Object.entries(data).filter(
+    ([name]) => !['choice', ...LABEL_COLUMNS].includes(toLooseName(name)),
+  )
   return annotations
-    .filter((annotation) => !annotation.was_cancelled)
+    .filter((annotation) => !annotation.was_cancelled && annotation.result?.length)
     .map(({ result }) => {
       const cells = (result ?? []).flatMap(({ from_name: name, type = '', value = {} }) => {
         const content = [value[type]].flat(2)
@@ -77,7 +82,7 @@ export function toAnnotations(object: object): object[] {
         const isPlain = content.length === 1 && Object.keys(value).length === 1
         return name === undefined ? [] : [[name, isPlain ? content[0] : value] as const]
       })
-      return toCells({ ...data, ...Object.fromEntries(cells) })
+      return toCells(Object.fromEntries([...imported, ...cells]))
     })
 }
 

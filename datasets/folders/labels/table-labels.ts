@@ -40,7 +40,7 @@ export const FILE_COLUMNS = [
   'name',
   'id',
 ]
-const LABEL_COLUMNS = ['label', 'labels', 'class', 'classname', 'category', 'target', 'choice']
+export const LABEL_COLUMNS = ['label', 'labels', 'class', 'classname', 'category', 'target']
 const [NO_ROW, CONFLICT] = [-1, -2]
 /** The match of an empty cell. Spreadsheets export their unused rows with empty cells. */
 const NO_NAME = -3
@@ -239,7 +239,10 @@ export async function findLabelColumns(folder: Source, taken: readonly string[])
   const { unlabeled, labelColumns } = folder.configuration
   if (unlabeled) return []
   if (labelColumns.length > 0) return labelColumns
-  const label = await findColumn(folder, LABEL_COLUMNS, taken)
+  // Label Studio's templates name their control choice. A column such as label may have been imported with the files.
+  const names =
+    folder.configuration.labels?.type === 'LabelStudio' ? ['choice', ...LABEL_COLUMNS] : LABEL_COLUMNS
+  const label = await findColumn(folder, names, taken)
   if (label === undefined)
     throw new MismatchError("no column has a name such as label or class; set the data set's labelColumns")
   return [label]

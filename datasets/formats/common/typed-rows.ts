@@ -36,6 +36,16 @@ export class TypedRows {
     return this.#layout.columns
   }
 
+  /** The columns that have rules, unless an empty cell is one of their categories. */
+  get preparedColumns(): Set<number> {
+    const { features, labels } = this.#layout.roles
+    return new Set(
+      [...features, ...labels].flatMap(({ rules, classes, column }) =>
+        rules && !classes?.has('') ? column : [],
+      ),
+    )
+  }
+
   get inputColumns(): number[] {
     return this.#inputs.map(({ column }) => column)
   }

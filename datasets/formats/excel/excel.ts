@@ -8,6 +8,7 @@ import { fromExcelDays } from '../../time/parse-time.ts'
 import { CsvReader } from '../csv/csv.ts'
 import { openWorkbook, RichText, type Workbook } from './workbook.ts'
 import { type Archive, type Attributes, corrupt, XmlParts } from './xml-parts.ts'
+import { matchColumns } from '../../table/match-columns.ts'
 
 const [MAX_ROWS, MAX_COLUMNS] = [2 ** 20, 2 ** 14]
 const MAX_ROW_LENGTH = 2 ** 22
@@ -37,6 +38,8 @@ async function readSheet(
   let [widest, lastRow, beyond, batch] = [0, 0, 0, '']
   const onHeader = (names: readonly string[]): void => {
     named = names.findLastIndex((name) => name.trim() !== '') + 1
+    const clock = settings.time?.timeOfDayColumn
+    if (clock !== undefined) sheet.clockColumn = matchColumns([clock], names).positions.get(clock)
     settings.onHeader?.(names)
   }
   const reader = new CsvReader(
@@ -72,6 +75,8 @@ async function readSheet(
 /** Passes on each row that has a value, with its cells as they would be in a CSV file. Empty cells are holes. */
 class SheetCells {
   uncomputed = 0
+  /** The column of the times of day, where a duration is not turned into seconds. */
+  clockColumn: number | undefined
   readonly #workbook: Workbook
   readonly #decimal: string
   readonly #onRow: (row: number, cells: string[]) => void
@@ -127,7 +132,8 @@ class SheetCells {
   #formatTime(days: number, style: number): string | undefined {
     const kind = this.#workbook.kinds[style] ?? 'number'
     if (kind === 'number') return undefined
-    if (kind === 'duration') return this.#formatNumber(String(Math.round(days * 86_400_000) / 1000))
+    if (kind === 'duration' && this.#row.column !== this.clockColumn)
+      return this.#formatNumber(String(Math.round(days * 86_400_000) / 1000))
     const time = fromExcelDays(days + this.#workbook.dayOffset)
     if (Number.isNaN(time)) return undefined
     return new Date(time)

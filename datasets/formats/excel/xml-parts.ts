@@ -1,7 +1,7 @@
 // Streams the XML files in a workbook, and limits what the workbook unpacks to. The parser expands no declared entities.
 import { crc32 } from 'node:zlib'
 
-import { decode, Parser } from 'saxen'
+import { Parser } from 'saxen'
 import type { Entry, ZipFile } from 'yauzl'
 
 import { UnreadableError } from '../../table/errors.ts'
@@ -115,4 +115,13 @@ function createParser({ open, close }: Handlers): { write: (xml: string) => void
   }
 }
 
-export const decodeXml = (text = ''): string => decode(text)
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
+
+/** The parser's own function misses references such as &#xA;. */
+export function decodeXml(text = ''): string {
+  if (!text.includes('&')) return text
+  return text.replaceAll(
+    /&(amp|lt|gt|quot|apos|#x[\dA-Fa-f]{1,5}|#\d{1,6});/g,
+    (_, name: string) => ENTITIES[name] ?? String.fromCodePoint(Number(name.replace('#', '0'))),
+  )
+}

@@ -7,16 +7,20 @@ import { JsonLinesReader } from './json-lines.ts'
 
 const [LINE_FEED, SPACE, QUOTE, COMMA, BACKSLASH] = [0x0a, 0x20, 0x22, 0x2c, 0x5c]
 const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d]
+const SEPARATORS = [OPEN_ARRAY, COMMA, CLOSE_ARRAY]
 const UNCLOSED = 'the JSON array is not closed, so the file may be incomplete'
 
 export function looksLikeJsonArray(start: Buffer): boolean {
-  return /^\s*\[\s*(?:\{\s*["}]|\]\s*$)/.test(start.toString('utf8', 0, 1024))
+  return /^\s*(?:\[\s*){1,2}(?:\{\s*["}]|\]\s*$)/.test(start.toString('utf8', 0, 1024))
 }
 
 export class JsonArrayReader {
   readonly #lines: JsonLinesReader
   readonly #grows: boolean
   #last: number | undefined
+  /** The arrays around the elements. Home Assistant nests one for each entity. */
+  #arrays = 0
+  /** The nesting within an element. */
   #depth = 0
   #elements = 0
   #place: 'outside' | 'string' | 'escape' = 'outside'
@@ -39,9 +43,10 @@ export class JsonArrayReader {
 
   async end(): Promise<Rows> {
     // An element that lacks a brace or a quote has swallowed all later ones, unless it is still being written.
-    if (this.#depth > 0 && (this.#last === CLOSE_ARRAY || (this.#depth > 1 && !this.#grows)))
+    const isInElement = this.#depth !== 0 || this.#place !== 'outside'
+    if (this.#arrays > 0 && (this.#last === CLOSE_ARRAY || (isInElement && !this.#grows)))
       throw this.#invalid()
-    const notes = this.#depth > 0 ? [UNCLOSED] : []
+    const notes = this.#arrays > 0 ? [UNCLOSED] : []
     return withReport(await this.#lines.end(), { notes, detected: [{ format: 'JSON array' }] })
   }
 
@@ -55,20 +60,19 @@ export class JsonArrayReader {
 
   #translate(byte: number): number {
     if (byte <= SPACE) return SPACE
-    if (this.#depth === 0) return this.#open(byte)
-    if (this.#depth === 1 && (byte === COMMA || byte === CLOSE_ARRAY)) {
-      this.#elements += 1
-      this.#depth -= Number(byte === CLOSE_ARRAY)
-      return LINE_FEED
-    }
+    if (this.#depth === 0 && (this.#arrays === 0 || SEPARATORS.includes(byte))) return this.#separate(byte)
     this.#follow(byte)
     return byte
   }
 
   /** Several arrays may follow each other, and the first may follow a byte-order mark. */
-  #open(byte: number): number {
-    if (byte === OPEN_ARRAY) this.#depth = 1
-    else if (this.#elements > 0) throw this.#invalid()
+  #separate(byte: number): number {
+    if (byte === OPEN_ARRAY) this.#arrays += 1
+    else if (this.#arrays === 0 && this.#elements > 0) throw this.#invalid()
+    else if (byte === COMMA || (byte === CLOSE_ARRAY && --this.#arrays === 0)) {
+      this.#elements += 1
+      return LINE_FEED
+    }
     return SPACE
   }
 

@@ -51,6 +51,7 @@ interface Table {
   readonly known: JsonFields
   readonly columns: PaddedLists<Field>
   readonly rows: TypedRows
+  readonly prepared: ReadonlySet<number>
 }
 
 /** A CSV column name may also start with a brace. In JSON, the brace is followed by a key, `}` or a line end. */
@@ -186,7 +187,7 @@ export class JsonLinesReader {
     for (const path of columns.paths) known.allowAnyLength(path)
     const names = columns.fields.map(({ name }) => name)
     const rows = new TypedRows(names, this.#settings, { ...this.#limits, unit: this.#unit })
-    this.#table = { known, columns, rows }
+    this.#table = { known, columns, rows, prepared: rows.preparedColumns }
     if (this.#settings.independentRows)
       this.#uncovered = checkFields(this.#firstLines, this.#table, this.#settings)
     for (const number of this.#broken) this.#skipBroken(number)
@@ -212,7 +213,9 @@ export class JsonLinesReader {
     }
     const getCell = (column: number): unknown => {
       const { path, padded } = columns.fields[column] as PaddedField
-      return padded ? padded.read(getStored(column), number) : getCellAtPath(object, path)
+      const cell = padded ? padded.read(getStored(column), number) : getCellAtPath(object, path)
+      // As in a sensor's message, null is a bad reading, and an absent field is no reading.
+      return cell === null && table.prepared.has(column) ? 'null' : cell
     }
     if (!rows.hasValues(getStored)) {
       this.#skipMessage(object, number, table)

@@ -466,6 +466,9 @@ spec:
                         required:
                           - column
                         x-kubernetes-validations:
+                          - rule: "!has(self.pattern) || !self.pattern.matches('%-?[de]') || self.pattern.matches('%-?[mbB]')"
+                            message: "has a day but no month: %m is the month, and %M the minute"
+                            fieldPath: .pattern
                           - rule: "!has(self.pattern) || self.format == 'Auto'"
                             message: "replaces format: remove one of them"
                             fieldPath: .pattern
@@ -527,7 +530,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 256
-                              description: A column or tag, after rename. The entry "*" has the defaults for all inputs and labels.
+                              description: A column or tag, spelled as in the EdgeModel. The entry "*" has the defaults for all inputs and labels.
                             unit:
                               description: Text that follows each number, such as °C or %.
                               type: string
@@ -587,7 +590,7 @@ spec:
                         exclusiveMinimum: true
                         maximum: 31622400
                       fillSteps:
-                        description: "Whether a step without any reading gets a row of held values and zero counts. A sensor stores no such row. Default: true."
+                        description: "Whether a step or time without any valid reading gets a row of held values and zero counts. A sensor stores no such row. Default: true."
                         type: boolean
                       reread:
                         description: "Never: a pod reads the data once, when it first trains. EachRound: it rereads the data before each round. Default: Never."
@@ -692,8 +695,8 @@ spec:
                       - rule: "!has(self.stepSeconds) || !(has(self.longForm) && has(self.longForm.stepSeconds))"
                         message: "longForm.stepSeconds is also set: remove one"
                         fieldPath: .stepSeconds
-                      - rule: "!has(self.fillSteps) || (has(self.columns) && (has(self.stepSeconds) || (has(self.longForm) && has(self.longForm.stepSeconds))))"
-                        message: requires stepSeconds and columns
+                      - rule: "!has(self.fillSteps) || (has(self.columns) && has(self.time))"
+                        message: requires time, and columns that are held or counted
                         fieldPath: .fillSteps
                       - rule: "!has(self.columns) || (has(self.stepSeconds) || (has(self.longForm) && has(self.longForm.stepSeconds))) || self.columns.all(c, !has(c.aggregate))"
                         message: aggregate requires the data set's stepSeconds
