@@ -18,6 +18,11 @@ async function inspect(contents: Contents) {
 
 it.each<[string, string, Contents, string?]>([
   ['ImageFolder', 'class folders', images('cat/1 dog/1')],
+  [
+    'folders beside other tables',
+    'class folders',
+    { ...images('cat/1 dog/2'), 'runs/history.csv': 'epoch,loss\n1,3\n2,4\n' },
+  ],
   ['a class called mask', 'class folders', images('face/1 mask/2'), 'face,mask'],
   ['Speech Commands', 'class folders', images('cat/1 dog/1 _background_noise_/1')],
   [
@@ -78,7 +83,7 @@ it.each<[string, string, Contents, string?]>([
     {
       ...images('f/a f/b'),
       'export.csv':
-        'id,image,kind,lead_time\n1,/data/local-files/?d=f%2Fa.png,cat,1\n2,/data/local-files/?d=f%2Fb.png,dog,2\n',
+        'id,image,kind,annotation_id\n1,/data/local-files/?d=f%2Fa.png,cat,1\n2,/data/local-files/?d=f%2Fb.png,dog,2\n',
     },
   ],
   [
@@ -139,6 +144,7 @@ it.each<[string, Contents]>([
       [`${EXPORT}.json`]: '[{"image":"/data/upload/1/a.png","label":[{"x":1,"rectanglelabels":["cat"]}]}]',
     },
   ],
+  ['as ImageNet 1.0', { ...images('images/a'), 'annotations.xml': '<image><tag label="cat"/></image>' }],
   ['such as a labels.csv', images('fold1/a fold2/b')],
   ['with --task anomalies', images('train/good/a test/good/b test/crack/c ground_truth/crack/c_mask')],
 ])('says what to do: %s', async (advice, contents) => {

@@ -80,7 +80,7 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
       ...guesses,
       ...listLayoutNotes(data, flags),
       ...(unused.length > 0 ? [`left out ${formatNames(unused)}: the model has no input for it`] : []),
-      ...describeClassOrder(layout.output ? [] : target.classes),
+      ...describeClassOrder(layout.output?.classes ? [] : target.classes),
     ],
     warnings: [],
   }
@@ -148,14 +148,18 @@ function looksLikeClass({ name, isInteger, values }: Profile, scores: number): b
 }
 
 function chooseGoal(
-  { labels, table }: Layout,
+  { labels, table, output }: Layout,
   layouts: readonly Layout[],
   flags: TargetFlags,
   scores: number,
 ): Goal {
   const all = profileColumns(layouts.flatMap(({ table }) => table ?? []))
   const columns = all.filter(({ name }) => name !== labels.fileColumn)
-  if (table) return withDeclaredOrder(chooseColumn(columns, flags, scores), layouts)
+  if (table)
+    return withDeclaredOrder(
+      chooseColumn(columns, { ...flags, label: flags.label ?? output?.column }, scores),
+      layouts,
+    )
   if (flags.label !== undefined || flags.task === 'regression')
     throw new Error(
       '--label and --task regression need a table of file names and labels in each directory of --data',

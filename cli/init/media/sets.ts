@@ -57,7 +57,8 @@ export async function findSets(root: string): Promise<MediaSet[]> {
 function hasSeveralSets({ layout, media, others, splits }: MediaSet): boolean {
   if (splits || hasOwnLabels(layout)) return false
   if (layout.embedded) return new Set(others.filter(isTable).map((name) => dirname(name))).size > 1
-  const inner = others.filter((name) => name.split('/').length === 2)
+  const dirs = new Set(listTopDirectories(media))
+  const inner = others.filter((name) => dirs.has(dirname(name)))
   const hasInnerLabels = inner.some(isTable) || listExports(inner.map((name) => basename(name))).length > 0
   return hasInnerLabels || media.length === 0 || isMostlyNested(media)
 }

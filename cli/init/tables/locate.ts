@@ -43,7 +43,9 @@ export async function locateTables(
       `--data mixes files and directories, such as ${dirs[0]?.path}; give each node a file, or each a directory`,
     )
   const extensions = new Set((await Promise.all(dirs.map(listNames))).flat().map(getExtension))
-  const tables = [...extensions].filter(isTableFile)
+  const found = [...extensions].filter(isTableFile)
+  // A workbook beside other tables usually describes them.
+  const tables = found.length > 1 ? found.filter((extension) => !/xlsx/i.test(extension)) : found
   const [only, ...others] = tables.length > 0 ? tables : extensions
   return {
     hostPath: dir,

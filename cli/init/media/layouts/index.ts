@@ -8,6 +8,7 @@ import type { Layout, LayoutReader, Listing } from './layout.ts'
 import { readMasks } from './masks.ts'
 import { readParquet } from './parquet.ts'
 import { readVoc } from './voc.ts'
+import { readCvatTags } from './cvat-tags.ts'
 
 const READERS: readonly LayoutReader[] = [
   readParquet,
@@ -18,6 +19,7 @@ const READERS: readonly LayoutReader[] = [
   readLabelTable,
   readBoxes,
   readClassFolders,
+  readCvatTags,
 ]
 
 export const UNKNOWN: Layout = {

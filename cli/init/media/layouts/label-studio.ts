@@ -6,7 +6,7 @@ import { readCells } from './label-table.ts'
 import type { Layout, Listing } from './layout.ts'
 
 const NAME = 'Label Studio'
-const MARK = /\b(?:lead_time|from_name)\b/
+const MARK = /\b(?:annotation_id|from_name)\b/
 const BOOKKEEPING = new Set([
   'id',
   'annotator',
@@ -53,6 +53,7 @@ export async function readLabelStudio({ dir, media, others }: Listing): Promise<
     name: NAME,
     labels: { type: 'LabelStudio', ...(file !== newest && { file }), fileColumn: urls.name },
     table: { ...table, columns: new Map(cells) },
+    ...(plain.includes('choice') && { output: { column: 'choice' } }),
     rowFiles: urls.rowFiles,
     count: new Set(urls.rowFiles.filter(Boolean)).size,
     notes: plain.length < columns.length ? ['the bounding boxes or regions in the export are not read'] : [],

@@ -7,9 +7,10 @@ import type { Profile } from '../../tables/profile.ts'
 import { type ReadOptions, readTable } from '../../tables/read-table.ts'
 import type { Table } from '../../tables/table.ts'
 import { toBoxes } from './boxes.ts'
-import { isTable, type Layout, type Listing, listTopDirectories, SPLITS, toStem } from './layout.ts'
+import { isTable, type Layout, type Listing, listTopDirectories, toStem } from './layout.ts'
+import { readClassFolders } from './class-folders.ts'
 
-const LABEL_COLUMN = /^(labels?|class([ _-]?name)?|category|target|choice)$/i
+const LABEL_COLUMN = /^(labels?|class([ _-]?name)?|category|target)$/i
 /** Such columns often number the rows, and then match numbered files by chance. */
 const ROW_NUMBER_COLUMN = /^(id|idx|index|row|nr|no|unnamed:0)$/
 const READING = { label: undefined, expandsArrays: false, budget: { kept: 10_000_000, counted: 10_000_000 } }
@@ -31,10 +32,18 @@ export async function readLabelTable(listing: Listing): Promise<Layout | undefin
     : []) {
     const layout = await readNamedTable(listing, file, 'label table')
     // As on Kaggle, where the test images have no labels and may have the same names.
-    const train = /train/i.test(file) && dirs.length > 1 && dirs.find((name) => SPLITS.train.test(name))
-    if (layout) return train ? { ...layout, files: `${train}/**/*` } : layout
+    const train = /train/i.test(file) && dirs.length > 1 && dirs.find((name) => /(?:^|_)train/i.test(name))
+    if (layout && !isIncidental(listing, file, layout))
+      return train ? { ...layout, files: `${train}/**/*` } : layout
   }
   return undefined
+}
+
+/** Predictions, credits and training logs name files too. Only a plain table at the top outranks class directories. */
+function isIncidental(listing: Listing, file: string, { table, count = 0 }: Layout): boolean {
+  if (/^[^/]+\.(?:[ct]sv|parquet|jsonl)$/i.test(file) || !readClassFolders(listing)) return false
+  const hasLabels = [...(table?.columns.keys() ?? [])].some((name) => LABEL_COLUMN.test(name))
+  return !hasLabels || count < 0.9 * listing.media.length
 }
 
 export async function readCells(path: string, options: Partial<ReadOptions> = {}): Promise<Table> {

@@ -18,8 +18,11 @@ export async function readParquet({ dir, media, others }: Listing): Promise<Layo
   if (media.length > shards.length || (shards.length === 0 && !dir.endsWith('.parquet'))) return undefined
   const { openShard } = await import('#datasets/formats/parquet/embedded.ts')
   const shard = await openShard(join(dir, shards[0] ?? '')).catch(() => undefined)
-  const [fileColumn] = shard?.columns ?? []
-  return shard && fileColumn !== undefined ? await describe(dir, shards, { ...shard, fileColumn }) : undefined
+  for (const fileColumn of shard?.columns ?? []) {
+    const layout = await describe(dir, shards, { ...(shard as Shard), fileColumn })
+    if (layout) return layout
+  }
+  return undefined
 }
 
 async function describe(
@@ -38,6 +41,8 @@ async function describe(
   })
   if ([...table.columns.keys()].some((name) => name.includes('bbox')) && classes.size === 0)
     return toBoxes('Parquet')
+  if (table.columns.size === 0 && columns.length > 1)
+    throw new Error(`${dir}: masks inside Parquet are not read; save them as images/a.png and masks/a.png`)
   const named = [...table.columns].map(([name, cells]) => {
     const names = classes.get(name)
     return [
@@ -60,10 +65,12 @@ async function describe(
 
 function chooseShards(shards: readonly string[]): { files?: string; notes: string[] } {
   if (shards.length === 0) return { notes: [] }
-  const others = shards.filter((name) => !basename(name).includes('train')).length
+  const others = shards.filter((name) => !/(?:^|[-_])train/.test(basename(name))).length
+  const [, separator] = shards.map((name) => /(^|[-_])train/.exec(basename(name))).find(Boolean) ?? []
+  const prefix = separator ? `*${separator}` : ''
   if (others === 0 || others === shards.length) return { files: '**/*.parquet', notes: [] }
   return {
-    files: '**/*train*.parquet',
+    files: `**/${prefix}train*.parquet`,
     notes: [`Parquet files of other splits than train are left out: ${others}`],
   }
 }
