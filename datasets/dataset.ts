@@ -17,6 +17,7 @@ import { inferArrayShape } from './table/arrays.ts'
 import { IGNORED_CLASS } from './table/classes.ts'
 import { withReport } from './table/report.ts'
 import { dropPandasIndex } from './table/pandas-index.ts'
+import { createRuleFinder } from './table/column-rules.ts'
 
 type IntegerRanges = TrainingManifest['input']['integers']
 
@@ -35,6 +36,7 @@ export interface Dataset extends Table {
   readonly ignoresLabels?: true
   /** Whether the DeviceProfile allows samples with missing values to be skipped. */
   readonly skipsMissing?: true
+  readonly averagesLabels?: true
 }
 
 /** @param previous the extent of an earlier read; rows appended after that read are ignored */
@@ -54,10 +56,18 @@ export async function readDataset(
     ...(mayShareRows(configuration) && { sharesRows: true as const }),
     ...(options.ignoredLabels && { ignoresLabels: true as const }),
     ...(options.columns && { skipsMissing: true as const }),
+    ...(averagesLabels(configuration) && { averagesLabels: true as const }),
     grows,
     collected: options.collected,
     extent: { source, ends: grows ? ends : undefined },
   }
+}
+
+/** Whether a step's label is a mean only by default. The reader cannot know that the loss takes numbers for classes. */
+function averagesLabels(configuration: DatasetConfiguration): boolean {
+  const { stepSeconds, collected, labelClasses, labelLimits, ignoredLabels, labelColumns } = configuration
+  if (!stepSeconds || (collected ?? labelClasses ?? labelLimits ?? ignoredLabels)) return false
+  return labelColumns.map(createRuleFinder(configuration)).some((rules) => !rules?.aggregate)
 }
 
 /** Drops an unexpected pandas index column. Also drops sensor samples whose labels are invalid, and adds notes. */

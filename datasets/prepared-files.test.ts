@@ -209,6 +209,18 @@ describe('steps', () => {
     expect(await toSampleSet(data).summarize(TAIL, { minimum: 10, columns: 1 })).toMatchObject({ samples: 0 })
   })
 
+  it('count 0 only up to carryForwardSeconds into a silence', async () => {
+    const settings = { time, stepSeconds: 10, columns: hold(20, { aggregate: 'Count' }) }
+    expect((await readSamples(csv('t,a,y 0,1,1 999,1,1'), settings)).y).toEqual([1, 0, 0, 1])
+  })
+
+  it('do not average numbers that the loss takes for classes', async () => {
+    const { data } = await readSamples(csv('t,a,y 0,1,0 1,1,2 10,1,0'), { time, stepSeconds: 10 })
+    expect(() => divideTable(data, aManifest({ input: [1], label: [], classes: 3 }), TAIL)).toThrow(
+      'would average its classes',
+    )
+  })
+
   it('reject the mean of classes', async () => {
     const settings = {
       time,

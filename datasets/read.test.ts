@@ -212,7 +212,7 @@ describe('readTable', () => {
         `to skip such rows, add { name: "*", whenMissing: Skip } to the data set's columns; to fill them, set missing for the column in the EdgeModel's inputs; ` +
         "name its classes in the EdgeModel's outputs; " +
         "name the model's columns in the EdgeModel's inputs, so that others are not read; " +
-        "declare a unit in the data set's columns; " +
+        "declare a unit in the data set's columns, which all numbers must have; " +
         "remove lines of units, totals and comments, or list them in the data set's csv.skipLines",
     )
   })

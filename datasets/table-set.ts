@@ -57,6 +57,7 @@ export function divideTable(
   }
   const split = toSplit(data, options)
   if (split.fraction < 1) checkSplit(data, manifest, split.kind)
+  checkAggregate(data, manifest)
   const source = toTableSource(data, manifest)
   const indices = splitTable(data, source, split)
   const couldStratify = !grows && !(spans && areWindows(spans)) && hasClassLabels(manifest)
@@ -109,6 +110,12 @@ function toSplit({ stratified, spans, splitsGroups, groups }: Dataset, options: 
   if (splitsGroups) return { ...options, groups: groups ?? new Float64Array() }
   const isStratified = options.kind === HoldoutSplit.RANDOM && stratified === true
   return { ...options, spans, kind: isStratified ? HoldoutSplit.STRATIFIED : options.kind }
+}
+
+function checkAggregate({ averagesLabels, path }: Dataset, manifest: TrainingManifest): void {
+  if (!averagesLabels || !hasClassLabels(manifest)) return
+  const remedy = "give the label the aggregate Last or Maximum in the data set's columns"
+  throw new DatasetFailure('DatasetMismatch', path, `stepSeconds would average its classes; ${remedy}`)
 }
 
 function checkSplit(data: Dataset, manifest: TrainingManifest, kind: HoldoutSplit): void {

@@ -35,11 +35,6 @@ export const READING_RULES = [
     'Hold requires carryForwardSeconds, which limits the age of the value',
     { fieldPath: '.whenMissing' },
   ),
-  rule(
-    "!has(self.aggregate) || self.aggregate != 'Count' || !has(self.carryForwardSeconds)",
-    'cannot be used with Count, which is 0 without readings: remove it',
-    { fieldPath: '.carryForwardSeconds' },
-  ),
 ]
 
 const Column = z
@@ -56,7 +51,7 @@ const Column = z
     carryForwardSeconds: seconds(1, 31_536_000)
       .optional()
       .describe(
-        "For values written only on change: a row without the value reuses its group's last one, up to this age. Requires time.",
+        "For values written only on change: a row without the value reuses its group's last one, up to this age. With Count, it limits how long a group's silence is filled with 0. Requires time.",
       ),
     aggregate: Aggregate.optional().describe(
       'How the values within a step are combined. Default: Mean, but Last for categories, classes, labels with ignore, and longForm.stepSeconds.',

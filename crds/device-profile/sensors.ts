@@ -73,10 +73,12 @@ const Property = z
   .meta(
     validations(
       ...READING_RULES,
-      rule(
-        "self.aggregate != 'Count' || !has(self.default)",
-        'cannot be used with Count, which is 0 without readings: remove it',
-        { fieldPath: '.default' },
+      ...['default', 'carryForwardSeconds'].map((field) =>
+        rule(
+          `self.aggregate != 'Count' || !has(self.${field})`,
+          'cannot be used with Count, which is 0 without readings: remove it',
+          { fieldPath: `.${field}` },
+        ),
       ),
       rule('!has(self.median) || self.median % 2 == 1', 'must be an odd number', { fieldPath: '.median' }),
       rule(

@@ -607,7 +607,8 @@ spec:
                                 - Hold
                             carryForwardSeconds:
                               description: "For values written only on change: a row without the value reuses its group's last one, up to
-                                this age. Requires time."
+                                this age. With Count, it limits how long a group's silence is filled with 0.
+                                Requires time."
                               type: integer
                               minimum: 1
                               maximum: 31536000
@@ -628,9 +629,6 @@ spec:
                             - rule: "!has(self.whenMissing) || self.whenMissing != 'Hold' || has(self.carryForwardSeconds)"
                               message: Hold requires carryForwardSeconds, which limits the age of the value
                               fieldPath: .whenMissing
-                            - rule: "!has(self.aggregate) || self.aggregate != 'Count' || !has(self.carryForwardSeconds)"
-                              message: "cannot be used with Count, which is 0 without readings: remove it"
-                              fieldPath: .carryForwardSeconds
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys:
                           - name
@@ -1209,12 +1207,12 @@ spec:
                             - rule: "!has(self.whenMissing) || self.whenMissing != 'Hold' || has(self.carryForwardSeconds)"
                               message: Hold requires carryForwardSeconds, which limits the age of the value
                               fieldPath: .whenMissing
-                            - rule: "!has(self.aggregate) || self.aggregate != 'Count' || !has(self.carryForwardSeconds)"
-                              message: "cannot be used with Count, which is 0 without readings: remove it"
-                              fieldPath: .carryForwardSeconds
                             - rule: self.aggregate != 'Count' || !has(self.default)
                               message: "cannot be used with Count, which is 0 without readings: remove it"
                               fieldPath: .default
+                            - rule: self.aggregate != 'Count' || !has(self.carryForwardSeconds)
+                              message: "cannot be used with Count, which is 0 without readings: remove it"
+                              fieldPath: .carryForwardSeconds
                             - rule: "!has(self.median) || self.median % 2 == 1"
                               message: must be an odd number
                               fieldPath: .median

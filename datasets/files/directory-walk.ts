@@ -9,8 +9,9 @@ import { UnreadableError } from '../table/errors.ts'
 
 const [MAX_FILES, MAX_DIRECTORIES, MAX_DEPTH] = [100_000, 200_000, 16]
 const GLOBSTAR = '**'
-/** Auxiliary files written by Hadoop, Spark, Databricks and fastparquet. */
-const AUXILIARY = /^\.|^_(metadata|common_metadata|SUCCESS|(started|committed)_(vacuum)?\d+)$|\.crc$/
+/** Auxiliary files written by Hadoop, Spark, Databricks and fastparquet, and Excel's lock files. */
+const AUXILIARY =
+  /^\.|^_(metadata|common_metadata|SUCCESS|(started|committed)_(vacuum)?\d+)$|\.crc$|^~\$.*\.xls[xm]$/
 const TABLE_LOGS = new Set(['_delta_log', '.hoodie'])
 
 export interface Match {

@@ -73,13 +73,20 @@ describe('glob patterns', () => {
   })
 
   it('skips and counts auxiliary files such as _SUCCESS', async () => {
-    const names = ['_metadata', '_common_metadata', '_SUCCESS', '.a.csv.crc', '_temporary/0/a.csv']
+    const names = [
+      '_metadata',
+      '_common_metadata',
+      '_SUCCESS',
+      '.a.csv.crc',
+      '~$a.xlsx',
+      '_temporary/0/a.csv',
+    ]
     await write({
       ...Object.fromEntries(names.map((name) => [name, 'PAR1\0'])),
       '_a.csv': row(1),
       'b.csv': '',
     })
-    expect(await read('*')).toMatchObject({ rows: 1, skipped: { auxiliaryFile: 5, emptyFile: 1 } })
+    expect(await read('*')).toMatchObject({ rows: 1, skipped: { auxiliaryFile: 6, emptyFile: 1 } })
   })
 
   it('skips partition directories and adds a note if their parent directory has matching files', async () => {

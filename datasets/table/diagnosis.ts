@@ -9,7 +9,7 @@ export const NO_NUMBERS: Diagnosis = {
   what: 'has no numbers',
   remedies: ["remove lines of units, totals and comments, or list them in the data set's csv.skipLines"],
 }
-export const UNIT = "declare a unit in the data set's columns"
+export const UNIT = "declare a unit in the data set's columns, which all numbers must have"
 const WORD = "list words that mean a missing value in the data set's missing"
 export const DECLARED_MISSING: Diagnosis = {
   what: "holds a value listed in the data set's missing",

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 
 import { DatasetConfiguration } from '../configuration.ts'
-import { readDataset } from '../dataset.ts'
+import { type Dataset, readDataset } from '../dataset.ts'
 import { createFolder } from '../folders/testing/folder.ts'
 import { getNoteTexts } from '../table/notes.ts'
 import { gatherInputs } from '../windows/inputs.ts'
@@ -11,7 +11,7 @@ import { gatherInputs } from '../windows/inputs.ts'
 export async function readSamples(
   content: string | Uint8Array | ((path: string) => void),
   settings: object = {},
-) {
+): Promise<{ data: Dataset; times: string[]; x: number[]; y: number[]; skipped: object; notes: string }> {
   const path = join(createFolder(typeof content === 'function' ? {} : { 'LOG.DAT': content }), 'LOG.DAT')
   if (typeof content === 'function') content(path)
   const data = await readDataset(

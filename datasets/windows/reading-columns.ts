@@ -78,7 +78,7 @@ export class ReadingColumns {
       ...column,
       // A column can be both an input and a label, and held values are kept by name.
       name: String(index),
-      ...((this.#isStatistics || column.aggregate === 'Count') && { carryForwardSeconds: undefined }),
+      ...(this.#isStatistics && column.aggregate !== 'Count' && { carryForwardSeconds: undefined }),
       counts: { bad: 0, outOfRange: 0, held: 0, repeated: 0 },
     }))
   }

@@ -53,6 +53,8 @@ class StepBuilder {
   readonly #output: RowStore
   readonly #stepMs: number
   readonly #fills: boolean
+  /** After this time without a reading, a count is unknown instead of 0. */
+  readonly #silenceMs: number
   /** A collector stores no row for a step that has only bad readings. */
   readonly #dropsEmpty: boolean
   readonly #aggregates: (Aggregate | undefined)[]
@@ -75,6 +77,11 @@ class StepBuilder {
     this.#stepMs = (getStepSeconds(settings) ?? 0) * 1000
     this.#dropsEmpty = combinesRows(settings)
     this.#fills = this.#dropsEmpty && (settings.fillSteps ?? true)
+    this.#silenceMs = all.reduce(
+      (least, { aggregate, carryForwardSeconds = Infinity }) =>
+        aggregate === 'Count' ? Math.min(least, 1000 * carryForwardSeconds) : least,
+      Infinity,
+    )
     this.#aggregates = all.map(() => undefined)
     this.#values = new Float32Array(all.length)
     this.#origins = new Uint32Array(all.length)
@@ -118,14 +125,14 @@ class StepBuilder {
   /** Fills the steps between two that have readings. Held values only expire, so it stops at the first unusable step. */
   fill(previousMs: number, nextMs: number): void {
     if (this.#stepMs === 0) return
-    const end = Math.round(nextMs / this.#stepMs)
+    const end = Math.round(Math.min(nextMs, previousMs + this.#stepMs + this.#silenceMs) / this.#stepMs)
     let step = Math.round(previousMs / this.#stepMs) + 1
     while (step < end && this.#generate(step * this.#stepMs)) step += 1
   }
 
   finish(table: Rows): Rows {
     const { groups, ...rows } = this.#output.finish()
-    const generated = `${this.#generated} rows are generated where there is no reading, and a sensor would store none`
+    const generated = `${this.#generated} of ${rows.rows} rows are generated where there is no reading; carryForwardSeconds limits them in an outage, and fillSteps: false omits them as a sensor does`
     const notes = [...this.#columns.listNotes(), ...(this.#generated > 0 ? [generated] : [])]
     return withReport(
       { ...table, ...rows, ...(table.groups && { groups }) },

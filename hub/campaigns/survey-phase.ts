@@ -66,7 +66,8 @@ export function validateSurvey(
   const minimum = campaign.plan.training.survey?.minimumSamples ?? 0
   const message =
     `no node has ${minimum} ${lack.what}, the minimum for reporting mean and standard deviation: lower the ` +
-    `FederatedRound's spec.survey.minSamples, or declare fixed scales in the EdgeModel's spec.${lack.field}`
+    `FederatedRound's spec.survey.minSamples, or declare fixed scales in the EdgeModel's spec.${lack.field}; ` +
+    'samples that repeat a held reading count once'
   return { reason: 'TooFewSamples', message }
 }
 
