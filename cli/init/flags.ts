@@ -4,6 +4,7 @@ import type { Task } from './proposal.ts'
 
 export interface InitFlags {
   readonly data: readonly string[]
+  readonly sheet?: string | undefined
   readonly label?: string
   readonly ignore?: readonly string[]
   readonly model?: string

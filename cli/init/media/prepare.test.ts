@@ -1,9 +1,9 @@
 // Tests `tributary init` on images and audio.
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync, readlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { createFolder } from '#datasets/folders/testing/folder.ts'
+import { createFolder, aPng } from '#datasets/folders/testing/folder.ts'
 import {
   AUDIO,
   AUTOENCODER,
@@ -14,6 +14,7 @@ import {
   writeFiles,
 } from '#simulation/testing/media-folder.ts'
 import { filled, modelBytes, node, x } from '#training/testdata/models.ts'
+import { aShard } from '#datasets/folders/testing/exports.ts'
 import { inspectFiles } from '../../data/media/inspect-files.ts'
 import { planInspection } from '../../data/plan.ts'
 import type { InitFlags } from '../flags.ts'
@@ -123,5 +124,33 @@ describe('init on images and audio', () => {
   ])('fails with "%s"', async (message, getFlags) => {
     const { north, run } = setUp(IMAGES)
     await expect(run(getFlags(north))).rejects.toThrow(message)
+  })
+})
+
+describe('a test set with splits', () => {
+  it('is the test split of a directory', async () => {
+    const { folder, run } = setUp(IMAGES)
+    const dir = createFolder()
+    for (const [seed, split] of ['train', 'test'].entries())
+      writeFiles(join(dir, split), IMAGES.makeFiles(seed))
+    await run({ data: [dir], nodes: 2, test: dir })
+    expect(readlinkSync(join(folder, 'test'))).toBe(join(dir, 'test'))
+  })
+
+  it('is the validation split of Parquet files', async () => {
+    const { folder, run } = setUp(IMAGES)
+    const shard = (labels: number[]) =>
+      aShard(
+        labels.map((_, at) => aPng(at)),
+        labels,
+        classes,
+      )
+    const dir = createFolder({
+      'train-0.parquet': shard([0, 1, 0, 1]),
+      'validation-0.parquet': shard([0, 1, 1]),
+    })
+    await run({ data: [dir], nodes: 1, test: dir })
+    const { targets } = await planInspection(folder, 'test/')
+    expect((await inspectFiles(targets[0]!, 0)).inspection.samples).toBe(3)
   })
 })

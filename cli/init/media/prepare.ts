@@ -1,7 +1,6 @@
 // Lists the user's images or recordings, and returns the proposal with the data files of its folder.
-import { basename, join, resolve, dirname } from 'node:path'
+import { join, resolve, dirname } from 'node:path'
 import { sumBy } from '#lib/sum.ts'
-import { TEST_DIR } from '#simulation/test-set.ts'
 import { listExports } from '#datasets/folders/labels/label-studio.ts'
 import type { InitFlags } from '../flags.ts'
 import { checkSplit, nameSources } from '../sources.ts'
@@ -13,6 +12,7 @@ import type { Entry } from '../write-folder.ts'
 import { toStem, isTable, type Layout } from './layouts/layout.ts'
 import { proposeForMedia, PARQUET_FILE } from './propose.ts'
 import { findSets, guessMedium, isDirectory, listSet, type MediaSet } from './sets.ts'
+import { findTestSet, linkTestSet, listTestSet } from './test-set.ts'
 
 /** Returns undefined unless the data is images or recordings. */
 export async function prepareMedia(
@@ -45,7 +45,7 @@ export async function prepareMedia(
     path: isDirectory(dir) ? path : join(path, PARQUET_FILE),
     target: resolve(dir),
   })
-  const tests = test ? [link(TEST_DIR, test)] : []
+  const tests = linkTestSet(test, first)
   const links = [...nodes].map(([node, set]) => link(join('data', node), set))
   if ((flags.nodes ?? 1) === 1) return { proposal, entries: [...links, ...tests] }
   const { rows, entries } = split(first, flags.nodes ?? 1)
@@ -67,22 +67,21 @@ async function listSets(flags: InitFlags): Promise<{ sets: MediaSet[]; test?: Me
   const sets =
     others.length === 0 && isDirectory(only) ? await findSets(only) : await Promise.all(data.map(listSet))
   if (test !== undefined && sets.some(({ media, layout }) => media.length > 0 || layout.embedded))
-    return { sets: sets.filter(({ dir }) => resolve(dir) !== resolve(test)), test: await listSet(test) }
+    return {
+      sets: sets.filter(
+        ({ dir, layout }) =>
+          resolve(dir) !== resolve(test) || (layout.embedded && layout.files?.includes('train')),
+      ),
+      test: await listTestSet(test, sets),
+    }
   const found = findTestSet(sets, others.length === 0)
   return { sets: sets.filter((set) => set !== found), test: found }
 }
 
-/** A test split without labels, as on Kaggle, cannot score a model. */
-function findTestSet(sets: readonly MediaSet[], areSiblings: boolean): MediaSet | undefined {
-  const [first, second] = sets
-  if (!second) return first?.splits?.find(({ layout }) => layout.labels.type === first.layout.labels.type)
-  return areSiblings ? sets.find(({ dir }) => basename(dir) === TEST_DIR) : undefined
-}
-
-function checkFlags({ splitBy, horizon, ignore, task }: InitFlags): void {
-  if ((splitBy ?? horizon ?? ignore) !== undefined || task === 'forecast')
+function checkFlags({ splitBy, horizon, ignore, sheet, task }: InitFlags): void {
+  if ((splitBy ?? horizon ?? ignore ?? sheet) !== undefined || task === 'forecast')
     throw new Error(
-      '--ignore, --split-by, --horizon and --task forecast apply only to tables; split images or audio with --nodes',
+      '--sheet, --ignore, --split-by, --horizon and --task forecast apply only to tables; split images or audio with --nodes',
     )
 }
 
@@ -103,7 +102,7 @@ function split({ dir, media, others, layout }: MediaSet, count: number) {
   const { type, suffix = '', file = listExports(others)[0] ?? '' } = labels
   if (layout.embedded)
     throw new Error(
-      '--nodes cannot split Parquet files of images or audio; pass one file or directory per node',
+      '--nodes cannot split Parquet files of images or audio; pass one file or directory per node, or --nodes 1',
     )
   const toKey = (name: string): string =>
     type === 'Masks' || table ? toStem(name.replace(`${suffix}.png`, '.png')) : name

@@ -98,7 +98,7 @@ function listLayoutNotes({ nodes, test }: Media, { task }: TargetFlags): string[
   const sets = [...nodes.values()]
   const unused = sets
     .flatMap(({ splits = [] }) => splits)
-    .filter((set) => set !== test && !sets.includes(set))
+    .filter((set) => set.dir !== test?.dir && !sets.includes(set))
   const classes = new Set(sets.filter(({ splits }) => splits).flatMap(({ layout }) => layout.parents ?? []))
   const labeling = [
     ...sets.flatMap(({ dir, layout: { notes = [], problem } }) => (problem ? `${dir} ${problem}` : notes)),
