@@ -11,6 +11,7 @@ export function createInitCommand(): Command {
     .requiredOption('--data <path...>', 'one file or directory per node, or one table to split')
     .option('--label <column>', 'column to predict')
     .option('--ignore <column...>', 'columns of a table that the model must not use')
+    .option('--sheet <name>', 'sheet of Excel workbooks (default: the first visible one)')
     .option('--model <file>', 'ONNX model to train (default for tables: a small built-in one)')
     .addOption(new Option('--task <task>', 'what to learn (default: guessed from the label)').choices(TASKS))
     .option('--horizon <rows>', 'forecast the label this many rows ahead', parseCount)

@@ -7,6 +7,7 @@ import { EXTENSION, type Source, withPath } from '../sources.ts'
 export interface Location {
   readonly hostPath: string
   readonly files?: string
+  readonly sheet?: string
   readonly sqlite?: { readonly table: string }
 }
 

@@ -14,6 +14,7 @@ import { readTable } from './read-table.ts'
 import { formatCsv, splitByColumn, splitEvenly } from './split.ts'
 import type { Table } from './table.ts'
 import { withoutUnits } from './units.ts'
+import { proposeForLog } from './long-form.ts'
 
 export interface Prepared {
   readonly proposal: Proposal
@@ -35,7 +36,7 @@ export async function prepareTables(
   const test = flags.test === undefined ? undefined : await findSource(flags.test)
   const isSplit = flags.splitBy !== undefined || (flags.nodes ?? 1) > 1
   checkSplit(flags, sources, 'table')
-  const data = await readTables(name, { sources, test, label: flags.label, isSplit })
+  const data = await readTables(name, { sources, test, label: flags.label, sheet: flags.sheet, isSplit })
   const propose = (tables: Tables): Proposal =>
     model
       ? proposeForTables(tables, flags, readSignature(model))
@@ -48,7 +49,11 @@ export async function prepareTables(
       path: join('data', node, isDirectory ? '' : basename(data.location.hostPath)),
       target: resolve(path),
     }))
-    return { proposal: propose(data), entries: [...links, ...testLink], isPartial }
+    return {
+      proposal: proposeForLog(data, flags.label, propose) ?? propose(data),
+      entries: [...links, ...testLink],
+      isPartial,
+    }
   }
   const location = { hostPath: `/srv/tributary/${name}/samples.csv` }
   const { proposal, nodes } = split({ ...data, location }, flags, propose)
@@ -63,11 +68,15 @@ interface Request {
   readonly sources: ReadonlyMap<string, Source>
   readonly test?: Source | undefined
   readonly label?: string | undefined
+  readonly sheet?: string | undefined
   readonly isSplit?: boolean
 }
 
-export async function readTables(name: string, { sources, test, label, isSplit }: Request): Promise<Tables> {
-  const location = await locateTables(name, [...sources.values()], label)
+export async function readTables(
+  name: string,
+  { sources, test, label, sheet, isSplit }: Request,
+): Promise<Tables> {
+  const location = { ...(await locateTables(name, [...sources.values()], label)), ...(sheet && { sheet }) }
   if (test?.isDirectory && (isSplit === true || location.files === undefined))
     throw new Error(`--test ${test.path}: the nodes have one file each, so the test set must be a file too`)
   const shared = { kept: BUDGET.kept / sources.size, counted: BUDGET.counted / sources.size }

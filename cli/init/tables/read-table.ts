@@ -9,12 +9,15 @@ import { quote } from '#datasets/table/diagnosis.ts'
 import { SKIP_REASONS, type Skipped, type SkipReason, sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { sum } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
+import { getNoteTexts } from '#datasets/table/notes.ts'
+import type { Rows } from '#datasets/table/table.ts'
 import { type Source, withPath } from '../sources.ts'
 import { dropNonData } from './non-data.ts'
 import type { Location } from './locate.ts'
 import { type Cells, countValue, ELEMENT, type Table } from './table.ts'
 
-export interface ReadOptions extends Pick<Location, 'files' | 'sqlite'>, Pick<TableSettings, 'toRows'> {
+export interface ReadOptions
+  extends Pick<Location, 'files' | 'sqlite' | 'sheet'>, Pick<TableSettings, 'toRows'> {
   /** Whether a column is not worth reading. */
   readonly omits?: (name: string) => boolean
   /** Tells the header from a title above it. */
@@ -28,6 +31,7 @@ export interface ReadOptions extends Pick<Location, 'files' | 'sqlite'>, Pick<Ta
 interface FileReport {
   readonly skipped: Skipped | undefined
   readonly names: readonly string[]
+  readonly notes?: readonly string[] | undefined
 }
 
 const LIMITS = { maximumBytes: 4 * 1024 ** 3, maximumRows: 50_000_000 }
@@ -96,7 +100,7 @@ export async function readTable({ path, isDirectory }: Source, options: ReadOpti
     if (table.rows === 0 && !table.isPartial) continue
     kept -= table.rows * table.columns.size
     counted -= table.rows * table.columns.size
-    parts.push({ skipped: table.skipped, names: table.names })
+    parts.push({ skipped: table.skipped, names: table.names, notes: table.notes })
     whole = append(whole, withConstants(table, file.values))
   }
   if (!whole) throw new Error(`${path}: it has no rows`)
@@ -107,6 +111,7 @@ function describeOmissions(path: string, parts: readonly FileReport[], { columns
   const lost = [...new Set(parts.flatMap(({ names }) => names))].filter((name) => !columns.has(name))
   const skipped = Object.entries(sumSkipped(parts.map((part) => part.skipped)))
   return [
+    ...new Set(parts.flatMap(({ notes = [] }) => notes.map((note) => `${path}: ${note}`))),
     ...skipped.map(
       ([reason, count]) =>
         `${path}: skipped ${count} ${reason}: ${SKIP_REASONS[reason as SkipReason].meaning}`,
@@ -140,6 +145,7 @@ async function readFile(path: string, options: ReadOptions): Promise<Table & Fil
   const settings = {
     ...NO_COLUMNS,
     sqlite,
+    sheet: options.sheet,
     toRows: options.toRows,
     extraKeys: taps,
     onColumns: reset,
@@ -161,8 +167,14 @@ async function readFile(path: string, options: ReadOptions): Promise<Table & Fil
     isPartial: rows !== read?.rows,
     delimiter,
     skipped: sumSkipped([read?.skipped, dropped]),
+    notes: listSheetNotes(read),
     names: all.map(({ name }) => name),
   }
+}
+
+/** The notes of other formats concern the columns that a model names. */
+function listSheetNotes({ detected, notes }: Partial<Rows> = {}): string[] {
+  return detected?.[0]?.format === 'Excel' ? getNoteTexts(notes) : []
 }
 
 interface Named {
@@ -184,6 +196,7 @@ async function listColumns(path: string, options: ReadOptions): Promise<Named[]>
   const settings: TableSettings = {
     ...NO_COLUMNS,
     sqlite,
+    sheet: options.sheet,
     toRows: options.toRows,
     labelColumns: label === undefined ? [] : [label],
     onHeader: (names) => stop(names.map(toNamed)),
@@ -195,10 +208,15 @@ async function listColumns(path: string, options: ReadOptions): Promise<Named[]>
     if (error instanceof MismatchError && label !== undefined)
       return await listColumns(path, { ...options, label: undefined })
     if (error instanceof MismatchError)
-      throw new Error('it has no header; add a first line that names the columns', { cause: error })
+      throw new Error(
+        "it has no header; add a first line that names the columns, or choose a workbook's --sheet",
+        { cause: error },
+      )
     if (!(error instanceof Enough)) throw error
   }
-  return found
+  // In a long table the label is a tag, so one of its rows can pass for the header.
+  const isRow = label !== undefined && found.some(({ name }) => /\d{2}[T ]\d\d?:\d\d/.test(name))
+  return isRow ? await listColumns(path, { ...options, label: undefined }) : found
 }
 
 function groupArrays(names: readonly string[]): Named[] {
