@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { compile, getCase, toRequest, toSamples } from '#training/compiler/labels/testing/cases.ts'
 import { LocalTrainer } from '#training/index.ts'
 import type { Scoring } from '#training/manifest.ts'
+import { filled, modelBytes, node, x } from '#training/testdata/models.ts'
 
 import { describeTarget, evaluateWithStatistics } from './evaluate.ts'
 import { summarizeEvaluations } from './summarize.ts'
@@ -34,6 +35,27 @@ describe('describeTarget', () => {
 })
 
 describe('evaluateWithStatistics', () => {
+  it.each([
+    [1, ''],
+    [4, 'TooFewSamples'],
+  ])('counts a reading that is held for %i samples once', async (copies, withheld) => {
+    const values = new Float32Array(8).map((_, sample) => Math.floor(sample / copies))
+    const compiled = await compile(
+      modelBytes({
+        inputs: [x('batch', 1)],
+        nodes: [node('MatMul', ['x', 'w'], 'y')],
+        initializers: { w: filled(1, 1, 1) },
+      }),
+      { loss: { type: 'MeanSquaredError' } },
+    )
+    const trainer = await LocalTrainer.load(compiled)
+    const samples = { x: values, y: values, count: 8, readingRows: Uint32Array.from(values) }
+    const { statistics } = await evaluateWithStatistics(trainer, toRequest(compiled, samples), {
+      minimumSamples: 3,
+    }).finally(() => trainer.close())
+    expect(statistics?.withheld).toBe(withheld)
+  })
+
   it('blames neither the hub nor the number of samples if a model has only a loss', async () => {
     const each = getCase('k-means')
     const compiled = await compile(each.model, each.settings)
