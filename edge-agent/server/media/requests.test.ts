@@ -157,7 +157,7 @@ describe('images', () => {
       },
     })
     expect(await getInput('level')).toMatchObject({
-      parameters: { content_types: ['audio/wav'], max_seconds: 60 },
+      parameters: { content_types: ['audio/wav', 'audio/flac', 'audio/mpeg'], max_seconds: 60 },
     })
     expect(await getInput('table')).not.toHaveProperty('parameters')
   })
