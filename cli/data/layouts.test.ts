@@ -158,3 +158,14 @@ it.each([
 ])('names the format of %s', async (name, format) => {
   await expect(inspect({ [name]: 'x' })).rejects.toThrow(format)
 })
+
+it.each([
+  ['labelmap.txt', 'background\nplant\n', 'masks/a masks/b images/a images/b'],
+  [`${EXPORT}.json`, '[]', 'cat/a dog/b'],
+  ['notes.json', '{\n"annotation_id": 1\n}\n', 'cat/a dog/b'],
+  ['notes.json', '{\n"annotation_id": 1\n}\n', 'a b'],
+])('reads the files beside an unreadable %s, and names it', async (name, text, files) => {
+  const { notes, ...found } = await inspect({ ...images(files), [name]: text })
+  expect(found).toMatchObject({ samples: 2, error: null })
+  expect(notes.join()).toContain(name)
+})

@@ -48,7 +48,11 @@ export async function findSets(root: string): Promise<MediaSet[]> {
   const sets: MediaSet[] = []
   for (const dir of dirs.filter(isDirectory)) sets.push(await listSet(dir))
   // The labels of the parts may be in a directory beside them, as YOLO's are.
-  if (whole.layout.problem && whole.layout !== UNKNOWN && sets.every(({ layout }) => layout.problem))
+  if (
+    whole.layout.problem &&
+    whole.layout.name !== UNKNOWN.name &&
+    sets.every(({ layout }) => layout.problem)
+  )
     return [whole]
   return sets.filter(({ media, layout }) => media.length > 0 || layout.embedded)
 }
@@ -91,7 +95,8 @@ export async function listSet(dir: string): Promise<MediaSet> {
     dirs.every((name) => isSplit(name) || name === 'ground_truth')
   if (!hasSplits || (whole.layout.table && hasOwnLabels(whole.layout))) return whole
   const training = await listWhole(join(dir, train))
-  if (training.layout === UNKNOWN && whole.layout.problem && whole.layout !== UNKNOWN) return whole
+  if (training.layout.name === UNKNOWN.name && whole.layout.problem && whole.layout.name !== UNKNOWN.name)
+    return whole
   const splits = await Promise.all(others.map((name) => listWhole(join(dir, name))))
   return {
     ...training,

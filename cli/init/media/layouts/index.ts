@@ -4,7 +4,7 @@ import { readClassFolders } from './class-folders.ts'
 import { readMetadata } from './hugging-face.ts'
 import { readLabelStudio } from './label-studio.ts'
 import { readLabelTable } from './label-table.ts'
-import type { Layout, LayoutReader, Listing } from './layout.ts'
+import { type Layout, type LayoutReader, type Listing, noteUnread } from './layout.ts'
 import { readMasks } from './masks.ts'
 import { readParquet } from './parquet.ts'
 import { readVoc } from './voc.ts'
@@ -29,10 +29,21 @@ export const UNKNOWN: Layout = {
     'has no directory per class, table of file names and labels, or masks; add one of them, such as a labels.csv with the columns file and label, or pass --task anomalies to init',
 }
 
+/** A file that only looks like an export must not hide another layout, so a reader's error becomes a note. */
 export async function recognizeLayout(listing: Listing): Promise<Layout> {
+  const errors: unknown[] = []
+  let layout: Layout | undefined
   for (const read of READERS) {
-    const layout = await read(listing)
-    if (layout) return layout
+    try {
+      layout ??= await read(listing)
+    } catch (error) {
+      errors.push(error)
+    }
   }
-  return UNKNOWN
+  layout ??= UNKNOWN
+  if (errors.length === 0) return layout
+  if (listing.media.length === 0) throw errors[0]
+  const notes = errors.map(noteUnread)
+  const problem = layout.problem && { problem: [layout.problem, ...notes].join('; ') }
+  return { ...layout, ...problem, notes: [...(layout.notes ?? []), ...notes] }
 }

@@ -2,6 +2,7 @@
 import type { FileDataset } from '#crds/device-profile/readings.ts'
 import { removeMediaExtension } from '#datasets/folders/file-names.ts'
 import type { Files } from '#datasets/folders/labels/labeled-files.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import type { Table } from '../../tables/table.ts'
 
 /** The names are paths below the directory, with `/` as the separator. */
@@ -55,3 +56,5 @@ export function isMostlyNested(names: readonly string[]): boolean {
 export function toStem(path: string): string {
   return removeMediaExtension(path.split(/[/\\]/).at(-1) ?? '')
 }
+
+export const noteUnread = (error: unknown): string => `left out ${getErrorMessage(error)}`

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { readColorMap } from '#datasets/folders/labels/mask-colors.ts'
 import { withPath } from '../../sources.ts'
 import { peek } from './boxes.ts'
-import { type Layout, type Listing, toStem } from './layout.ts'
+import { type Layout, type Listing, toStem, noteUnread } from './layout.ts'
 
 const MASK_DIRECTORY =
   /^(?:annotations\/trimaps|(?:train_)?(?:masks?|labels?)|annotations?|gt|ground_?truth|segmentations?|\w+annot)(?=\/.*\.png$)/i
@@ -40,7 +40,11 @@ export async function withColorMap(
 ): Promise<Layout> {
   const file = COLOR_MAPS.find((name) => others.includes(name))
   if (file === undefined) return { ...layout, count: masks.length }
-  const names = (await withPath(join(dir, file), readColorMap(join(dir, file)))).map(({ name }) => name)
+  const colors = await withPath(join(dir, file), readColorMap(join(dir, file))).catch(noteUnread)
+  // Gray masks and palettes need no map.
+  if (typeof colors === 'string')
+    return { ...layout, count: masks.length, notes: [...(layout.notes ?? []), colors] }
+  const names = colors.map(({ name }) => name)
   const isGray = ((await peek(join(dir, masks[0] ?? ''))).charCodeAt(COLOR_TYPE) & 2) === 0
   // Models usually score the background first, wherever the export lists it.
   const classes = isGray ? names : [...new Set([...names.filter((name) => name === 'background'), ...names])]
