@@ -2,7 +2,6 @@
 // features are the columns that the model names, in the model's order. If it names none, all non-label columns are used
 // in file order. Unused columns may contain anything. Errors leave the node, so they cite files, lines and columns by
 // number. They quote only names from the manifests, never file contents.
-import { redactError } from '#lib/redact-errors.ts'
 import { DatasetFailure } from './dataset-failure.ts'
 import { type LocatedInput, locateInputs, type NamedInputs } from './locate-inputs.ts'
 import { expandArrays, inferArrayShape } from './table/arrays.ts'
@@ -11,7 +10,7 @@ import type { Rows } from './table/table.ts'
 import { listNamedColumns } from './table/match-columns.ts'
 import type { Limits, ModelColumns } from './table/settings.ts'
 import { type LabelsFrom, readDelayedLabels } from './read-delayed-labels.ts'
-import { getPlaces, MismatchError, UnreadableError } from './table/errors.ts'
+import { getPlaces, MismatchError, describeError } from './table/errors.ts'
 import { withReport } from './table/report.ts'
 import { GroupNumbers } from './table/row-keys.ts'
 import { takeWeights, withWeightColumn } from './table/weights.ts'
@@ -171,10 +170,4 @@ export function measureFeatures(
 
 function countClasses({ labelClasses, labelLimits }: SampleSettings): number {
   return labelLimits ? labelLimits.length + 1 : (labelClasses?.length ?? 0)
-}
-
-function describeError(error: unknown): string {
-  return error instanceof UnreadableError || error instanceof MismatchError
-    ? error.message
-    : redactError(error)
 }

@@ -72,3 +72,9 @@ export const DISTINCT_NUMBERS = validations(
   // A nested comprehension would take seconds for the largest Statistics task.
   rule('self.all(x, self.indexOf(x) == self.lastIndexOf(x))', 'must not have the same number twice'),
 )
+
+export const ORDERED_RANGE = rule(
+  '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
+  'must not be greater than maximum',
+  { fieldPath: '.minimum' },
+)

@@ -4,7 +4,7 @@ import { oneConnection } from './connections.ts'
 import { MqttTarget } from './mqtt.ts'
 import { OpcUaTarget } from './opcua.ts'
 import { ObjectName } from '../common/kubernetes.ts'
-import { rule, seconds, validations } from '../common/rules.ts'
+import { rule, seconds, validations, ORDERED_RANGE } from '../common/rules.ts'
 import { ShortName } from './sensors.ts'
 
 const Payload = z.string().max(4096).describe('Payload to send.')
@@ -44,15 +44,7 @@ const SetPoint = z
     minimum: Level.optional().describe('Lower predictions are clamped to this value.'),
     maximum: Level.optional().describe('Higher predictions are clamped to this value.'),
   })
-  .meta(
-    validations(
-      rule(
-        '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
-        'must not be greater than maximum',
-        { fieldPath: '.minimum' },
-      ),
-    ),
-  )
+  .meta(validations(ORDERED_RANGE))
   .describe('Sends the prediction as a plain number, such as 21.5. Requires failSafe.')
 
 const FailSafe = z

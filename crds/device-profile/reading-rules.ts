@@ -1,6 +1,6 @@
 // The fields that a sensor's properties and a file's columns share, so that both give the same samples.
 import * as z from 'zod'
-import { rule, seconds, validations } from '../common/rules.ts'
+import { rule, seconds, validations, ORDERED_RANGE } from '../common/rules.ts'
 
 export const Aggregate = z.enum(['Mean', 'Minimum', 'Maximum', 'Sum', 'Last', 'Count'])
 
@@ -10,15 +10,7 @@ export const BAD_READING_FIELDS = {
       minimum: z.number().optional().describe('Lowest valid value.'),
       maximum: z.number().optional().describe('Highest valid value.'),
     })
-    .meta(
-      validations(
-        rule(
-          '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
-          'must not be greater than maximum',
-          { fieldPath: '.minimum' },
-        ),
-      ),
-    )
+    .meta(validations(ORDERED_RANGE))
     .optional()
     .describe('A reading outside this range is missing. The range applies before any scale.'),
   whenMissing: z

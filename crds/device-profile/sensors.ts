@@ -4,7 +4,7 @@ import { CameraSource, Frames } from './camera.ts'
 import { TimeZone } from './data-time.ts'
 import { MqttSource } from './mqtt.ts'
 import { OpcUaSource } from './opcua.ts'
-import { patternString, required, rule, seconds, validations } from '../common/rules.ts'
+import { patternString, required, rule, seconds, validations, ORDERED_RANGE } from '../common/rules.ts'
 import { Aggregate, BAD_READING_FIELDS, READING_RULES } from './reading-rules.ts'
 
 /** Name of a sensor or actuator; also used in file, volume and metric names. */
@@ -81,11 +81,7 @@ const Property = z
         ),
       ),
       rule('!has(self.median) || self.median % 2 == 1', 'must be an odd number', { fieldPath: '.median' }),
-      rule(
-        '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
-        'must not be greater than maximum',
-        { fieldPath: '.minimum' },
-      ),
+      ORDERED_RANGE,
       rule(
         "!(self.name.lowerAscii() in ['time', 'device', 'rowid'])",
         'is a reserved column name: choose another name, and put the message field in field',

@@ -3,11 +3,10 @@ import { basename, dirname } from 'node:path'
 
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { redactError } from '#lib/redact-errors.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
 import { DatasetFailure } from '../dataset-failure.ts'
-import { MismatchError, UnreadableError } from '../table/errors.ts'
+import { MismatchError, UnreadableError, describeError } from '../table/errors.ts'
 import { getNoteTexts } from '../table/notes.ts'
 import { encodeLabels } from '../windows/encode-labels.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
@@ -170,7 +169,7 @@ function noFilesError(pattern: string): UnreadableError {
 
 function toFailure(error: unknown, path: string, { skipped, notes, advice }: SkipLog): TrainingFailure {
   const isMismatch = error instanceof MismatchError
-  const problem = isMismatch || error instanceof UnreadableError ? error.message : redactError(error)
+  const problem = describeError(error)
   const counts = formatCounts(skipped)
   const isDenied =
     (error as NodeJS.ErrnoException | undefined)?.code === 'EACCES' || skipped.unreadableFile !== undefined

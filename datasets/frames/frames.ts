@@ -1,12 +1,11 @@
 // Lists the labeled frames of a camera as encoded files, oldest first. A frame that the collector deletes afterwards is
 // a deleted file. Errors and notes quote neither devices nor labels.
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
-import { redactError } from '#lib/redact-errors.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
 import { DatasetFailure } from '../dataset-failure.ts'
 import type { EncodedFiles } from '../folders/encoded-files.ts'
-import { MismatchError, UnreadableError } from '../table/errors.ts'
+import { MismatchError, UnreadableError, describeError } from '../table/errors.ts'
 import { encodeLabels } from '../windows/encode-labels.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
 import { type FrameLabels, labelFrames } from './frame-labels.ts'
@@ -31,7 +30,7 @@ export async function listFrames(
     return await listLabeledFrames(configuration, ends, onEmpty)
   } catch (error) {
     const isMismatch = error instanceof MismatchError
-    const text = isMismatch || error instanceof UnreadableError ? error.message : redactError(error)
+    const text = describeError(error)
     const reason = isMismatch ? 'DatasetMismatch' : 'DatasetUnreadable'
     throw new DatasetFailure(reason, configuration.path, text)
   }

@@ -1,4 +1,5 @@
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
+import { redactError } from '#lib/redact-errors.ts'
 
 /** A place that a message cites by number. Lines and columns count from 1. */
 export interface Place {
@@ -42,3 +43,7 @@ export class NoRowsError extends UnreadableError {
 export class MismatchError extends ReadError {
   override readonly name = 'MismatchError'
 }
+
+/** Other errors are redacted, because their messages may quote the file. */
+export const describeError = (error: unknown): string =>
+  error instanceof ReadError ? error.message : redactError(error)

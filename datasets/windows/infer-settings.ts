@@ -29,7 +29,7 @@ const TAG_COLUMNS = [
   'key',
   'entity id',
 ]
-const VALUE_COLUMNS = ['value', 'val', 'reading', 'state']
+export const VALUE_COLUMNS = ['value', 'val', 'reading', 'state']
 
 const HOUR_MS = 3_600_000
 /** Fewer than 1 % of Unix times look like yyyymmddhh, and all such Unix times are in 2030 or later. */

@@ -1,13 +1,15 @@
 // Proposes manifests for a log with one row per time and tag, if --label names one of its tags.
 import { toLooseName } from '#datasets/table/match-columns.ts'
 import { TimeParser } from '#datasets/time/parse-time.ts'
+import { VALUE_COLUMNS } from '#datasets/windows/infer-settings.ts'
 import type { DatasetFields, Proposal } from '../proposal.ts'
 import { getQuantile } from './order.ts'
 import { listSteps, listTimeFormats, type Profile, profileColumns } from './profile.ts'
 import type { Tables } from './propose.ts'
 import { type Table, toCells } from './table.ts'
 
-const VALUE_NAME = /^(?:(?:var)?value|val|reading|state)$/
+/** WinCC writes VarValue. */
+const VALUE_NAMES = [...VALUE_COLUMNS, 'varvalue']
 /** Home Assistant writes these for an entity of any kind. */
 const MARKERS = ['unavailable', 'unknown']
 const STEP_SECONDS = [86_400, 3600, 900, 300, 60, 10, 1]
@@ -30,7 +32,7 @@ export function proposeForLog(
   if (label === undefined || names.includes(toLooseName(label))) return undefined
   const columns = profileColumns([...data.nodes.values()])
   const tag = columns.find(({ values }) => values.has(label))
-  const value = columns.find(({ name }) => VALUE_NAME.test(toLooseName(name)))
+  const value = columns.find(({ name }) => VALUE_NAMES.includes(toLooseName(name)))
   const time = columns.find(({ kind }) => kind === 'time')
   if (!tag || !value || !time) return undefined
   const read = (table: Table): Reading[] => listReadings(table, { time, tag, value })

@@ -1,12 +1,11 @@
 // What each type of labels gets and gives. All throw an UnreadableError or a MismatchError that quotes no name.
-import { redactError } from '#lib/redact-errors.ts'
 import type { DatasetConfiguration } from '../../configuration.ts'
 import type { FeatureTable } from '../../named-inputs.ts'
 import type { FileList } from '../file-list.ts'
 import type { SkipLog } from '../skip-log.ts'
 import type { MaskColors } from '../../media/mask.ts'
 import type { ReadFailure } from '../encoded-files.ts'
-import { MismatchError, UnreadableError } from '../../table/errors.ts'
+import { MismatchError, UnreadableError, describeError } from '../../table/errors.ts'
 
 /** Files on disk, or inside other files. */
 export type Files = Pick<FileList, 'count' | 'getName' | 'getStamp'> & {
@@ -44,9 +43,8 @@ export interface LabeledFiles {
 export function rethrowFor(title: string): (error: unknown) => never {
   return (error) => {
     if (error instanceof MismatchError) throw new MismatchError(`${title}: ${error.message}`)
-    const problem = error instanceof UnreadableError ? error.message : redactError(error)
     const isAbsent = (error as NodeJS.ErrnoException).code === 'ENOENT'
     const hint = isAbsent ? '; the path is relative to hostPath, and case matters' : ''
-    throw new UnreadableError(`${title}: ${problem}${hint}`)
+    throw new UnreadableError(`${title}: ${describeError(error)}${hint}`)
   }
 }

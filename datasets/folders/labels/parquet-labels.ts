@@ -1,10 +1,9 @@
 // Labels the images or recordings inside Parquet files from the other columns of their rows.
-import { redactError } from '#lib/redact-errors.ts'
 import { readFiles } from '../../files/read.ts'
 import { openShard } from '../../formats/parquet/embedded.ts'
 import { readRows } from '../../formats/read.ts'
 import { Classes } from '../../table/classes.ts'
-import { MismatchError, UnreadableError } from '../../table/errors.ts'
+import { UnreadableError, describeError } from '../../table/errors.ts'
 import { matchColumns, renameColumns } from '../../table/match-columns.ts'
 import { withReport } from '../../table/report.ts'
 import type { ReadFile } from '../../table/table.ts'
@@ -14,15 +13,13 @@ import { findLabelColumns, labelByRows, readInputs, readLabels, type Source } fr
 export async function labelByColumns(folder: Folder): Promise<LabeledFiles> {
   const { configuration, files } = folder
   const { path, missing, rename, inputs } = configuration
-  const reasonOf = (error: unknown): string =>
-    error instanceof UnreadableError || error instanceof MismatchError ? error.message : redactError(error)
   const source: Source = {
     ...folder,
     read: (columns) =>
       readFiles(
         path,
         { missing, rename, labelColumns: [], ...columns },
-        { limits: configuration, read: readWithNames, reasonOf },
+        { limits: configuration, read: readWithNames, reasonOf: describeError },
       ),
   }
   const labels = await readLabels(source, await findLabelColumns(source, []))
