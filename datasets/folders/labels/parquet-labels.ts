@@ -8,7 +8,8 @@ import { matchColumns, renameColumns } from '../../table/match-columns.ts'
 import { withReport } from '../../table/report.ts'
 import type { ReadFile } from '../../table/table.ts'
 import type { Folder, LabeledFiles } from './labeled-files.ts'
-import { findLabelColumns, labelByRows, readInputs, readLabels, type Source } from './table-labels.ts'
+import { findLabelColumns, readInputs, readLabels, type Source } from './table-labels.ts'
+import { labelByRows } from './assign-rows.ts'
 
 export async function labelByColumns(folder: Folder): Promise<LabeledFiles> {
   const { configuration, files } = folder

@@ -1,10 +1,9 @@
 // Recognizes exports of bounding boxes, so that their directories are not taken for classes.
-import { open } from 'node:fs/promises'
 import { join, parse } from 'node:path'
 import { readClassFolders } from './class-folders.ts'
 import { type Layout, type Listing, toStem } from './layout.ts'
+import { peek } from './peek.ts'
 
-const PEEK_BYTES = 2 ** 16
 const MAX_PEEKS = 10
 const FORMATS = [
   { tool: 'COCO', extension: '.json', content: /"bbox"\s*:/ },
@@ -42,13 +41,4 @@ async function findTool({ dir, media, others }: Listing): Promise<string | undef
     for (const name of files.slice(0, MAX_PEEKS)) if (content.test(await peek(join(dir, name)))) return tool
   }
   return undefined
-}
-
-/** Returns the start and the end of a file, with one character per byte. */
-export async function peek(path: string): Promise<string> {
-  await using file = await open(path)
-  const { size } = await file.stat()
-  const read = async (position: number) =>
-    (await file.read(Buffer.alloc(Math.min(size, PEEK_BYTES)), { position })).buffer.toString('latin1')
-  return (await read(0)) + (await read(Math.max(0, size - PEEK_BYTES)))
 }

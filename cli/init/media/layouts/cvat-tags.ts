@@ -1,7 +1,7 @@
 // CVAT's own XML format with a tag for each image. CVAT can export the same labels as class folders.
 import { join } from 'node:path'
-import { peek } from './boxes.ts'
 import type { Layout, Listing } from './layout.ts'
+import { peek } from './peek.ts'
 
 const FILE = 'annotations.xml'
 

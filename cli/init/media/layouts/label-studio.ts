@@ -1,9 +1,10 @@
 // An export of Label Studio as JSON, JSON-MIN or CSV, beside the files.
 import { join } from 'node:path'
 import { createUrlMatcher, listExports, toAnnotations } from '#datasets/folders/labels/label-studio.ts'
-import { peek, toBoxes } from './boxes.ts'
+import { toBoxes } from './boxes.ts'
 import { readCells } from './label-table.ts'
 import type { Layout, Listing } from './layout.ts'
+import { peek } from './peek.ts'
 
 const NAME = 'Label Studio'
 const MARK = /\b(?:annotation_id|from_name)\b/

@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import { readColorMap } from '#datasets/folders/labels/mask-colors.ts'
 import { withPath } from '../../sources.ts'
-import { peek } from './boxes.ts'
 import { type Layout, type Listing, toStem, noteUnread } from './layout.ts'
+import { peek } from './peek.ts'
 
 const MASK_DIRECTORY =
   /^(?:annotations\/trimaps|(?:train_)?(?:masks?|labels?)|annotations?|gt|ground_?truth|segmentations?|\w+annot)(?=\/.*\.png$)/i
