@@ -4,7 +4,14 @@ import type { EncodedFiles } from './encoded-files.ts'
 import { forEachFile } from './records.ts'
 import { listMaskLabels, toVerdict } from './sample-codec.ts'
 
-const GRID = { height: 64, width: 64, channels: 1, layout: 'ChannelsFirst' } as const
+export const GRID = {
+  height: 64,
+  width: 64,
+  channels: 1,
+  layout: 'ChannelsFirst',
+  interpolation: 'Bilinear',
+  bitDepth: 8,
+} as const
 
 interface MaskClasses {
   readonly classes: number
@@ -17,11 +24,7 @@ export async function countMaskClasses(
   samples: Uint32Array,
   { classes, ignored }: MaskClasses,
 ): Promise<number[]> {
-  const preprocessor = createMaskPreprocessor(
-    { ...GRID, interpolation: 'Bilinear', bitDepth: 8 },
-    {},
-    files.colors,
-  )
+  const preprocessor = createMaskPreprocessor(GRID, {}, files.colors)
   const labels = listMaskLabels({ classes, ignored, colors: files.colors })
   const counts = new Float64Array(classes)
   await forEachFile(samples, async (sample) => {

@@ -1,6 +1,6 @@
 // The masks of Pascal VOC, and CVAT's exports in that layout, which add labelmap.txt.
 import type { Layout, Listing } from './layout.ts'
-import { withColorMap } from './masks.ts'
+import { withColorMap } from './color-map.ts'
 
 const [IMAGES, MASKS] = ['JPEGImages', 'SegmentationClass']
 const BORDER = 255
