@@ -161,11 +161,47 @@ it.each([
 
 it.each([
   ['labelmap.txt', 'background\nplant\n', 'masks/a masks/b images/a images/b'],
+  ['labelmap.txt', 'background:0,0,0::\n', 'masks/a masks/b images/a images/b'],
+  ['labelmap.txt', 'background:0,0,0::\nplant:0,9,0::\n', 'images/a images/b masks/a masks/b'],
   [`${EXPORT}.json`, '[]', 'cat/a dog/b'],
   ['notes.json', '{\n"annotation_id": 1\n}\n', 'cat/a dog/b'],
   ['notes.json', '{\n"annotation_id": 1\n}\n', 'a b'],
-])('reads the files beside an unreadable %s, and names it', async (name, text, files) => {
+])('reads the files beside an unusable %s, and names it', async (name, text, files) => {
   const { notes, ...found } = await inspect({ ...images(files), [name]: text })
   expect(found).toMatchObject({ samples: 2, error: null })
   expect(notes.join()).toContain(name)
+})
+
+it.each([
+  [`${EXPORT}.json`, '[{"image":"other.png","choice":"bird"}]'],
+  [`${EXPORT}.json`, '[{"image":"cat/a.png"}]'],
+  [`${EXPORT}.json`, '[{"image":"cat/a.png","label":[{"x":1}]}]'],
+  ['boxes.csv', 'file,xmin\na.png,1\na.png,2\n'],
+  ['cat/notes.xlsx', 'x'],
+])('keeps the class folders beside %s with %j', async (name, text) => {
+  expect(await inspect({ ...images('cat/a dog/b'), [name]: text })).toMatchObject({
+    samples: 2,
+    classes: 'cat,dog',
+  })
+})
+
+const CREDITS = '[{"file":"a.png","url":"x"},{"file":"b.png","url":"y"}]'
+
+it.each<[Contents, string | undefined]>([
+  [{ 'credits.json': CREDITS }, undefined],
+  [{ 'a.json': CREDITS.replaceAll(/"[xy]"/g, '1'), 'z.csv': 'file,label\na,cat\nb,dog\n' }, 'cat,dog'],
+  [{ 'z.csv': 'annotation_id,file,label\n1,a,cat\n2,b,dog\n' }, 'cat,dog'],
+  [{ 'z.csv': 'file,xmin,species\na,1,cat\nb,1,dog\nc,1,cat\nd,1,dog\n' }, 'cat,dog'],
+])('takes from %j the classes %s', async (tables, classes) => {
+  expect(await inspect({ ...images('a b c d'), ...tables })).toMatchObject({ error: null, classes })
+})
+
+it('uses an incomplete color map if the masks cannot be read without it', async () => {
+  const masks = { 'masks/a.png': MASK, 'masks/b.png': aColorMask([1, 2, 3]) }
+  const found = await inspect({
+    ...images('images/a images/b'),
+    ...masks,
+    'labelmap.txt': 'soil:0,0,0::\nplant:48,112,32::\n',
+  })
+  expect(found).toMatchObject({ samples: 1, classes: 'soil,plant' })
 })

@@ -63,7 +63,12 @@ function hasSeveralSets({ layout, media, others, splits }: MediaSet): boolean {
   if (layout.embedded) return new Set(others.filter(isTable).map((name) => dirname(name))).size > 1
   const dirs = new Set(listTopDirectories(media))
   const inner = others.filter((name) => dirs.has(dirname(name)))
-  const hasInnerLabels = inner.some(isTable) || listExports(inner.map((name) => basename(name))).length > 0
+  const tables = inner.filter(isTable)
+  // A workbook in only some of the directories usually holds notes.
+  const hasInnerLabels =
+    tables.length >= Math.max(1, dirs.size) ||
+    tables.some((name) => !/xlsx$/i.test(name)) ||
+    listExports(inner.map((name) => basename(name))).length > 0
   return hasInnerLabels || media.length === 0 || isMostlyNested(media)
 }
 

@@ -1,6 +1,5 @@
 // Recognizes exports of bounding boxes, so that their directories are not taken for classes.
 import { join, parse } from 'node:path'
-import { readClassFolders } from './class-folders.ts'
 import { type Layout, type Listing, toStem } from './layout.ts'
 import { peek } from './peek.ts'
 
@@ -21,24 +20,14 @@ export function toBoxes(tool: string): Layout {
   }
 }
 
-export async function readBoxes(listing: Listing): Promise<Layout | undefined> {
-  const tool = await findTool(listing)
-  if (tool === undefined) return undefined
-  const folders = readClassFolders(listing)
-  if (!folders || new Set(folders.parents).size < 2) return toBoxes(tool)
-  return {
-    ...folders,
-    notes: [`the bounding boxes or regions (${tool}) are not read; check that the directories are classes`],
-  }
-}
-
-async function findTool({ dir, media, others }: Listing): Promise<string | undefined> {
+export async function readBoxes({ dir, media, others }: Listing): Promise<Layout | undefined> {
   const stems = new Set(media.map(toStem))
   for (const { tool, extension, content } of media.length > 0 ? FORMATS : []) {
     const files = others.filter(
       (name) => name.endsWith(extension) && (extension !== '.txt' || stems.has(parse(name).name)),
     )
-    for (const name of files.slice(0, MAX_PEEKS)) if (content.test(await peek(join(dir, name)))) return tool
+    for (const name of files.slice(0, MAX_PEEKS))
+      if (content.test(await peek(join(dir, name)))) return toBoxes(tool)
   }
   return undefined
 }

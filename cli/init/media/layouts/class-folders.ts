@@ -3,7 +3,7 @@ import { MAX_CLASSES } from '../../tables/profile.ts'
 import { isMostlyNested, isSplit, type Layout, type Listing } from './layout.ts'
 
 const NO_CLASS =
-  /^(?:(?:fold|batch|shard)[-_ ]?\d+|(?:jpeg)?images?|imgs?|audio|wavs?|clips|files|data|obj_\w+_data)$/i
+  /^(?:(?:fold|batch|shard)[-_ ]?\d+|(?:jpeg)?images?|imgs?|audio|wavs?|clips|files|data|segmentation(?:class|object)|obj_\w+_data)$/i
 /** Speech Commands has long recordings to mix into the others. */
 const NOISE = '_background_noise_'
 

@@ -40,10 +40,17 @@ export async function recognizeLayout(listing: Listing): Promise<Layout> {
       errors.push(error)
     }
   }
-  layout ??= UNKNOWN
+  layout = preferFolders(listing, layout ?? UNKNOWN)
   if (errors.length === 0) return layout
   if (listing.media.length === 0) throw errors[0]
   const notes = errors.map(noteUnread)
   const problem = layout.problem && { problem: [layout.problem, ...notes].join('; ') }
   return { ...layout, ...problem, notes: [...(layout.notes ?? []), ...notes] }
+}
+
+/** Data sets such as ImageNet have both class directories and boxes. */
+function preferFolders(listing: Listing, layout: Layout): Layout {
+  const folders = layout.problem && readClassFolders(listing)
+  if (!folders || new Set(folders.parents).size < 2) return layout
+  return { ...folders, notes: [`the ${layout.name} are not read; check that the directories are classes`] }
 }

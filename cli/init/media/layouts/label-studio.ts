@@ -36,13 +36,10 @@ export async function readLabelStudio({ dir, media, others }: Listing): Promise<
   }))
   const urls = columns.find(({ rowFiles }) => rowFiles.some(Boolean))
   if (!urls)
-    return {
-      name: NAME,
-      labels: { type: 'None' },
-      problem: `has none of the files that ${file} names; copy them beside it`,
-    }
+    throw new Error(`${file} as an export of ${NAME}: it names none of the files; copy them beside it`)
+  if (columns.length === 1) throw new Error(`${file} as an export of ${NAME}: it has no annotations`)
   const plain = columns.filter(({ isRegion }) => !isRegion).map(({ name }) => name)
-  if (plain.length === 1 && columns.length > 1) return toBoxes(NAME)
+  if (plain.length === 1) return toBoxes(NAME)
   const cells = [...table.columns]
     .filter(([name]) => plain.includes(name))
     .map(

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { hasMediaExtension } from '#datasets/folders/file-names.ts'
 import { FILE_COLUMNS } from '#datasets/folders/labels/table-labels.ts'
 import { sum } from '#lib/sum.ts'
-import type { Profile } from '../../tables/profile.ts'
+import { type Profile, profileColumns } from '../../tables/profile.ts'
 import { type ReadOptions, readTable } from '../../tables/read-table.ts'
 import type { Table } from '../../tables/table.ts'
 import { toBoxes } from './boxes.ts'
@@ -16,12 +16,14 @@ const ROW_NUMBER_COLUMN = /^(id|idx|index|row|nr|no|unnamed:0)$/
 const READING = { label: undefined, expandsArrays: false, budget: { kept: 10_000_000, counted: 10_000_000 } }
 
 const BOX_COLUMN = /^x_?min$|(?:^|\.)bbox/i
+const PLAIN_TABLE = /^[^/]+\.(?:[ct]sv|parquet|jsonl)$/i
 const MAX_TABLES = 20
 
 export async function readLabelTable(listing: Listing): Promise<Layout | undefined> {
   const dirs = listTopDirectories(listing.media)
   const rank = (name: string): number =>
     name.split('/').length -
+    Number(PLAIN_TABLE.test(name)) / 2 -
     2 * Number(/train|label/i.test(name)) +
     4 * Number(/test|val|submission/i.test(name))
   const tables = listing.others.filter(
@@ -40,10 +42,19 @@ export async function readLabelTable(listing: Listing): Promise<Layout | undefin
 }
 
 /** Predictions, credits and training logs name files too. Only a plain table at the top outranks class directories. */
-function isIncidental(listing: Listing, file: string, { table, count = 0 }: Layout): boolean {
-  if (/^[^/]+\.(?:[ct]sv|parquet|jsonl)$/i.test(file) || !readClassFolders(listing)) return false
-  const hasLabels = [...(table?.columns.keys() ?? [])].some((name) => LABEL_COLUMN.test(name))
-  return !hasLabels || count < 0.9 * listing.media.length
+function isIncidental(listing: Listing, file: string, { table, labels, count = 0 }: Layout): boolean {
+  if (PLAIN_TABLE.test(file)) return false
+  const { isNamed, hasClasses, isNumeric } = describeLabel(table, labels.fileColumn)
+  if (readClassFolders(listing)) return !isNamed || count < 0.9 * listing.media.length
+  return table !== undefined && !hasClasses && !isNumeric
+}
+
+function describeLabel(table: Table | undefined, fileColumn: string | undefined) {
+  const { label, isNamed } = guessLabel(
+    profileColumns(table ? [table] : []).filter(({ name }) => name !== fileColumn),
+  )
+  const hasClasses = isNamed || (label !== undefined && label.values.size > 1 && looksLikeClasses(label))
+  return { isNamed, hasClasses, isNumeric: label?.isNumeric }
 }
 
 export async function readCells(path: string, options: Partial<ReadOptions> = {}): Promise<Table> {
@@ -61,11 +72,9 @@ export async function readNamedTable(
   const [fileColumn, ...rivals] = rankFileColumns(table, media)
   // A file with one JSON object, such as COCO's, is a table of one row.
   if (fileColumn === undefined || (table.rows === 1 && file.endsWith('.json'))) return undefined
-  const columns = [...table.columns.keys()]
-  const hasBoxes = columns.some((column) => BOX_COLUMN.test(column))
+  const hasBoxes = [...table.columns.keys()].some((column) => BOX_COLUMN.test(column))
   const count = new Set(table.columns.get(fileColumn)?.first).size
-  if (hasBoxes && (count < table.rows || !columns.some((column) => LABEL_COLUMN.test(column))))
-    return toBoxes(file)
+  if (hasBoxes && (count < table.rows || !describeLabel(table, fileColumn).hasClasses)) return toBoxes(file)
   const notes = rivals
     .filter((column) => !LABEL_COLUMN.test(column))
     .map((column) => `check labels.fileColumn: the names of the files also fit ${JSON.stringify(column)}`)
