@@ -170,13 +170,15 @@ describe('tributary run', () => {
 
   it("ends the output of a failed campaign with each node's failure reason", async () => {
     const training = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD', learningRate: 1000 } }
-    writeCampaign(join(folder, 'campaign'), { training: { ...training, batchSize: 1 } })
+    // With a quorum of 2, the first failure would close the round, and the slower node would only be late.
+    const completion = { minUpdates: 1, deadlineSeconds: 60 }
+    writeCampaign(join(folder, 'campaign'), { completion, training: { ...training, batchSize: 1 } })
     const { ended } = start('--out=kept')
     expect(await ended, run?.errors).toBe(1)
     expect(run?.output).toContain('\nNo model was saved for EdgeModel forecast: ')
     expect(readdirSync(join(folder, 'kept'))).not.toContain('forecast.onnx')
     expect(run?.output).toMatch(/QuorumNotReached.* after 1 attempt.*learningRate is 1000: try a tenth/)
-    expect(run?.output.trimEnd().split('\n').at(-1)).toMatch(/^[ab]: TrainingDiverged: /)
+    expect(run?.output.trimEnd()).toMatch(/\na: TrainingDiverged: .*\nb: TrainingDiverged: .*$/)
     const why = new ProcessGroup([CLI_PROGRAM, 'why', '--folder=campaign', '--fail-on=critical'], folder)
     expect(await why.ended, why.errors).toBe(3)
     expect(why.output).toMatch(/^fr\/forecast: Failed .*TrainingDiverged on .*run the folder again/s)
