@@ -5,6 +5,8 @@ import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { run } from '#build/common/run.ts'
 import { ensureUnpackedPackage } from '#build/common/unpack-package.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import { connectAsync } from 'mqtt'
 
 const BROKER_DIR = '/srv/tributary/broker'
 const PORT = 1883
@@ -34,8 +36,14 @@ export async function startBroker(cluster: Cluster, node: string): Promise<NodeB
   const script = (...steps: string[]) => ['sh', '-ec', [`cd ${BROKER_DIR}`, ...steps].join('; ')]
   // First stop any broker left over from a killed test run.
   await cluster.execOnNode(node, script(stop, 'tar xf broker.tar', `printf '${settings}' > conf`, start))
+  const address = `mqtt://${cluster.nodeAddress(node)}:${PORT}`
+  // Mosquitto detaches before it opens its port.
+  const probe = await waitFor({ what: `the broker on ${node}`, timeoutMs: 60_000 }, () =>
+    connectAsync(address, { reconnectPeriod: 0 }, false),
+  )
+  await probe.endAsync()
   return {
-    address: `mqtt://${cluster.nodeAddress(node)}:${PORT}`,
+    address,
     stop: async () => {
       await cluster.execOnNode(node, script(stop))
     },
