@@ -5,8 +5,13 @@ import { join } from 'node:path'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { Clock } from '#lib/clock.ts'
 import type { Command } from './command.ts'
-import { ContainerProcess, type ContainerProcessOptions, type StartedProcess } from './container-process.ts'
-import { buildPodStatus, type ContainerRun } from './status.ts'
+import {
+  ContainerProcess,
+  type ContainerProcessOptions,
+  type StartedProcess,
+  type ContainerRun,
+} from '#lib/process/container-process.ts'
+import { buildPodStatus } from './status.ts'
 
 export interface PodProcessOptions {
   readonly pod: Pod

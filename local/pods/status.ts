@@ -1,25 +1,9 @@
 // Builds the status of a local pod as the kubelet would, so that the operator reads it as on a cluster.
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import type { ContainerState, ContainerStatus, Pod } from '#operator/kube/resources.ts'
+import type { ContainerRun, ProcessExit } from '#lib/process/container-process.ts'
 
 type PodStatus = NonNullable<Pod['status']>
-
-export interface ProcessExit {
-  readonly exitCode: number
-  /** Contents of the termination log. */
-  readonly message: string
-  readonly atMs: number
-}
-
-export interface ContainerRun {
-  readonly container: string
-  readonly restarts: number
-  readonly state: 'running' | 'ended' | 'waiting'
-  /** Exit of the previous process, or of the current one if it has terminated. */
-  readonly ended?: ProcessExit | undefined
-  /** Delay before the next restart. */
-  readonly delayMs?: number | undefined
-}
 
 /** `isFinal` means that the pod will not be restarted. A sidecar does not affect the phase. */
 export function buildPodStatus(main: ContainerRun, isFinal: boolean, sidecar?: ContainerRun): PodStatus {

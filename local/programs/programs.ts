@@ -3,9 +3,8 @@
 import { join } from 'node:path'
 import type { Clock } from '#lib/clock.ts'
 import type { Program } from '../folder/programs.ts'
-import { ContainerProcess } from '../pods/container-process.ts'
+import { ContainerProcess, type ContainerRun } from '#lib/process/container-process.ts'
 import { startProcessGroup, type GroupCommand } from '../pods/process-group.ts'
-import type { ContainerRun } from '../pods/status.ts'
 import { LogFollower } from './follow-log.ts'
 
 export interface ProgramOptions extends Pick<GroupCommand, 'cwd' | 'environment'> {

@@ -1,7 +1,23 @@
 // Runs one container as a local process and restarts it with exponential backoff, as the kubelet does.
-import type { Clock } from '#lib/clock.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
-import type { ContainerRun, ProcessExit } from './status.ts'
+import type { Clock } from '../clock.ts'
+import { sleepUnlessAborted } from '../sleep.ts'
+
+export interface ProcessExit {
+  readonly exitCode: number
+  /** Contents of the termination log. */
+  readonly message: string
+  readonly atMs: number
+}
+
+export interface ContainerRun {
+  readonly container: string
+  readonly restarts: number
+  readonly state: 'running' | 'ended' | 'waiting'
+  /** Exit of the previous process, or of the current one if it has terminated. */
+  readonly ended?: ProcessExit | undefined
+  /** Delay before the next restart. */
+  readonly delayMs?: number | undefined
+}
 
 export interface StartedProcess {
   /** Never rejects. */
