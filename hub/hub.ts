@@ -1,21 +1,16 @@
 // Wires the hub together: loads its volume, resumes every campaign, and serves training pods, agents and the operator
 // on one TLS port. It writes no Kubernetes objects and connects out only through injected dependencies.
-import { X509Certificate } from 'node:crypto'
-import { certificateId } from '#federation/wire/endpoint.ts'
 import { resolveLive } from '#lib/live.ts'
 import { NodeTrust } from './fleet/node-trust.ts'
-import { BlobServer } from '#federation/coordinator/server/blob-server.ts'
 import { ChangeNotifier } from './api/change-notifier.ts'
-import { createCollectionService, registerCollectionMetrics } from './api/collection.ts'
-import { Collectors, type ProfileKey } from './fleet/collectors.ts'
-import { toCampaignChange, toModelChange, toProfileChange, createControlService } from './api/control.ts'
+import { registerCollectionMetrics } from './api/collection.ts'
+import { Collectors } from './fleet/collectors.ts'
+import { toCampaignChange, toModelChange, toProfileChange } from './api/control.ts'
 import { AgentStreams } from './fleet/agent-streams.ts'
-import { createDistributionService } from './api/distribution.ts'
 import { Pushes } from './api/subresources/pushes.ts'
-import { createSubresourcesService } from './api/subresources/service.ts'
 import { RoundExport } from './export/rounds/round-export.ts'
 import { Fleet } from './fleet/fleet.ts'
-import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
+import { httpListener } from '#federation/coordinator/server/http.ts'
 import { Authenticator } from '#federation/coordinator/server/identity.ts'
 import { hubMetrics, type HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { NodeLedger } from './fleet/node-ledger.ts'
@@ -23,7 +18,6 @@ import { Mirrors } from './fleet/mirrors.ts'
 import { getModelStage } from './models/model-state.ts'
 import { Models } from './models/models.ts'
 import type { Model } from './models/stored-model.ts'
-import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 import type { HubOptions, RunningHub } from './options.ts'
 import { registerTwinMetrics } from './twins/store/metrics.ts'
@@ -31,9 +25,6 @@ import { Twins } from './twins/store/twins.ts'
 import { startTwinsApi } from './twins/server.ts'
 import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import { startRetention } from './retention/retention.ts'
-import { createRecoveryService } from './recovery/upload-service.ts'
-import { participationService } from '#federation/coordinator/nodes/participation.ts'
-import { createBlobAccess } from './api/blob-access.ts'
 import { Campaigns } from './campaigns/campaigns.ts'
 import { countConnections, countPhases } from './campaign-counts.ts'
 import { HubStages } from './campaigns/hub-stages.ts'
@@ -45,17 +36,7 @@ import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import { makeDirectory, removeTemporaryFiles } from '#lib/files/records.ts'
 import { checkVolumeFormat } from '#federation/coordinator/store/format.ts'
-import { Uploads } from '#federation/coordinator/updates/uploads.ts'
-import { aggregationService } from './campaigns/zones/service.ts'
-import {
-  AggregationService,
-  CollectionService,
-  ControlService,
-  DistributionService,
-  ParticipationService,
-  RecoveryService,
-  SubresourcesService,
-} from '#federation/wire/generated/tributary.ts'
+import { createRoutes, createServices } from './api/services.ts'
 
 /** The hub is ready only while all of its ports are open. */
 export async function runHub(options: HubOptions): Promise<RunningHub> {
@@ -208,14 +189,30 @@ class Hub {
 
   async listen(host: string | undefined): Promise<MuxServer> {
     const { tls, port, keepaliveMs, logger, clock, memory } = this.#options
+    const parts = {
+      agents: this.#agents,
+      blobs: this.#blobs,
+      campaigns: this.#campaigns,
+      changes: this.#changes,
+      collectors: this.#collectors,
+      fleet: this.#fleet,
+      identities: this.#identities,
+      ledger: this.#ledger,
+      metrics: this.#metrics,
+      models: this.#models,
+      pushes: this.#pushes,
+      spares: this.#spares,
+      trust: this.#trust,
+      twins: this.twins,
+    }
     return startMuxServer({
       ...resolveLive(tls),
       host,
       port,
       keepaliveMs: keepaliveMs ?? DEFAULT_KEEPALIVE_MS,
       idleMs: this.#options.idleMs ?? DEFAULT_IDLE_MS,
-      services: this.#services(),
-      onRequest: httpListener(this.#routes(), logger),
+      services: createServices(parts, this.#options),
+      onRequest: httpListener(createRoutes(parts, this.#options), logger),
       onConnectionError: (error) => logger.debug({ err: error }, 'connection failed'),
       limits: createConnectionLimits({ logger, clock, metrics: this.#metrics }, memory?.maxConnections),
     })
@@ -233,80 +230,6 @@ class Hub {
     await this.#fleet.stop()
     await this.#ledger.stop()
     await this.#options.compiler.close()
-  }
-
-  #services(): Parameters<typeof startMuxServer>[0]['services'] {
-    const { clock, logger, operatorUsername, agentUsername, tokenKeys, instance } = this.#options
-    const shared = {
-      identities: this.#identities,
-      logger,
-      metrics: this.#metrics,
-      clock,
-      ledger: this.#ledger,
-    }
-    const [models, campaigns] = [this.#models, this.#campaigns]
-    const [collectors, twins, changes] = [this.#collectors, this.twins, this.#changes]
-    const readTrust = () => ({
-      signingKey: models.signedWith,
-      certificate: certificateId(new X509Certificate(resolveLive(this.#options.tls).certificate)),
-      groups: this.#trust.group(),
-    })
-    const control = { ...shared, models, campaigns, collectors, twins, changes, operatorUsername, instance }
-    const collection = {
-      ...shared,
-      collectors,
-      twins,
-      onChange: (profile: ProfileKey): void => changes.notify(toProfileChange(profile), ''),
-    }
-    const distribution = {
-      ...shared,
-      fleet: this.#fleet,
-      trust: this.#trust,
-      agentUsername,
-      agents: this.#agents,
-      recovery: models.recovery,
-      deletions: models.deletions,
-    }
-    const uploads = { ...distribution, blobs: this.#blobs, idleMs: this.#options.idleMs ?? DEFAULT_IDLE_MS }
-    const aggregation = { ...shared, campaigns, tokenKeys, agentUsername }
-    const files = {
-      ...control,
-      blobs: this.#blobs,
-      pushes: this.#pushes,
-      signingKey: this.#options.signingKey,
-    }
-    return [
-      { definition: AggregationService, implementation: aggregationService(aggregation) },
-      { definition: CollectionService, implementation: createCollectionService(collection) },
-      {
-        definition: ControlService,
-        implementation: createControlService({ ...control, readTrust }),
-        bypassesLimit: true,
-      },
-      { definition: DistributionService, implementation: createDistributionService(distribution) },
-      { definition: RecoveryService, implementation: createRecoveryService(uploads) },
-      { definition: SubresourcesService, implementation: createSubresourcesService(files) },
-      { definition: ParticipationService, implementation: participationService({ ...shared, campaigns }) },
-    ]
-  }
-
-  #routes(): Routes {
-    const { clock, kernels, idleMs = DEFAULT_IDLE_MS } = this.#options
-    const onTransfer = ({ nodeName }: ReviewedIdentity, bytes: number) =>
-      this.#ledger.addBytes(nodeName, bytes)
-    const shared = { metrics: this.#metrics, idleMs, onTransfer }
-    const access = createBlobAccess(this.#models, this.#campaigns, this.#options.agentUsername)
-    const blobs = new BlobServer({ ...shared, ...access, blobs: this.#blobs })
-    const [campaigns, spares] = [this.#campaigns, this.#spares]
-    const uploads = new Uploads({ ...shared, campaigns, clock, kernels, spares })
-    const identify = async (authorization: string | undefined): Promise<ReviewedIdentity> =>
-      this.#identities.identify(authorization)
-    return {
-      blob: async (exchange, digest) =>
-        blobs.serve(exchange, await identify(exchange.request.headers.authorization), digest),
-      update: async (exchange, key) =>
-        uploads.serve(exchange, await identify(exchange.request.headers.authorization), key),
-    }
   }
 
   #reserveMemory(): void {

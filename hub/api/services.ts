@@ -1,0 +1,113 @@
+// Assembles the hub's gRPC services and HTTP routes from its parts.
+import { X509Certificate } from 'node:crypto'
+import { participationService } from '#federation/coordinator/nodes/participation.ts'
+import { BlobServer } from '#federation/coordinator/server/blob-server.ts'
+import type { Routes } from '#federation/coordinator/server/http.ts'
+import { Authenticator, type ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
+import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
+import type { MuxOptions } from '#federation/coordinator/server/server.ts'
+import { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
+import { Uploads } from '#federation/coordinator/updates/uploads.ts'
+import { certificateId } from '#federation/wire/endpoint.ts'
+import {
+  AggregationService,
+  CollectionService,
+  ControlService,
+  DistributionService,
+  ParticipationService,
+  RecoveryService,
+  SubresourcesService,
+} from '#federation/wire/generated/tributary.ts'
+import { resolveLive } from '#lib/live.ts'
+import { createBlobAccess } from './blob-access.ts'
+import { ChangeNotifier } from './change-notifier.ts'
+import { createCollectionService } from './collection.ts'
+import { createControlService, toProfileChange } from './control.ts'
+import { createDistributionService } from './distribution.ts'
+import { Pushes } from './subresources/pushes.ts'
+import { createSubresourcesService } from './subresources/service.ts'
+import { Campaigns } from '../campaigns/campaigns.ts'
+import { aggregationService } from '../campaigns/zones/service.ts'
+import { AgentStreams } from '../fleet/agent-streams.ts'
+import { Collectors, type ProfileKey } from '../fleet/collectors.ts'
+import { Fleet } from '../fleet/fleet.ts'
+import { NodeLedger } from '../fleet/node-ledger.ts'
+import { NodeTrust } from '../fleet/node-trust.ts'
+import { Models } from '../models/models.ts'
+import { DEFAULT_IDLE_MS, type HubOptions } from '../options.ts'
+import { createRecoveryService } from '../recovery/upload-service.ts'
+import { Twins } from '../twins/store/twins.ts'
+
+export interface HubParts {
+  readonly agents: AgentStreams
+  readonly blobs: BlobStore
+  readonly campaigns: Campaigns
+  readonly changes: ChangeNotifier
+  readonly collectors: Collectors
+  readonly fleet: Fleet
+  readonly identities: Authenticator
+  readonly ledger: NodeLedger
+  readonly metrics: HubMetrics
+  readonly models: Models
+  readonly pushes: Pushes
+  readonly spares: SpareFiles
+  readonly trust: NodeTrust
+  readonly twins: Twins
+}
+
+export function createServices(parts: HubParts, options: HubOptions): MuxOptions['services'] {
+  const { clock, logger, operatorUsername, agentUsername, tokenKeys, instance } = options
+  const { models, changes } = parts
+  const shared = { ...parts, logger, clock }
+  const readTrust = () => ({
+    signingKey: models.signedWith,
+    certificate: certificateId(new X509Certificate(resolveLive(options.tls).certificate)),
+    groups: parts.trust.group(),
+  })
+  const control = { ...shared, operatorUsername, instance }
+  const collection = {
+    ...shared,
+    onChange: (profile: ProfileKey): void => changes.notify(toProfileChange(profile), ''),
+  }
+  const distribution = {
+    ...shared,
+    agentUsername,
+    recovery: models.recovery,
+    deletions: models.deletions,
+  }
+  const uploads = { ...distribution, idleMs: options.idleMs ?? DEFAULT_IDLE_MS }
+  const aggregation = { ...shared, tokenKeys, agentUsername }
+  const files = { ...control, signingKey: options.signingKey }
+  return [
+    { definition: AggregationService, implementation: aggregationService(aggregation) },
+    { definition: CollectionService, implementation: createCollectionService(collection) },
+    {
+      definition: ControlService,
+      implementation: createControlService({ ...control, readTrust }),
+      bypassesLimit: true,
+    },
+    { definition: DistributionService, implementation: createDistributionService(distribution) },
+    { definition: RecoveryService, implementation: createRecoveryService(uploads) },
+    { definition: SubresourcesService, implementation: createSubresourcesService(files) },
+    { definition: ParticipationService, implementation: participationService(shared) },
+  ]
+}
+
+export function createRoutes(parts: HubParts, options: HubOptions): Routes {
+  const { clock, kernels, idleMs = DEFAULT_IDLE_MS } = options
+  const onTransfer = ({ nodeName }: ReviewedIdentity, bytes: number) => parts.ledger.addBytes(nodeName, bytes)
+  const shared = { metrics: parts.metrics, idleMs, onTransfer }
+  const access = createBlobAccess(parts.models, parts.campaigns, options.agentUsername)
+  const blobs = new BlobServer({ ...shared, ...access, blobs: parts.blobs })
+  const { campaigns, spares } = parts
+  const uploads = new Uploads({ ...shared, campaigns, clock, kernels, spares })
+  const identify = async (authorization: string | undefined): Promise<ReviewedIdentity> =>
+    parts.identities.identify(authorization)
+  return {
+    blob: async (exchange, digest) =>
+      blobs.serve(exchange, await identify(exchange.request.headers.authorization), digest),
+    update: async (exchange, key) =>
+      uploads.serve(exchange, await identify(exchange.request.headers.authorization), key),
+  }
+}
