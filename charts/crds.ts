@@ -1,6 +1,7 @@
 // Emits the CRDs as ordinary templates, because Helm never upgrades files in a chart's crds/ directory.
 import { JsonPatch } from 'cdk8s'
-import { customResourceDefinition, KINDS, type Kind } from '#crds/definition.ts'
+import { customResourceDefinition } from '#crds/definition.ts'
+import { KINDS, type Kind } from '#crds/kinds.ts'
 import { GROUP } from '#crds/common/names.ts'
 import { action, onlyIf, renderTemplate } from './helm.ts'
 

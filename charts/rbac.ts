@@ -2,7 +2,7 @@
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { GROUP } from '#crds/common/names.ts'
-import { KINDS } from '#crds/definition.ts'
+import { KINDS } from '#crds/kinds.ts'
 import { API_GROUP, SUBRESOURCES } from '#federation/wire/subresources.ts'
 import { TWINS_CA_CONFIG_MAP, TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
 import { API_TLS_SECRET } from '#operator/api/names.ts'

@@ -1,6 +1,6 @@
 // Converts the CRDs' schemas to one JSON schema for editors. It lacks the CEL rules, which `tributary check` runs.
 import { API_VERSION, GROUP } from './common/names.ts'
-import { KINDS, type Kind } from './definition.ts'
+import { KINDS, type Kind } from './kinds.ts'
 import type { Fields, Schema } from './validation/schema.ts'
 import { schemaWithoutStatus } from './validation/validate.ts'
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { KINDS, type Kind } from './definition.ts'
+import { KINDS, type Kind } from './kinds.ts'
 import { warning } from './problems/advice.ts'
 import { REASONS } from './problems/problems.ts'
 import { withFields, withReasons } from './reference.ts'

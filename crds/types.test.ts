@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, expectTypeOf, it } from 'vitest'
 import { parse } from 'yaml'
-import { KINDS } from './definition.ts'
+import { KINDS } from './kinds.ts'
 import { DeviceProfileSpec } from './device-profile/device-profile.ts'
 import { EdgeModelSpec } from './edge-model/edge-model.ts'
 import { FederatedRoundSpec, type FederatedRoundStatus } from './federated-round/federated-round.ts'

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { API_VERSION } from '#crds/common/names.ts'
-import { KINDS } from '#crds/definition.ts'
+import { KINDS } from '#crds/kinds.ts'
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { Fields } from '#crds/validation/schema.ts'

@@ -1,6 +1,6 @@
 // Parses the argument of `why`, with the names of kinds that kubectl accepts.
 import { GROUP } from '#crds/common/names.ts'
-import { KINDS } from '#crds/definition.ts'
+import { KINDS } from '#crds/kinds.ts'
 
 export interface Target {
   /** Undefined for any kind. */

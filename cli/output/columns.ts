@@ -1,5 +1,5 @@
 // Computes the cells that `kubectl get` shows for Tributary's kinds, from the printer columns of their CRDs.
-import { KINDS, METRIC_NAME_COLUMN, type PrinterColumn } from '#crds/definition.ts'
+import { KINDS, METRIC_NAME_COLUMN, type PrinterColumn } from '#crds/kinds.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { formatAge } from '#lib/text/duration.ts'
 import type { KubeObject } from '#operator/kube/types.ts'

@@ -4,7 +4,7 @@ import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { CommandError, run } from '#build/common/run.ts'
 import { toolPath } from '#build/tools/tools.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { KINDS } from '../definition.ts'
+import { KINDS } from '../kinds.ts'
 import { GROUP } from '../common/names.ts'
 
 export type Kubectl = (args: string[], input?: unknown) => Promise<string>

@@ -1,6 +1,7 @@
 // Validates a manifest offline with the same CRDs and error messages as an API server: first the schema, then the CEL
 // rules. Webhooks, quotas and RBAC are not checked.
-import { customResourceDefinition, KINDS, type Kind } from '../definition.ts'
+import { customResourceDefinition } from '../definition.ts'
+import { KINDS, type Kind } from '../kinds.ts'
 import { API_VERSION, GROUP } from '../common/names.ts'
 import { pruneAndDefault } from './prune-and-default.ts'
 import { METADATA, withGeneratedName, validateName } from './metadata.ts'
