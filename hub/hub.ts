@@ -37,6 +37,7 @@ import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import { makeDirectory, removeTemporaryFiles } from '#lib/files/records.ts'
 import { checkVolumeFormat } from '#federation/coordinator/store/format.ts'
 import { createRoutes, createServices } from './api/services.ts'
+import { SiteRegistry } from './sites/registry.ts'
 
 /** The hub is ready only while all of its ports are open. */
 export async function runHub(options: HubOptions): Promise<RunningHub> {
@@ -83,6 +84,7 @@ class Hub {
   readonly #identities: Authenticator
   readonly #metrics: HubMetrics
   readonly #fleet: Fleet
+  readonly #sites: SiteRegistry
   readonly #ledger: NodeLedger
   readonly #models: Models
   readonly #campaigns: Campaigns
@@ -126,6 +128,7 @@ class Hub {
     this.#blobs = new BlobStore(directory)
     this.#spares = new SpareFiles(directory)
     this.#ledger = new NodeLedger(options)
+    this.#sites = new SiteRegistry(clock)
     this.#identities = new Authenticator(reviewToken, clock)
     this.#metrics = hubMetrics(registry, () => countPhases(this.#campaigns.all()))
     this.twins = new Twins({
@@ -201,6 +204,7 @@ class Hub {
       metrics: this.#metrics,
       models: this.#models,
       pushes: this.#pushes,
+      sites: this.#sites,
       spares: this.#spares,
       trust: this.#trust,
       twins: this.twins,
@@ -221,6 +225,7 @@ class Hub {
   async stop(): Promise<void> {
     this.#changes.stop()
     this.#agents.stop()
+    this.#sites.stop()
     await this.#stopRetention?.()
     await this.#roundExport?.stop()
     await this.#pushes.stop()

@@ -228,6 +228,12 @@ export const CAPABILITIES = {
     fetcher: RELOADS_NO_KEYS,
     collector: RELOADS_NO_KEYS,
   },
+  sites: {
+    since: '0.4.0',
+    feature: 'Sites and `includeSites`',
+    operator: 'It selects no site. Sites keep serving.',
+    hub: 'Each Site reports `HubOutdated`, and keeps serving.',
+  },
 } satisfies Record<string, Row>
 
 export type Capability = keyof typeof CAPABILITIES

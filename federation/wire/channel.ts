@@ -42,7 +42,7 @@ export function createHubClient<Client>(
   return new Client(address, withToken(transport, hub), {
     ...CHANNEL_OPTIONS,
     ...(hub.proxy && proxyOptions(hub, hub.proxy)),
-    interceptors: [authFailureInterceptor(hub)],
+    interceptors: [authFailureInterceptor(hub), hub.interceptor ?? []].flat(),
     'grpc.ssl_target_name_override': servername,
     'grpc.default_authority': servername,
     'grpc.keepalive_time_ms': timeMs,

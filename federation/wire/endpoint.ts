@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import { type PeerCertificate, checkServerIdentity } from 'node:tls'
 
 import { tryCall } from '#lib/attempt.ts'
+import type { Interceptor } from '@grpc/grpc-js'
 import type { Parent } from './generated/tributary.ts'
 import { CONTROLLER_SERVER_NAME, HUB_SERVER_NAME } from './protocol.ts'
 
@@ -25,6 +26,10 @@ export interface HubEndpoint {
   /** Called when the server rejects the token. */
   readonly onTokenRejected?: () => void
   readonly proxy?: URL | undefined
+  /** Sees every gRPC message in both directions, and may change it. */
+  readonly interceptor?: Interceptor
+  /** Called before every HTTP request. If it throws, the request is not sent. */
+  readonly onRequest?: (request: { method: string; path: string; headers?: Record<string, string> }) => void
 }
 
 /** Builds the endpoint of an edge controller. The endpoint pins the certificate that the hub supplied. */

@@ -2,7 +2,7 @@
 import { isParticipant, isZoneController } from '#federation/coordinator/campaign/authorization.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { BlobServerContext } from '#federation/coordinator/server/blob-server.ts'
-import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
+import { type ReviewedIdentity, mayReach } from '#federation/coordinator/server/identity.ts'
 import type { Campaigns } from '../campaigns/campaigns.ts'
 import type { Models } from '../models/models.ts'
 
@@ -18,10 +18,23 @@ export function createBlobAccess(
     if (campaign.referencedBlobs().includes(digest)) return true
     return isController && (models.get(campaign.plan.modelUid)?.referencedBlobs() ?? []).includes(digest)
   }
+  /** A site also reviews the models of campaigns, before it takes part. */
+  const mayReadAsAgent = (identity: ReviewedIdentity, digest: string): boolean =>
+    models
+      .all()
+      .some((model) => mayReach(identity, model.plan) && model.referencedBlobs().includes(digest)) ||
+    (identity.site !== undefined &&
+      campaigns
+        .all()
+        .some(
+          ({ plan, start }) =>
+            mayReach(identity, plan) &&
+            [start?.baseDigest, start?.model?.digest, start?.graphs.manifest.digest].includes(digest),
+        ))
   return {
     mayRead: (identity, digest) =>
       identity.username === agentUsername
-        ? models.all().some((model) => model.referencedBlobs().includes(digest))
+        ? mayReadAsAgent(identity, digest)
         : campaigns.all().some((campaign) => mayReadIn(campaign, identity, digest)),
     findCounter: (identity) =>
       campaigns.all().find((each) => isParticipant(identity, each) || isZoneController(identity, each))?.sent,

@@ -19,6 +19,7 @@ import { createControlService } from './control.ts'
 import type { Models } from '../models/models.ts'
 import type { Twins } from '../twins/store/twins.ts'
 import { OPERATOR, operatorToken, reviewTestToken } from '../testing/fakes.ts'
+import { SiteRegistry } from '../sites/registry.ts'
 
 const blob = { digest: `sha256:${'0'.repeat(64)}`, size: 16 }
 
@@ -67,6 +68,7 @@ it("shows a publish error in the campaign's state until publishing succeeds", as
   const models = { get: () => undefined, publish } as Partial<Models> as Models
   const clock = { now: () => 0 }
   const control = createControlService({
+    sites: new SiteRegistry({ now: () => 0 }),
     readTrust: () => ({ signingKey: '', certificate: '', groups: [] }),
     models,
     campaigns: { get: () => campaign } as Partial<Campaigns> as Campaigns,

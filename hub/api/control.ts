@@ -49,6 +49,7 @@ import type { Campaigns } from '../campaigns/campaigns.ts'
 import { buildCampaignState, unknownCampaign } from '../campaigns/campaign-state.ts'
 import { buildPublication } from '../campaigns/results/publication.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { SiteRegistry } from '../sites/registry.ts'
 
 export interface ControlContext extends CallContext {
   readonly models: Models
@@ -56,6 +57,7 @@ export interface ControlContext extends CallContext {
   readonly collectors: Collectors
   readonly ledger: Pick<NodeLedger, 'nodes'>
   readonly twins: Twins
+  readonly sites: SiteRegistry
   readonly changes: ChangeNotifier
   readonly metrics: HubMetrics
   readonly operatorUsername: string
@@ -117,6 +119,11 @@ export function createControlService(context: ControlContext): ControlServer {
     getCampaign: forOperator(async ({ uid }) => Promise.resolve(findState(uid))),
     readRounds: forOperator((request) => readRounds(campaigns, request)),
     readTrust: forOperator(() => Promise.resolve(context.readTrust())),
+    applySite: forOperator((plan) => {
+      context.sites.apply(plan)
+      return Promise.resolve({})
+    }),
+    readSite: forOperator(({ name }) => Promise.resolve(context.sites.getState(name))),
     deleteCampaign: forOperator(async ({ uid, orphaned }) => {
       if (!orphaned) await campaigns.completions.forget(uid)
       await campaigns.delete(uid)

@@ -15,10 +15,16 @@ import type { NodeTrust } from '../fleet/node-trust.ts'
 import { NodeView, type NodeViewContext } from '../recovery/node-view.ts'
 import { toSwitchRules } from '../rollout/target.ts'
 import { isCancelled, type CallContext } from '#federation/coordinator/server/grpc.ts'
-import { requireNode, requireUser } from '#federation/coordinator/server/identity.ts'
+import {
+  requireNode,
+  requireUser,
+  type ReviewedIdentity,
+  mayReach,
+} from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { handleStream, type Listener } from '#federation/coordinator/server/streams.ts'
 import type { WallClock } from '#lib/clock.ts'
+import type { ModelFilter } from '../recovery/inventory.ts'
 
 export interface DistributionContext extends CallContext, NodeViewContext {
   readonly fleet: Fleet
@@ -36,7 +42,7 @@ export function createDistributionService(context: DistributionContext): Distrib
   return {
     follow: handleStream(context, (call: Call, identity) => {
       requireUser(identity, context.agentUsername)
-      return new AgentSession(context, call, requireNode(identity))
+      return new AgentSession(context, call, identity)
     }),
   }
 }
@@ -46,17 +52,20 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   readonly #call: Call
   readonly #node: string
   readonly #view: NodeView
+  readonly #mayReach: ModelFilter
   /** The agent's latest report; undefined before the first. */
   #loaded: readonly ServedModel[] | undefined
   #lastSent = ''
   #offered: readonly unknown[] = []
   #closed = false
 
-  constructor(context: DistributionContext, call: Call, node: string) {
+  constructor(context: DistributionContext, call: Call, identity: ReviewedIdentity) {
+    const node = requireNode(identity)
+    this.#mayReach = (model) => mayReach(identity, model)
     this.#context = context
     this.#call = call
     this.#node = node
-    this.#view = new NodeView(context, node)
+    this.#view = new NodeView(context, node, this.#mayReach)
     context.agents.add(node, this)
     context.metrics.streams.inc({ service: 'Distribution' })
     call.once('close', () => this.close())
@@ -65,7 +74,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
 
   receive(report: AgentReport): Promise<void> {
     const { models, power } = validateAgentReport(report)
-    this.#loaded = models
+    this.#loaded = models.filter(this.#mayReach)
     // A report that arrives late on a closed stream must not replace what a newer stream reported.
     if (this.#closed) return Promise.resolve()
     this.#context.ledger.setPower(this.#node, power)
@@ -83,7 +92,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
     fleet.setConnected(this.#node, true)
     if (!this.#loaded) return false
     fleet.report(this.#node, this.#loaded)
-    const models = this.#view.guard(fleet.getDesired(this.#node))
+    const models = this.#view.guard(fleet.getDesired(this.#node).filter(this.#mayReach))
     if (!models) return false
     const { upload } = this.#view
     const text = JSON.stringify([models, upload], (key, value: unknown) =>

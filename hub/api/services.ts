@@ -2,8 +2,12 @@
 import { X509Certificate } from 'node:crypto'
 import { participationService } from '#federation/coordinator/nodes/participation.ts'
 import { BlobServer } from '#federation/coordinator/server/blob-server.ts'
-import type { Routes } from '#federation/coordinator/server/http.ts'
-import { Authenticator, type ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
+import type { Routes, Exchange } from '#federation/coordinator/server/http.ts'
+import {
+  Authenticator,
+  type ReviewedIdentity,
+  endOnRevocation,
+} from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import type { MuxOptions } from '#federation/coordinator/server/server.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
@@ -18,8 +22,10 @@ import {
   ParticipationService,
   RecoveryService,
   SubresourcesService,
+  SitesService,
 } from '#federation/wire/generated/tributary.ts'
 import { resolveLive } from '#lib/live.ts'
+import { SITE_TRUST_PATH } from '#federation/sites/documents.ts'
 import { createBlobAccess } from './blob-access.ts'
 import { ChangeNotifier } from './change-notifier.ts'
 import { createCollectionService } from './collection.ts'
@@ -38,6 +44,9 @@ import { Models } from '../models/models.ts'
 import { DEFAULT_IDLE_MS, type HubOptions } from '../options.ts'
 import { createRecoveryService } from '../recovery/upload-service.ts'
 import { Twins } from '../twins/store/twins.ts'
+import { withSiteIdentities } from '../sites/identity.ts'
+import { SiteRegistry } from '../sites/registry.ts'
+import { createSitesService, serveSiteTrust } from '../sites/service.ts'
 
 export interface HubParts {
   readonly agents: AgentStreams
@@ -51,6 +60,7 @@ export interface HubParts {
   readonly metrics: HubMetrics
   readonly models: Models
   readonly pushes: Pushes
+  readonly sites: SiteRegistry
   readonly spares: SpareFiles
   readonly trust: NodeTrust
   readonly twins: Twins
@@ -60,6 +70,8 @@ export function createServices(parts: HubParts, options: HubOptions): MuxOptions
   const { clock, logger, operatorUsername, agentUsername, tokenKeys, instance } = options
   const { models, changes } = parts
   const shared = { ...parts, logger, clock }
+  // Only the services with this context accept a site's token.
+  const withSites = { ...shared, identities: withSiteIdentities({ ...options, ...parts }) }
   const readTrust = () => ({
     signingKey: models.signedWith,
     certificate: certificateId(new X509Certificate(resolveLive(options.tls).certificate)),
@@ -70,12 +82,7 @@ export function createServices(parts: HubParts, options: HubOptions): MuxOptions
     ...shared,
     onChange: (profile: ProfileKey): void => changes.notify(toProfileChange(profile), ''),
   }
-  const distribution = {
-    ...shared,
-    agentUsername,
-    recovery: models.recovery,
-    deletions: models.deletions,
-  }
+  const distribution = { ...withSites, agentUsername, recovery: models.recovery, deletions: models.deletions }
   const uploads = { ...distribution, idleMs: options.idleMs ?? DEFAULT_IDLE_MS }
   const aggregation = { ...shared, tokenKeys, agentUsername }
   const files = { ...control, signingKey: options.signingKey }
@@ -90,7 +97,8 @@ export function createServices(parts: HubParts, options: HubOptions): MuxOptions
     { definition: DistributionService, implementation: createDistributionService(distribution) },
     { definition: RecoveryService, implementation: createRecoveryService(uploads) },
     { definition: SubresourcesService, implementation: createSubresourcesService(files) },
-    { definition: ParticipationService, implementation: participationService(shared) },
+    { definition: ParticipationService, implementation: participationService(withSites) },
+    { definition: SitesService, implementation: createSitesService(withSites) },
   ]
 }
 
@@ -102,12 +110,15 @@ export function createRoutes(parts: HubParts, options: HubOptions): Routes {
   const blobs = new BlobServer({ ...shared, ...access, blobs: parts.blobs })
   const { campaigns, spares } = parts
   const uploads = new Uploads({ ...shared, campaigns, clock, kernels, spares })
-  const identify = async (authorization: string | undefined): Promise<ReviewedIdentity> =>
-    parts.identities.identify(authorization)
+  const identities = withSiteIdentities({ ...options, ...parts })
+  const identify = async ({ request, response }: Exchange): Promise<ReviewedIdentity> => {
+    const identity = await identities.identify(request.headers.authorization)
+    endOnRevocation(identity, response, () => response.destroy())
+    return identity
+  }
   return {
-    blob: async (exchange, digest) =>
-      blobs.serve(exchange, await identify(exchange.request.headers.authorization), digest),
-    update: async (exchange, key) =>
-      uploads.serve(exchange, await identify(exchange.request.headers.authorization), key),
+    blob: async (exchange, digest) => blobs.serve(exchange, await identify(exchange), digest),
+    update: async (exchange, key) => uploads.serve(exchange, await identify(exchange), key),
+    others: new Map([[SITE_TRUST_PATH, (exchange) => serveSiteTrust(parts.sites, exchange)]]),
   }
 }

@@ -9,8 +9,7 @@ import {
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { getErrorMessage } from '#lib/errors.ts'
-import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
-import type { AttemptRecord, ResultRecord, StartRecord } from '#federation/coordinator/store/records.ts'
+import type { AttemptRecord, ResultRecord } from '#federation/coordinator/store/records.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { type MergedWithDeltas, withDeltas, withoutDeltas } from '#federation/coordinator/merging/deltas.ts'
@@ -39,6 +38,7 @@ import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { dropMergedBytes } from '#federation/coordinator/merging/cleanup.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { awaitsSurvey, type BaseVersion, beginTraining, validateSurvey } from './survey-phase.ts'
+import { putGraphs } from './put-graphs.ts'
 
 export interface HubStagesContext extends MergeContext, GroupRunnerContext {
   readonly spares: SpareFiles
@@ -241,23 +241,4 @@ async function recordResult(
     evaluators,
     ...(values && { ranges: { values } }),
   })
-}
-
-async function putGraphs(
-  blobs: BlobStore,
-  { manifest, trainingStep, evaluation, base, gpuStep, personal, quantizedForm }: CompiledTraining,
-): Promise<StartRecord['graphs']> {
-  return {
-    manifest: await blobs.put(manifest),
-    ...(trainingStep && { trainingStep: await blobs.put(trainingStep) }),
-    ...(evaluation && { evaluation: await blobs.put(evaluation) }),
-    ...(base && { base: await blobs.put(base) }),
-    ...(gpuStep && { gpuStep: await blobs.put(gpuStep) }),
-    ...(quantizedForm && { quantizedForm: await blobs.put(quantizedForm) }),
-    ...(personal?.gpuStep && { personalGpuStep: await blobs.put(personal.gpuStep) }),
-    ...(personal && {
-      personalManifest: await blobs.put(personal.manifest),
-      personalTrainingStep: await blobs.put(personal.trainingStep),
-    }),
-  }
 }

@@ -24,6 +24,8 @@ export function modelKey({ namespace, name }: { namespace: string; name: string 
   return `${namespace}/${name}`
 }
 
+export type ModelFilter = (model: { namespace: string }) => boolean
+
 export class Inventory {
   readonly #keys: Live<readonly KeyObject[]>
   readonly #byDigest = new Map<string, StoredVersion>()
@@ -38,8 +40,11 @@ export class Inventory {
    * Replaces a node's stored versions. Each model's current version must come first in `envelopes`. Returns the number
    * of envelopes ignored as invalid or over the limit.
    */
-  set(node: string, envelopes: readonly Uint8Array[]): number {
-    const versions = envelopes.slice(0, MAX_ENVELOPES).flatMap((envelope) => this.#verify(envelope) ?? [])
+  set(node: string, envelopes: readonly Uint8Array[], maySupply: ModelFilter = () => true): number {
+    const versions = envelopes
+      .slice(0, MAX_ENVELOPES)
+      .flatMap((envelope) => this.#verify(envelope) ?? [])
+      .filter(({ manifest }) => maySupply(manifest))
     this.remove(node)
     const seen = new Set<string>()
     for (const version of versions) {

@@ -4,7 +4,7 @@ import type { ServedModel, UploadRequest } from '#federation/wire/generated/trib
 import type { Desired } from '../fleet/fleet.ts'
 import type { Model } from '../models/stored-model.ts'
 import type { Deletions } from './deletions.ts'
-import { modelKey } from './inventory.ts'
+import { modelKey, type ModelFilter } from './inventory.ts'
 import { hasVersion } from './lost-versions.ts'
 import { guardNode, type Installed, type Verdict } from './node-guard.ts'
 import type { Recovery } from './recovery.ts'
@@ -21,10 +21,12 @@ const UNKNOWN_MANIFEST = { digest: '', size: 0 }
 export class NodeView {
   readonly #context: NodeViewContext
   readonly #node: string
+  readonly #maySupply: ModelFilter
   #loaded: readonly ServedModel[] = []
   #summary: string | undefined
 
-  constructor(context: NodeViewContext, node: string) {
+  constructor(context: NodeViewContext, node: string, maySupply: ModelFilter) {
+    this.#maySupply = maySupply
     this.#context = context
     this.#node = node
   }
@@ -38,9 +40,12 @@ export class NodeView {
     if (!envelopes && this.#summary === before) return false
     for (const model of loaded) recovery.queueReconcile(modelKey(model))
     if (!envelopes) return true
-    const ignored = recovery.inventory.set(this.#node, envelopes)
+    const ignored = recovery.inventory.set(this.#node, envelopes, this.#maySupply)
     if (ignored > 0)
-      logger.warn({ node: this.#node, ignored }, "ignoring a node's model versions: invalid signatures")
+      logger.warn(
+        { node: this.#node, ignored },
+        "ignoring a node's model versions: invalid signatures or foreign namespaces",
+      )
     for (const { key } of recovery.inventory.listByNode(this.#node)) recovery.queueReconcile(key)
     return true
   }

@@ -56,6 +56,7 @@ export class FleetView {
   /** Returns all serving nodes in the selection order for this version. */
   nodes(version: number, { held, notified, nowMs }: NodeContext): FleetNode[] {
     const digests = this.#mapDigests()
+    const followers = this.#getFollowers()
     return this.#order.of(version, this.#model.plan.servingNodes).map((name) => {
       const view = this.#model.agents.of(name)
       const { record, details, isConnected, silentSinceMs = -Infinity } = view
@@ -69,6 +70,7 @@ export class FleetView {
         isHeld: held.has(name) || (details?.heldSinceUnixMs ?? 0) > 0,
         isReportStale: view.isReportStale === true,
         isUnseen: view.isUnseen === true,
+        ...(followers.has(name) && { isFollower: true }),
         version: matchVersion(record, digests),
         lastVersion: matchVersion(record?.lastLoaded, digests),
         sinceMs: record?.sinceMs ?? lastReportMs,
@@ -86,7 +88,8 @@ export class FleetView {
     nodes: readonly FleetNode[],
   ): [NodeCounts[], Count[]] {
     const measured = new Set(nodes.map(({ name }) => name))
-    const others = this.#model.plan.servingNodes.filter((node) => !measured.has(node))
+    const followers = this.#getFollowers()
+    const others = this.#model.plan.servingNodes.filter((node) => !measured.has(node) && !followers.has(node))
     const earlier = new Map(
       baselines.map(({ node, counts }) => [node, counts.find((each) => each.metric === metric)]),
     )
@@ -109,6 +112,10 @@ export class FleetView {
   #getCount(node: string, metric: string, version: number): Count | undefined {
     const { details } = this.#model.agents.of(node)
     return details?.counts.find((count) => count.metric === metric && count.version === version)
+  }
+
+  #getFollowers(): ReadonlySet<string> {
+    return new Set(this.#model.plan.rollout?.followers?.nodes)
   }
 
   #mapDigests(): ReadonlyMap<number, string> {

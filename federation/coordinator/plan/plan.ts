@@ -192,6 +192,7 @@ export const ModelPlanSchema = z.object({
       rollout: z.string().max(MAX_JSON_LENGTH),
       steps: z.array(z.object({ step: z.int().min(0), nodes: z.array(name).max(20_000) })).max(16),
       heldNodes: z.array(name).max(20_000),
+      followers: z.object({ nodes: z.array(name).max(20_000) }).optional(),
     })
     .optional(),
   /** If absent, versions are not exported. */

@@ -20,6 +20,8 @@ export interface UpdateKey {
 export interface Routes {
   blob(exchange: Exchange, digest: string): Promise<void>
   update(exchange: Exchange, key: UpdateKey): Promise<void>
+  /** By exact path. */
+  readonly others?: ReadonlyMap<string, (exchange: Exchange) => void>
 }
 
 const BLOB = /^\/v1alpha1\/blobs\/sha256\/([0-9a-f]{64})$/
@@ -43,6 +45,11 @@ export function httpListener(routes: Routes, logger: Logger, self?: string): Req
 
 async function route(routes: Routes, exchange: Exchange): Promise<void> {
   const path = exchange.request.url ?? ''
+  const other = routes.others?.get(path)
+  if (other) {
+    other(exchange)
+    return
+  }
   const blob = BLOB.exec(path)
   if (blob?.[1]) return routes.blob(exchange, `sha256:${blob[1]}`)
   const [, campaign, round, group, participant] = UPDATE.exec(path) ?? []

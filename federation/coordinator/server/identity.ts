@@ -5,6 +5,7 @@ import { RequestError } from '../errors.ts'
 import { ConcurrencyLimiter, type Limits } from './concurrency-limiter.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import type { WallClock } from '#lib/clock.ts'
+import { addAbortListener } from 'node:events'
 
 /** The subject of a token issued for the hub's audience. */
 export interface ReviewedIdentity {
@@ -17,6 +18,8 @@ export interface ReviewedIdentity {
   readonly nodeName: string | undefined
   /** When the token expires. Absent if the reviewer itself checks expiry. */
   readonly expiresMs?: number
+  /** Set for a site. The signal aborts when the site loses any of its access. */
+  readonly site?: { readonly namespaces: readonly string[]; readonly revoked: AbortSignal }
 }
 
 /** Resolves to undefined for an invalid token. Rejects if the token cannot be checked right now. */
@@ -134,4 +137,20 @@ export function requireUser(identity: ReviewedIdentity, expected: string): void 
 export function requireNode(identity: ReviewedIdentity): string {
   if (identity.nodeName !== undefined) return identity.nodeName
   throw new RequestError('forbidden', 'NodeUnknown', `the token of ${identity.username} names no node`)
+}
+
+/** Only sites are limited to some namespaces. */
+export function mayReach({ site }: ReviewedIdentity, { namespace }: { namespace: string }): boolean {
+  return site?.namespaces.includes(namespace) ?? true
+}
+
+/** Calls `end` if a site is revoked before its call or response closes. */
+export function endOnRevocation(
+  { site }: ReviewedIdentity,
+  call: { once(event: 'close', listener: () => void): unknown },
+  end: (error: unknown) => void,
+): void {
+  if (!site) return
+  const listener = addAbortListener(site.revoked, () => end(site.revoked.reason))
+  call.once('close', () => listener[Symbol.dispose]())
 }

@@ -9,7 +9,7 @@ import {
   readMessages,
   type CallContext,
 } from './grpc.ts'
-import type { ReviewedIdentity } from './identity.ts'
+import { type ReviewedIdentity, endOnRevocation } from './identity.ts'
 
 /** The server side of one stream. */
 export interface Listener<Message> {
@@ -27,8 +27,15 @@ export function handleStream<Message, Answer>(
     const identity = await context.identities.identify(getAuthorization(call.metadata))
     if (isCancelled(call)) return
     const listener = open(call, identity)
+    endOnRevocation(identity, call, (error) => {
+      listener.close()
+      endWithError(call, error)
+    })
     try {
-      for await (const message of readMessages<Message>(call)) await listener.receive(message)
+      for await (const message of readMessages<Message>(call)) {
+        if (identity.site?.revoked.aborted) return
+        await listener.receive(message)
+      }
     } catch (error) {
       if (!isCancelled(call)) throw error
     } finally {

@@ -1443,6 +1443,7 @@ export const Change_Kind = {
   MODEL: "MODEL",
   CAMPAIGN: "CAMPAIGN",
   PROFILE: "PROFILE",
+  SITE: "SITE",
 } as const;
 
 export type Change_Kind = typeof Change_Kind[keyof typeof Change_Kind];
@@ -1452,6 +1453,7 @@ export namespace Change_Kind {
   export type MODEL = typeof Change_Kind.MODEL;
   export type CAMPAIGN = typeof Change_Kind.CAMPAIGN;
   export type PROFILE = typeof Change_Kind.PROFILE;
+  export type SITE = typeof Change_Kind.SITE;
 }
 
 export function change_KindFromJSON(object: any): Change_Kind {
@@ -1468,6 +1470,9 @@ export function change_KindFromJSON(object: any): Change_Kind {
     case 3:
     case "PROFILE":
       return Change_Kind.PROFILE;
+    case 4:
+    case "SITE":
+      return Change_Kind.SITE;
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum Change_Kind");
   }
@@ -1483,6 +1488,8 @@ export function change_KindToNumber(object: Change_Kind): number {
       return 2;
     case Change_Kind.PROFILE:
       return 3;
+    case Change_Kind.SITE:
+      return 4;
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum Change_Kind");
   }
@@ -1852,6 +1859,8 @@ export interface RolloutPlan {
   steps: StepNodes[];
   /** serving nodes with the label tributary.dev/hold */
   heldNodes: string[];
+  /** serving nodes that are in no step, and whose reports decide nothing */
+  followers?: NodeNames | undefined;
 }
 
 /** The serving nodes that a step of the rollout selects. */
@@ -2905,6 +2914,56 @@ export interface PublishRequest {
   campaign: string;
   /** DONE round whose parameters become the next version */
   round: number;
+}
+
+export interface NodeNames {
+  nodes: string[];
+}
+
+export interface SitePlan {
+  name: string;
+  publicKey: string;
+  namespaces: string[];
+  orders: string;
+  trust: string;
+}
+
+export interface SiteReference {
+  name: string;
+}
+
+export interface SiteState {
+  connected: boolean;
+  /** since the site disconnected, or since this hub process admitted it */
+  silentMs: number;
+  /** empty if this hub process has none */
+  report: string;
+}
+
+export interface SiteMessage {
+  report: string;
+}
+
+export interface SiteUpdate {
+  orders: string;
+  trust: string;
+  campaigns: SiteCampaign[];
+}
+
+/** What the hub adds to an assignment. The site checks all of it. */
+export interface SiteCampaign {
+  uid: string;
+  isParticipant: boolean;
+  /** absent until the model is admitted */
+  model?:
+    | Blob
+    | undefined;
+  /** absent until the hub has compiled them */
+  graphs?:
+    | CompiledGraphs
+    | undefined;
+  /** the surveyed samples of each class */
+  classes: number[];
 }
 
 function createBaseParticipantMessage(): ParticipantMessage {
@@ -17705,7 +17764,7 @@ export const PublishingPlan: MessageFns<PublishingPlan> = {
 };
 
 function createBaseRolloutPlan(): RolloutPlan {
-  return { rollout: "", steps: [], heldNodes: [] };
+  return { rollout: "", steps: [], heldNodes: [], followers: undefined };
 }
 
 export const RolloutPlan: MessageFns<RolloutPlan> = {
@@ -17718,6 +17777,9 @@ export const RolloutPlan: MessageFns<RolloutPlan> = {
     }
     for (const v of message.heldNodes) {
       writer.uint32(26).string(v!);
+    }
+    if (message.followers !== undefined) {
+      NodeNames.encode(message.followers, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -17759,6 +17821,14 @@ export const RolloutPlan: MessageFns<RolloutPlan> = {
             message.heldNodes.push(reader.string());
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.followers = NodeNames.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -17779,6 +17849,9 @@ export const RolloutPlan: MessageFns<RolloutPlan> = {
     message.rollout = object.rollout ?? "";
     message.steps = object.steps?.map((e) => StepNodes.fromPartial(e)) || [];
     message.heldNodes = object.heldNodes?.map((e) => e) || [];
+    message.followers = (object.followers !== undefined && object.followers !== null)
+      ? NodeNames.fromPartial(object.followers)
+      : undefined;
     return message;
   },
 };
@@ -24949,6 +25022,551 @@ export const PublishRequest: MessageFns<PublishRequest> = {
   },
 };
 
+function createBaseNodeNames(): NodeNames {
+  return { nodes: [] };
+}
+
+export const NodeNames: MessageFns<NodeNames> = {
+  encode(message: NodeNames, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodes) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeNames {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeNames();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodes.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeNames>): NodeNames {
+    return NodeNames.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeNames>): NodeNames {
+    const message = createBaseNodeNames();
+    message.nodes = object.nodes?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseSitePlan(): SitePlan {
+  return { name: "", publicKey: "", namespaces: [], orders: "", trust: "" };
+}
+
+export const SitePlan: MessageFns<SitePlan> = {
+  encode(message: SitePlan, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.publicKey !== "") {
+      writer.uint32(18).string(message.publicKey);
+    }
+    for (const v of message.namespaces) {
+      writer.uint32(26).string(v!);
+    }
+    if (message.orders !== "") {
+      writer.uint32(34).string(message.orders);
+    }
+    if (message.trust !== "") {
+      writer.uint32(42).string(message.trust);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SitePlan {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSitePlan();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.publicKey = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.namespaces.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.orders = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.trust = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SitePlan>): SitePlan {
+    return SitePlan.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SitePlan>): SitePlan {
+    const message = createBaseSitePlan();
+    message.name = object.name ?? "";
+    message.publicKey = object.publicKey ?? "";
+    message.namespaces = object.namespaces?.map((e) => e) || [];
+    message.orders = object.orders ?? "";
+    message.trust = object.trust ?? "";
+    return message;
+  },
+};
+
+function createBaseSiteReference(): SiteReference {
+  return { name: "" };
+}
+
+export const SiteReference: MessageFns<SiteReference> = {
+  encode(message: SiteReference, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SiteReference {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSiteReference();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SiteReference>): SiteReference {
+    return SiteReference.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SiteReference>): SiteReference {
+    const message = createBaseSiteReference();
+    message.name = object.name ?? "";
+    return message;
+  },
+};
+
+function createBaseSiteState(): SiteState {
+  return { connected: false, silentMs: 0, report: "" };
+}
+
+export const SiteState: MessageFns<SiteState> = {
+  encode(message: SiteState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.connected !== false) {
+      writer.uint32(8).bool(message.connected);
+    }
+    if (message.silentMs !== 0) {
+      writer.uint32(16).int64(message.silentMs);
+    }
+    if (message.report !== "") {
+      writer.uint32(26).string(message.report);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SiteState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSiteState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.connected = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.silentMs = longToNumber(reader.int64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.report = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SiteState>): SiteState {
+    return SiteState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SiteState>): SiteState {
+    const message = createBaseSiteState();
+    message.connected = object.connected ?? false;
+    message.silentMs = object.silentMs ?? 0;
+    message.report = object.report ?? "";
+    return message;
+  },
+};
+
+function createBaseSiteMessage(): SiteMessage {
+  return { report: "" };
+}
+
+export const SiteMessage: MessageFns<SiteMessage> = {
+  encode(message: SiteMessage, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.report !== "") {
+      writer.uint32(10).string(message.report);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SiteMessage {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSiteMessage();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.report = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SiteMessage>): SiteMessage {
+    return SiteMessage.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SiteMessage>): SiteMessage {
+    const message = createBaseSiteMessage();
+    message.report = object.report ?? "";
+    return message;
+  },
+};
+
+function createBaseSiteUpdate(): SiteUpdate {
+  return { orders: "", trust: "", campaigns: [] };
+}
+
+export const SiteUpdate: MessageFns<SiteUpdate> = {
+  encode(message: SiteUpdate, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.orders !== "") {
+      writer.uint32(10).string(message.orders);
+    }
+    if (message.trust !== "") {
+      writer.uint32(18).string(message.trust);
+    }
+    for (const v of message.campaigns) {
+      SiteCampaign.encode(v!, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SiteUpdate {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSiteUpdate();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.orders = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.trust = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.campaigns.push(SiteCampaign.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SiteUpdate>): SiteUpdate {
+    return SiteUpdate.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SiteUpdate>): SiteUpdate {
+    const message = createBaseSiteUpdate();
+    message.orders = object.orders ?? "";
+    message.trust = object.trust ?? "";
+    message.campaigns = object.campaigns?.map((e) => SiteCampaign.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSiteCampaign(): SiteCampaign {
+  return { uid: "", isParticipant: false, model: undefined, graphs: undefined, classes: [] };
+}
+
+export const SiteCampaign: MessageFns<SiteCampaign> = {
+  encode(message: SiteCampaign, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.uid !== "") {
+      writer.uint32(10).string(message.uid);
+    }
+    if (message.isParticipant !== false) {
+      writer.uint32(16).bool(message.isParticipant);
+    }
+    if (message.model !== undefined) {
+      Blob.encode(message.model, writer.uint32(26).fork()).join();
+    }
+    if (message.graphs !== undefined) {
+      CompiledGraphs.encode(message.graphs, writer.uint32(34).fork()).join();
+    }
+    if (message.classes.length !== 0) {
+      writer.uint32(42).fork();
+      for (const v of message.classes) {
+        writer.double(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SiteCampaign {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSiteCampaign();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.uid = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isParticipant = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.model = Blob.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.graphs = CompiledGraphs.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag === 41) {
+              message.classes.push(reader.double());
+
+              continue;
+            }
+
+            if (tag === 42) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.classes.push(reader.double());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SiteCampaign>): SiteCampaign {
+    return SiteCampaign.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SiteCampaign>): SiteCampaign {
+    const message = createBaseSiteCampaign();
+    message.uid = object.uid ?? "";
+    message.isParticipant = object.isParticipant ?? false;
+    message.model = (object.model !== undefined && object.model !== null) ? Blob.fromPartial(object.model) : undefined;
+    message.graphs = (object.graphs !== undefined && object.graphs !== null)
+      ? CompiledGraphs.fromPartial(object.graphs)
+      : undefined;
+    message.classes = object.classes?.map((e) => e) || [];
+    return message;
+  },
+};
+
 export type ParticipationService = typeof ParticipationService;
 export const ParticipationService = {
   /**
@@ -25356,6 +25974,25 @@ export const ControlService = {
     responseSerialize: (value: TrustState): Buffer => Buffer.from(TrustState.encode(value).finish()),
     responseDeserialize: (value: Buffer): TrustState => TrustState.decode(value),
   },
+  /** Admits a site for a limited time, so the operator repeats the call. A plan without a key revokes the site. */
+  applySite: {
+    path: "/tributary.v1alpha1.Control/ApplySite" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: SitePlan): Buffer => Buffer.from(SitePlan.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SitePlan => SitePlan.decode(value),
+    responseSerialize: (value: PlanTaken): Buffer => Buffer.from(PlanTaken.encode(value).finish()),
+    responseDeserialize: (value: Buffer): PlanTaken => PlanTaken.decode(value),
+  },
+  readSite: {
+    path: "/tributary.v1alpha1.Control/ReadSite" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: SiteReference): Buffer => Buffer.from(SiteReference.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SiteReference => SiteReference.decode(value),
+    responseSerialize: (value: SiteState): Buffer => Buffer.from(SiteState.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SiteState => SiteState.decode(value),
+  },
   /**
    * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known
    * object.
@@ -25398,6 +26035,9 @@ export interface ControlServer extends UntypedServiceImplementation {
   readRounds: handleUnaryCall<RoundsRequest, RoundsPage>;
   /** Which keys the hub uses and the agents have loaded. */
   readTrust: handleUnaryCall<TrustRequest, TrustState>;
+  /** Admits a site for a limited time, so the operator repeats the call. A plan without a key revokes the site. */
+  applySite: handleUnaryCall<SitePlan, PlanTaken>;
+  readSite: handleUnaryCall<SiteReference, SiteState>;
   /**
    * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known
    * object.
@@ -25611,6 +26251,34 @@ export interface ControlClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: TrustState) => void,
   ): ClientUnaryCall;
+  /** Admits a site for a limited time, so the operator repeats the call. A plan without a key revokes the site. */
+  applySite(request: SitePlan, callback: (error: ServiceError | null, response: PlanTaken) => void): ClientUnaryCall;
+  applySite(
+    request: SitePlan,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: PlanTaken) => void,
+  ): ClientUnaryCall;
+  applySite(
+    request: SitePlan,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: PlanTaken) => void,
+  ): ClientUnaryCall;
+  readSite(
+    request: SiteReference,
+    callback: (error: ServiceError | null, response: SiteState) => void,
+  ): ClientUnaryCall;
+  readSite(
+    request: SiteReference,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SiteState) => void,
+  ): ClientUnaryCall;
+  readSite(
+    request: SiteReference,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SiteState) => void,
+  ): ClientUnaryCall;
   /**
    * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known
    * object.
@@ -25667,6 +26335,36 @@ export const SubresourcesClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): SubresourcesClient;
   service: typeof SubresourcesService;
+  serviceName: string;
+};
+
+/** The hub relays signed documents between the operator and the sites. federation/sites/documents.ts defines them. */
+export type SitesService = typeof SitesService;
+export const SitesService = {
+  attend: {
+    path: "/tributary.v1alpha1.Sites/Attend" as const,
+    requestStream: true as const,
+    responseStream: true as const,
+    requestSerialize: (value: SiteMessage): Buffer => Buffer.from(SiteMessage.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SiteMessage => SiteMessage.decode(value),
+    responseSerialize: (value: SiteUpdate): Buffer => Buffer.from(SiteUpdate.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SiteUpdate => SiteUpdate.decode(value),
+  },
+} as const;
+
+export interface SitesServer extends UntypedServiceImplementation {
+  attend: handleBidiStreamingCall<SiteMessage, SiteUpdate>;
+}
+
+export interface SitesClient extends Client {
+  attend(): ClientDuplexStream<SiteMessage, SiteUpdate>;
+  attend(options: Partial<CallOptions>): ClientDuplexStream<SiteMessage, SiteUpdate>;
+  attend(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<SiteMessage, SiteUpdate>;
+}
+
+export const SitesClient = makeGenericClientConstructor(SitesService, "tributary.v1alpha1.Sites") as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): SitesClient;
+  service: typeof SitesService;
   serviceName: string;
 };
 

@@ -79,6 +79,7 @@ export class HubHttp {
   async send(hubRequest: HubRequest): Promise<IncomingMessage> {
     const token = await this.#hub.readToken()
     hubRequest.signal.throwIfAborted()
+    this.#hub.onRequest?.(hubRequest)
     const outgoing = request({
       host: this.#hub.host,
       port: this.#hub.port,

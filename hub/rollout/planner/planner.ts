@@ -25,6 +25,7 @@ import { applyRequests } from './user-requests.ts'
 import { getInstalledVersion, selectStepNodes, type FleetNode, type Step } from './step-nodes.ts'
 import { describeEmptySelector, findStepWait } from './step-completion.ts'
 
+const ONLY_FOLLOWERS = 'only sites serve the model, so no step can complete: set spec.rollout.includeSites'
 const NO_NODES: ReadonlySet<string> = new Set()
 
 /** Returns undefined until the first version is published. */
@@ -35,10 +36,14 @@ export function planRollout(input: PlannerInput): Plan | undefined {
   const before = rewindEditedSteps(input, input.progress ?? { stable: latest, refused: [] })
   const { progress, warnings } = applyRequests(input, before)
   const plan = planAfterRequests(input, before, progress)
+  const hasOnlyFollowers = input.nodes.length > 0 && input.nodes.every(({ isFollower }) => isFollower)
   const emptySelectors = spec.steps.flatMap(({ selected }, step) =>
     selected?.size === 0 ? describeEmptySelector(step) : [],
   )
-  return { ...plan, warnings: [...warnings, ...emptySelectors] }
+  return {
+    ...plan,
+    warnings: [...warnings, ...emptySelectors, ...(hasOnlyFollowers ? [ONLY_FOLLOWERS] : [])],
+  }
 }
 
 function planAfterRequests(input: PlannerInput, before: Progress, progress: Progress): Plan {
@@ -136,9 +141,10 @@ function planStep(input: PlannerInput, before: Progress, entered: Candidate): Pl
   const candidate = refreshCandidate(entered, steps, input.nodes)
   const progress = { ...before, candidate }
   const { version, step } = candidate
-  const nodes = input.nodes.filter((node) => !isAhead(progress, getInstalledVersion(node)))
+  const judges = input.nodes.filter(({ isFollower }) => !isFollower)
+  const nodes = judges.filter((node) => !isAhead(progress, getInstalledVersion(node)))
   const selected = selectStepNodes(nodes, steps, version)
-  const isOvertaken = selected.length === 0 && nodes.length < input.nodes.length
+  const isOvertaken = selected.length === 0 && nodes.length < judges.length
   if (isOvertaken && listQueuedVersions(versions, progress).length > 0)
     return { ...planIdle(input, withoutCandidate(progress)), wakeAtMs: nowMs }
   const evidence = gatherEvidence(input, candidate, selected)

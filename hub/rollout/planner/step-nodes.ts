@@ -26,6 +26,8 @@ export interface FleetNode {
   readonly isReportStale?: boolean
   /** The node has not connected since the hub started, so `lastReportMs` may be stale. */
   readonly isUnseen?: boolean
+  /** The node is in no step, and gets a version once that is stable. */
+  readonly isFollower?: boolean
 }
 
 /** Failures that agents recover from without intervention. */

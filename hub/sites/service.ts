@@ -1,0 +1,167 @@
+// The gRPC service for sites. It relays the operator's documents, and adds the model of each assigned campaign.
+import { isDeepStrictEqual } from 'node:util'
+import type { ServerDuplexStream } from '@grpc/grpc-js'
+import { Round } from '#federation/coordinator/campaign/round.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import { recordFailure } from '#federation/coordinator/nodes/node-reports.ts'
+import { type CallContext, endWithError } from '#federation/coordinator/server/grpc.ts'
+import { type Exchange, requireMethod } from '#federation/coordinator/server/http.ts'
+import { requireNode } from '#federation/coordinator/server/identity.ts'
+import { type Listener, handleStream } from '#federation/coordinator/server/streams.ts'
+import { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { StartRecord } from '#federation/coordinator/store/records.ts'
+import { type SiteAnswer, type SiteAssignment, peekDocument } from '#federation/sites/documents.ts'
+import {
+  Change_Kind,
+  SiteCampaign,
+  SiteMessage,
+  SiteUpdate,
+  type SitesServer,
+} from '#federation/wire/generated/tributary.ts'
+import { toCompiledGraphs } from '#federation/wire/graphs.ts'
+import type { WallClock } from '#lib/clock.ts'
+import { getFileSize } from '#lib/files/records.ts'
+import { memoize } from '#lib/memoize.ts'
+import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { ChangeNotifier } from '../api/change-notifier.ts'
+import { Campaigns } from '../campaigns/campaigns.ts'
+import { Models } from '../models/models.ts'
+import { AdmittedSite, SiteRegistry } from './registry.ts'
+
+/** Polling is cheaper than following every change of a busy campaign. */
+const POLL_MS = 500
+const MAX_REPORT_LENGTH = 256 * 1024
+
+interface SitesContext extends CallContext {
+  readonly sites: SiteRegistry
+  readonly campaigns: Campaigns
+  readonly models: Models
+  readonly blobs: BlobStore
+  readonly changes: ChangeNotifier
+  readonly clock: WallClock
+}
+
+type Call = ServerDuplexStream<SiteMessage, SiteUpdate>
+
+export function createSitesService(context: SitesContext): SitesServer {
+  return {
+    attend: handleStream(context, (call: Call, identity) => {
+      const site = identity.site && context.sites.get(requireNode(identity))
+      if (!site) throw new RequestError('forbidden', 'NotAllowed', 'only a site may call this method')
+      return new SiteSession(context, call, site)
+    }),
+  }
+}
+
+export function serveSiteTrust({ trust }: SiteRegistry, exchange: Exchange): void {
+  requireMethod(exchange, ['GET'])
+  if (trust === '')
+    throw new RequestError(
+      'unavailable',
+      'SiteUnknown',
+      'the center has no Site yet, or its operator is down',
+    )
+  exchange.response.writeHead(200, { 'content-type': 'text/plain' }).end(trust)
+}
+
+class SiteSession implements Listener<SiteMessage> {
+  readonly #context: SitesContext
+  readonly #call: Call
+  readonly #site: AdmittedSite
+  readonly #closed = new AbortController()
+  #answers: readonly SiteAnswer[] = []
+
+  constructor(context: SitesContext, call: Call, site: AdmittedSite) {
+    this.#context = context
+    this.#call = call
+    this.#site = site
+    site.session = this
+    call.once('close', () => this.close())
+    this.#poll().catch((error: unknown) => endWithError(call, error))
+  }
+
+  receive({ report }: SiteMessage): Promise<void> {
+    if (report.length > MAX_REPORT_LENGTH)
+      throw new RequestError(
+        'tooLarge',
+        'ReportInvalid',
+        `a report has at most ${MAX_REPORT_LENGTH} characters`,
+      )
+    this.#site.report = report
+    this.#answers = peekDocument('report', report)?.answers ?? []
+    this.#notify()
+    return Promise.resolve()
+  }
+
+  close(): void {
+    this.#closed.abort()
+    if (this.#site.session !== this) return
+    this.#site.session = undefined
+    this.#site.silentSinceMs = this.#context.clock.now()
+    this.#notify()
+  }
+
+  #notify(): void {
+    const { name } = this.#site.plan
+    this.#context.changes.notify({ kind: Change_Kind.SITE, namespace: '', name, uid: name }, '')
+  }
+
+  async #poll(): Promise<void> {
+    const { signal } = this.#closed
+    let sent: SiteUpdate | undefined
+    while (!signal.aborted) {
+      const { plan, assignments, session } = this.#site
+      if (session !== this)
+        throw new RequestError(
+          'conflict',
+          'SiteReplaced',
+          "another process has connected with this site's key",
+        )
+      const campaigns = await Promise.all(assignments.map((each) => this.#describe(each)))
+      const update = { orders: plan.orders, trust: plan.trust, campaigns }
+      if (!isDeepStrictEqual(update, sent) && this.#call.writable) this.#call.write(update)
+      sent = update
+      for (const answer of this.#answers) await this.#leaveRound(answer)
+      await sleepUnlessAborted(POLL_MS, signal)
+    }
+  }
+
+  async #describe({ uid, base }: SiteAssignment): Promise<SiteCampaign> {
+    const { campaigns, models } = this.#context
+    const campaign = campaigns.get(uid)
+    const isParticipant = campaign?.getPod(this.#site.plan.name) !== undefined
+    if (campaign?.start) return { uid, isParticipant, ...(await this.#describeStart(campaign.start)) }
+    const version = base && models.baseVersion(base.modelUid, base.version)
+    return {
+      uid,
+      isParticipant,
+      model: version && { digest: version.digest, size: version.size },
+      classes: [],
+    }
+  }
+
+  readonly #describeStart = memoize(async ({ model, baseDigest: digest, graphs, survey }: StartRecord) => ({
+    model: model ?? { digest, size: (await getFileSize(this.#context.blobs.path(digest))) ?? 0 },
+    graphs: toCompiledGraphs(graphs),
+    classes: [...(survey?.classes ?? [])],
+  }))
+
+  /** Otherwise a round would wait until its deadline for a site that has withdrawn its consent. */
+  async #leaveRound({
+    uid,
+    state,
+    message = "the site's owner has not approved the campaign",
+  }: SiteAnswer): Promise<void> {
+    const { name, namespaces } = this.#site.plan
+    const campaign = this.#context.campaigns.get(uid)
+    if (state === 'Accepted' || !campaign?.current || !namespaces.includes(campaign.plan.namespace)) return
+    const reason = state === 'Refused' ? 'SiteRefused' : state
+    if (isAwaited(campaign.current, name)) await recordFailure(campaign, name, { round: 0, reason, message })
+  }
+}
+
+function isAwaited(round: Round, node: string): boolean {
+  if (round.closed) return false
+  if (round.result) return round.awaitsEvaluation(node)
+  return round.isCollecting() && round.isChosen(node) && !round.updates.has(node) && !round.getFailure(node)
+}
