@@ -23,6 +23,7 @@ import { accessReviewRule } from './twins.ts'
 
 const RBAC = 'rbac.authorization.k8s.io'
 const plurals = KINDS.map(({ plural }) => plural)
+const SITES = 'sites'
 const PROFILES = 'deviceprofiles'
 const CAMPAIGNS = 'federatedrounds'
 const MODELS = 'edgemodels'
@@ -48,6 +49,7 @@ const operatorClusterRules: Rule[] = [
   { apiGroups: [GROUP], resources: [PROFILES], verbs: ['get', 'list', 'watch'] },
   { apiGroups: [GROUP], resources: withStatus.map((plural) => `${plural}/status`), verbs: ['patch'] },
   { apiGroups: [GROUP], resources: [RECORDS], verbs: ['get', 'list', 'watch', 'create', 'update', 'delete'] },
+  { apiGroups: [GROUP], resources: [SITES], verbs: ['list', 'watch'] },
   // The operator patches only the account.
   { apiGroups: [GROUP], resources: [BUDGETS], verbs: ['list', 'watch', 'patch'] },
   // The verbs get and patch are needed to increment the count of a repeated Event.

@@ -66,14 +66,15 @@ export function customResourceDefinition(kind: Kind): Record<string, unknown> {
     metadata: { name: `${kind.plural}.${GROUP}` },
     spec: {
       group: GROUP,
-      scope: 'Namespaced',
+      scope: kind.scope ?? 'Namespaced',
       names: {
         kind: kind.kind,
         listKind: `${kind.kind}List`,
         plural: kind.plural,
         singular: kind.kind.toLowerCase(),
         shortNames: kind.shortNames,
-        categories: ['tributary'],
+        // `kubectl delete tributary --all -n NAMESPACE` must not reach beyond the namespace.
+        ...(!kind.scope && { categories: ['tributary'] }),
       },
       versions: [
         {

@@ -11,6 +11,7 @@ import {
   PrivacyBudgetStatus,
   accountRules,
 } from './privacy-budget/privacy-budget.ts'
+import { SiteSpec, SiteStatus } from './site/site.ts'
 
 export interface PrinterColumn {
   name: string
@@ -24,6 +25,7 @@ export interface Kind {
   kind: string
   plural: string
   shortNames: string[]
+  scope?: 'Cluster'
   description: string
   spec: z.ZodType
   /** Absent for a kind that only stores data. */
@@ -199,6 +201,32 @@ export const KINDS: Kind[] = [
       age,
       column('Spent', '.status.spentEpsilon', 'Privacy loss of the spent rounds alone.', 1),
       column('Reason', '.status.conditions[?(@.type=="Ready")].reason', 'Reason of the Ready condition.', 1),
+    ],
+  },
+  {
+    kind: 'Site',
+    plural: 'sites',
+    shortNames: ['tsite'],
+    scope: 'Cluster',
+    description: 'A machine outside the cluster that trains and serves under the policy of its owner.',
+    rules: [
+      rule(
+        'size(self.metadata.name) <= 63',
+        'metadata.name must have at most 63 characters: it is also a label',
+        { value: 'self.metadata.name' },
+      ),
+    ],
+    spec: SiteSpec,
+    status: SiteStatus,
+    columns: [
+      column('Status', '.status.conditions[?(@.type=="Ready")].reason', 'Reason of the Ready condition.'),
+      column('Version', '.status.version', 'Release of Tributary at the site.'),
+      {
+        ...column('Last-Contact', '.status.lastContactTime', 'Time since the site disconnected.'),
+        type: 'date',
+      },
+      column('Problem', '.status.problems[0].reason', 'The first problem.'),
+      age,
     ],
   },
 ]

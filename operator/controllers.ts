@@ -2,7 +2,7 @@
 import type { Registry } from 'prom-client'
 import type { Clock } from '#lib/clock.ts'
 import { DEFAULT_RECORD_LIMIT, startRecordKeeper } from './campaign-record/controller.ts'
-import { listCaches } from './runtime/caches.ts'
+import { waitForCaches } from './runtime/caches.ts'
 import type { Caches } from './runtime/caches.ts'
 import type { CollectorPodSettings } from './device-profile/daemon-set.ts'
 import { deviceProfileReconciler } from './device-profile/reconciler.ts'
@@ -32,6 +32,8 @@ import { reconcile } from './runtime/reconcile.ts'
 import type { Reconciler } from './runtime/reconcile.ts'
 import { spreadTrust, type TrustSource } from './runtime/spread-trust.ts'
 import { wakeOnChanges, wakeOnHubChanges } from './runtime/wake.ts'
+import { type SiteSettings, siteReconciler } from './site/reconciler.ts'
+import { wakeSites } from './site/wake.ts'
 
 export interface OperatorOptions {
   client: KubeClient
@@ -49,6 +51,8 @@ export interface OperatorOptions {
   certifier?: Certifier | undefined
   /** Absent where the keys cannot change, as in a local run. */
   trust?: TrustSource | undefined
+  /** Absent where no site can join, as in a local run. */
+  sites?: SiteSettings | undefined
   installation: Installation
   /** Name of this replica, for events. */
   instance: string
@@ -102,7 +106,7 @@ export async function startControllers(
   leadership: Leadership,
 ): Promise<{ stop: () => Promise<void> }> {
   const { signal } = leadership
-  await Promise.all(listCaches(caches).map((cache) => cache.whenSynced(signal)))
+  await waitForCaches(caches, options.client, signal)
   const client = options.client.guardedBy(leadership)
   const events = createEventRecorder({ ...options, client, controller: 'tributary.dev/operator' })
   const deleted = new DeletedCampaigns(client, options.installation)
@@ -132,14 +136,17 @@ export async function startControllers(
   const orphans = startController(options, 'orphans', (key) =>
     handleOrphan({ ...options, client, deleted, beforeDrop }, key),
   )
+  const sites = options.sites && startReconciler('site', siteReconciler(sources, options.sites))
   const queues = {
     campaigns: campaigns.queue,
     models: models.queue,
     profiles: profiles.queue,
     budgets: budgets.queue,
     orphans: orphans.queue,
+    sites: sites?.queue,
   }
   const subscriptions = [wakeOnChanges(caches, queues), wakeOnBudgets(caches, queues)]
+  if (sites) subscriptions.push(wakeSites(caches, sites.queue))
   // `stop` needs its own signal: the lease is released only after all work has stopped.
   const stopping = new AbortController()
   const until = AbortSignal.any([signal, stopping.signal])
@@ -152,7 +159,7 @@ export async function startControllers(
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe()
       stopping.abort()
-      const running = [campaigns, models, profiles, budgets, orphans, records]
+      const running = [campaigns, models, profiles, budgets, orphans, records, sites ?? []].flat()
       await Promise.all([...running.map(({ controller }) => controller.stop()), keeper.stop()])
       await events.flush()
       await Promise.all([watching, spreading])

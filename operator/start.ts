@@ -73,6 +73,7 @@ export async function startOperator(
     log.warn({ message }, 'lost the stream of changes from the hub; reconnecting')
   }
   const hub = createControlClient({ ...connection, random, onStreamError }, () => clock.now())
+  const secret = await ensureCertificateKey(bootstrap)
   const options: OperatorOptions = {
     ...process,
     client,
@@ -87,7 +88,8 @@ export async function startOperator(
       },
     },
     trust: { issuerSecret: environment.TRIBUTARY_HUB_TLS_SECRET, readTrust: hub.readTrust },
-    certifier: new Certifier(await ensureCertificateKey(bootstrap)),
+    certifier: new Certifier(secret),
+    sites: { hub, secret, trust },
     collectors: collectorSettings(environment),
     agentLimitBytes: environment.TRIBUTARY_AGENT_RESOURCES,
     allowedTrainers: environment.TRIBUTARY_ALLOWED_TRAINERS,

@@ -43,3 +43,8 @@ export const COMPONENTS = {
 } as const
 
 export const TRAINER_CONTAINER = 'trainer'
+
+/** Selectors see this label on every Site, with its name as the value. */
+export const SITE_LABEL = `${GROUP}/site`
+/** On a Site: what a running `tributary preflight` asks of it, as JSON. */
+export const PREFLIGHT_ANNOTATION = `${GROUP}/preflight`

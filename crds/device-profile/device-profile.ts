@@ -15,6 +15,12 @@ export const DeviceProfileSpec = z
     nodeSelector: LabelSelector.describe(
       'Nodes that belong to the profile. An empty selector matches every node.',
     ),
+    includeSites: z
+      .boolean()
+      .optional()
+      .describe(
+        'If true, nodeSelector also matches the Sites that allow this namespace. A site has its own paths for each data set, and runs no sensors, actuators or offers. Default: false.',
+      ),
     datasets: z
       .array(Dataset)
       .max(32)

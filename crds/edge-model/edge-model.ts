@@ -12,6 +12,7 @@ import { Retraining, RetrainingStatus } from './retraining.ts'
 import { Rollout, RolloutStatus } from './rollout.ts'
 import { OriginStatus, Promotion, Source, SourceStatus } from './source.ts'
 import { validations } from '../common/rules.ts'
+import { ParticipantDetails } from '../problems/details.ts'
 
 /** Parses a configmap:// storageUri into name and key; undefined for any other URI. */
 export function parseConfigMapUri(storageUri: string): { name: string; key: string } | undefined {
@@ -24,6 +25,10 @@ const Serving = z
     nodeSelector: LabelSelector.describe(
       'Nodes whose agent serves the latest version. A safetensors version is verified and stored at status.nodePath for your own server.',
     ),
+    includeSites: z
+      .boolean()
+      .optional()
+      .describe('If true, nodeSelector also matches the Sites that allow this namespace. Default: false.'),
     threads: z
       .int()
       .min(1)
@@ -98,6 +103,7 @@ const Version = z.object({
 
 const AgentAttention = z.object({
   node: z.string().max(253).describe('Name of the node.'),
+  details: ParticipantDetails.pick({ isSite: true }).optional().describe('Facts for programs.'),
   version: z.int().min(0).describe('Version that the agent has loaded; 0 for none.'),
   reason: z
     .string()

@@ -145,6 +145,12 @@ export const Rollout = z
       .boolean()
       .default(false)
       .describe('If true, each node switches only after local confirmation.'),
+    includeSites: z
+      .boolean()
+      .optional()
+      .describe(
+        'If true, serving Sites take part in the steps, and their reports can reject a version for all nodes. Otherwise they get a version once it is stable. Default: false.',
+      ),
   })
   .meta(validations(...CONTRADICTIONS))
   .describe('Rollout strategy for new versions. If unset, all serving nodes update at once.')

@@ -99,4 +99,4 @@ export const participantsRules: Rule[] = [
 
 /** A campaign that waits for one of these reasons is doing what it was told: no deadline runs, and no alert fires. */
 export const isPauseReason = (reason: string | undefined): boolean =>
-  reason === 'OutsideWindow' || reason === 'DataAllowanceUsed' || reason === 'LowCharge'
+  ['OutsideWindow', 'DataAllowanceUsed', 'LowCharge', 'AwaitingApproval'].includes(reason ?? '')

@@ -171,7 +171,7 @@ export const FederatedRoundStatus = z
       .meta({ maxProperties: 8 })
       .optional()
       .describe(
-        'Number of nodes that are not asked, by reason: TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow or TooManyRefusals.',
+        'Number of nodes that are not asked, by reason: TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval or SiteRefused.',
       ),
     survey: SurveyStatus.optional(),
     data: DataStatus.optional(),

@@ -26,3 +26,4 @@ export const DESCRIBE_PROFILE = 'kubectl describe devprof -n {namespace} {name}'
 export const EDIT_OWN_PROFILE = 'kubectl edit devprof -n {namespace} {name}'
 export const COLLECTORS = '-n {namespace} -l tributary.dev/device-profile={uid}'
 export const COLLECTOR_LOGS = `kubectl logs ${COLLECTORS} --prefix --tail=20`
+export const DESCRIBE_SITE = 'kubectl describe sites.tributary.dev {node}'

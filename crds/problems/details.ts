@@ -13,6 +13,7 @@ export const ProfileDetails = z.object({
 
 export const ParticipantDetails = z.object({
   isOffline: z.boolean().optional().describe('Whether the node is not Ready, rather than unschedulable.'),
+  isSite: z.boolean().optional().describe('Whether the node is a Site, which has no pods.'),
   hasTrainerLog: z.boolean().optional().describe("Whether the message points to a container trainer's pod."),
 })
 export type ParticipantDetails = z.infer<typeof ParticipantDetails>

@@ -11,12 +11,14 @@ import { FEATURES } from './model/features.ts'
 import { ROLLOUT } from './model/rollout.ts'
 import { PROFILE } from './profile.ts'
 import type { Row } from './row.ts'
+import { SITE } from './site.ts'
 
 export const REASONS = {
   FederatedRound: { ...PREREQUISITES, ...BUDGET, ...PROGRESS, ...WARNINGS },
   EdgeModel: { ...ADMISSION, ...ROLLOUT, ...FEATURES },
   DeviceProfile: PROFILE,
   PrivacyBudget: ACCOUNT,
+  Site: SITE,
 }
 
 type Reasons = typeof REASONS
@@ -42,6 +44,7 @@ const describeWith =
 export const campaignProblem = describeWith(REASONS.FederatedRound)
 export const modelProblem = describeWith(REASONS.EdgeModel)
 export const profileProblem = describeWith(REASONS.DeviceProfile)
+export const siteProblem = describeWith(REASONS.Site)
 export const budgetProblem = describeWith(REASONS.PrivacyBudget)
 
 /** Returns undefined for a reason that this release does not know. */

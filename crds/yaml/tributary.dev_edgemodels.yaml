@@ -793,6 +793,9 @@ spec:
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
                       description: Nodes whose agent serves the latest version. A safetensors version is verified and stored at
                         status.nodePath for your own server.
+                    includeSites:
+                      description: "If true, nodeSelector also matches the Sites that allow this namespace. Default: false."
+                      type: boolean
                     threads:
                       description: Threads on which each agent computes a prediction, at most the agent's CPUs. If unset, 1. The
                         condition ThreadsApplied shows whether it is in effect. ONNX only.
@@ -1110,6 +1113,10 @@ spec:
                     requireConfirmation:
                       default: false
                       description: "If true, each node switches only after local confirmation. Default: false."
+                      type: boolean
+                    includeSites:
+                      description: "If true, serving Sites take part in the steps, and their reports can reject a version for all
+                        nodes. Otherwise they get a version once it is stable. Default: false."
                       type: boolean
                   x-kubernetes-validations:
                     - rule: "!has(self.version) || !has(self.abort) || self.abort.version != self.version"
@@ -1543,6 +1550,13 @@ spec:
                         type: string
                         maxLength: 253
                         description: Name of the node.
+                      details:
+                        description: Facts for programs.
+                        type: object
+                        properties:
+                          isSite:
+                            description: Whether the node is a Site, which has no pods.
+                            type: boolean
                       version:
                         type: integer
                         minimum: 0
@@ -1593,6 +1607,13 @@ spec:
                             type: string
                             maxLength: 253
                             description: Name of the node.
+                          details:
+                            description: Facts for programs.
+                            type: object
+                            properties:
+                              isSite:
+                                description: Whether the node is a Site, which has no pods.
+                                type: boolean
                           version:
                             type: integer
                             minimum: 0

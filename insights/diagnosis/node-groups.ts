@@ -1,6 +1,7 @@
 // Groups the problem nodes of a status by reason.
 import { type Advice, findRow, warning } from '#crds/problems/advice.ts'
-import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
+import { listNodeReasons, atSite } from '#crds/problems/nodes/reasons.ts'
+import { ParticipantDetails } from '#crds/problems/details.ts'
 import type { NodeGroup } from '../finding.ts'
 import { countOf, type Problem } from './symptom.ts'
 
@@ -12,7 +13,12 @@ export interface NodeProblem extends Problem {
   nodes: [NodeGroup]
 }
 
-type NodeIssues = readonly { node: string; reason: string; message: string }[]
+type NodeIssues = readonly {
+  node: string
+  reason: string
+  message: string
+  details?: ParticipantDetails | undefined
+}[]
 
 /** The most likely cause comes first. */
 export function groupNodes(issues: NodeIssues = []): NodeGroup[] {
@@ -35,8 +41,9 @@ export function listNodeProblems(
 ): NodeProblem[] {
   return groupNodes(issues).map((group) => {
     const { reason, nodes } = group
-    const advice =
+    const general =
       findRow(table, reason) ?? warning('The pod reports a problem.', 'Follow the message.', fallbackCommand)
+    const advice = issues.find(({ node }) => node === nodes[0])?.details?.isSite ? atSite(general) : general
     const total = Object.hasOwn(totals, reason) ? totals[reason] : undefined
     const isCutOff = total === undefined && issues.length >= MAX_LISTED
     const count = `${isCutOff ? 'at least ' : ''}${countOf(total ?? nodes.length, 'node')}`

@@ -40,9 +40,11 @@ const ROTATION_POLL_MS = 30_000
 
 export function decide(observed: Observation): Decision {
   const { now, profile, nodes } = observed
-  const matching = selectNodes(profile.spec.nodeSelector, nodes)
+  const selected = selectNodes(profile.spec, profile.namespace, nodes)
+  // Sites run no collectors.
+  const matching = profile.spec.includeSites ? selected.filter(({ site }) => !site) : selected
   const desired = getDesiredCollection(observed)
-  const conditions: ConditionInput[] = [{ type: 'Ready', ...evaluateNodeMatch(matching) }]
+  const conditions: ConditionInput[] = [{ type: 'Ready', ...evaluateNodeMatch(selected) }]
   if (desired) conditions.push(...buildCollectorConditions(profile, matching, desired))
   if (desired) conditions.push(...buildPrivacyConditions(profile, observed.protectedDatasets))
   conditions.push(...buildWarningConditions(profile))
@@ -51,8 +53,8 @@ export function decide(observed: Observation): Decision {
   return {
     status: {
       ...buildCommonStatus(profile, conditions, now),
-      matchedNodes: matching.length,
-      readyNodes: matching.filter(isReady).length,
+      matchedNodes: selected.length,
+      readyNodes: selected.filter(isReady).length,
       ...(desired
         ? {
             ...buildCollectorStatus(profile, matching, desired),

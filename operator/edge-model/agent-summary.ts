@@ -15,6 +15,7 @@ import { formatTimestamp } from '../runtime/conditions.ts'
 import type { AgentPods } from '../runtime/system-pods.ts'
 import { nodesByName } from '../runtime/nodes.ts'
 import type { NodeView, PodView } from '../runtime/types.ts'
+import { markSite } from '../runtime/sites.ts'
 
 export type AgentIssue = NonNullable<EdgeModelStatus['agents']>[number]
 
@@ -68,7 +69,12 @@ export function summarizeAgents(
       if (hasLoaded(agent, latest)) updated++
       continue
     }
-    const issue = { node: node.name, version: agent?.version ?? 0, ...toStatusCause(cause) }
+    const issue = {
+      node: node.name,
+      version: agent?.version ?? 0,
+      ...toStatusCause(cause),
+      ...markSite(node),
+    }
     if (hasLoaded(agent, latest)) disconnected.push(issue)
     else behind.push(issue)
   }

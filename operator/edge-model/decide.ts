@@ -57,8 +57,8 @@ function isAwaitingHub(observed: Observation, status: EdgeModelStatus): boolean 
 }
 
 /** Returns the nodes that should serve the model, sorted by name; empty without spec.serving. */
-function selectServingNodes({ spec }: EdgeModel, nodes: readonly NodeView[]): readonly NodeView[] {
-  return spec.serving ? selectNodes(spec.serving.nodeSelector, nodes) : []
+function selectServingNodes({ spec, namespace }: EdgeModel, nodes: readonly NodeView[]): readonly NodeView[] {
+  return spec.serving ? selectNodes(spec.serving, namespace, nodes) : []
 }
 
 function buildSourcePlan({ source, promotion }: EdgeModel['spec']) {

@@ -23,8 +23,8 @@ export function buildNameConflictConditions(
   if (conflictingModels.length === 0) return []
   const own = new Set(serving.map(({ name }) => name))
   const others = conflictingModels.filter(
-    ({ spec }) =>
-      spec.serving && selectNodes(spec.serving.nodeSelector, nodes).some(({ name }) => own.has(name)),
+    ({ spec, namespace }) =>
+      spec.serving && selectNodes(spec.serving, namespace, nodes).some(({ name }) => own.has(name)),
   )
   if (others.length === 0) return []
   const names = others.map(qualifiedName).sort()

@@ -3,17 +3,23 @@ import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
 import { selectNodes } from '../runtime/nodes.ts'
 import type { EdgeModel, NodeView } from '../runtime/types.ts'
+import { listSites } from '../runtime/sites.ts'
 
 /** Returns undefined without spec.rollout; versions then go to all nodes at once. */
 export function buildRolloutPlan(model: EdgeModel, serving: readonly NodeView[]): RolloutPlan | undefined {
   const { rollout } = model.spec
   if (!rollout) return undefined
+  const { includeSites } = rollout
+  const followers = includeSites ? [] : toNames(listSites(serving))
   return {
     rollout: JSON.stringify(rollout),
     steps: rollout.steps.flatMap(({ nodeSelector }, step) =>
-      nodeSelector ? [{ step, nodes: toNames(selectNodes(nodeSelector, serving)) }] : [],
+      nodeSelector
+        ? [{ step, nodes: toNames(selectNodes({ nodeSelector, includeSites }, model.namespace, serving)) }]
+        : [],
     ),
     heldNodes: listHeldNodes(model, serving),
+    ...(followers.length > 0 && { followers: { nodes: followers } }),
   }
 }
 

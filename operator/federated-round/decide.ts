@@ -215,7 +215,7 @@ function createPods(observation: Observation, wanted: readonly Candidate[]): Act
   const present = new Set(observation.pods.map((pod) => pod.node))
   const modelUid = observation.model?.signedUid ?? observation.model?.uid
   return wanted
-    .filter((candidate) => !present.has(candidate.node.name))
+    .filter(({ node }) => !present.has(node.name) && !node.site)
     .map(({ node, link: _link, ...rest }): Action => {
       const replacedIn = getHungAttempt(observation, node.name)
       const pod = {

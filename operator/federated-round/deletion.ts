@@ -61,7 +61,7 @@ const planFinalize = ({ campaign: { uid } }: Observation): Action[] => [
 
 export function deletePods(pods: PodView[], when: (pod: PodView) => boolean = () => true): Action[] {
   return pods
-    .filter((pod) => !pod.deleting && when(pod))
+    .filter((pod) => !pod.deleting && !pod.isAtSite && when(pod))
     .map((pod) => ({ kind: 'deletePod', name: pod.name, uid: pod.uid }))
 }
 

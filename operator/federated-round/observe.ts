@@ -29,6 +29,8 @@ import { listPlannedFields } from './planner/facts.ts'
 import type { ModelView, Observation } from './types.ts'
 import { getModelDataConfig, getSurveyShape } from './training-pod/dataset-config.ts'
 import { identifyCampaign, parseRecord } from './restore/record.ts'
+import { toSitePod } from './participants/sites.ts'
+import { listSites } from '../runtime/sites.ts'
 
 export interface Sources
   extends BudgetSources, Pick<Caches, 'campaigns' | 'models' | 'profiles' | 'nodes' | 'pods'> {
@@ -62,6 +64,8 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   const others = await fetchUncachedControllers(sources, campaign, controllers)
   const { modelRef } = campaign.spec
   const model = modelRef && sources.models.get({ namespace: campaign.namespace, name: modelRef.name })
+  const nodes = toNodeViews(sources.nodes.list())
+  const atSites = listSites(nodes).flatMap((node) => toSitePod(campaign, node, sources.certifier) ?? [])
   const basics: Observation = {
     now: sources.now(),
     campaign,
@@ -70,8 +74,11 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
       profile ? [toDataProfile(profile, sources.readingsFolder)] : [],
     ),
     missingProfiles: namedProfiles.filter(({ profile }) => !profile).map(({ name }) => name),
-    nodes: toNodeViews(sources.nodes.list()),
-    pods: pods.filter((pod) => !isEdgeController(pod)).map(getPodViewer(sources, campaign)),
+    nodes,
+    pods: pods
+      .filter((pod) => !isEdgeController(pod))
+      .map(getPodViewer(sources, campaign))
+      .concat(atSites),
     edgeControllers: [...controllers, ...others].map(toEdgeControllerView),
     agentLimitBytes: sources.agentLimitBytes,
     allowedTrainers: sources.allowedTrainers,
@@ -151,7 +158,7 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
   }
 }
 
-function describeModel({ spec, status }: EdgeModelResource): Partial<ModelView> {
+export function describeModel({ spec, status }: EdgeModelResource): Partial<ModelView> {
   const [{ classes, reconstruct, anomalyQuantile = DEFAULT_ANOMALY_QUANTILE } = {}] = spec.outputs ?? []
   return {
     data: getModelDataConfig(spec),

@@ -25,7 +25,7 @@ import type { Observation } from './types.ts'
 import { getPodName } from './participants/participants.ts'
 import { findNode } from './participants/pool.ts'
 import { listPlannedFields } from './planner/facts.ts'
-import { buildEvaluationSettings, buildTaskPlan } from './task-plan.ts'
+import { buildEvaluationSettings, buildTaskPlan, type PlanSubject } from './task-plan.ts'
 import { buildTrainerSettings } from './trainer-plan.ts'
 
 export interface PlanParts {
@@ -47,8 +47,7 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     namespace: campaign.namespace,
     name: campaign.name,
     modelUid: observed.model?.uid ?? '',
-    training: getTaskType(campaign.spec) === 'Statistics' ? undefined : buildTrainingPlan(observed),
-    ...buildTaskPlan(campaign.spec),
+    ...buildWorkPlan(observed, getRevision(observed)),
     participants: parts.nodes.map((node) => buildParticipant(observed, node)),
     round: parts.round,
     finished: parts.finished !== undefined,
@@ -58,12 +57,22 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     tiers: parts.tiers,
     lateUpdates: LATE_UPDATES[campaign.spec.lateUpdates],
     revision: getRevision(observed),
-    ...toPodLimit(observed),
+
     ...(listPlannedFields(observed).length > 0 && { tracksNodes: true }),
   }
 }
 
-function toPodLimit({ campaign, model }: Observation): Pick<CampaignPlan, 'podLimitBytes'> {
+/** The part of the plan that says what a node computes. */
+export function buildWorkPlan(
+  subject: PlanSubject,
+  revision: number,
+): Pick<CampaignPlan, 'training' | 'task' | 'bestBy' | 'podLimitBytes'> {
+  const { spec } = subject.campaign
+  const training = getTaskType(spec) === 'Statistics' ? undefined : buildTrainingPlan(subject, revision)
+  return { training, ...buildTaskPlan(spec), ...toPodLimit(subject) }
+}
+
+function toPodLimit({ campaign, model }: PlanSubject): Pick<CampaignPlan, 'podLimitBytes'> {
   const podLimitBytes = getPlanningLimit(campaign.spec, model?.data)
   return podLimitBytes === undefined ? {} : { podLimitBytes }
 }
@@ -128,7 +137,7 @@ export function isBuffered({ aggregation }: FederatedRoundSpec): boolean {
 export const hasSurvey = (observed: Observation): boolean => buildSurveyPlan(observed).survey !== undefined
 
 /** Omitted unless needed, so that the plan stays identical to that of older releases. */
-function buildSurveyPlan({ model, campaign }: Observation): Pick<TrainingPlan, 'survey'> {
+function buildSurveyPlan({ model, campaign }: PlanSubject): Pick<TrainingPlan, 'survey'> {
   if (!isBuiltinSpec(campaign.spec)) return {}
   const { training, survey } = campaign.spec
   const shape = model?.survey ?? { columns: 0, classes: 0 }
@@ -136,12 +145,11 @@ function buildSurveyPlan({ model, campaign }: Observation): Pick<TrainingPlan, '
   return { survey: { minimumSamples: survey.minSamples, ...shape } }
 }
 
-function buildTrainingPlan(observed: Observation): TrainingPlan {
+function buildTrainingPlan(observed: PlanSubject, revision: number): TrainingPlan {
   const { spec } = observed.campaign
   const { optimizer, epochs, seed, schedule } = spec.training ?? DEFAULT_TRAINING
   const { upload, download } = spec.transfer
   const trainer = buildTrainerSettings(spec)
-  const revision = getRevision(observed)
   const protection = resolveProtection(spec, revision)
   return {
     // A hub that does not know container trainers rejects the empty configuration.

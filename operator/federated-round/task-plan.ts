@@ -3,7 +3,12 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { getBestMetric, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { CampaignPlan } from '#federation/wire/generated/tributary.ts'
-import type { Observation } from './types.ts'
+import type { Observation, ModelView } from './types.ts'
+
+export interface PlanSubject {
+  campaign: Observation['campaign']
+  model: Partial<ModelView> | undefined
+}
 
 export function buildTaskPlan(spec: FederatedRoundSpec): Pick<CampaignPlan, 'task' | 'bestBy'> {
   if (isTrainingSpec(spec)) return { bestBy: getBestMetric(spec) }
@@ -13,7 +18,7 @@ export function buildTaskPlan(spec: FederatedRoundSpec): Pick<CampaignPlan, 'tas
   return { task: { kind: { $case: 'evaluation', value: { version: evaluation?.version ?? 0 } } } }
 }
 
-export function buildEvaluationSettings({ campaign: { spec }, model }: Observation): EvaluationSettings {
+export function buildEvaluationSettings({ campaign: { spec }, model }: PlanSubject): EvaluationSettings {
   const { evaluation, until, survey } = spec
   return {
     ...(evaluation.metrics && { metrics: evaluation.metrics }),

@@ -4,7 +4,13 @@ import { Backoff } from '#lib/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { computeDigest } from '#lib/digest.ts'
-import { Change_Kind, ControlClient, Plan } from '#federation/wire/generated/tributary.ts'
+import {
+  Change_Kind,
+  ControlClient,
+  Plan,
+  SitePlan,
+  SiteState,
+} from '#federation/wire/generated/tributary.ts'
 import type {
   CampaignIdentity,
   CampaignPlan,
@@ -58,6 +64,12 @@ export interface HubClient {
   close(): void
 }
 
+export interface SiteCalls {
+  /** Undefined if the hub's release predates sites. */
+  readSite(name: string): Promise<SiteState | undefined>
+  applySite(plan: SitePlan): Promise<void>
+}
+
 export interface HubClientOptions extends CallOptions {
   endpoint: HubEndpoint
   /** Uniform in [0, 1). */
@@ -70,7 +82,7 @@ export interface HubClientOptions extends CallOptions {
 export function createControlClient(
   options: HubClientOptions,
   now: () => number,
-): HubClient & { readTrust: () => Promise<TrustState | undefined> } {
+): HubClient & SiteCalls & { readTrust: () => Promise<TrustState | undefined> } {
   let client = createHubClient(ControlClient, options.endpoint)
   // Replaces the channel: gRPC has no connect timeout, so one hanging attempt would block all later calls.
   const reconnect = (): ControlClient => {
@@ -122,6 +134,10 @@ export function createControlClient(
     publishVersion: (request) => rpc.call((hub, ...rest) => hub.publishVersion(request, ...rest)),
     readCollection: (request) => rpc.callIfSupported((hub, ...rest) => hub.readCollection(request, ...rest)),
     readTrust: () => rpc.callIfSupported((hub, ...rest) => hub.readTrust({}, ...rest)),
+    readSite: (name) => rpc.callIfSupported((hub, ...rest) => hub.readSite({ name }, ...rest)),
+    applySite: async (plan) => {
+      await rpc.callIfSupported((hub, ...rest) => hub.applySite(plan, ...rest))
+    },
     applyTwinPlan: async (plan) => {
       await rpc.callIfSupported((hub, ...rest) => hub.applyTwinPlan(plan, ...rest))
     },

@@ -135,6 +135,10 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
       if (!this.#seen.has(key)) this.#drop(key, object)
     }
     this.#seen = new Set()
+    this.markSynced()
+  }
+
+  markSynced(): void {
     this.#isSynced = true
     for (const finish of this.#waiting) finish()
   }

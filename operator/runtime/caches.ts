@@ -1,5 +1,6 @@
 // The operator's informer caches. Every replica keeps them warm, not only the leader.
 import { LABELS } from '#crds/common/names.ts'
+import { sleep } from '#lib/sleep.ts'
 import { type HubCertificate, markChangedKeys } from './changed-keys.ts'
 import type { Installation } from './deleted-campaigns.ts'
 import { SYSTEM_POD_SELECTOR, trimSystemPod } from './system-pods.ts'
@@ -9,7 +10,14 @@ import type { Informer, InformerOptions } from '../kube/informer.ts'
 import { daemonSets, nodes, pods } from '../kube/resources.ts'
 import type { DaemonSet, Node, Pod } from '../kube/resources.ts'
 import type { KubeObject, ResourceType } from '../kube/types.ts'
-import { deviceProfiles, edgeModels, federatedRounds, privacyBudgets } from './custom-resources.ts'
+import {
+  deviceProfiles,
+  edgeModels,
+  federatedRounds,
+  privacyBudgets,
+  type SiteResource,
+  sites,
+} from './custom-resources.ts'
 import type {
   DeviceProfileResource,
   EdgeModelResource,
@@ -17,6 +25,9 @@ import type {
   PrivacyBudgetResource,
 } from './custom-resources.ts'
 import { trimManagedPod, trimDaemonSet, trimNode, trimResource } from './views.ts'
+import type { KubeClient } from '../kube/api.ts'
+import { ApiError } from '../kube/errors.ts'
+import { withSiteNodes } from './sites.ts'
 
 /** Label selector for objects that the operator created. */
 const MANAGED_SELECTOR = `${LABELS.managedBy}=tributary`
@@ -31,6 +42,9 @@ export interface Caches {
   profiles: ReadonlyCache<DeviceProfileResource>
   /** Empty and not synced while the CRD is missing, as it may be after an upgrade. */
   budgets: ReadonlyCache<PrivacyBudgetResource>
+  /** Like `budgets`, it may lack its CRD. */
+  sites: ReadonlyCache<SiteResource>
+  /** Nodes and Sites. */
   nodes: ReadonlyCache<Node>
   /** Campaign pods, and unhealthy collector pods. */
   pods: ReadonlyCache<Pod>
@@ -46,7 +60,7 @@ export interface OperatorCaches {
 }
 
 /** The caches that the operator waits for. */
-export function listCaches({ budgets: _optional, ...caches }: Caches): ReadonlyCache<never>[] {
+export function listCaches({ budgets: _budgets, sites: _sites, ...caches }: Caches): ReadonlyCache<never>[] {
   return Object.values(caches) as ReadonlyCache<never>[]
 }
 
@@ -62,13 +76,16 @@ export function startCaches(options: CacheOptions, trust?: { certificate: HubCer
     started.push(informer as unknown as Informer<never>)
     return informer.cache
   }
+  const siteCache = startCache(sites, { transform: trimResource })
+  const onError = (err: unknown): void => options.log.error({ err }, 'cache subscriber failed')
   return {
     caches: {
       campaigns: startCache(federatedRounds, { transform: trimResource }),
       models: startCache(edgeModels, { transform: trimResource }),
       profiles: startCache(deviceProfiles, { transform: trimResource }),
       budgets: startCache(privacyBudgets, { transform: trimResource }),
-      nodes: startCache(nodes, { transform: trimNode }),
+      sites: siteCache,
+      nodes: withSiteNodes(startCache(nodes, { transform: trimNode }), siteCache, onError),
       pods: startCache(pods, {
         transform: (pod) => trimManagedPod(markChangedKeys(pod, trust?.certificate)),
         labelSelector: MANAGED_SELECTOR,
@@ -83,5 +100,15 @@ export function startCaches(options: CacheOptions, trust?: { certificate: HubCer
     stop: async () => {
       await Promise.all(started.map((informer) => informer.stop()))
     },
+  }
+}
+
+/** Also waits for the Sites if there are any, because a plan without them would remove their models. */
+export async function waitForCaches(caches: Caches, client: KubeClient, signal: AbortSignal): Promise<void> {
+  await Promise.all(listCaches(caches).map((cache) => cache.whenSynced(signal)))
+  const isAbsent = (error: unknown): boolean => error instanceof ApiError && [403, 404].includes(error.status)
+  while (!caches.sites.synced) {
+    if (await client.list(sites, { limit: 1 }).then(({ items }) => items.length === 0, isAbsent)) return
+    await sleep(500, signal)
   }
 }

@@ -5,6 +5,7 @@ import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { Account, PrivacyBudgetSpec, PrivacyBudgetStatus } from '#crds/privacy-budget/privacy-budget.ts'
 import { API_VERSION } from '#crds/common/names.ts'
+import { SiteSpec, SiteStatus } from '#crds/site/site.ts'
 import { resourceType } from '../kube/types.ts'
 import type { KubeObject, ResourceType } from '../kube/types.ts'
 
@@ -17,6 +18,7 @@ export type FederatedRoundResource = CustomResource<FederatedRoundSpec, Federate
 export type EdgeModelResource = CustomResource<EdgeModelSpec, EdgeModelStatus>
 export type DeviceProfileResource = CustomResource<DeviceProfileSpec, DeviceProfileStatus>
 
+export type SiteResource = CustomResource<SiteSpec, SiteStatus>
 export interface CampaignRecordResource extends KubeObject {
   spec: CampaignRecordSpec
 }
@@ -30,6 +32,8 @@ export const edgeModels = defineKind<EdgeModelResource>('EdgeModel', 'edgemodels
 export const deviceProfiles = defineKind<DeviceProfileResource>('DeviceProfile', 'deviceprofiles')
 export const campaignRecords = defineKind<CampaignRecordResource>('CampaignRecord', 'campaignrecords')
 export const privacyBudgets = defineKind<PrivacyBudgetResource>('PrivacyBudget', 'privacybudgets')
+
+export const sites = { ...defineKind<SiteResource>('Site', 'sites'), namespaced: false }
 
 function defineKind<T extends KubeObject>(name: string, plural: string): ResourceType<T> {
   return resourceType<T>({ apiVersion: API_VERSION, kind: name, plural, namespaced: true })

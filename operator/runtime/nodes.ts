@@ -10,11 +10,31 @@ export const nodesByName: (nodes: readonly NodeView[]) => ReadonlyMap<string, No
 
 const memoizeSelection = memoizeLast<readonly NodeView[]>()
 
+/** A DeviceProfile's spec, or an EdgeModel's spec.serving. */
+export interface NodeSelection {
+  nodeSelector: LabelSelector
+  includeSites?: boolean | undefined
+}
+
+/** A Site is selected only if both sides have opted in. */
+export function selectsNode(
+  { nodeSelector, includeSites }: NodeSelection,
+  namespace: string,
+  { labels, site }: NodeView,
+): boolean {
+  if (site && !(includeSites && site.namespaces.includes(namespace))) return false
+  return matchesSelector(nodeSelector, labels)
+}
+
 /** Sorted by name. */
-export function selectNodes(selector: LabelSelector, nodes: readonly NodeView[]): readonly NodeView[] {
-  return memoizeSelection(selector, [nodes], () =>
+export function selectNodes(
+  selection: NodeSelection,
+  namespace: string,
+  nodes: readonly NodeView[],
+): readonly NodeView[] {
+  return memoizeSelection(selection.nodeSelector, [nodes, namespace, selection.includeSites], () =>
     nodes
-      .filter(({ labels }) => matchesSelector(selector, labels))
+      .filter((node) => selectsNode(selection, namespace, node))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
   )
 }

@@ -118,7 +118,11 @@ function toObjectStub(
   type: ResourceType<KubeObject>,
   { namespace, name, uid, resourceVersion }: ObjectIdentity,
 ): KubeObject {
-  return { apiVersion: type.apiVersion, kind: type.kind, metadata: { namespace, name, uid, resourceVersion } }
+  return {
+    apiVersion: type.apiVersion,
+    kind: type.kind,
+    metadata: { namespace: type.namespaced ? namespace : undefined, name, uid, resourceVersion },
+  }
 }
 
 async function writeStatus<Observation, Status extends object, Action>(

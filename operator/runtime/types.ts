@@ -5,6 +5,7 @@ import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model
 import type { FilesSpec } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { TrainerProblem } from '#crds/problems/nodes/observed.ts'
+import type { SiteCampaignStatus } from '#crds/site/site.ts'
 import type { Taint } from '../kube/resources.ts'
 
 export interface ObjectIdentity {
@@ -40,6 +41,14 @@ export interface NodeView {
   unschedulable: boolean
   /** Taints that block scheduling, except those that mirror `ready` and `unschedulable`. */
   taints: readonly Taint[]
+  /** Set if the node is a Site. */
+  site?: SiteView
+}
+
+export interface SiteView {
+  uid: string
+  namespaces: readonly string[]
+  campaigns: readonly SiteCampaignStatus[]
 }
 
 export interface PodView {
@@ -62,6 +71,8 @@ export interface PodView {
   needsReplacement?: boolean
   /** Training pods with secure aggregation only, once they have reported their identity key. */
   certificate?: string
+  /** The process of a site, which starts and stops it itself. */
+  isAtSite?: true
 }
 
 export interface TrainerView {

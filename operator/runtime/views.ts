@@ -45,7 +45,7 @@ export function hasEnded({ status }: FederatedRoundResource): boolean {
   return isConditionTrue(status?.conditions, 'Complete') || isConditionTrue(status?.conditions, 'Failed')
 }
 
-export const toNodeView = memoize((node: Node): NodeView => {
+export const toNodeView = memoize((node: Node & Pick<NodeView, 'site'>): NodeView => {
   const ready = node.status?.conditions?.find((condition) => condition.type === 'Ready')
   return {
     name: node.metadata.name,
@@ -54,6 +54,7 @@ export const toNodeView = memoize((node: Node): NodeView => {
     readySince: ready?.lastTransitionTime ?? '',
     unschedulable: node.spec?.unschedulable ?? false,
     taints: getBlockingTaints(node) ?? [],
+    ...(node.site && { site: node.site }),
   }
 })
 

@@ -76,6 +76,7 @@ describe('enqueueing on changes', () => {
       models: cache(),
       profiles: cache(),
       budgets: cache(),
+      sites: cache(),
       nodes: cache(),
       pods: cache(),
       ownPods: cache(),

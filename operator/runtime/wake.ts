@@ -24,6 +24,7 @@ export interface Queues {
   models: WorkQueue
   profiles: WorkQueue
   orphans: WorkQueue
+  sites?: WorkQueue | undefined
 }
 
 type Labels = Readonly<Record<string, string>>
@@ -124,6 +125,7 @@ function wakeAll(caches: Caches, queues: Queues): void {
   add(caches.campaigns, queues.campaigns)
   add(caches.models, queues.models)
   add(caches.profiles, queues.profiles)
+  if (queues.sites) add(caches.sites, queues.sites)
 }
 
 export function wakeOnHubChanges(caches: Caches, queues: Queues): HubListener {
@@ -131,6 +133,7 @@ export function wakeOnHubChanges(caches: Caches, queues: Queues): HubListener {
     onChange: (change) => {
       if (change.kind === ChangeKind.CAMPAIGN) wakeCampaign(caches, queues, change)
       else if (change.kind === ChangeKind.PROFILE) wakeProfile(caches, queues, change)
+      else if (change.kind === ChangeKind.SITE) queues.sites?.add(change.name)
       else wakeModel(caches, queues, change)
     },
     // Enqueue everything, because the hub missed any objects that were created or deleted during the outage.
@@ -245,7 +248,7 @@ function usesModel({ metadata, spec }: FederatedRoundResource, model: ObjectRef)
 }
 
 /** Whether the change matters to other objects. A status update does not. */
-function affectsOthers(change: Change<CustomResource<unknown, unknown>>): boolean {
+export function affectsOthers(change: Change<CustomResource<unknown, unknown>>): boolean {
   if (change.type !== 'modified') return true
   const { object, previous } = change
   const wasDeleted = object.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp

@@ -125,6 +125,7 @@ rules:
       - edgemodels/status
       - deviceprofiles/status
       - privacybudgets/status
+      - sites/status
     verbs:
       - patch
   - apiGroups:
@@ -138,6 +139,13 @@ rules:
       - create
       - update
       - delete
+  - apiGroups:
+      - tributary.dev
+    resources:
+      - sites
+    verbs:
+      - list
+      - watch
   - apiGroups:
       - tributary.dev
     resources:
@@ -389,6 +397,7 @@ rules:
       - deviceprofiles
       - campaignrecords
       - privacybudgets
+      - sites
     verbs:
       - get
       - list
@@ -536,6 +545,7 @@ rules:
       - deviceprofiles
       - campaignrecords
       - privacybudgets
+      - sites
     verbs:
       - get
       - list

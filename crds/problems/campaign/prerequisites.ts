@@ -140,6 +140,22 @@ export const PREREQUISITES = {
       "Wait until status.nextStart, or raise the DeviceProfile's spec.link.bytesPerDay. If nextStart keeps moving, another campaign uses the allowance first: suspend it.",
     ),
   },
+  AwaitingApproval: {
+    conditions: { ParticipantsAvailable: 'None', Progressing: 'Normal' },
+    message: (sites: string, counts: string) => `${counts}; waiting for the answer of ${sites}`,
+    advice: info(
+      'The campaign is waiting for sites to accept it.',
+      'Ask their owners to run tributary site pending.',
+    ),
+    note: 'This does not count toward `startDeadlineSeconds`.',
+  },
+  SiteRefused: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    advice: critical(
+      'Too few nodes remain, because sites have refused the campaign.',
+      "Change what the message names, talk to the sites' owners, or lower spec.completion.minUpdates.",
+    ),
+  },
   DataAllowanceTooSmall: {
     conditions: { ParticipantsAvailable: 'Warning' },
     advice: critical(

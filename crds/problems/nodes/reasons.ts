@@ -1,8 +1,9 @@
 // Derives the advice and the lists of the reasons in status.participants and status.agents from their rows.
-import { DESCRIBE_CAMPAIGN } from '../commands.ts'
+import { DESCRIBE_CAMPAIGN, DESCRIBE_SITE } from '../commands.ts'
 import { OBSERVED, type ObservedRow } from './observed.ts'
 import { OF_AGENTS, OF_PARTICIPANTS } from './reported.ts'
 import { DELETE_POD, DESCRIBE_POD, type NodeAdvice, POD_LOG, type Trait } from './row.ts'
+import type { Advice } from '../advice.ts'
 
 function listObserved(role: 'participant' | 'agent'): Record<string, NodeAdvice> {
   const rows = Object.entries<ObservedRow>(OBSERVED)
@@ -23,4 +24,11 @@ export function listNodeReasons(trait: Trait): string[] {
 export function withoutPod(advice: NodeAdvice): NodeAdvice {
   if (![DESCRIBE_POD, POD_LOG, DELETE_POD].includes(advice.command ?? '')) return advice
   return { ...advice, next: advice.nextWithoutPod ?? advice.next, command: DESCRIBE_CAMPAIGN }
+}
+
+/** A site has no Node, pods or logs in the cluster. */
+export function atSite(advice: Advice): Advice {
+  if ([undefined, DESCRIBE_CAMPAIGN, DESCRIBE_SITE].includes(advice.command)) return advice
+  const next = "Ask the site's owner to run tributary site status, and to read the log of tributary join."
+  return { severity: advice.severity, cause: advice.cause, next, command: DESCRIBE_SITE }
 }

@@ -1,6 +1,6 @@
 // The reasons of a node whose message comes from elsewhere: a training pod, an agent, the kubelet or the planner.
 import { info, warning } from '../advice.ts'
-import { DESCRIBE_CAMPAIGN, DESCRIBE_NODE, HUB_LOG, PREFLIGHT, VERSIONS } from '../commands.ts'
+import { DESCRIBE_CAMPAIGN, DESCRIBE_NODE, HUB_LOG, PREFLIGHT, VERSIONS, DESCRIBE_SITE } from '../commands.ts'
 import {
   AGENT_LOG,
   DELETE_POD,
@@ -58,6 +58,22 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     "The node's battery is low, so it is not asked.",
     'Connect it to mains power, or lower spec.participants.minCharge.',
   ),
+  AwaitingApproval: {
+    ...info(
+      'The site has not accepted the campaign yet, so it is not asked.',
+      'Ask its owner to run tributary site pending.',
+      DESCRIBE_SITE,
+    ),
+    traits: ['Excluded', 'Quiet'],
+  },
+  SiteRefused: {
+    ...warning(
+      'The site has refused the campaign.',
+      "Change what the message names, or talk to the site's owner.",
+      DESCRIBE_SITE,
+    ),
+    traits: ['Excluded'],
+  },
   OutsideWindow: {
     ...info(
       'The node is not asked until the next window.',

@@ -4,6 +4,7 @@ import { DEFAULT_ZONE_LABEL, getZoneSettings } from '#crds/federated-round/hiera
 import { classifyTrainer, classifyTrainingPod, KEYS_CHANGED } from '#crds/problems/nodes/classify.ts'
 import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { NodeCause, NodeRoster } from '#federation/wire/node-roster.ts'
+import { toSitePod } from '#operator/federated-round/participants/sites.ts'
 import { findCandidates } from '../../federated-round/participants/participants.ts'
 import { getModelDataConfig } from '../../federated-round/training-pod/dataset-config.ts'
 import { findObstacle } from '../../pods/taints.ts'
@@ -26,7 +27,7 @@ export function buildCampaignRoster(
   const pods = indexTrainingPods(caches, campaign)
   const exclusions = readExclusions(campaign.status ?? {})
   const nodes = listCandidates(caches, campaign).map((node) => {
-    const pod = pods.get(node.name)
+    const pod = pods.get(node.name) ?? toSitePod(campaign, node)
     const cause = pod ? diagnosePod(campaign, pod, nowMs) : explainAbsence(campaign, node)
     return { node, cause, exclusion: exclusions.find(node.name), startedMs: pod?.createdAt ?? 0 }
   })

@@ -1,11 +1,11 @@
 // Builds the roster of an object's nodes from the operator's caches. It reads only the object's own pods and profiles,
 // and the agents' pods, whose messages it leaves out because agents serve all namespaces.
-import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import { DEFAULT_ZONE_LABEL } from '#crds/federated-round/hierarchy.ts'
 import { KEYS_CHANGED } from '#crds/problems/nodes/classify.ts'
 import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { NodeCause, NodeRoster } from '#federation/wire/node-roster.ts'
 import type { Resource } from '#federation/wire/subresources.ts'
+import type { NodeSelection } from '#operator/runtime/nodes.ts'
 import { isCollectorOf, toleratesNode } from '../../device-profile/collector-pods.ts'
 import { needsCollectors } from '../../device-profile/collector-config.ts'
 import type { CollectorPodSettings } from '../../device-profile/daemon-set.ts'
@@ -42,11 +42,11 @@ export function buildRoster(sources: RosterSources, resource: Resource, object: 
 }
 
 function buildModelRoster(sources: RosterSources, model: EdgeModelResource): NodeRoster {
-  const { spec, createdAt } = toObserved(model)
+  const { spec, createdAt, namespace } = toObserved(model)
   if (!spec.serving)
     return { groups: [], notes: ['no node serves the model, because it has no spec.serving'] }
   const { serving, fetching } = indexAgentPods(sources.caches.ownPods)
-  return buildDaemonRoster(sources, spec.serving.nodeSelector, createdAt, ({ name }) => {
+  return buildDaemonRoster(sources, { ...spec.serving, namespace }, createdAt, ({ name }) => {
     const pod = serving.get(name) ?? fetching.get(name)
     return (
       pod && toApiCause('Failed', pod.reason === KEYS_CHANGED ? pod : { reason: pod.reason, agentPod: pod })
@@ -65,7 +65,7 @@ function buildProfileRoster(sources: RosterSources, profile: DeviceProfileResour
   if (!collector) return { groups: [], notes: ['a local run starts no collectors'] }
   const failing = caches.pods.list(isCollectorOf(identity)).map(toPodView)
   const pods = new Map(failing.filter(({ deleting }) => !deleting).map((pod) => [pod.node, pod]))
-  return buildDaemonRoster(sources, spec.nodeSelector, createdAt, (node) => {
+  return buildDaemonRoster(sources, { ...identity, nodeSelector: spec.nodeSelector }, createdAt, (node) => {
     const pod = pods.get(node.name)
     if (pod) return toApiCause('Failed', pod)
     return toleratesNode(collector, node) ? undefined : toApiCause('Idle', { reason: 'TaintNotTolerated' })
@@ -74,11 +74,11 @@ function buildProfileRoster(sources: RosterSources, profile: DeviceProfileResour
 
 function buildDaemonRoster(
   { caches, nowMs }: RosterSources,
-  selector: LabelSelector,
+  selection: NodeSelection & { namespace: string },
   createdMs: number,
   diagnose: (node: NodeView) => NodeCause | undefined,
 ): NodeRoster {
-  const nodes = selectNodes(selector, toNodeViews(caches.nodes.list())).map((node) => ({
+  const nodes = selectNodes(selection, selection.namespace, toNodeViews(caches.nodes.list())).map((node) => ({
     node,
     cause: diagnose(node),
     // A DaemonSet's pod starts when both its object and its node exist.

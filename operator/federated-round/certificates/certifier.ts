@@ -23,12 +23,12 @@ export class Certifier {
   /** Pods verify each other's certificates with this key. */
   readonly publicKey: string
   readonly #secret: Buffer
-  readonly #issue: ReturnType<typeof createIssuer>
+  readonly issue: ReturnType<typeof createIssuer>
 
   constructor(secret: string) {
     this.publicKey = getPublicKey('Ed25519', secret)
     this.#secret = fromText(secret)
-    this.#issue = createIssuer(secret)
+    this.issue = createIssuer(secret)
   }
 
   /** Does nothing if the name is taken. If the operator stops between its two requests, the pod is replaced later. */
@@ -58,7 +58,7 @@ export class Certifier {
     const key = parseKeyReport(report)
     if (key === undefined) return reject(UNREPORTED)
     const identity = { campaign: getCampaign(pod), node: view.node, podUid: view.uid, key }
-    return { ...view, certificate: this.#issue(identity) }
+    return { ...view, certificate: this.issue(identity) }
   })
 
   /** Covers the target node too, because a pod could be bound to another one. */

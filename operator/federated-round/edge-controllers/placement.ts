@@ -76,7 +76,8 @@ export function countExcessZones(observed: Observation, placed: Placement[]): nu
 }
 
 function getZone(node: NodeView, { nodeLabel }: Zones): string {
-  return node.labels[nodeLabel] ?? ''
+  // Sites train through the hub.
+  return node.site ? '' : (node.labels[nodeLabel] ?? '')
 }
 
 function listTrainingZones(observed: Observation, zones: Zones): Set<string> {

@@ -6,6 +6,7 @@ import type { DataProfile, FederatedRound, NodeView } from '#operator/runtime/ty
 import { getRateLimits, type Link, type RateLimits } from '#crds/device-profile/link.ts'
 import { getContainerTrainer, getSeed } from '#crds/federated-round/spec-access.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
+import { selectsNode } from '#operator/runtime/nodes.ts'
 import {
   buildNodeDataset,
   buildTrainerDataset,
@@ -49,13 +50,14 @@ export function findCandidates(
         ? declared.allowTrainers === true
         : !findDataMismatch(declared, config, profile.spec.datasets)
       const isUsable = isReadable && !isLinkUnknown(campaign, profile)
-      return [{ selector: profile.spec.nodeSelector, part, isUsable }]
+      return [{ selection: profile.spec, part, isUsable }]
     })
   const found: Candidate[] = []
   for (const node of nodes) {
     if (!matchesSelector(participants.nodeSelector, node.labels)) continue
-    const offer = offers.find(({ selector }) => matchesSelector(selector, node.labels))
-    if (offer?.isUsable) found.push({ node, ...offer.part })
+    const offer = offers.find(({ selection }) => selectsNode(selection, campaign.namespace, node))
+    // A site has no sensor readings.
+    if (offer?.isUsable && !(node.site && offer.part.dataset.collected)) found.push({ node, ...offer.part })
   }
   return found.sort((a, b) => compareNames(a.node.name, b.node.name))
 }

@@ -2,6 +2,7 @@
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#lib/memoize.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
+import { selectsNode } from '#operator/runtime/nodes.ts'
 import { explainNotAllowed } from '../allowed-trainers.ts'
 import type { Observation } from '../types.ts'
 
@@ -23,10 +24,11 @@ export const getDeniedNodes = memoize((observed: Observation): ReadonlyMap<strin
   const offers = listOffers(observed)
   const denied = new Map<string, string>()
   if (offers.every(({ isAllowed }) => isAllowed)) return denied
-  for (const { name, labels } of observed.nodes) {
+  for (const node of observed.nodes) {
+    const { name, labels } = node
     if (!matchesSelector(observed.campaign.spec.participants.nodeSelector, labels)) continue
     // As in findCandidates, the first profile that matches a node decides.
-    const offer = offers.find(({ selector }) => matchesSelector(selector, labels))
+    const offer = offers.find(({ selection }) => selectsNode(selection, observed.campaign.namespace, node))
     if (offer && !offer.isAllowed) denied.set(name, describeDenial(observed, offer.name))
   }
   return denied
@@ -36,9 +38,9 @@ function listOffers({ campaign: { spec }, profiles }: Observation) {
   if (!getContainerTrainer(spec)) return []
   return spec.participants.profiles
     .flatMap((name) => profiles.filter((profile) => profile.name === name))
-    .flatMap(({ name, spec: { datasets, nodeSelector } }) => {
-      const dataset = datasets.find((entry) => entry.name === spec.dataset)
-      return dataset ? [{ name, selector: nodeSelector, isAllowed: dataset.allowTrainers === true }] : []
+    .flatMap(({ name, spec: selection }) => {
+      const dataset = selection.datasets.find((entry) => entry.name === spec.dataset)
+      return dataset ? [{ name, selection, isAllowed: dataset.allowTrainers === true }] : []
     })
 }
 

@@ -12,9 +12,17 @@ import { findFacts, listPlannedFields } from './facts.ts'
 import { checkSpeed, type Slowness } from './node-time.ts'
 import { lacksSizes } from './round-cost.ts'
 import { findNextOpening } from './windows.ts'
+import { checkConsent } from '../participants/sites.ts'
 
 export interface Exclusion extends Cause {
-  reason: 'TooSlow' | 'DataAllowanceUsed' | 'LowCharge' | 'OutsideWindow' | 'TooManyRefusals'
+  reason:
+    | 'TooSlow'
+    | 'DataAllowanceUsed'
+    | 'LowCharge'
+    | 'OutsideWindow'
+    | 'TooManyRefusals'
+    | 'AwaitingApproval'
+    | 'SiteRefused'
   /** When it ends by itself: Infinity if never, undefined if unknown. */
   untilMs?: number
 }
@@ -40,8 +48,7 @@ export const isPermanent = (exclusion: Exclusion | undefined): boolean => exclus
 /** Ignores the windows, which concern all nodes alike. */
 export const assessNodes = memoize((observed: Observation): Assessment => {
   const usable = getUsableNodes(observed)
-  if (listPlannedFields(observed).length === 0)
-    return { eligible: usable, recalled: [], slow: [], excluded: new Map() }
+  if (listPlannedFields(observed).length === 0) return assessConsent(observed, usable)
   const verdicts = usable.map((node) => judge(observed, node))
   const recalls = needsSlowNodes(observed, verdicts)
   const groups = { eligible: [] as Candidate[], recalled: [] as Candidate[], slow: [] as Candidate[] }
@@ -55,6 +62,16 @@ export const assessNodes = memoize((observed: Observation): Assessment => {
   return { ...groups, excluded }
 })
 
+function assessConsent({ campaign }: Observation, usable: readonly Candidate[]): Assessment {
+  const excluded = new Map<string, Exclusion>()
+  for (const { node } of usable) {
+    const exclusion = checkConsent(campaign, node)
+    if (exclusion) excluded.set(node.name, exclusion)
+  }
+  const eligible = excluded.size === 0 ? usable : usable.filter(({ node }) => !excluded.has(node.name))
+  return { eligible, recalled: [], slow: [], excluded }
+}
+
 function toTooSlow(slowness: Slowness | undefined, recalls: boolean): Exclusion | undefined {
   if (!slowness || (recalls && slowness.linkSuffices)) return undefined
   return { reason: 'TooSlow', message: slowness.message, untilMs: Infinity }
@@ -66,7 +83,7 @@ function chooseGroup(tooSlow: Exclusion | undefined, slowness: Slowness | undefi
 }
 
 function judge(observed: Observation, node: Candidate): Verdict {
-  const refusals = checkRefusals(observed, node)
+  const refusals = checkConsent(observed.campaign, node.node) ?? checkRefusals(observed, node)
   if (refusals) return { node, slowness: undefined, hold: refusals }
   if (lacksSizes(observed)) return { node, slowness: undefined, hold: checkCharge(observed, node) }
   const allowance = checkAllowance(observed, node)
@@ -79,7 +96,7 @@ function needsSlowNodes(observed: Observation, verdicts: readonly Verdict[]): bo
   const others = new Set(listCarriedNodes(observed))
   const { minUpdates } = observed.campaign.spec.completion
   for (const { node, slowness, hold } of verdicts) {
-    if (!slowness && !isPermanent(hold)) others.add(node.node.name)
+    if (!slowness && !isPermanent(hold) && hold?.reason !== 'AwaitingApproval') others.add(node.node.name)
     if (others.size >= minUpdates) return false
   }
   return true
@@ -100,7 +117,7 @@ export const listExclusions = memoize((observed: Observation): ReadonlyMap<strin
   if (open && excluded.size > 0) {
     const working = new Set(open.participants)
     const isShown = (node: string, { reason }: Exclusion): boolean =>
-      reason === 'TooSlow' || reason === 'TooManyRefusals' || !working.has(node)
+      (reason !== 'DataAllowanceUsed' && reason !== 'LowCharge') || !working.has(node)
     return new Map([...excluded].filter(([node, exclusion]) => isShown(node, exclusion)))
   }
   const untilMs = isBetweenRounds(observed) ? findNextOpening(observed) : undefined

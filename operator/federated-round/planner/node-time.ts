@@ -35,7 +35,9 @@ const getZones = memoize(getZoneSettings)
 export function getDeadlineSeconds({ campaign: { spec } }: Observation, { node }: Candidate): number {
   const zones = getZones(spec.hierarchy)
   const { deadlineSeconds } = spec.completion
-  return zones && node.labels[zones.nodeLabel] ? getZoneDeadline(zones, deadlineSeconds) : deadlineSeconds
+  return zones && !node.site && node.labels[zones.nodeLabel]
+    ? getZoneDeadline(zones, deadlineSeconds)
+    : deadlineSeconds
 }
 
 /** Undefined for a node without a declared link that has not been asked yet. */

@@ -3,11 +3,13 @@ import { campaignProblem, type Problem, type Reason } from '#crds/problems/probl
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import { memoize } from '#lib/memoize.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import { getPool, getUsableNodes } from '../participants/pool.ts'
 import type { Observation } from '../types.ts'
 import { assessNodes, type Exclusion, isPermanent } from './exclusions.ts'
 import { findFacts } from './facts.ts'
 import { describeShortWindow, findNextOpening, findStart } from './windows.ts'
+import { listReviews } from '../participants/sites.ts'
 
 export interface Shortage extends Problem {
   /** The earliest start, if it is known. */
@@ -28,6 +30,7 @@ const PERMANENT_SHORTAGES = {
   TooSlow: 'TooSlow',
   DataAllowanceUsed: 'DataAllowanceTooSmall',
   TooManyRefusals: 'TooManyRefusals',
+  SiteRefused: 'SiteRefused',
 } as const
 
 /** Checks whether enough nodes can train. Nodes in `kept` always count toward the quorum. */
@@ -54,9 +57,27 @@ export function countNodes(observed: Observation, kept: readonly string[] = []):
 export function findShortage(observed: Observation, kept: readonly string[]): Shortage | undefined {
   const { shortage, message, details } = countNodes(observed, kept)
   const opening = findNextOpening(observed)
-  if (opening === undefined || (shortage && outlastsWait(observed, shortage))) return shortage
+  if (opening === undefined || (shortage && outlastsWait(observed, shortage)))
+    return shortage ?? awaitReviews(observed, message)
   const nextStart = shortage?.nextStart ?? opening
   return { ...campaignProblem('OutsideWindow', formatTimestamp(nextStart), message), details, nextStart }
+}
+
+function awaitReviews(observed: Observation, message: string): Shortage | undefined {
+  const reviews = listReviews(observed)
+  if (reviews.length === 0) return undefined
+  const nextStart = reviews.reduce((last, { untilMs }) => Math.max(last, untilMs), 0)
+  return {
+    ...campaignProblem(
+      'AwaitingApproval',
+      formatList(
+        reviews.map(({ name }) => name),
+        3,
+      ),
+      message,
+    ),
+    nextStart,
+  }
 }
 
 /** Nodes may be switched off until the window opens, but they will be no more, and their links no better. */
@@ -71,7 +92,12 @@ function explain(observed: Observation, excluded: Excluded[], missing: number, m
   if (excluded.length - permanent.length < missing) return explainPermanent(permanent, message)
   const times = excluded.map(([, { untilMs = Infinity }]) => untilMs)
   const enoughAt = Float64Array.from(times).sort()[missing - 1] ?? Infinity
-  if (enoughAt === Infinity) return campaignProblem('LowCharge', message)
+  if (enoughAt === Infinity) {
+    const sites = excluded.flatMap(([node, { reason }]) => (reason === 'AwaitingApproval' ? node : []))
+    return sites.length > 0
+      ? campaignProblem('AwaitingApproval', formatList(sites, 3), message)
+      : campaignProblem('LowCharge', message)
+  }
   const nextStart = findStart(observed, enoughAt)
   return { ...campaignProblem('DataAllowanceUsed', formatTimestamp(nextStart), message), nextStart }
 }

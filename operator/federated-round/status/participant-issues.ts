@@ -8,6 +8,7 @@ import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { ParticipantState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
+import { markSite } from '#operator/runtime/sites.ts'
 import type { Observation } from '../types.ts'
 import { compareNames } from '../participants/participants.ts'
 import { isBuffered } from '../plan.ts'
@@ -42,8 +43,9 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
       round: selected.has(name) ? current : undefined,
       buffered: isBuffered(observed.campaign.spec),
     }
-    const cause = hasTrainer ? diagnoseTrainerNode(observed, name, facts) : diagnoseNode(facts)
-    if (cause) found.push({ node: name, ...toStatusCause(cause), ...pickDetails(cause) })
+    const cause =
+      hasTrainer && !facts.pod?.isAtSite ? diagnoseTrainerNode(observed, name, facts) : diagnoseNode(facts)
+    if (cause) found.push({ node: name, ...toStatusCause(cause), ...pickDetails(cause), ...markSite(node) })
     if (found.length === MAX_ISSUES) break
   }
   return found.sort((a, b) => compareNames(a.node, b.node))

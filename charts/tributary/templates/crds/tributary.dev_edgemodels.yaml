@@ -731,6 +731,9 @@ spec:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
                       description: Nodes whose agent serves the latest version. A safetensors version is verified and stored at status.nodePath for your own server.
+                    includeSites:
+                      description: "If true, nodeSelector also matches the Sites that allow this namespace. Default: false."
+                      type: boolean
                     threads:
                       description: Threads on which each agent computes a prediction, at most the agent's CPUs. If unset, 1. The condition ThreadsApplied shows whether it is in effect. ONNX only.
                       type: integer
@@ -1017,6 +1020,9 @@ spec:
                     requireConfirmation:
                       default: false
                       description: "If true, each node switches only after local confirmation. Default: false."
+                      type: boolean
+                    includeSites:
+                      description: "If true, serving Sites take part in the steps, and their reports can reject a version for all nodes. Otherwise they get a version once it is stable. Default: false."
                       type: boolean
                   x-kubernetes-validations:
                     - rule: "!has(self.version) || !has(self.abort) || self.abort.version != self.version"
@@ -1421,6 +1427,13 @@ spec:
                         type: string
                         maxLength: 253
                         description: Name of the node.
+                      details:
+                        description: Facts for programs.
+                        type: object
+                        properties:
+                          isSite:
+                            description: Whether the node is a Site, which has no pods.
+                            type: boolean
                       version:
                         type: integer
                         minimum: 0
@@ -1471,6 +1484,13 @@ spec:
                             type: string
                             maxLength: 253
                             description: Name of the node.
+                          details:
+                            description: Facts for programs.
+                            type: object
+                            properties:
+                              isSite:
+                                description: Whether the node is a Site, which has no pods.
+                                type: boolean
                           version:
                             type: integer
                             minimum: 0

@@ -3722,6 +3722,9 @@ spec:
                           isOffline:
                             description: Whether the node is not Ready, rather than unschedulable.
                             type: boolean
+                          isSite:
+                            description: Whether the node is a Site, which has no pods.
+                            type: boolean
                           hasTrainerLog:
                             description: Whether the message points to a container trainer's pod.
                             type: boolean
@@ -3730,7 +3733,7 @@ spec:
                       - reason
                       - message
                 excluded:
-                  description: "Number of nodes that are not asked, by reason: TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow or TooManyRefusals."
+                  description: "Number of nodes that are not asked, by reason: TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval or SiteRefused."
                   type: object
                   additionalProperties:
                     type: integer

@@ -1,0 +1,99 @@
+// Derives a site's assignments from the campaigns that select it. Pure, so a restarted operator sends the same ones.
+import { servesPersonalized } from '#crds/federated-round/personalization.ts'
+import { getContainerTrainer, getRounds } from '#crds/federated-round/spec-access.ts'
+import { findUnreachableEpsilon } from '#federation/privacy/settings-from-spec.ts'
+import { type Orders, type SiteAssignment, Terms } from '#federation/sites/documents.ts'
+import type { Caches } from '../runtime/caches.ts'
+import { describeModel } from '../federated-round/observe.ts'
+import { type Candidate, compareNames, findCandidates } from '../federated-round/participants/participants.ts'
+import { buildWorkPlan } from '../federated-round/plan.ts'
+import type { PlanSubject } from '../federated-round/task-plan.ts'
+import type { NodeDataset } from '../federated-round/training-pod/dataset-config.ts'
+import { inferRevision } from '../privacy-budget/mechanism.ts'
+import type { SiteResource } from '../runtime/custom-resources.ts'
+import { toSiteNode } from '../runtime/sites.ts'
+import type { FederatedRound, NodeView } from '../runtime/types.ts'
+import { hasEnded, toDataProfile, toNodeView, toObserved } from '../runtime/views.ts'
+
+type Sources = Pick<Caches, 'campaigns' | 'models' | 'profiles'>
+
+/** Oldest campaign first. */
+export function listAssignments(
+  sources: Sources,
+  site: SiteResource,
+): Pick<Orders, 'assignments' | 'running'> {
+  const node = toNodeView(toSiteNode(site))
+  const running = sources.campaigns
+    .list((campaign) => !hasEnded(campaign))
+    .map(toObserved)
+    .filter(({ namespace, deleting }) => !deleting && site.spec.namespaces.includes(namespace))
+    .sort((a, b) => a.createdAt - b.createdAt || compareNames(a.uid, b.uid))
+  return {
+    assignments: running.flatMap((campaign) => assign(sources, campaign, node) ?? []),
+    running: running.map(({ uid }) => uid),
+  }
+}
+
+function assign(
+  { models, profiles }: Sources,
+  campaign: FederatedRound,
+  node: NodeView,
+): SiteAssignment | undefined {
+  const { uid, namespace, name, spec, status } = campaign
+  const resource = spec.modelRef && models.get({ namespace, name: spec.modelRef.name })
+  const model = resource && { ...describeModel(resource), uid: toObserved(resource).uid }
+  const offers = spec.participants.profiles.flatMap(
+    (profile) => profiles.get({ namespace, name: profile }) ?? [],
+  )
+  const [candidate] = findCandidates(
+    campaign,
+    offers.map((profile) => toDataProfile(profile)),
+    [node],
+    model?.data,
+  )
+  if (!candidate || !canBePlanned({ campaign, model })) return undefined
+  return {
+    uid,
+    namespace,
+    name,
+    base: model && { modelUid: model.uid, version: getWantedVersion(spec) },
+    isSuspended: status?.phase === 'Suspended',
+    terms: buildTerms({ campaign, model }, candidate),
+  }
+}
+
+const getWantedVersion = ({ task }: FederatedRound['spec']): number => task?.evaluation?.version ?? 0
+
+function canBePlanned({ campaign: { spec }, model }: PlanSubject): boolean {
+  return (model !== undefined || !spec.modelRef) && findUnreachableEpsilon(spec) === undefined
+}
+
+function buildTerms(
+  subject: PlanSubject,
+  { dataset, bytesPerSecond, downloadBytesPerSecond }: Candidate,
+): Terms {
+  const { campaign, model } = subject
+  const { spec } = campaign
+  const { training, task, podLimitBytes } = buildWorkPlan(subject, inferRevision(campaign))
+  const modelUid = model?.signedUid ?? model?.uid ?? ''
+  return {
+    dataset: spec.dataset,
+    data: withoutPaths(dataset),
+    rounds: getRounds(spec),
+    plan: { training, task, podLimitBytes },
+    model: spec.modelRef?.name,
+    trainer: getContainerTrainer(spec)?.image,
+    handover: servesPersonalized(spec) ? { modelUid, everyRound: spec.publish === 'EveryRound' } : undefined,
+    bytesPerSecond,
+    downloadBytesPerSecond,
+  }
+}
+
+export function withoutPaths({
+  hostPath: _path,
+  files: _files,
+  labels,
+  ...settings
+}: NodeDataset): Terms['data'] {
+  return { ...settings, labels: labels && { ...labels, file: undefined, directory: undefined } }
+}
