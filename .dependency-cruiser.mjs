@@ -13,7 +13,7 @@ const PURE_HELPERS = '^lib/(sum\\.ts$|text/)'
 const TOKEN_HOLDERS = '^edge-agent/fetcher/|^federation/wire/((token|channel|stream)\\.ts$|transfer/)'
 
 // Top-level directories, as regular expression alternatives.
-const PROGRAMS = 'operator|hub|edge-agent'
+const PROGRAMS = 'operator|hub|edge-agent|site'
 const CLUSTER = `lib|crds|kernels|training|datasets|federation|${PROGRAMS}`
 const LOCAL = 'local|simulation|insights|dashboard|cli'
 const TOOLING = 'build|e2e|bench'
@@ -153,6 +153,18 @@ const rules = [
     'Cloud and edge share only the protocol.',
     sourcesUnder('edge-agent'),
     under('operator|hub|crds'),
+  ),
+  rule(
+    'site-only-from-entries',
+    'A site builds on the edge programs and on the compiler, not the reverse.',
+    { ...under('operator|hub|edge-agent'), pathNot: `^edge-agent/main\\.ts$|${TEST}` },
+    under('site'),
+  ),
+  rule(
+    'no-kubernetes-in-site',
+    'A site knows only what the operator has signed.',
+    sourcesUnder('site'),
+    under('operator|crds'),
   ),
   rule('no-operator-in-hub', 'The hub is a separate program.', sourcesUnder('hub'), {
     ...under('operator'),

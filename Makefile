@@ -7,7 +7,7 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 
 # T limits a target to a directory or a file: make test T=operator/kube, make lint T=federation/wire.
 T ?=
-FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent local simulation insights dashboard cli charts build e2e examples bench)
+FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent site local simulation insights dashboard cli charts build e2e examples bench)
 GENERATED := version crds wire chart cli openapi capabilities
 LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)

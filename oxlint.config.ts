@@ -70,6 +70,7 @@ const PRODUCT = [
   'kernels/**/*.ts',
   'edge-agent/**/*.ts',
   'local/**/*.ts',
+  'site/**/*.ts',
   'simulation/**/*.ts',
   'insights/**/*.ts',
   'dashboard/**/*.{ts,tsx}',

@@ -68,11 +68,28 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Topic>>>> = {
     pull: topic('download and verify a version', 'pull churn --version 4 --out churn.onnx'),
     serve: topic('serve a model without Kubernetes', 'serve trained/churn.onnx --unsigned'),
   },
+  'Take part from outside the cluster:': {
+    join: topic(
+      'train and serve as a site',
+      'join hub.example:30843 --trust FINGERPRINT --dataset scans=/srv/scans',
+    ),
+    site: topic(
+      'decide what runs at this site',
+      'site status',
+      'site pending',
+      'site approve ID',
+      'site deny ID --reason unprotected',
+      'site decisions',
+      'site log',
+      'site manifest',
+    ),
+  },
   'Other commands:': {
     keys: topic(
       'show or rotate the keys of a cluster',
       'keys status -n tributary-system',
       'keys rotate signing hub',
+      'keys fingerprint',
     ),
     completion: topic('print a script for shell completion', 'completion bash'),
   },
@@ -105,7 +122,7 @@ export function addCommands(program: Command, commands: readonly Command[]): voi
 
 export function listExamples(command: Command): string[] {
   const path = command.parent?.parent ? `${command.parent.name()} ${command.name()}` : command.name()
-  return TOPICS.flatMap(({ examples }) => examples).filter((line) => line.startsWith(`${path} `))
+  return TOPICS.flatMap(({ examples }) => examples).filter((line) => `${line} `.startsWith(`${path} `))
 }
 
 function formatExamples(examples: readonly string[]): string {

@@ -5,6 +5,7 @@ import { STANDALONE_ROLES } from '#edge-agent/standalone/roles.ts'
 import { runOwnRole } from '#lib/process/role.ts'
 import { HUB_ROLES } from '#hub/roles.ts'
 import { SIMULATION_ROLES } from '#simulation/roles.ts'
+import { getSiteRoles } from '#site/roles.ts'
 import type { Dependencies } from './dependencies.ts'
 
 const dependencies: Dependencies = {
@@ -24,7 +25,9 @@ async function runCommand(): Promise<void> {
   await createProgram(dependencies).parseAsync()
 }
 
-await runOwnRole({ ...EDGE_ROLES, ...STANDALONE_ROLES, ...HUB_ROLES, ...SIMULATION_ROLES }, async () => {
+const roles = { ...EDGE_ROLES, ...STANDALONE_ROLES, ...HUB_ROLES, ...SIMULATION_ROLES }
+
+await runOwnRole({ ...roles, ...getSiteRoles(dependencies) }, async () => {
   const [command, ...args] = process.argv.slice(2)
   await (command === 'edge' ? runEdge(args) : runCommand())
 })

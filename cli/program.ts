@@ -1,5 +1,6 @@
 // Assembles the commands of `tributary`. Each command loads its implementation lazily.
 import { Command } from 'commander'
+import { createJoinCommand, createSiteCommand } from '#site/commands/commands.ts'
 import packageDescription from '../package.json' with { type: 'json' }
 import { createCheckCommand } from './check/command.ts'
 import { createCompareCommand } from './compare/command.ts'
@@ -55,6 +56,8 @@ export function createProgram(dependencies: Dependencies): Command {
     createVersionsCommand(),
     createExportCommand(dependencies),
     createServeCommand(dependencies),
+    createJoinCommand(dependencies),
+    createSiteCommand(dependencies),
     createCheckCommand(dependencies),
     createModelCommand(),
     createDataCommand(),

@@ -1,12 +1,23 @@
 // Entry point of the edge program, its worker threads and its child processes. Modules load lazily, so a pod that is
 // waiting for its round keeps neither ONNX Runtime nor the model server in memory.
 import { runOwnRole } from '#lib/process/role.ts'
+import { getSiteRoles } from '#site/roles.ts'
 
 import { EDGE_ROLES } from './roles.ts'
 
-await runOwnRole(EDGE_ROLES, async () => {
+const dependencies = {
+  entry: new URL(import.meta.url),
+  environment: process.env,
+  now: () => Date.now(),
+  random: Math.random,
+}
+
+await runOwnRole({ ...EDGE_ROLES, ...getSiteRoles(dependencies) }, async () => {
+  const args = process.argv.slice(2)
+  if (args[0] === 'join' || args[0] === 'site') {
+    await (await import('#site/commands/commands.ts')).runSiteProgram(dependencies)
+    return
+  }
   const { runEdgeProgram } = await import('./program.ts')
-  const entry = new URL(import.meta.url)
-  const dependencies = { entry, environment: process.env, now: () => Date.now(), random: Math.random }
-  await runEdgeProgram(process.argv.slice(2), dependencies)
+  await runEdgeProgram(args, dependencies)
 })

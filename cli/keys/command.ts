@@ -22,9 +22,15 @@ export function createKeysCommand({ now }: Dependencies): Command {
     .option('--force', 'do not wait for nodes')
     .addOption(new Option('--compromised', 'retire all present keys at once').conflicts('until'))
     .action(run)
+  const fingerprint = new Command('fingerprint')
+    .description('print the fingerprint that sites pass to `tributary join --trust`')
+    .action((flags: RotateFlags) =>
+      runAndReportErrors(async () => (await import('./fingerprint.ts')).printFingerprint(flags)),
+    )
   const namespace = "the chart's namespace (default: that of the running operator)"
   return new Command('keys')
     .description("show or rotate the signing key and the hub's certificate")
     .addCommand(addConnectionOptions(status, namespace))
     .addCommand(addConnectionOptions(rotate, namespace))
+    .addCommand(addConnectionOptions(fingerprint, namespace))
 }

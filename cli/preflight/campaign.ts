@@ -6,13 +6,14 @@ import { forEachConcurrent } from '#lib/for-each-concurrent.ts'
 import { findCandidates, sampleParticipants } from '#operator/federated-round/participants/participants.ts'
 import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { type Node, nodes } from '#operator/kube/resources.ts'
-import { toDataProfile, toNodeViews } from '#operator/runtime/views.ts'
+import { toDataProfile, toNodeViews, toNodeView } from '#operator/runtime/views.ts'
 import { allowPrivileged } from './fixes.ts'
 import { judgeFromApi, judgeNode, type Probe, type Row } from './judge.ts'
 import { planProbes } from './plan.ts'
 import { buildProbePod } from './probe-pod.ts'
 import { mayProbe, removeLeftovers, runProbe } from './probes.ts'
 import type { Input, Plan, Session, Subject } from './types.ts'
+import { listSiteNodes, probeSite } from './sites.ts'
 
 export interface CampaignReport extends Pick<Plan, 'memoryBytes' | 'diskBytes' | 'blockers'> {
   readonly namespace: string
@@ -26,7 +27,9 @@ const SAMPLE = 20
 
 export async function checkCampaign(input: Input, session: Session): Promise<CampaignReport> {
   const { round, profiles, model, protection } = input
-  const { items, problem } = await session.reader.listIfAvailable(nodes, {})
+  const { items: own, problem } = await session.reader.listIfAvailable(nodes, {})
+  const outside = await listSiteNodes(input, own, session)
+  const items = [...own, ...outside.items]
   const plan = await planProbes(input, problem ? undefined : items, session)
   const { campaign, memoryBytes, diskBytes } = plan
   const offers = profiles.map((profile) => toDataProfile(profile, session.readingsDir))
@@ -50,6 +53,7 @@ export async function checkCampaign(input: Input, session: Session): Promise<Cam
   ].filter((text) => typeof text === 'string')
   const notes = [
     ...input.notes,
+    outside.note,
     !needsSource && input.missingSource,
     leftOut > 0 && `${leftOut} of ${selected.length} nodes were left out; --all checks them too`,
     protection &&
@@ -72,6 +76,7 @@ async function checkNodes({ campaign, settings }: Plan, subjects: readonly Subje
   const probe = async (subject: Subject): Promise<Probe> => {
     const { node, arch } = judgeFromApi(subject)
     if (node?.reason ?? arch?.reason) return { skipped: 'the node cannot run the pod' }
+    if (toNodeView(subject.node).site) return await probeSite(subject, run, session)
     if (!isAllowed) return { skipped: `you may not create, read and delete pods in namespace ${namespace}` }
     if (!settings) return { skipped: `you may not read the operator's settings in namespace ${system}` }
     return await runProbe(buildProbePod(subject, settings, run), subject, session)

@@ -2,6 +2,7 @@
 import { formatCommand } from '#local/folder/trainers.ts'
 import { splitDatasetPath } from '#operator/federated-round/training-pod/profile-config.ts'
 import { USER } from '#operator/pods/edge-pod.ts'
+import { toNodeView } from '#operator/runtime/views.ts'
 import type { Subject } from './types.ts'
 
 const EXCLUDE = "exclude the node in the DeviceProfile's nodeSelector"
@@ -31,11 +32,15 @@ const FIXES = {
 }
 export type Reason = keyof typeof FIXES
 
+export const isSite = ({ node }: Subject): boolean => toNodeView(node).site !== undefined
+
 export const allowPrivileged = (namespace: string): string =>
   `kubectl label --overwrite namespace ${namespace} pod-security.kubernetes.io/enforce=privileged`
 
 export function getFix(reason: Reason, subject: Subject): { fix: string; command: string; onNode: boolean } {
   const { node, campaign, system, edit } = subject
+  if (isSite(subject) && reason !== 'ColumnsMissing')
+    return { fix: "Tell the site's owner.", command: 'tributary site status', onNode: true }
   const onNode = listNodeCommands(subject)[reason]
   const others: Partial<Record<Reason, string>> = {
     NodeCordoned: `kubectl uncordon ${node.metadata.name}`,

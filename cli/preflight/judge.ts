@@ -10,7 +10,8 @@ import type { Node, Pod } from '#operator/kube/resources.ts'
 import { USER } from '#operator/pods/edge-pod.ts'
 import { findObstacle } from '#operator/pods/taints.ts'
 import { toNodeView, toPodView } from '#operator/runtime/views.ts'
-import { getFix, type Reason } from './fixes.ts'
+import { SiteProbeAnswer } from '#federation/sites/documents.ts'
+import { getFix, type Reason, isSite } from './fixes.ts'
 import type { Subject } from './types.ts'
 
 const OF_POD = ['node', 'arch', 'security', 'image'] as const
@@ -25,7 +26,7 @@ export interface Outcome extends Partial<ReturnType<typeof getFix>> {
 }
 
 /** The last state of the pod and its node, the API server's error, or why no pod was created. */
-export type Probe = Partial<{ pod: Pod; node: Node; error: string; skipped: string }>
+export type Probe = Partial<{ pod: Pod; node: Node; error: string; skipped: string; answer: SiteProbeAnswer }>
 
 const MAX_SKEW_SECONDS = 30
 
@@ -33,11 +34,13 @@ const pass = (message?: string): Outcome => ({ status: 'Passed', message })
 const skip = (message: string): Outcome => ({ status: 'NotRun', message })
 const fail = (reason: Reason, message: string): Outcome => ({ status: 'Failed', reason, message })
 const FORBIDDEN = fail('PodSecurity', "the namespace's Pod Security level forbids host paths")
+const NO_POD = skip('a site runs no pod')
+const WITHOUT_POD = { arch: NO_POD, security: NO_POD, image: NO_POD }
 const NO_ESTIMATE = skip('there is no estimate without a model file')
 
 export function judgeNode(subject: Subject, probe: Probe): Row {
   const known = judgeFromApi({ ...subject, node: probe.node ?? subject.node })
-  const probed = probe.pod ? judgePod(subject, probe.pod) : judgeError(probe.error)
+  const probed = judgeProbe(subject, probe)
   const entries = CHECKS.map((check) => {
     // The API server's verdict on the pod counts more than the namespace's label.
     const found =
@@ -52,6 +55,7 @@ export function judgeNode(subject: Subject, probe: Probe): Row {
 /** The checks that need no pod. */
 export function judgeFromApi(subject: Subject): Some {
   const { node, level = '' } = subject
+  if (isSite(subject)) return { node: judgeState(subject), ...WITHOUT_POD }
   const { architecture: arch = 'an unknown processor' } = node.status?.nodeInfo ?? {}
   const memory = judgeLimit(subject) ?? judgeMemory(subject, { freeMemoryBytes: Infinity })
   return {
@@ -59,6 +63,18 @@ export function judgeFromApi(subject: Subject): Some {
     arch: ['amd64', 'arm64'].includes(arch) ? pass(arch) : fail('NodeUnsuitable', `${arch} has no image`),
     security: { privileged: pass(), baseline: FORBIDDEN, restricted: FORBIDDEN }[level],
     memory: memory.reason && memory,
+  }
+}
+
+function judgeProbe(subject: Subject, { pod, error, answer }: Probe): Some {
+  if (pod) return judgePod(subject, pod)
+  if (!answer) return judgeError(error)
+  if (answer.result) return { ...judgeResult(subject, answer.result), ...WITHOUT_POD }
+  // The answer itself shows that the site reaches and trusts the hub.
+  return {
+    hub: pass(),
+    trust: pass(),
+    access: answer.isMissing ? fail('DataMissing', answer.refusal ?? '') : undefined,
   }
 }
 
@@ -107,7 +123,8 @@ function judgeUnfinished(subject: Subject, pod: Pod): Some {
 /* eslint-enable tributary/no-message-parsing -- end of their messages */
 
 function judgeResult(subject: Subject, result: Result): Some {
-  const memory = judgeLimit(subject, result.tableBytes) ?? judgeMemory(subject, result)
+  const memory =
+    (isSite(subject) ? undefined : judgeLimit(subject, result.tableBytes)) ?? judgeMemory(subject, result)
   const disk = judgeDisk(subject, result)
   return { image: pass(), memory, disk, ...judgeHub(subject, result), ...judgeAccess(subject, result) }
 }
@@ -157,17 +174,22 @@ function judgeMemory(
   return memoryBytes === undefined ? NO_ESTIMATE : pass(formatSize(free))
 }
 
-function judgeDisk({ diskBytes, settings }: Subject, { freeDiskBytes: free }: Result): Outcome {
+function judgeDisk(subject: Subject, { freeDiskBytes: free }: Result): Outcome {
+  const { diskBytes, settings } = subject
   if (free > (diskBytes ?? 0)) return diskBytes === undefined ? NO_ESTIMATE : pass(formatSize(free))
-  return fail('DiskLow', `only ${formatSize(free)} can be written to ${settings?.campaignsFolder}`)
+  return fail(
+    'DiskLow',
+    `only ${formatSize(free)} can be written to ${isSite(subject) ? "the site's directory" : settings?.campaignsFolder}`,
+  )
 }
 
 function judgeAccess(subject: Subject, result: Result): Some {
   const { hostPath, files, collected } = subject.dataset
-  const path = files ? `${hostPath}/${files}` : hostPath
+  const [user, path] = isSite(subject)
+    ? ["the site's user", `the site's path of ${subject.campaign.spec.dataset}`]
+    : [`user ${USER}`, files ? `${hostPath}/${files}` : hostPath]
   const data = skip('the data cannot be opened')
-  if (result.access === 'Denied')
-    return { access: fail('DataDenied', `user ${USER} may not read ${path}`), data }
+  if (result.access === 'Denied') return { access: fail('DataDenied', `${user} may not read ${path}`), data }
   if (result.access !== 'Missing')
     return { access: result.access && pass(), data: judgeData(subject, result, path) }
   const missing = fail('DataMissing', `no file is at ${path}, or it links out of its directory`)

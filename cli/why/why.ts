@@ -7,9 +7,11 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { nodes } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
-import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { deviceProfiles, edgeModels, federatedRounds, sites } from '#operator/runtime/custom-resources.ts'
 import { findCampaigns, listNamed } from '../cluster/campaigns.ts'
 import { suggestNames } from '#lib/text/close-matches.ts'
+import { fillCommand } from '#crds/problems/advice.ts'
+import { DESCRIBE_SITE } from '#crds/problems/commands.ts'
 import { type Fleet, readFleet } from '../cluster/fleet.ts'
 import { type FolderFlags, readKeptCampaigns, selectLastRuns } from '../cluster/folder.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
@@ -75,6 +77,7 @@ async function explainOnCluster(
     throw new Error(
       `why explains the campaigns that wait for a budget; for the budget, run: kubectl describe pb ${target.name}`,
     )
+  if (target.kind === 'Site') throw new Error(describeSite(target.name))
   using reader = new ClusterReader(flags)
   const fleet = await readFleet(reader, reader.namespace, now)
   const findings = diagnose(fleet)
@@ -131,8 +134,13 @@ async function explainRecord(
   )
 }
 
+const describeSite = (name: string): string =>
+  `why explains the campaigns and models that a site affects; for the site, run: ${fillCommand(DESCRIBE_SITE, { node: name })}`
+
 async function explainNode(reader: ClusterReader, name: string): Promise<string> {
-  const { items } = await reader.listIfAvailable(nodes, { fieldSelector: `metadata.name=${name}` })
+  const selection = { fieldSelector: `metadata.name=${name}` }
+  if ((await reader.listIfAvailable(sites, selection)).items.length > 0) return `; ${describeSite(name)}`
+  const { items } = await reader.listIfAvailable(nodes, selection)
   return items.length === 0 ? '' : `; ${name} is a node, and status -A names the nodes that have problems`
 }
 

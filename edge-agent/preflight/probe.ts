@@ -12,7 +12,11 @@ import { checkData } from './data.ts'
 const HUB_TIMEOUT_MS = 10_000
 
 export async function runProbe(
-  { dataFolder, workFolder, terminationLog }: TrainFlags,
+  {
+    dataFolder,
+    workFolder,
+    terminationLog,
+  }: Pick<TrainFlags, 'dataFolder' | 'workFolder' | 'terminationLog'>,
   { hub, dataset, request, now }: { hub: HubEndpoint; dataset: string; request: string; now: () => number },
 ): Promise<void> {
   const disk = await access(workFolder, constants.W_OK).then(

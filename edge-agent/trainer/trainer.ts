@@ -48,6 +48,8 @@ export interface TrainOptions extends BuiltinOptions {
   readonly operatorKey?: string | undefined
   /** Replaces both the built-in engine and a container trainer. */
   readonly engine?: Engine
+  /** Sees each assignment first. A site checks it against what its owner has approved. */
+  readonly guardWork?: (execute: ExecuteWork) => ExecuteWork
   readonly random: () => number
   /** Monotonic time in milliseconds. Defaults to `performance.now`. */
   readonly now?: () => number
@@ -78,7 +80,7 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
     if (work.kind === 'train' && state instanceof HandoverState) await state.recordAssignment(work.value)
     return await executeWork(context, work, key, signal)
   }
-  const participant = new Participant(privacy?.guardWork(execute, outbox) ?? execute, log)
+  const participant = new Participant(guard(execute, outbox, options, privacy), log)
   const notify = participant.notify.bind(participant)
   const hasSeenController = () => uplink.hasSeenController
   const shared = { campaign, node, log, random, outbox, state, unsettled, masker }
@@ -120,6 +122,16 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
     // The directory may stay for days, but its copies of the data need not. The caller then empties the outbox.
     if (isFinished) await removeCaches(options.workFolder).then(recordUpdate)
   }
+}
+
+function guard(
+  execute: ExecuteWork,
+  outbox: Outbox,
+  { guardWork }: TrainOptions,
+  privacy?: PodPrivacy,
+): ExecuteWork {
+  const guarded = privacy?.guardWork(execute, outbox) ?? execute
+  return guardWork?.(guarded) ?? guarded
 }
 
 /** The restarted process creates the subdirectories again. */

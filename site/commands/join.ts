@@ -1,0 +1,136 @@
+// `tributary join` prints the site's manifest, and runs the site until a signal arrives.
+import { resolve } from 'node:path'
+import { readFile } from 'node:fs/promises'
+import { stringify } from 'yaml'
+import type { Dependencies } from '#edge-agent/actions/context.ts'
+import { sleep, sleepUnlessAborted } from '#lib/sleep.ts'
+import { readHost, readNumber } from '#edge-agent/actions/flags.ts'
+import { SettingsError } from '#edge-agent/settings-error.ts'
+import { DirectoryLock } from '#edge-agent/state-dir/lock.ts'
+import { getPublicKey } from '#federation/privacy/masking/keys.ts'
+import { parseHubAddress } from '#federation/wire/endpoint.ts'
+import { HubHttp } from '#federation/wire/transfer/http.ts'
+import { createClock } from '#lib/clock.ts'
+import { isDigest } from '#lib/digest.ts'
+import { ignoreMissing } from '#lib/files/disk-errors.ts'
+import { writeFileDurably } from '#lib/files/records.ts'
+import { SerialQueue } from '#lib/serial-queue.ts'
+import type { JoinFlags } from './flags.ts'
+import { CenterDocuments } from '../link/documents.ts'
+import { createSiteEndpoint } from '../link/endpoint.ts'
+import { HubLink } from '../link/link.ts'
+import { createSiteLog } from '../log.ts'
+import { readPolicy } from '../policy.ts'
+import { SiteAccount } from '../review/account.ts'
+import { type SiteIdentity, type SitePaths, ensureIdentity, getSitePaths, prepareState } from '../state.ts'
+import { Supervisor } from '../supervisor.ts'
+import { toWording } from '../work/jobs.ts'
+import { SiteProcesses } from '../work/processes.ts'
+
+const STEP_MS = 500
+
+function parsePairs(flag: string, example: string, values: readonly string[] = []): [string, string][] {
+  const pairs = values.map((value): [string, string] => {
+    const [, key, rest] = /^([^=]+)=(.+)$/s.exec(value) ?? []
+    if (!key || !rest) throw new SettingsError(`${flag} ${value}: expected a pair such as ${example}`)
+    return [key, rest]
+  })
+  if (new Map(pairs).size < pairs.length) throw new SettingsError(`${flag}: each name may be given only once`)
+  return pairs
+}
+
+export async function joinFederation(
+  hub: string,
+  flags: JoinFlags,
+  dependencies: Dependencies,
+): Promise<void> {
+  const address = parseHubAddress(hub)
+  if (!isDigest(flags.trust))
+    throw new SettingsError(
+      `--trust ${flags.trust}: expected sha256: and 64 digits, which the center gets from: tributary keys fingerprint`,
+    )
+  const datasets = Object.fromEntries(
+    parsePairs('--dataset', 'scans=/srv/scans', flags.dataset).map(([name, path]) => [name, resolve(path)]),
+  )
+  const { tlsFolder, tokensFolder } = flags
+  const serving = {
+    host: readHost(flags.host) ?? '',
+    port: readNumber('--port', flags.port, 65_535),
+    tlsFolder,
+    tokensFolder,
+  }
+  const policy = await readPolicy(flags.policy, datasets)
+  const paths = getSitePaths(flags.stateFolder, dependencies.environment)
+  await prepareState(paths)
+  const lock = await lockState(paths, dependencies)
+  const identity = await ensureIdentity(paths, flags.name)
+  const documents = new CenterDocuments(paths, flags.trust, identity)
+  await documents.load()
+  const account = await SiteAccount.open(paths)
+  await publishManifest(paths, identity, flags, documents.orders === undefined)
+
+  const stopping = new AbortController()
+  const { signal } = stopping
+  for (const name of ['SIGTERM', 'SIGINT']) process.once(name, () => stopping.abort())
+  const connection = { address, identity, paths }
+  const shared = { ...dependencies, ...connection, documents, log: createSiteLog('site') }
+  const endpoint = createSiteEndpoint({
+    ...shared,
+    getAuthorities: () => documents.trust?.authorities ?? '',
+    wording: toWording(policy, paths),
+  })
+  const [link, http] = [new HubLink({ ...shared, hub: endpoint, signal }), new HubHttp(endpoint)]
+  const clock = createClock({ now: dependencies.now, monotonic: () => performance.now() })
+  const processes = new SiteProcesses({ ...shared, connection, clock })
+  const parts = { link, http, account, processes, serving, compilations: new SerialQueue() }
+  const supervisor = new Supervisor(
+    { ...shared, ...parts, readPolicy: () => readPolicy(flags.policy, datasets) },
+    policy,
+  )
+  const loop = async (): Promise<void> => {
+    while (!signal.aborted) await supervisor.step().then(() => sleepUnlessAborted(STEP_MS, signal))
+  }
+  const errors: unknown[] = []
+  await Promise.all(
+    [loop(), link.run()].map((part) =>
+      part.catch((error: unknown) => {
+        if (!signal.aborted) errors.push(error)
+        stopping.abort()
+      }),
+    ),
+  )
+  await supervisor.stop()
+  http.destroy()
+  lock.release()
+  if (errors.length > 0) throw errors[0]
+}
+
+/** The owner's commands take the lock for a moment, to see whether the site is running. */
+async function lockState({ root }: SitePaths, { now }: Dependencies): Promise<DirectoryLock> {
+  for (let attempt = 0; attempt < 5; attempt++) {
+    const lock = DirectoryLock.tryAcquire(root, now)
+    if (lock) return lock
+    await sleep(100, new AbortController().signal)
+  }
+  throw new SettingsError(`another tributary join is using ${root}; stop it, or give another --state-folder`)
+}
+
+async function publishManifest(
+  paths: SitePaths,
+  { name, secret }: SiteIdentity,
+  flags: JoinFlags,
+  isNew: boolean,
+): Promise<void> {
+  const labels = flags.label && Object.fromEntries(parsePairs('--label', 'region=north', flags.label))
+  const spec = { publicKey: getPublicKey('Ed25519', secret), namespaces: flags.namespace ?? ['default'] }
+  // kubectl reads YAML 1.1, in which a label such as `yes` needs quotes.
+  const text = stringify(
+    { apiVersion: 'tributary.dev/v1alpha1', kind: 'Site', metadata: { name, labels }, spec },
+    { version: '1.1' },
+  )
+  // A site with a full disk must still start to serve.
+  if (text !== (await readFile(paths.manifest, 'utf8').catch(ignoreMissing)))
+    await writeFileDurably(paths.manifest, text)
+  if (isNew)
+    process.stdout.write(`# Send this to the center, which runs: kubectl apply -f site.yaml\n${text}`)
+}

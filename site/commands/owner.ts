@@ -1,0 +1,100 @@
+// The owner's commands. They share only files with `tributary join`, so they need no port and no credentials.
+import { pipeline } from 'node:stream/promises'
+import { createReadStream } from 'node:fs'
+import { basename } from 'node:path'
+import type { Dependencies } from '#edge-agent/actions/context.ts'
+import { DirectoryLock } from '#edge-agent/state-dir/lock.ts'
+import { listDirectory, readRecord } from '#lib/files/records.ts'
+import type { SiteFlags } from './flags.ts'
+import { escapeText } from '../log.ts'
+import { DECISION_ID, readDecision, writeDecision } from '../review/decisions.ts'
+import { LocalStatus, type SitePaths, formatCampaignState, getSitePaths } from '../state.ts'
+
+const print = (lines: readonly string[]): void =>
+  void process.stdout.write(`${lines.map(escapeText).join('\n')}\n`)
+
+async function openSite(flags: SiteFlags, { environment, now }: Dependencies) {
+  const paths = getSitePaths(flags.stateFolder, environment)
+  const status = await readRecord(paths.status, LocalStatus)
+  if (!status)
+    throw new Error(
+      `${paths.root} has no site; run this as the user of tributary join, and with the same --state-folder`,
+    )
+  const lock = DirectoryLock.tryAcquire(paths.root, now)
+  lock?.release()
+  if (lock) process.stderr.write('note: tributary join is not running, so this is its last state\n')
+  return { paths, status: lock ? { ...status, connection: 'stopped' } : status }
+}
+
+export async function showSite(
+  what: 'status' | 'pending' | 'decisions' | 'log' | 'manifest',
+  flags: SiteFlags,
+  dependencies: Dependencies,
+): Promise<void> {
+  const { paths, status } = await openSite(flags, dependencies)
+  const { name, connection, datasets, problems, campaigns } = status
+  if (what === 'status') {
+    print([`site ${name} is ${connection}`, ...datasets, ...problems, ...campaigns.map(formatCampaignState)])
+    return
+  }
+  if (what === 'pending') {
+    print(listPending(status))
+    return
+  }
+  if (what === 'decisions') {
+    print(await listDecisions(paths))
+    return
+  }
+  await pipeline(createReadStream(what === 'log' ? paths.sent : paths.manifest), process.stdout, {
+    end: false,
+  }).catch((error: unknown) => {
+    if (!['ENOENT', 'EPIPE'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
+  })
+}
+
+function listPending({ campaigns, connection }: LocalStatus): string[] {
+  const pending = campaigns.filter(({ state }) => state === 'AwaitingApproval')
+  if (pending.length === 0)
+    return [`No campaign awaits approval. The site is ${connection}.`, ...campaigns.map(formatCampaignState)]
+  return pending.flatMap(({ id, review = [] }) => [
+    ...review,
+    '',
+    `  tributary site approve ${id}`,
+    `  tributary site deny ${id} --reason TEXT`,
+    '',
+  ])
+}
+
+async function listDecisions(paths: SitePaths): Promise<string[]> {
+  const lines: string[] = []
+  for (const file of await listDirectory(paths.decisions)) {
+    const id = basename(file, '.json')
+    const decision = await readDecision(paths, id)
+    if (decision)
+      lines.push(
+        `${decision.time}  ${id}  ${decision.isApproved ? 'approved' : 'denied  '}  ${decision.review[0]}`,
+      )
+  }
+  return lines.length > 0 ? lines.sort() : ['Nothing has been approved or denied.']
+}
+
+/** Takes an ID and not a name, because the center can change a campaign while the owner is reading it. */
+export async function decideCampaign(
+  { id, isApproved, reason, ...flags }: SiteFlags & { id: string; isApproved: boolean; reason?: string },
+  dependencies: Dependencies,
+): Promise<void> {
+  const { paths, status } = await openSite(flags, dependencies)
+  const earlier = DECISION_ID.test(id) ? await readDecision(paths, id) : undefined
+  const review = (status.campaigns.find((each) => each.id === id) ?? earlier)?.review
+  if (!review)
+    throw new Error(
+      `no campaign has the ID ${id}; it may have changed or ended, so run tributary site pending again`,
+    )
+  await writeDecision(paths, id, {
+    isApproved,
+    reason,
+    review,
+    time: new Date(dependencies.now()).toISOString(),
+  })
+  print([...review, '', `${isApproved ? 'Approved' : 'Denied'} ${id}.`])
+}

@@ -1,0 +1,112 @@
+// The policy file of a site's owner. Every object is strict, so that a misspelled limit is an error.
+import { isAbsolute } from 'node:path'
+import { parse } from 'yaml'
+import * as z from 'zod'
+import { SettingsError } from '#edge-agent/settings-error.ts'
+import { BOUNDS } from '#federation/privacy/settings.ts'
+import { isDigest } from '#lib/digest.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import { readFileBounded } from '#lib/files/bounded.ts'
+import { formatVersion } from '#lib/files/format-version.ts'
+
+const Activity = z.enum(['Training', 'Survey', 'Statistics', 'Evaluation', 'Preflight'])
+export type Activity = z.infer<typeof Activity>
+
+const relativePath = z
+  .string()
+  .regex(
+    /^[^./][^/]*(\/[^./][^/]*)*$/,
+    'expected a path below the data set, without hidden or parent directories',
+  )
+
+const DatasetPolicy = z.strictObject({
+  path: z.string().refine(isAbsolute, 'expected an absolute path').optional(),
+  files: relativePath.optional(),
+  /** The table of labels, or the directory of masks. */
+  labels: relativePath.optional(),
+  /** Nobody approves a preflight, so it must be listed. */
+  allow: z.array(Activity).default(['Training', 'Survey', 'Statistics', 'Evaluation']),
+  require: z
+    .strictObject({
+      guarantee: z.enum(['Any', 'Rows']),
+      maxEpsilon: z.number().gt(0),
+      minMembers: BOUNDS.minMembers,
+      minCount: z.int().min(1),
+    })
+    .partial()
+    .default({}),
+  budget: z.strictObject({ epsilon: z.number().gt(0), delta: z.number().gt(0).max(0.001) }).optional(),
+})
+export type DatasetPolicy = z.infer<typeof DatasetPolicy> & { path: string }
+
+const RegisteredTrainer = z.strictObject({
+  command: z.array(z.string().min(1)).min(1),
+  datasets: z.array(z.string()).min(1),
+  user: z
+    .string()
+    .regex(/^[a-z_][\w-]*$/i, 'expected the name of a user')
+    .optional(),
+})
+export type RegisteredTrainer = z.infer<typeof RegisteredTrainer>
+
+const PolicyFile = z.strictObject({
+  formatVersion,
+  approval: z.enum(['EachCampaign', 'Once', 'Automatic']).default('Once'),
+  models: z
+    .array(z.string().refine(isDigest, 'expected a digest that tributary site pending shows'))
+    .default([]),
+  messages: z.enum(['ReasonOnly', 'Full']).default('ReasonOnly'),
+  serve: z.boolean().default(true),
+  datasets: z.record(z.string(), DatasetPolicy).default({}),
+  trainers: z.record(z.string(), RegisteredTrainer).default({}),
+})
+
+/** Maps, because the center chooses the names that are looked up. */
+export interface SitePolicy extends Omit<z.infer<typeof PolicyFile>, 'datasets' | 'trainers'> {
+  datasets: ReadonlyMap<string, DatasetPolicy>
+  trainers: ReadonlyMap<string, RegisteredTrainer>
+}
+
+const MAX_POLICY_BYTES = 1024 * 1024
+
+/** @param paths the values of --dataset, by name */
+export async function readPolicy(
+  file: string | undefined,
+  paths: Readonly<Record<string, string>>,
+): Promise<SitePolicy> {
+  if (file === undefined) return toPolicy({ approval: 'EachCampaign' }, paths)
+  try {
+    const value: unknown = parse((await readFileBounded(file, MAX_POLICY_BYTES)).toString())
+    // An editor may have just truncated the file, which must not lift its limits.
+    if (value === null) throw new Error('the file is empty; write at least formatVersion: 1')
+    return toPolicy(value, paths)
+  } catch (error) {
+    throw new SettingsError(`policy ${file}: ${getErrorMessage(error)}`)
+  }
+}
+
+export function toPolicy(value: unknown, paths: Readonly<Record<string, string>> = {}): SitePolicy {
+  const { data: policy, error } = PolicyFile.safeParse(value)
+  if (error) throw new Error(describeIssues(error))
+  const datasets = new Map(
+    Object.keys({ ...paths, ...policy.datasets }).map((name) => {
+      const rules = policy.datasets[name] ?? DatasetPolicy.parse({})
+      const [path, other] = new Set([rules.path ?? [], paths[name] ?? []].flat())
+      if (path === undefined || other !== undefined)
+        throw new Error(`datasets.${name}: give its path either here or with --dataset ${name}=PATH`)
+      return [name, { ...rules, path }]
+    }),
+  )
+  for (const [name, trainer] of Object.entries(policy.trainers)) {
+    const unknown = trainer.datasets.find((dataset) => !datasets.has(dataset))
+    if (unknown !== undefined)
+      throw new Error(`trainers.${name}.datasets: the site has no data set ${unknown}`)
+  }
+  return { ...policy, datasets, trainers: new Map(Object.entries(policy.trainers)) }
+}
+
+export function describeIssues({ issues }: z.ZodError): string {
+  return issues
+    .map(({ path, message }) => (path.length > 0 ? `${path.join('.')}: ${message}` : message))
+    .join('; ')
+}

@@ -1,0 +1,140 @@
+// Reports the site's state: in full to its owner, and within the policy to the center.
+import { truncate } from '#lib/text/shorten.ts'
+import { softwareVersion } from '#edge-agent/actions/context.ts'
+import {
+  MAX_SITE_MESSAGE,
+  type SignDocument,
+  type SiteAssignment,
+  SiteProbeAnswer,
+  type SiteReport,
+  createDocumentSigner,
+  digestValue,
+} from '#federation/sites/documents.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import { writeRecord } from '#lib/files/records.ts'
+import { CenterDocuments } from './link/documents.ts'
+import { limitText } from './link/filter.ts'
+import { HubLink } from './link/link.ts'
+import type { DatasetPolicy, SitePolicy } from './policy.ts'
+import { Refusal } from './refusal.ts'
+import type { JudgeContext, SiteVerdict } from './review/campaign.ts'
+import { locateFiles } from './review/dataset.ts'
+import { roundEpsilon } from './review/rules.ts'
+import { LocalStatus, type SiteIdentity, formatCampaignState } from './state.ts'
+import { toWording } from './work/jobs.ts'
+
+export interface JudgedCampaign extends SiteVerdict {
+  readonly assignment: SiteAssignment
+  /** Why its process is not running. */
+  readonly crash: string | undefined
+}
+
+interface Findings {
+  readonly policy: SitePolicy
+  readonly campaigns: readonly JudgedCampaign[]
+  /** An error or a text, by reason. Undefined values are no problems. */
+  readonly problems: ReadonlyMap<string, unknown>
+  readonly probe: SiteProbeAnswer | undefined
+}
+
+type ReporterContext = Pick<JudgeContext, 'paths' | 'account' | 'log'> & {
+  identity: SiteIdentity
+  documents: CenterDocuments
+  link: HubLink
+}
+
+export class SiteReporter {
+  readonly #context: ReporterContext
+  readonly #sign: SignDocument
+  #written = ''
+  #logged = new Set<string>()
+
+  constructor(context: ReporterContext) {
+    this.#context = context
+    this.#sign = createDocumentSigner(context.identity.secret)
+  }
+
+  async publish(findings: Findings): Promise<void> {
+    const { link, log, paths } = this.#context
+    link.report(this.#sign('report', this.#toReport(findings)))
+    const status = await this.#toStatus(findings)
+    const lines = [...status.datasets, ...status.problems, ...status.campaigns.map(formatCampaignState)]
+    const text = JSON.stringify(status)
+    try {
+      if (text !== this.#written) await writeRecord(paths.status, status)
+      this.#written = text
+    } catch {
+      lines.push(`cannot write ${paths.status}; check the free space`)
+    }
+    for (const line of lines) if (!this.#logged.has(line)) log.info(line)
+    this.#logged = new Set(lines)
+  }
+
+  #toReport({ policy, campaigns, problems, probe }: Findings): SiteReport {
+    const { documents, paths } = this.#context
+    const answers = campaigns.flatMap(({ assignment, state, message, crash, facts, identityKey }) => {
+      if (state === 'Checking') return []
+      const text = message ?? (crash && limitText(crash, toWording(policy, paths, facts?.files)))
+      return {
+        uid: assignment.uid,
+        terms: digestValue(assignment.terms),
+        state,
+        message: text && truncate(text, MAX_SITE_MESSAGE),
+        identityKey,
+      }
+    })
+    // The details may quote the policy or a path.
+    const listed = [...problems].flatMap(([reason, cause]) =>
+      cause
+        ? {
+            reason,
+            message:
+              cause instanceof Refusal
+                ? cause.message
+                : "the site's owner finds the details with tributary site status",
+          }
+        : [],
+    )
+    return {
+      formatVersion: 1,
+      serial: documents.orders?.serial ?? 0,
+      softwareVersion,
+      answers,
+      problems: listed,
+      probe,
+    }
+  }
+
+  async #toStatus({ policy, campaigns, problems }: Findings): Promise<LocalStatus> {
+    const { identity, link } = this.#context
+    return {
+      formatVersion: 1,
+      name: identity.name,
+      connection: link.connection,
+      problems: [...problems].flatMap(([reason, cause]) =>
+        cause ? `${reason}: ${getErrorMessage(cause)}` : [],
+      ),
+      datasets: await Promise.all(
+        [...policy.datasets].map(([name, dataset]) => this.#describeDataset(name, dataset)),
+      ),
+      campaigns: campaigns.map(({ assignment: { namespace, name }, state, message, crash, id, review }) => ({
+        name: `${namespace}/${name}`,
+        state,
+        message: message ?? crash,
+        id,
+        review,
+      })),
+    }
+  }
+
+  async #describeDataset(name: string, dataset: DatasetPolicy): Promise<string> {
+    const place = await locateFiles(dataset).then(
+      ({ path }) => `is at ${path}`,
+      (error: unknown) => `cannot be opened: ${getErrorMessage(error)}`,
+    )
+    const { budget } = dataset
+    if (!budget) return `data set ${name} ${place}`
+    const epsilon = roundEpsilon(this.#context.account.getEpsilon(name, budget.delta))
+    return `data set ${name} ${place}; epsilon ${epsilon} of ${budget.epsilon} is spent or reserved`
+  }
+}

@@ -1,0 +1,99 @@
+// The site's own account of its privacy loss. A campaign's rounds are reserved before its process starts, and the unused
+// ones are returned after it has stopped. Campaigns count even without a budget, so that a later one knows them.
+import * as z from 'zod'
+import { compose, epsilonOf } from '#federation/privacy/accountant.ts'
+import { Guarantee } from '#federation/privacy/settings.ts'
+import { campaignCurve } from '#federation/privacy/mechanism.ts'
+import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
+import { digestValue } from '#federation/sites/documents.ts'
+import { formatVersion } from '#lib/files/format-version.ts'
+import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { memoize } from '#lib/memoize.ts'
+import type { DatasetPolicy } from '../policy.ts'
+import { Refusal } from '../refusal.ts'
+import type { Proposal } from './proposal.ts'
+import { EPSILON_TOLERANCE, roundEpsilon } from './rules.ts'
+import type { SitePaths } from '../state.ts'
+import { AnsweredRounds } from '../work/rounds.ts'
+
+const Entry = z.object({
+  uid: z.string(),
+  dataset: z.string(),
+  /** Digest of the settings that decide which rows are held out. */
+  data: z.string(),
+  guarantee: Guarantee,
+  rounds: z.int().min(0),
+  isSettled: z.boolean(),
+})
+type Entry = z.infer<typeof Entry>
+const AccountRecord = z.object({ formatVersion, entries: z.array(Entry) })
+
+const getCurve = memoize(({ guarantee, rounds }: Entry) => campaignCurve(toMechanism(guarantee), rounds))
+const toEntry = memoize(
+  ({ plan: { uid }, dataset, data, rows, rounds }: Proposal): Entry | undefined =>
+    rows && { uid, dataset, data: digestValue(data), guarantee: rows, rounds, isSettled: false },
+)
+
+export class SiteAccount {
+  readonly #paths: SitePaths
+  #entries: readonly Entry[]
+
+  /** A damaged account is an error, because an empty one would grant the budget again. */
+  static async open(paths: SitePaths): Promise<SiteAccount> {
+    return new SiteAccount(paths, (await readRecord(paths.account, AccountRecord))?.entries ?? [])
+  }
+
+  private constructor(paths: SitePaths, entries: readonly Entry[]) {
+    this.#paths = paths
+    this.#entries = entries
+  }
+
+  /** The loss of all reserved and spent rounds, and of those of `added`. */
+  getEpsilon(dataset: string, delta: number, added?: Proposal): number {
+    const entries = (added ? this.#with(added) : this.#entries).filter((entry) => entry.dataset === dataset)
+    return entries.length === 0 ? 0 : epsilonOf(compose(entries.map(getCurve)), delta)
+  }
+
+  check(proposal: Proposal, { budget }: DatasetPolicy): void {
+    if (!budget) return
+    const epsilon = this.getEpsilon(proposal.dataset, budget.delta, proposal)
+    if (epsilon <= budget.epsilon + EPSILON_TOLERANCE) return
+    throw new Refusal(
+      `the campaign would take data set ${proposal.dataset} to epsilon ${roundEpsilon(epsilon)}, but the site's budget is ${budget.epsilon}`,
+    )
+  }
+
+  async reserve(proposal: Proposal): Promise<void> {
+    await this.#save(this.#with(proposal))
+  }
+
+  /** @param active the campaigns that have a process or may get one */
+  async settle(active: ReadonlySet<string>): Promise<void> {
+    for (const entry of this.#entries.filter(({ uid, isSettled }) => !isSettled && !active.has(uid))) {
+      const rounds = await new AnsweredRounds(this.#paths, entry.uid).count()
+      const settled = rounds > 0 ? [{ ...entry, rounds, isSettled: true }] : []
+      await this.#save([...this.#entries.filter((other) => other !== entry), ...settled])
+    }
+  }
+
+  #with(proposal: Proposal): readonly Entry[] {
+    const wanted = toEntry(proposal)
+    if (!wanted) return this.#entries
+    const known = this.#entries.find(({ uid }) => uid === wanted.uid)
+    if (!known) return [...this.#entries, wanted]
+    if (digestValue(wanted) !== digestValue({ ...known, rounds: wanted.rounds, isSettled: false }))
+      throw new Refusal(
+        "the campaign's guarantee or data settings have changed since it started; create a new campaign",
+      )
+    if (!known.isSettled && known.rounds >= wanted.rounds) return this.#entries
+    return [
+      ...this.#entries.filter((other) => other !== known),
+      { ...wanted, rounds: Math.max(known.rounds, wanted.rounds) },
+    ]
+  }
+
+  async #save(entries: readonly Entry[]): Promise<void> {
+    if (entries !== this.#entries) await writeRecord(this.#paths.account, { formatVersion: 1, entries })
+    this.#entries = entries
+  }
+}

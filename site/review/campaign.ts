@@ -1,0 +1,165 @@
+// Decides about one assignment: by the policy's rules, the budget, the compiled model and the owner's decision. It is
+// asked again and again, so a change of any of them takes effect at once.
+import { join } from 'node:path'
+import type { Logger } from 'pino'
+import { ensureIdentityKey } from '#edge-agent/state-dir/identity.ts'
+import { type SiteAnswer, type SiteAssignment, digestValue } from '#federation/sites/documents.ts'
+import { SiteCampaign } from '#federation/wire/generated/tributary.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import { makeDirectory } from '#lib/files/records.ts'
+import { memoize } from '#lib/memoize.ts'
+import { SerialQueue } from '#lib/serial-queue.ts'
+import type { SitePolicy } from '../policy.ts'
+import { Refusal } from '../refusal.ts'
+import { SiteAccount } from './account.ts'
+import { locateDataset } from './dataset.ts'
+import { getDecisionId, readDecision } from './decisions.ts'
+import { type ReviewFacts, describeCampaign } from './describe.ts'
+import { type ReviewContext, type ReviewedModel, reviewModel } from './model.ts'
+import { type Proposal, readProposal } from './proposal.ts'
+import { checkRules, roundEpsilon } from './rules.ts'
+import { LocalStatus } from '../state.ts'
+
+/** After a failure of the machine, such as a full disk. */
+const RETRY_MS = 60_000
+
+export interface JudgeContext extends ReviewContext {
+  readonly account: SiteAccount
+  readonly log: Logger
+  readonly now: () => number
+}
+
+export interface SiteVerdict extends Pick<LocalStatus['campaigns'][number], 'id' | 'review' | 'message'> {
+  readonly state: SiteAnswer['state'] | 'Checking'
+  /** Set if the campaign is accepted. */
+  readonly facts?: ReviewFacts
+  readonly identityKey?: string | undefined
+}
+
+interface Compilation {
+  readonly key: string
+  readonly cancel: AbortController
+  model?: ReviewedModel
+  failure?: { error: unknown; retryAtMs: number }
+}
+
+const getProposal = memoize(readProposal)
+
+export class CampaignJudge {
+  readonly #context: JudgeContext
+  readonly #queue = new SerialQueue()
+  #compilation: Compilation | undefined
+  #lastError = ''
+
+  constructor(context: JudgeContext) {
+    this.#context = context
+  }
+
+  /** Never rejects. `policy` is undefined while its file is invalid. */
+  async judge(
+    assignment: SiteAssignment,
+    offer: SiteCampaign | undefined,
+    policy: SitePolicy | undefined,
+  ): Promise<SiteVerdict> {
+    try {
+      if (!policy) throw new Refusal("the site's policy file is invalid")
+      return await this.#judge(assignment, offer, policy)
+    } catch (error) {
+      const message = getErrorMessage(error)
+      if (error instanceof Refusal) return { state: 'Refused', message }
+      if (message !== this.#lastError)
+        this.#context.log.error({ campaign: assignment.name, error: message }, 'failed to check the campaign')
+      this.#lastError = message
+      return {
+        state: 'Refused',
+        message:
+          'the site failed to check the campaign, and will retry; the log of tributary join has the cause',
+      }
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#compilation?.cancel.abort()
+    await this.#queue.idle()
+  }
+
+  async #judge(
+    assignment: SiteAssignment,
+    offer: SiteCampaign | undefined,
+    policy: SitePolicy,
+  ): Promise<SiteVerdict> {
+    const { account } = this.#context
+    const proposal = getProposal(assignment)
+    const { dataset, trainer } = checkRules(policy, proposal)
+    const files = await locateDataset(dataset, proposal)
+    account.check(proposal, dataset)
+    const needsModel = !proposal.activities.includes('Statistics')
+    const model = needsModel ? this.#getModel(proposal, offer) : undefined
+    if (!offer || (needsModel && !model)) return { state: 'Checking' }
+    const { budget: limit } = dataset
+    const total = limit && roundEpsilon(account.getEpsilon(proposal.dataset, limit.delta, proposal))
+    const budget =
+      limit &&
+      `With this campaign, the data set is at epsilon ${total} of its budget of ${limit.epsilon}, at delta ${limit.delta}.`
+    const facts = { proposal, policy, files, model, trainer, budget }
+    const id = getDecisionId(assignment, { model: model?.digest, dataset }, policy)
+    return { id, review: describeCampaign(facts), ...(await this.#decide(id, facts)) }
+  }
+
+  async #decide(id: string, facts: ReviewFacts): Promise<SiteVerdict> {
+    const { paths, account } = this.#context
+    const { plan, protection } = facts.proposal
+    const decision = await readDecision(paths, id)
+    if (decision?.isApproved === false)
+      return {
+        state: 'Refused',
+        message: ["the site's owner has denied the campaign", decision.reason ?? []].flat().join(': '),
+      }
+    if (!decision && needsApproval(facts)) return { state: 'AwaitingApproval' }
+    await account.reserve(facts.proposal)
+    const workDir = join(paths.campaigns, plan.uid)
+    await makeDirectory(workDir)
+    return {
+      state: 'Accepted',
+      facts,
+      identityKey: protection.secureAggregation && (await ensureIdentityKey(workDir)),
+    }
+  }
+
+  /** Returns undefined while the model is being downloaded or compiled. */
+  #getModel(proposal: Proposal, offer: SiteCampaign | undefined): ReviewedModel | undefined {
+    if (!offer?.model) return undefined
+    const key = digestValue([proposal.plan, offer.model, offer.graphs, offer.classes])
+    const { key: known, model, failure } = this.#compilation ?? {}
+    const isDue = failure !== undefined && failure.retryAtMs <= this.#context.now()
+    if (key === known && !isDue) {
+      if (failure) throw failure.error
+      return model
+    }
+    this.#compile(key, proposal, { ...offer, model: offer.model })
+    return undefined
+  }
+
+  #compile(key: string, proposal: Proposal, offer: Parameters<typeof reviewModel>[2]): void {
+    this.#compilation?.cancel.abort()
+    const compilation: Compilation = { key, cancel: new AbortController() }
+    this.#compilation = compilation
+    this.#queue.add(async () => {
+      try {
+        compilation.model = await reviewModel(this.#context, proposal, offer, compilation.cancel.signal)
+      } catch (error) {
+        compilation.failure = {
+          error,
+          retryAtMs: error instanceof Refusal ? Infinity : this.#context.now() + RETRY_MS,
+        }
+      }
+    })
+  }
+}
+
+/** A trainer's config can make its command do anything, so no policy waives its approval. */
+function needsApproval({ policy, model, trainer }: ReviewFacts): boolean {
+  return (
+    trainer !== undefined || !(policy.approval === 'Automatic' || policy.models.includes(model?.digest ?? ''))
+  )
+}

@@ -1,0 +1,43 @@
+// The owner's approvals and denials. Each is a file that is named after a digest of what was shown.
+import { join } from 'node:path'
+import * as z from 'zod'
+import { type SiteAssignment, Terms, digestValue } from '#federation/sites/documents.ts'
+import { digestHex } from '#lib/digest.ts'
+import { formatVersion } from '#lib/files/format-version.ts'
+import { readRecord, writeRecord } from '#lib/files/records.ts'
+import type { DatasetPolicy, SitePolicy } from '../policy.ts'
+import type { SitePaths } from '../state.ts'
+
+const SiteDecision = z.object({
+  formatVersion,
+  isApproved: z.boolean(),
+  reason: z.string().optional(),
+  time: z.string(),
+  review: z.array(z.string()),
+})
+type SiteDecision = z.infer<typeof SiteDecision>
+
+export const DECISION_ID = /^[0-9a-f]{32}$/
+
+/**
+ * Covers all terms but the rate limits, and the files that the data set stands for. The ID is long, because the center
+ * could otherwise find two campaigns that share it.
+ */
+export function getDecisionId(
+  { namespace, uid, terms }: SiteAssignment,
+  local: { model: string | undefined; dataset: DatasetPolicy },
+  { approval }: SitePolicy,
+): string {
+  const { bytesPerSecond: _up, downloadBytesPerSecond: _down, ...covered } = terms as Terms
+  const { path, files, labels } = local.dataset
+  const scope = approval === 'EachCampaign' ? uid : ''
+  return digestHex(digestValue([namespace, scope, covered, local.model, path, files, labels])).slice(0, 32)
+}
+
+export function readDecision({ decisions }: SitePaths, id: string): Promise<SiteDecision | undefined> {
+  return readRecord(join(decisions, `${id}.json`), SiteDecision)
+}
+
+export function writeDecision({ decisions }: SitePaths, id: string, decision: SiteDecision): Promise<void> {
+  return writeRecord(join(decisions, `${id}.json`), { ...decision, formatVersion: 1 })
+}

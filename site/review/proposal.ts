@@ -1,0 +1,70 @@
+// Parses an assignment with the site's own schemas, and derives from it what the policy asks about. Pure.
+import * as z from 'zod'
+import { CampaignPlanSchema, type CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
+import { getProtection } from '#federation/coordinator/plan/protection.ts'
+import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
+import { epsilonOf } from '#federation/privacy/accountant.ts'
+import { campaignCurve } from '#federation/privacy/mechanism.ts'
+import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
+import { Protection, type RowsGuarantee } from '#federation/privacy/settings.ts'
+import { type SiteAssignment, Terms } from '#federation/sites/documents.ts'
+import { type Activity, describeIssues } from '../policy.ts'
+import { Refusal } from '../refusal.ts'
+
+export interface Proposal extends Omit<Terms, 'plan'> {
+  readonly plan: CheckedCampaignPlan
+  readonly activities: readonly Activity[]
+  readonly protection: Protection
+  /** Set if the site itself adds enough noise for this guarantee. */
+  readonly rows: RowsGuarantee | undefined
+  /** Of all rounds. It is computed from the noise, because the center could claim any value. */
+  readonly epsilon: number | undefined
+}
+
+const UNUSED = { participants: [], finished: false, finishedReason: '', evaluationDeadlineSeconds: 1 }
+
+export function parseSettings<Value>(schema: z.ZodType<Value>, value: unknown): Value {
+  const { data, error } = schema.safeParse(value)
+  if (!error) return data
+  throw new Refusal(
+    `the site's release does not understand the settings, and may need an upgrade: ${describeIssues(error)}`,
+  )
+}
+
+export function readProposal({ uid, namespace, name, base, terms: raw }: SiteAssignment): Proposal {
+  const terms = parseSettings(Terms, raw)
+  const plan = parseSettings(CampaignPlanSchema, {
+    ...terms.plan,
+    ...UNUSED,
+    uid,
+    namespace,
+    name,
+    modelUid: base?.modelUid ?? '',
+  })
+  if ((terms.trainer !== undefined) !== usesTrainer(plan))
+    throw new Refusal("a trainer's name and settings must come together")
+  const protection = getProtection(plan)
+  const { guarantee } = protection
+  const rounds = Math.min(terms.rounds, guarantee?.maxRounds ?? Infinity)
+  return {
+    ...terms,
+    plan,
+    rounds,
+    protection,
+    activities: listActivities(plan),
+    rows: guarantee?.type === 'Rows' ? checkRows(guarantee, terms) : undefined,
+    epsilon: guarantee && epsilonOf(campaignCurve(toMechanism(guarantee), rounds), guarantee.delta),
+  }
+}
+
+function checkRows(guarantee: RowsGuarantee, { trainer }: Terms): RowsGuarantee {
+  if (guarantee.independentRows && trainer === undefined) return guarantee
+  throw new Refusal(
+    'a Rows guarantee needs the built-in engine, and a campaign that was created after release 0.3.0',
+  )
+}
+
+function listActivities({ task, training }: CheckedCampaignPlan): Activity[] {
+  if (task) return [task.kind.$case === 'statistics' ? 'Statistics' : 'Evaluation']
+  return training.survey ? ['Training', 'Survey'] : ['Training']
+}

@@ -1,0 +1,91 @@
+// Checks a campaign against the rules of the policy, which no approval overrides. Pure.
+import { isPrivate } from '#federation/coordinator/plan/protection.ts'
+import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
+import { readEvaluationSettings } from '#federation/metrics/settings.ts'
+import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'
+import type { Activity, DatasetPolicy, RegisteredTrainer, SitePolicy } from '../policy.ts'
+import { Refusal } from '../refusal.ts'
+import type { Proposal } from './proposal.ts'
+
+/** The noise is calibrated numerically, so an epsilon may exceed its target in the last digits. */
+export const EPSILON_TOLERANCE = 1e-9
+
+export function findDatasetPolicy(
+  policy: SitePolicy,
+  name: string,
+  activities: readonly Activity[],
+): DatasetPolicy {
+  const dataset = policy.datasets.get(name)
+  if (!dataset) throw new Refusal(`the site has no data set ${name}`)
+  const forbidden = activities.find((activity) => !dataset.allow.includes(activity))
+  if (forbidden) throw new Refusal(`the site's policy does not allow ${forbidden} on data set ${name}`)
+  return dataset
+}
+
+export function checkRules(
+  policy: SitePolicy,
+  proposal: Proposal,
+): { dataset: DatasetPolicy; trainer: RegisteredTrainer | undefined } {
+  const dataset = findDatasetPolicy(policy, proposal.dataset, proposal.activities)
+  const trainer = proposal.trainer === undefined ? undefined : policy.trainers.get(proposal.trainer)
+  if (proposal.trainer !== undefined && !trainer?.datasets.includes(proposal.dataset))
+    throw new Refusal(`the site has no trainer ${proposal.trainer} for data set ${proposal.dataset}`)
+  const missing =
+    findMissingGuarantee(dataset, proposal) ??
+    findMissingGroup(dataset, proposal) ??
+    findMissingCount(dataset, proposal)
+  if (missing) throw new Refusal(`the site's policy for data set ${proposal.dataset} requires ${missing}`)
+  return { dataset, trainer }
+}
+
+function findMissingGuarantee(
+  { require: { guarantee, maxEpsilon }, budget }: DatasetPolicy,
+  { rows, epsilon }: Proposal,
+): string | undefined {
+  if ((budget ?? guarantee === 'Rows') && !rows) return 'privacy.guarantee of type Rows'
+  if (epsilon === undefined) return (guarantee ?? maxEpsilon) ? 'privacy.guarantee' : undefined
+  if (epsilon <= (maxEpsilon ?? Infinity) + EPSILON_TOLERANCE) return undefined
+  return `an epsilon of at most ${maxEpsilon}, but the campaign's noise gives ${roundEpsilon(epsilon)}`
+}
+
+function findMissingGroup(
+  { require: { minMembers = 0 } }: DatasetPolicy,
+  { protection }: Proposal,
+): string | undefined {
+  if ((protection.secureAggregation?.minMembers ?? 0) >= minMembers) return undefined
+  return `privacy.secureAggregation with minMembers of at least ${minMembers}`
+}
+
+function findMissingCount(
+  { require: { minCount = 0 } }: DatasetPolicy,
+  proposal: Proposal,
+): string | undefined {
+  if (getMinCount(proposal) >= minCount) return undefined
+  const field = proposal.activities.includes('Statistics')
+    ? 'task.statistics.minCellCount'
+    : 'survey.minSamples'
+  return `${field} of at least ${minCount}`
+}
+
+/** The fewest samples that a summary, bin or confusion matrix describes. Infinity if the campaign sends none. */
+export function getMinCount({ plan, data }: Proposal): number {
+  const request = getStatisticsRequest(plan)
+  if (request !== undefined) return getCellFloor(request, data)
+  if (isPrivate(plan)) return Infinity
+  const { survey, local } = plan.training
+  return Math.min(
+    survey?.minimumSamples ?? Infinity,
+    readEvaluationSettings(local.evaluation)?.minimumSamples ?? Infinity,
+  )
+}
+
+function getCellFloor(request: string, data: Proposal['data']): number {
+  return Math.max(
+    parseStatisticsRequest(request).minCellCount ?? 0,
+    Number(data['minCellCount'] ?? DEFAULT_MIN_CELL_COUNT),
+  )
+}
+
+/** Rounds up, so that no text understates a privacy loss. */
+export const roundEpsilon = (epsilon: number): number =>
+  Math.ceil(Math.max(0, epsilon - EPSILON_TOLERANCE) * 1000) / 1000

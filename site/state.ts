@@ -1,0 +1,81 @@
+// The layout of a site's state directory, and the site's name and key.
+import { hostname, homedir } from 'node:os'
+import { chmod } from 'node:fs/promises'
+import { resolve, join } from 'node:path'
+import * as z from 'zod'
+import type { Dependencies } from '#edge-agent/actions/context.ts'
+import { SettingsError } from '#edge-agent/settings-error.ts'
+import { generateSecret } from '#federation/privacy/masking/keys.ts'
+import { formatVersion } from '#lib/files/format-version.ts'
+import { makeDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+
+const FILES = {
+  root: '.',
+  identity: 'identity.json',
+  manifest: 'site.yaml',
+  trust: 'trust',
+  orders: 'orders',
+  status: 'status.json',
+  sent: 'sent.jsonl',
+  account: 'account.json',
+  decisions: 'decisions',
+  rounds: 'rounds',
+  reviews: 'reviews',
+  campaigns: 'campaigns',
+  agent: 'agent',
+  exits: 'exits',
+}
+export type SitePaths = Readonly<typeof FILES>
+
+export function getSitePaths(flag: string | undefined, environment: Dependencies['environment']): SitePaths {
+  const root = flag ?? environment['TRIBUTARY_SITE_FOLDER'] ?? join(homedir(), '.local/state/tributary/site')
+  return Object.fromEntries(
+    Object.entries(FILES).map(([name, file]) => [name, resolve(root, file)]),
+  ) as SitePaths
+}
+
+export async function prepareState({ root, decisions, exits }: SitePaths): Promise<void> {
+  for (const dir of [decisions, exits]) await makeDirectory(dir)
+  // This keeps a trainer that runs as another user away from all files.
+  await chmod(root, 0o700)
+}
+
+const SiteIdentity = z.object({ formatVersion, name: z.string(), secret: z.string().length(43) })
+export type SiteIdentity = z.infer<typeof SiteIdentity>
+
+/** The name stays until the owner gives another one, because a host name can change. */
+export async function ensureIdentity(paths: SitePaths, wanted: string | undefined): Promise<SiteIdentity> {
+  const stored = await readRecord(paths.identity, SiteIdentity)
+  const name = wanted ?? stored?.name ?? hostname().toLowerCase()
+  if (!/^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/.test(name))
+    throw new SettingsError(`--name ${name}: expected at most 63 lower-case letters, digits, - and .`)
+  const identity = { formatVersion: 1, name, secret: stored?.secret ?? generateSecret() }
+  if (name !== stored?.name) await writeRecord(paths.identity, identity)
+  await chmod(paths.identity, 0o600)
+  return identity
+}
+
+/** What `tributary join` tells the owner's other commands. */
+export const LocalStatus = z.object({
+  formatVersion,
+  name: z.string(),
+  connection: z.string(),
+  problems: z.array(z.string()),
+  datasets: z.array(z.string()),
+  campaigns: z.array(
+    z.object({
+      name: z.string(),
+      state: z.string(),
+      message: z.string().optional(),
+      /** Both are absent if the policy alone refuses the campaign. */
+      id: z.string().optional(),
+      review: z.array(z.string()).optional(),
+    }),
+  ),
+})
+export type LocalStatus = z.infer<typeof LocalStatus>
+
+export function formatCampaignState({ name, state, message, id }: LocalStatus['campaigns'][number]): string {
+  const detail = state === 'AwaitingApproval' ? 'run tributary site pending' : message
+  return `campaign ${name}${id ? ` (${id})` : ''} is ${state}${detail ? `: ${detail}` : ''}`
+}

@@ -1,0 +1,66 @@
+// What a site's child processes do. The site builds each job itself, and replaces a process whose job has changed.
+import { basename } from 'node:path'
+import { digestValue } from '#federation/sites/documents.ts'
+import { SiteCampaign } from '#federation/wire/generated/tributary.ts'
+import { listGraphBlobs } from '#federation/wire/graphs.ts'
+import { PreflightRequest } from '#federation/wire/reports/preflight.ts'
+import type { SiteConnection } from '../link/endpoint.ts'
+import type { SiteWording } from '../link/filter.ts'
+import type { RegisteredTrainer, SitePolicy } from '../policy.ts'
+import type { LocalDataset } from '../review/dataset.ts'
+import type { ReviewFacts } from '../review/describe.ts'
+import type { OwnModel } from '../review/model.ts'
+import type { Proposal } from '../review/proposal.ts'
+import type { SitePaths } from '../state.ts'
+
+export interface TrainingJob {
+  readonly kind: 'train'
+  readonly proposal: Proposal
+  readonly files: LocalDataset
+  readonly trainer: RegisteredTrainer | undefined
+  /** Absent during a survey, and for a Statistics task. `announced` identifies the hub's graphs. */
+  readonly graphs: { own: OwnModel['graphs']; dir: string; announced: string } | undefined
+}
+
+export type SiteJob = { readonly wording: SiteWording } & (
+  | TrainingJob
+  | { readonly kind: 'serve'; readonly flags: ServingFlags }
+  | { readonly kind: 'probe'; readonly files: LocalDataset; readonly request: PreflightRequest }
+)
+
+export interface ServingFlags {
+  readonly host: string
+  readonly port: number
+  readonly tlsFolder?: string | undefined
+  readonly tokensFolder?: string | undefined
+}
+
+export interface SiteWork extends SiteConnection {
+  readonly job: SiteJob
+  /** The process writes its error or result here. */
+  readonly exitFile: string
+  /** Stands for a pod's UID, so that work that has crashed is tried again after a restart of the site. */
+  readonly run: string
+}
+
+export function toWording({ messages }: SitePolicy, { root }: SitePaths, files?: LocalDataset): SiteWording {
+  const ofData = files ? [files.path, files.dir, files.files ?? basename(files.path)] : []
+  return { messages, hidden: [root, ...ofData] }
+}
+
+/** Returns undefined while the hub has nothing to do for the site. */
+export function toTrainingJob(
+  { proposal, policy, files, trainer, model }: ReviewFacts,
+  offer: SiteCampaign | undefined,
+  paths: SitePaths,
+): SiteJob | undefined {
+  if (!offer?.isParticipant) return undefined
+  const graphs = model &&
+    offer.graphs && {
+      own: model.graphs,
+      dir: model.dir,
+      announced: digestValue(listGraphBlobs(offer.graphs)),
+    }
+  if (model && !graphs && !proposal.activities.includes('Survey')) return undefined
+  return { kind: 'train', proposal, files, trainer, graphs, wording: toWording(policy, paths, files) }
+}

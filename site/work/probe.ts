@@ -1,0 +1,53 @@
+// Answers `tributary preflight` within the limits of the policy.
+import { MAX_SITE_MESSAGE, SiteProbe, SiteProbeAnswer } from '#federation/sites/documents.ts'
+import { PreflightResult } from '#federation/wire/reports/preflight.ts'
+import { tryParseJson } from '#lib/attempt.ts'
+import type { ProcessExit } from '#lib/process/container-process.ts'
+import { truncate } from '#lib/text/shorten.ts'
+import { limitText } from '../link/filter.ts'
+import type { SitePolicy } from '../policy.ts'
+import { Refusal } from '../refusal.ts'
+import { locateDataset } from '../review/dataset.ts'
+import { findDatasetPolicy } from '../review/rules.ts'
+import type { SitePaths } from '../state.ts'
+import { type SiteJob, toWording } from './jobs.ts'
+
+type ProbeRefusal = { refusal: string; isMissing: boolean }
+
+export async function toProbeJob(
+  probe: SiteProbe,
+  policy: SitePolicy,
+  paths: SitePaths,
+): Promise<SiteJob | ProbeRefusal> {
+  try {
+    const dataset = findDatasetPolicy(policy, probe.dataset, ['Preflight'])
+    const files = await locateDataset(dataset, probe)
+    // Whether the samples fit is an answer about the data, and it has no noise.
+    const isProtected = dataset.budget !== undefined || Object.keys(dataset.require).length > 0
+    if (isProtected && probe.request.depth === 'Samples')
+      return {
+        refusal: "the site's policy protects the data set, so preflight may not read its samples",
+        isMissing: false,
+      }
+    return { kind: 'probe', files, request: probe.request, wording: toWording(policy, paths, files) }
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error
+    const isMissing = policy.datasets.get(probe.dataset)?.allow.includes('Preflight') ?? true
+    return { refusal: truncate(error.message, MAX_SITE_MESSAGE), isMissing }
+  }
+}
+
+export function toProbeAnswer(
+  id: string,
+  job: SiteJob | ProbeRefusal,
+  exit: ProcessExit | undefined,
+): SiteProbeAnswer | undefined {
+  if ('refusal' in job) return { id, ...job }
+  if (!exit) return undefined
+  const { data: result } = PreflightResult.safeParse(tryParseJson(exit.message))
+  if (!result) return { id, refusal: `the site's probe exited with code ${exit.exitCode}` }
+  return {
+    id,
+    result: { ...result, dataError: result.dataError && limitText(result.dataError, job.wording) },
+  }
+}

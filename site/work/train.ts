@@ -1,0 +1,41 @@
+// Takes part in one campaign, as a training pod does.
+import { join } from 'node:path'
+import type { Context } from '#edge-agent/actions/context.ts'
+import { runTraining, type TrainOptions } from '#edge-agent/trainer/trainer.ts'
+import { withExclusiveDir } from '#edge-agent/state-dir/exclusive.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { makeDirectory } from '#lib/files/records.ts'
+import type { SitePaths } from '../state.ts'
+import { guardSiteWork } from './guard.ts'
+import type { TrainingJob } from './jobs.ts'
+import { startRegisteredTrainer } from './trainer-command.ts'
+
+export async function trainAtSite(
+  job: TrainingJob,
+  paths: SitePaths,
+  context: Context,
+  options: Omit<TrainOptions, 'campaign' | 'workFolder'>,
+): Promise<string> {
+  const { plan, model = '', handover, protection, bytesPerSecond, downloadBytesPerSecond } = job.proposal
+  const workFolder = join(paths.campaigns, plan.uid)
+  const folder = join(paths.agent, 'personal', plan.namespace, model, plan.uid)
+  if (handover) await makeDirectory(folder)
+  return await withExclusiveDir(workFolder, { ...options, now: context.now }, async () => {
+    await using trainer = job.trainer && (await startRegisteredTrainer(job.trainer, job.files, context))
+    const restartIfHung = (error: unknown): never => {
+      if (error instanceof TrainingFailure && error.reason === 'TrainerHung') trainer?.restart()
+      throw error
+    }
+    return await runTraining({
+      ...options,
+      campaign: plan.uid,
+      workFolder,
+      protection,
+      bytesPerSecond,
+      downloadBytesPerSecond,
+      trainerFolder: trainer?.sharedDir,
+      handover: handover && { ...handover, folder },
+      guardWork: (execute) => guardSiteWork(job, paths, (...work) => execute(...work).catch(restartIfHung)),
+    })
+  })
+}

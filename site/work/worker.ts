@@ -1,0 +1,81 @@
+// A site's child process. It runs the code of a training pod, an agent or a probe, behind the site's endpoint.
+import { once } from 'node:events'
+import { type Context, type Dependencies, softwareVersion } from '#edge-agent/actions/context.ts'
+import { returnUnusedMemory } from '#edge-agent/footprint.ts'
+import { runAndExit } from '#edge-agent/shutdown.ts'
+import { peekDocument } from '#federation/sites/documents.ts'
+import { followFiles } from '#lib/files/follow.ts'
+import { parsePublicKeys } from '#lib/pem.ts'
+import { raiseOomScore } from '#lib/process/oom-score.ts'
+import { createSiteEndpoint } from '../link/endpoint.ts'
+import { createSiteLog } from '../log.ts'
+import type { SiteWork } from './jobs.ts'
+
+export async function runSiteWorker(dependencies: Dependencies): Promise<never> {
+  const [work] = (await once(process, 'message')) as [SiteWork]
+  const log = createSiteLog(getCampaign(work)?.name ?? work.job.kind)
+  returnUnusedMemory()
+  return await runAndExit((shutdown) => runJob(work, { ...dependencies, log, shutdown }), {
+    log,
+    terminationLog: work.exitFile,
+  })
+}
+
+function getCampaign({ job }: SiteWork): { uid: string; name: string } | undefined {
+  if (job.kind !== 'train') return undefined
+  const { uid, namespace, name } = job.proposal.plan
+  return { uid, name: `${namespace}/${name}` }
+}
+
+/** The parent has verified the file. */
+function parseTrust(text: string) {
+  const trust = peekDocument('trust', text)
+  if (!trust) throw new Error("the file with the center's keys is damaged")
+  return { ...trust, keys: parsePublicKeys(trust.signingKeys) }
+}
+
+async function runJob(work: SiteWork, context: Context): Promise<unknown> {
+  const { job, paths, run: pod } = work
+  const { log, entry, random, now } = context
+  const { signal } = context.shutdown
+  const trust = await followFiles({
+    what: "the center's keys",
+    paths: [paths.trust],
+    parse: parseTrust,
+    log,
+    signal,
+  })
+  const getAuthorities = (): string => trust.get().authorities
+  const hub = createSiteEndpoint({
+    ...work,
+    ...context,
+    getAuthorities,
+    wording: job.wording,
+    campaign: getCampaign(work),
+  })
+  const shared = { hub, pod, threadEntry: entry, softwareVersion, log, random, signal }
+  if (job.kind === 'serve') {
+    const { runAgent } = await import('#edge-agent/fetcher/single-process.ts')
+    return await runAgent({ ...shared, ...job.flags, stateFolder: paths.agent, keys: () => trust.get().keys })
+  }
+  raiseOomScore()
+  const { dir: dataFolder, configuration: dataset } = job.files
+  if (job.kind === 'probe') {
+    const { runProbe } = await import('#edge-agent/preflight/probe.ts')
+    await runProbe(
+      { dataFolder, workFolder: paths.root, terminationLog: work.exitFile },
+      { hub, dataset, request: JSON.stringify(job.request), now },
+    )
+    return
+  }
+  const { trainAtSite } = await import('./train.ts')
+  const { operatorKey } = trust.get()
+  return await trainAtSite(job, paths, context, {
+    ...shared,
+    dataFolder,
+    dataset,
+    operatorKey,
+    shardEntry: entry,
+    node: work.identity.name,
+  })
+}
