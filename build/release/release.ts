@@ -21,6 +21,7 @@ export const architectures = ['amd64', 'arm64'] as const
 
 export const releaseFiles = {
   chart: `tributary-chart-${version}.tgz`,
+  siteChart: `tributary-site-chart-${version}.tgz`,
   definitions: 'crds.yaml',
   image: (image: ImageName, architecture: Architecture) => `${image}-${version}-${architecture}.tar`,
   images: 'images.txt',
@@ -38,6 +39,11 @@ export async function buildRelease(folder: string, progress: Progress, url = '')
   const into = (name: string): string => path.join(folder, name)
   const chart = into(releaseFiles.chart)
   await packChart(chart)
+  await writeTarGz(
+    into(releaseFiles.siteChart),
+    path.join(checkoutFolder, 'charts/tributary-site'),
+    'tributary-site',
+  )
   const archives = new Map<Architecture, string>()
   for (const architecture of architectures) {
     await buildImages(architecture, progress)

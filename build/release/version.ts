@@ -9,6 +9,7 @@ import packageDescription from '../../package.json' with { type: 'json' }
 /** Each pattern matches the versions in its file. */
 const VERSIONS = {
   'package-lock.json': /(?<="name": "tributary",\s+"version": ")[^"]+/g,
+  'charts/tributary-site/Chart.yaml': /(?<=^(?:version|appVersion): ).+/gm,
   'python/pyproject.toml': /(?<=^version = ")[^"]+/gm,
 }
 

@@ -16,7 +16,7 @@ import { measureRequirements } from './requirements.ts'
 
 /** Small root file systems often have no C++ runtime. */
 const GCC_LIBRARIES = ['libstdc++.so.6', 'libgcc_s.so.1']
-const UNIT = 'tributary-serve.service'
+const UNITS = ['tributary-serve.service', 'tributary-site.service']
 
 function getArchiveName(architecture: Architecture): string {
   return `tributary-${packageDescription.version}-linux-${toNodeArchitecture(architecture)}.tar.gz`
@@ -58,7 +58,7 @@ export async function stageArchive(
     { cwd },
   ))
     await copyInto(path.join(cwd, file), into('lib', path.basename(file)))
-  await copyInto(path.join(import.meta.dirname, UNIT), into('share', UNIT))
+  for (const unit of UNITS) await copyInto(path.join(import.meta.dirname, unit), into('share', unit))
   await writeLicenses(into('share/licenses'))
   const { glibc, libraries } = await measureRequirements(root)
   await writeFile(into('share/requirements.txt'), `glibc ${glibc} or newer: ${libraries.join(' ')}\n`)

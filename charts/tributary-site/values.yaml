@@ -1,0 +1,45 @@
+# The hub's address, as host:port. Required.
+hub: ""
+# The center's fingerprint, from `tributary keys fingerprint`. Required.
+trust: ""
+# The site's name. Empty: the name of the release.
+name: ""
+# Labels and namespaces of the Site manifest that the pod prints.
+labels: {}
+namespaces: [default]
+# Data sets by name, such as `scans: {claim: scans, path: 2026/scans.csv}`. Each PersistentVolumeClaim is mounted
+# read-only. Without a path, the whole volume is the data set.
+datasets: {}
+# The content of the policy file (docs/guides/sites.md). Empty: each campaign needs approval.
+policy: {}
+# The volume with the site's key, decisions, budget, log and models. It outlives an uninstall.
+state:
+  # An existing PersistentVolumeClaim. Empty: the chart creates one.
+  claim: ""
+  size: 10Gi
+  # Empty: the cluster's default class.
+  storageClass: ""
+# If true, a Service offers the models on port 8000, to every pod of the cluster and without authentication.
+service: false
+# HTTP proxy for the connection to the hub, such as http://proxy.example:3128.
+proxy: ""
+image:
+  repository: tributary/edge-agent
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+# All campaigns and models of the site share these.
+resources:
+  requests: { cpu: 250m, memory: 512Mi }
+  limits: { memory: 4Gi }
+# The pod's user must be able to read the data sets; add supplementalGroups if it cannot.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+nodeSelector: {}
+tolerations: []
