@@ -57,6 +57,12 @@ export const RELIABILITY: Page = {
         'after one disk operation between the commit and the deletion of the noise key. The result is compared ' +
         'with an uninterrupted merge with the same key, and the volume is searched for the key.',
     },
+    sites: {
+      text:
+        'Three sites run a registered trainer that marks each of its updates in the model, through a proxy that breaks connections. ' +
+        'After a round, a site, the hub or the operator is killed. Then a node, a site in a bare network namespace and the pod ' +
+        'of the site chart train together on a cluster, and are compared with a local run of three nodes with the same names.',
+    },
     masks: {
       text:
         'Training pods whose engine returns a given update run secure aggregation with a hub, in groups of 17 or 20. In each ' +

@@ -29,6 +29,7 @@ import { deleteNamespaceWithoutHub, pushToNodes } from './push-scenario.ts'
 import { trainBehindSlowLink } from './slow-link-scenario.ts'
 import { ALLOW_TRAINERS, loadTrainerImage } from './trainer/campaign.ts'
 import { SECRET, trainInContainers } from './trainer/scenario.ts'
+import { startMixedFederation } from '../sites/mixed.ts'
 
 const MINUTE = 60_000
 const requestCpu = (cpu: string): object => ({ resources: { requests: { cpu } } })
@@ -99,6 +100,18 @@ describe.concurrent('side by side', () => {
         ])
         expect(leaks).toEqual([])
       }))
+  })
+
+  describe('sites', () => {
+    it('pass preflight, and publish with a node the same model as three nodes do', async () => {
+      await using federation = await startMixedFederation(cluster)
+      const [mixed, reference] = await federation.train('wards', 'Standard')
+      expect(mixed).toEqual(reference)
+      const checks = { hub: { status: 'Passed' }, data: { status: 'Passed' } }
+      expect(JSON.parse(await federation.cli('preflight', 'wards', '--output=json'))).toMatchObject({
+        campaigns: [{ nodes: ['bare', 'clinic', 'edge-a1'].map((name) => ({ name, checks })) }],
+      })
+    })
   })
 
   describe('a container trainer', () => {
