@@ -54,7 +54,7 @@ describe('the committed chart', () => {
 
   it('has only the expected template actions in the CRDs', () => {
     const definitions = templates.filter(([path]) => path.startsWith('templates/crds/'))
-    expect(definitions).toHaveLength(5)
+    expect(definitions).toHaveLength(6)
     const actions = definitions.flatMap(([, content]) => content.match(/\{\{.*?\}\}/g) ?? [])
     expect([...new Set(actions)].sort()).toEqual([
       '{{ .Release.Name | quote }}',

@@ -99,6 +99,8 @@ const REJECTED: Record<string, readonly Import[]> = {
     ['edge-agent', '#operator/kube/apply.ts'],
     ['edge-agent', '#crds/common/names.ts'],
   ],
+  'site-only-from-entries': [['edge-agent', '#site/refusal.ts']],
+  'no-kubernetes-in-site': [['site', '#crds/common/names.ts']],
   'no-operator-in-hub': [['hub', '#operator/edge-model/observe.ts']],
   'hub-uses-kube-only-at-startup': [['hub', '#operator/kube/apply.ts']],
   'operator-uses-hub-only-at-startup': [['operator/hub-client', '#hub/hub.ts']],

@@ -11,7 +11,7 @@ import { edgeNodes, hubAddress, namespaceManifest, cloudNode } from '#e2e/produc
 import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'
 import { waitForCompletion, waitForRollout } from '#e2e/product/campaign-status.ts'
 import { checkoutFolder } from '#build/common/paths.ts'
-import type { PrivacyBudgetResource } from '#operator/runtime/custom-resources.ts'
+import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { startSite } from './site.ts'
 import { netnsLayout } from '../cluster/netns/layout.ts'
 import { eventually, runCli } from './center.ts'
@@ -35,7 +35,7 @@ const TIMEOUT_MS = 600_000
 
 export interface Trained {
   readonly model: Buffer
-  readonly epsilon: string | undefined
+  readonly epsilon: number | undefined
 }
 
 export interface MixedFederation extends AsyncDisposable {
@@ -91,12 +91,10 @@ export async function startMixedFederation(cluster: Cluster): Promise<MixedFeder
         ...others,
       ])
       const [ref, file] = [{ namespace: NAMESPACE, name }, join(folder, `${name}.onnx`)]
-      await waitForCompletion(cluster, ref, TIMEOUT_MS)
+      const { status } = await waitForCompletion(cluster, ref, TIMEOUT_MS)
       await waitForRollout(cluster, ref, TIMEOUT_MS, 'v2')
       await cli('pull', name, `--namespace=${NAMESPACE}`, `--out=${file}`)
-      const epsilon =
-        budget &&
-        (await cluster.kubectl(['get', 'pb', name, '-n', NAMESPACE, '-o=jsonpath={.status.epsilon}']))
+      const epsilon = status?.privacy?.guarantee?.spentEpsilon
       return [
         { model: await readFile(file), epsilon },
         await trainOnNodes(folder, name, [wardProfile(), wardModel(name, scale), ...others]),
@@ -115,11 +113,11 @@ async function trainOnNodes(folder: string, name: string, manifests: readonly ob
   )
   await runCli('run', campaign, `--out=${out}`, '--skip-alone')
   const objects = parseAllDocuments(await readFile(join(out, 'objects.yaml'), 'utf8')).map(
-    (each) => each.toJS() as PrivacyBudgetResource,
+    (each) => each.toJS() as FederatedRoundResource,
   )
   return {
     model: await readFile(join(out, `${name}.onnx`)),
-    epsilon: objects.find(({ kind }) => kind === 'PrivacyBudget')?.status?.epsilon,
+    epsilon: objects.find(({ kind }) => kind === 'FederatedRound')?.status?.privacy?.guarantee?.spentEpsilon,
   }
 }
 

@@ -47,3 +47,9 @@ it('asks one node at a time to upload, moving to the next node after a timeout',
   })
   expect(asked).toEqual([['a'], [], ['b'], [], [], ['a']])
 })
+
+it('takes no version from a site that may not reach its namespace', () => {
+  const inventory = new Inventory([keys.publicKey])
+  expect(inventory.set('a', [sign(2)], ({ namespace }) => namespace === 'plant')).toBe(1)
+  expect(list(inventory)).toEqual([])
+})

@@ -25,9 +25,8 @@ const FIXED = ['epochs', 'seed', 'holdoutFraction', 'holdoutSplit', 'evaluation'
 
 export function guardSiteWork(job: TrainingJob, paths: SitePaths, execute: ExecuteWork): ExecuteWork {
   return async (work, key, signal) => {
-    const own = await admit(job, paths, work, signal).catch(async (error: unknown) => {
+    const own = await admit(job, paths, work, signal).catch((error: unknown) => {
       if (!(error instanceof Refusal)) throw error
-      await sleep(CATCH_UP_MS, signal)
       throw new TrainingFailure('AssignmentRejected', `the site has not approved this: ${error.message}`)
     })
     return await execute(own, key, signal)
@@ -40,7 +39,12 @@ async function admit(
   work: Work,
   signal: AbortSignal,
 ): Promise<Work> {
-  checkAgainstProposal(work, proposal)
+  try {
+    checkAgainstProposal(work, proposal)
+  } catch (error) {
+    await sleep(CATCH_UP_MS, signal)
+    throw error
+  }
   if (work.kind === 'survey' || work.kind === 'statistics') return work
   // The survey has just ended. The site replaces this process once it has compiled the scaled model.
   if (!graphs) return await raceAbort(new Promise<never>(() => undefined), signal)

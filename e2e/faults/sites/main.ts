@@ -85,7 +85,7 @@ await runOnCluster({ name: 'sites', topology }, async (cluster) => {
         { goal: 100 },
       ),
       atMost(
-        "difference of the budget's epsilon from that of three nodes",
+        'difference of the epsilon spent under a budget from that of three nodes',
         Math.abs(Number(withSites.epsilon) - Number(withNodes.epsilon)),
         'epsilon',
         { note: `${withSites.epsilon} with sites` },

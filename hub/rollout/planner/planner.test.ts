@@ -308,3 +308,20 @@ describe('a version that carries the .tflite file of version 2', () => {
     expect(warnings).toHaveLength(spec.pin ? 1 : 0)
   })
 })
+
+describe('a follower', () => {
+  const failing = { wasNotified: true, failedVersion: 2 }
+
+  it.each([
+    [true, 2],
+    [false, 1],
+  ])('cannot reject a version or hold it up (follower: %s)', (isFollower, stable) => {
+    const nodes = [node('site', { ...failing, isFollower }), node('a', { version: 2 })]
+    expect(plan({ nodes, progress: ON_STEP_1 }).progress.stable).toBe(stable)
+  })
+
+  it('is never a canary, and a fleet of followers gets a warning', () => {
+    const { chosen, warnings } = plan({ nodes: [node('site', { isFollower: true })] })
+    expect([chosen.size, warnings]).toEqual([0, [expect.stringContaining('spec.rollout.includeSites')]])
+  })
+})

@@ -1,0 +1,269 @@
+// A real site against a test hub that misbehaves. The test also holds the operator's key. The tests build on each other.
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { generateKeyPairSync } from 'node:crypto'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { ServerDuplexStream } from '@grpc/grpc-js'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { startSite, type TestSite } from '#e2e/sites/site.ts'
+import { compile } from '#hub/compiler/compile.ts'
+import {
+  type Assignment,
+  type Blob,
+  TrainAssignment,
+  ParticipantMessage,
+  ParticipationService,
+  SiteCampaign,
+  SiteMessage,
+  SiteUpdate,
+  SitesService,
+} from '#federation/wire/generated/tributary.ts'
+import { filled, modelBytes, node, x } from '#training/testdata/models.ts'
+import { eventually } from '#e2e/sites/center.ts'
+import { WARD_MODEL, createVisits } from '#e2e/sites/manifests.ts'
+import type { OutputFile } from '#federation/coordinator/compiler.ts'
+import { type MuxServer, startMuxServer } from '#federation/coordinator/server/server.ts'
+import { generateSecret, getPublicKey } from '#federation/privacy/masking/keys.ts'
+import {
+  type Orders,
+  SITE_TRUST_PATH,
+  type SiteAssignment,
+  type SiteReport,
+  createDocumentSigner,
+  getFingerprint,
+  peekDocument,
+} from '#federation/sites/documents.ts'
+import { toCompiledGraphs } from '#federation/wire/graphs.ts'
+import { blobPath } from '#federation/wire/protocol.ts'
+import { testCertificate } from '#federation/wire/testing/certificate.ts'
+import { createOutputWriter } from '#hub/compiler/output.ts'
+import { computeDigest } from '#lib/digest.ts'
+import { Refusal } from './refusal.ts'
+import { readProposal } from './review/proposal.ts'
+import { ROWS_SPEC, VISITS_DATA, anAssignment } from './testing/assignments.ts'
+import { checkAgainstProposal } from './work/guard.ts'
+
+const folder = await mkdtemp(join(tmpdir(), 'tributary-hostile-'))
+const [secret, tls] = [generateSecret(), await testCertificate()]
+const [sign, operatorKey] = [createDocumentSigner(secret), getPublicKey('Ed25519', secret)]
+const signingKeys = generateKeyPairSync('ed25519')
+  .publicKey.export({ type: 'spki', format: 'pem' })
+  .toString()
+const keys = { formatVersion: 1, serial: 5, operatorKey, authorities: tls.authority, signingKeys } as const
+const blobs = new Map<string, Uint8Array>()
+const downloaded = new Set<string>()
+const replies: NonNullable<ParticipantMessage['kind']>[] = []
+const { plan } = readProposal(anAssignment())
+const CRAFTED = put(Buffer.from('a graph that returns the samples'))
+
+let server: MuxServer
+let site: TestSite
+let attending: ServerDuplexStream<SiteMessage, SiteUpdate> | undefined
+let training: ServerDuplexStream<ParticipantMessage, Assignment> | undefined
+let report: SiteReport | undefined
+let work: TrainAssignment
+let serial = 0
+
+function put(bytes: Uint8Array): Blob {
+  blobs.set(blobPath(computeDigest(bytes)), bytes)
+  return { digest: computeDigest(bytes), size: bytes.length }
+}
+
+const toOrders = (...assignments: SiteAssignment[]): Orders => ({
+  formatVersion: 1,
+  serial: ++serial,
+  siteKey: site.manifest.spec.publicKey,
+  assignments,
+  running: [],
+})
+
+function offer(assignment: SiteAssignment, changes: Partial<SiteCampaign> = {}): void {
+  const campaign = {
+    uid: assignment.uid,
+    isParticipant: true,
+    model: put(WARD_MODEL),
+    graphs: work.graphs,
+    classes: [],
+    ...changes,
+  }
+  attending!.write({
+    trust: sign('trust', keys),
+    orders: sign('orders', toOrders(assignment)),
+    campaigns: [campaign],
+  })
+}
+
+function ask(changes: Partial<TrainAssignment>) {
+  replies.length = 0
+  training!.write({ kind: { $case: 'evaluate', value: { ...work, ...changes, deadlineUnixMs: ++serial } } })
+  return eventually('a reply', () => Promise.resolve(replies.find(({ $case }) => $case !== 'hello')?.value))
+}
+
+beforeAll(async () => {
+  await writeFile(join(folder, 'model.onnx'), WARD_MODEL)
+  await writeFile(join(folder, 'visits.csv'), createVisits(0))
+  const job = {
+    kind: 'compile',
+    model: join(folder, 'model.onnx'),
+    settings: { configuration: plan.training.training },
+  } as const
+  const { manifest } = await compile(job, createOutputWriter(join(folder, 'out')))
+  const graphs = {
+    manifest: put(await readFile((manifest as OutputFile).path)),
+    trainingStep: CRAFTED,
+    evaluation: CRAFTED,
+  }
+  work = TrainAssignment.create({
+    round: 2,
+    graphs,
+    parameters: put(new Uint8Array(24)),
+    training: plan.training.local,
+    transfer: plan.training.transfer,
+  })
+  blobs.set(SITE_TRUST_PATH, Buffer.from(sign('trust', keys)))
+  const attend = (call: NonNullable<typeof attending>): void => {
+    attending = call.on('data', (message: SiteMessage) => (report = peekDocument('report', message.report)))
+  }
+  const participate = (call: NonNullable<typeof training>): void => {
+    training = call.on('data', ({ kind }: ParticipantMessage) => replies.push(kind!))
+  }
+  server = await startMuxServer({
+    ...tls,
+    host: '127.0.0.1',
+    port: 0,
+    keepaliveMs: 60_000,
+    idleMs: 60_000,
+    onConnectionError: () => undefined,
+    services: [
+      { definition: SitesService, implementation: { attend } },
+      { definition: ParticipationService, implementation: { participate } },
+    ],
+    onRequest: ({ url = '' }, response) => {
+      downloaded.add(url)
+      response.end(blobs.get(url))
+    },
+  })
+  const path = join(folder, 'visits.csv')
+  const policy = {
+    serve: false,
+    datasets: { visits: { path }, guarded: { path, require: { maxEpsilon: 3 } } },
+  }
+  site = await startSite({
+    name: 'north',
+    folder,
+    hub: `127.0.0.1:${server.port}`,
+    trust: getFingerprint(operatorKey),
+    flags: [],
+    policy,
+  })
+  await eventually('the site', () => Promise.resolve(attending))
+})
+
+afterAll(async () => {
+  await site.program.kill()
+  await server.close()
+  await rm(folder, { recursive: true, maxRetries: 5 })
+})
+
+it("runs its own graphs, and never downloads the hub's", async () => {
+  offer(anAssignment())
+  await site.command('approve', (await site.reach('c1', 'AwaitingApproval')).id!)
+  await eventually('the training process', () => Promise.resolve(training))
+  expect(await ask({})).toMatchObject({ metrics: { loss: expect.closeTo(Math.LN2) as number } })
+  expect(downloaded).not.toContain(blobPath(CRAFTED.digest))
+})
+
+it.each([
+  ['a replayed round', { round: 1 }, 'has answered round 2'],
+  ['other parameters for a round', { parameters: put(new Uint8Array(24).fill(1)) }, 'has answered round 2'],
+  ['another graph', { graphs: toCompiledGraphs({ manifest: CRAFTED }) }, 'other graphs'],
+  ['a further round', { round: 3 }, 'at most 2'],
+])('rejects %s', async (_, changes, message) => {
+  expect(await ask(changes)).toMatchObject({
+    reason: 'AssignmentRejected',
+    message: expect.stringContaining(message) as string,
+  })
+})
+
+it.each([
+  { epochs: 9 },
+  { seed: 9 },
+  { holdoutFraction: 0.999 },
+  { learningRate: 9 },
+  { evaluation: '{"minimumSamples":1}' },
+  { trainer: '{}' },
+])('rejects the setting %j', (changes) => {
+  const value = { ...work, training: { ...plan.training.local, ...changes } }
+  expect(() => checkAgainstProposal({ kind: 'train', value }, readProposal(anAssignment()))).toThrow(Refusal)
+})
+
+it('asks its owner again about another model with the same parameters', async () => {
+  const nodes = [node('Gemm', ['x', 'w', 'b'], 'h'), node('Add', ['h', 'x'], 'y')]
+  offer(anAssignment(), {
+    model: put(
+      modelBytes({ inputs: [x('batch', 2)], nodes, initializers: { w: filled(0, 2, 2), b: filled(0, 2) } }),
+    ),
+  })
+  expect((await site.reach('c1', 'AwaitingApproval')).review?.join()).toContain('1 Add')
+})
+
+const MASKED = {
+  completion: { minUpdates: 3 },
+  aggregation: { maxSamples: 100 },
+  privacy: { secureAggregation: { minMembers: 3 } },
+}
+const withLessNoise = (assignment: SiteAssignment) =>
+  JSON.parse(
+    JSON.stringify(assignment).replaceAll(/(?<=noiseMultiplier\\":)[\d.]+/g, '0.5'),
+  ) as SiteAssignment
+
+it.each([
+  [anAssignment({}, { dataset: 'payroll' }, 'unlisted'), {}, 'no data set payroll'],
+  [
+    anAssignment({}, { data: { ...VISITS_DATA, path: '/srv/payroll.csv' } }, 'path'),
+    {},
+    'only the site chooses its paths',
+  ],
+  [
+    withLessNoise(anAssignment(ROWS_SPEC, { dataset: 'guarded' }, 'weaker')),
+    {},
+    "but the campaign's noise gives",
+  ],
+  [anAssignment({}, {}, 'layout'), { graphs: toCompiledGraphs({ manifest: CRAFTED }) }, 'another layout'],
+  [anAssignment(MASKED, {}, 'masked'), {}, 'needs the same graphs'],
+])('refuses the campaign $name, and tells the center why', async (assignment, changes, message) => {
+  offer(assignment, changes)
+  const answer = await eventually('an answer', () =>
+    Promise.resolve(report?.answers.find(({ uid }) => uid === assignment.uid)),
+  )
+  expect(answer).toMatchObject({ state: 'Refused', message: expect.stringContaining(message) as string })
+})
+
+const forge = createDocumentSigner(generateSecret())
+it.each([
+  [
+    'replayed assignments',
+    () => ({ orders: sign('orders', { ...toOrders(anAssignment()), serial: 1 }) }),
+    'operator has since replaced',
+  ],
+  [
+    "another site's assignments",
+    () => ({ orders: sign('orders', { ...toOrders(), siteKey: operatorKey }) }),
+    'not signed for this site',
+  ],
+  [
+    'retired keys',
+    () => ({ trust: sign('trust', { ...keys, serial: 4, signingKeys: '' }) }),
+    'center has since replaced',
+  ],
+  ['forged assignments', () => ({ orders: forge('orders', toOrders()) }), 'not signed for this site'],
+  [
+    'forged keys',
+    () => ({ trust: forge('trust', { ...keys, serial: 6 }) }),
+    'not the center that --trust names',
+  ],
+])('ignores %s', async (_, getChanges, message) => {
+  attending!.write({ trust: sign('trust', keys), orders: '', campaigns: [], ...getChanges() })
+  await expect.poll(() => report?.problems[0]?.message, { timeout: 60_000 }).toContain(message)
+  expect(report?.answers).toMatchObject([{ uid: 'masked' }])
+})

@@ -1,0 +1,38 @@
+// Assignments as the operator makes them.
+import { aCampaign } from '#operator/testing/builders.ts'
+import { NEWEST_REVISION } from '#federation/revision.ts'
+import type { SiteAssignment } from '#federation/sites/documents.ts'
+import { buildWorkPlan } from '#operator/federated-round/plan.ts'
+
+export const ROWS_SPEC = {
+  privacy: { guarantee: { type: 'Rows', epsilon: 3, delta: 1e-5, maxRounds: 2, rows: { minRows: 100 } } },
+}
+export const VISITS_DATA = {
+  featureColumns: ['age', 'dose'],
+  labelColumns: ['outcome'],
+  labelClasses: ['well', 'ill'],
+}
+
+export function anAssignment(spec: object = {}, terms: object = {}, uid = 'c1'): SiteAssignment {
+  const { training, task } = buildWorkPlan(
+    { campaign: aCampaign({ rounds: 2, ...spec }), model: {} },
+    NEWEST_REVISION,
+  )
+  const all = {
+    dataset: 'visits',
+    data: VISITS_DATA,
+    rounds: 2,
+    plan: { training, task },
+    model: 'risk',
+    ...terms,
+  }
+  const base = training && { modelUid: 'm1', version: 0 }
+  return {
+    uid,
+    namespace: 'study',
+    name: uid,
+    base,
+    isSuspended: false,
+    terms: JSON.parse(JSON.stringify(all)),
+  }
+}
