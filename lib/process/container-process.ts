@@ -35,6 +35,8 @@ export interface ContainerProcessOptions {
   readonly onChange: (run: ContainerRun, isFinal: boolean) => Promise<void>
 }
 
+/** A process that has run for this long starts the delays anew. */
+const STABLE_MS = 600_000
 const RESTART_DELAYS_MS = [0, 10_000, 20_000, 40_000, 80_000, 160_000, 300_000]
 
 export class ContainerProcess {
@@ -63,7 +65,9 @@ export class ContainerProcess {
     const { signal } = this.#stopping
     const isStopping = (): boolean => signal.aborted
     let ended: ProcessExit | undefined
+    let failures = 0
     for (let restarts = 0; !isStopping(); restarts++) {
+      const startedMs = clock.monotonic()
       this.#process = start()
       await onChange({ container, restarts, state: 'running', ended }, false)
       ended = { ...(await this.#process.exited), atMs: clock.now() }
@@ -73,7 +77,8 @@ export class ContainerProcess {
         await onChange({ container, restarts, state: 'ended', ended }, true)
         return
       }
-      const delayMs = RESTART_DELAYS_MS[restarts] ?? Math.max(...RESTART_DELAYS_MS)
+      if (clock.monotonic() - startedMs >= STABLE_MS) failures = 0
+      const delayMs = RESTART_DELAYS_MS[failures++] ?? Math.max(...RESTART_DELAYS_MS)
       const state = delayMs === 0 ? 'ended' : 'waiting'
       await onChange({ container, restarts, state, ended, delayMs }, false)
       await sleepUnlessAborted(delayMs, signal, clock)
