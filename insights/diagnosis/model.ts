@@ -1,7 +1,7 @@
 // Diagnoses an EdgeModel.
 import { type Advice, findRow, info } from '#crds/problems/advice.ts'
-import { DESCRIBE_MODEL, SHOW_ROLLOUT } from '#crds/problems/commands.ts'
-import { AGENT_ADVICE } from '#crds/problems/nodes/reasons.ts'
+import { DESCRIBE_MODEL, SHOW_ROLLOUT, DESCRIBE_SITE } from '#crds/problems/commands.ts'
+import { AGENT_ADVICE, atSite } from '#crds/problems/nodes/reasons.ts'
 import { DESCRIBE_AGENT } from '#crds/problems/nodes/row.ts'
 import { parseRejection } from '#crds/problems/released-messages.ts'
 import type { Model } from '../snapshot.ts'
@@ -69,7 +69,13 @@ function combineAgents({ status }: Model, rollout: Problem | undefined): Problem
   // A wait or an earlier rollback must not hide a failing agent.
   const isExplained =
     failing?.reason === 'NotConnected' && ['AgentsNotConnected', 'CanariesLost'].includes(rollout.reason)
-  return failing && !isExplained ? [{ ...failing, nodes }, rollout] : [{ ...rollout, nodes }]
+  return failing && !isExplained
+    ? [{ ...failing, nodes }, rollout]
+    : [{ ...rollout, advice: adviseOn(rollout, likely), nodes }]
+}
+
+function adviseOn({ reason, advice }: Problem, agent: Problem): Advice {
+  return reason === 'AgentsNotConnected' && agent.advice.command === DESCRIBE_SITE ? atSite(advice) : advice
 }
 
 function refineRollout(model: Model, rollout: Problem, gates: Problem | undefined): Advice {
