@@ -30,6 +30,7 @@ import { AdmittedSite, SiteRegistry } from './registry.ts'
 
 /** Polling is cheaper than following every change of a busy campaign. */
 const POLL_MS = 500
+const MIN_REPORT_MS = 400
 const MAX_REPORT_LENGTH = 256 * 1024
 
 interface SitesContext extends CallContext {
@@ -80,7 +81,7 @@ class SiteSession implements Listener<SiteMessage> {
     this.#poll().catch((error: unknown) => endWithError(call, error))
   }
 
-  receive({ report }: SiteMessage): Promise<void> {
+  async receive({ report }: SiteMessage): Promise<void> {
     if (report.length > MAX_REPORT_LENGTH)
       throw new RequestError(
         'tooLarge',
@@ -90,7 +91,8 @@ class SiteSession implements Listener<SiteMessage> {
     this.#site.report = report
     this.#answers = peekDocument('report', report)?.answers ?? []
     this.#notify()
-    return Promise.resolve()
+    // Each report can cause a write to the API server.
+    await sleepUnlessAborted(MIN_REPORT_MS, this.#closed.signal)
   }
 
   close(): void {
