@@ -1,5 +1,5 @@
 // A real site against a test hub that misbehaves. The test also holds the operator's key. The tests build on each other.
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile, appendFile, mkdir } from 'node:fs/promises'
 import { generateKeyPairSync } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -63,6 +63,7 @@ let training: ServerDuplexStream<ParticipantMessage, Assignment> | undefined
 let report: SiteReport | undefined
 let work: TrainAssignment
 let serial = 0
+let policy: object
 
 function put(bytes: Uint8Array): Blob {
   blobs.set(blobPath(computeDigest(bytes)), bytes)
@@ -144,10 +145,7 @@ beforeAll(async () => {
     },
   })
   const path = join(folder, 'visits.csv')
-  const policy = {
-    serve: false,
-    datasets: { visits: { path }, guarded: { path, require: { maxEpsilon: 3 } } },
-  }
+  policy = { serve: false, datasets: { visits: { path }, guarded: { path, require: { maxEpsilon: 3 } } } }
   site = await startSite({
     name: 'north',
     folder,
@@ -185,6 +183,10 @@ it.each([
   })
 })
 
+it('shows its owner the last failure', async () => {
+  await expect.poll(() => site.command('status'), { timeout: 60_000 }).toContain('round 3, evaluate: failed')
+})
+
 it.each([
   { epochs: 9 },
   { seed: 9 },
@@ -205,6 +207,27 @@ it('asks its owner again about another model with the same parameters', async ()
     ),
   })
   expect((await site.reach('c1', 'AwaitingApproval')).review?.join()).toContain('1 Add')
+})
+
+it('asks about a denied campaign after an edit, even if the policy would accept it', async () => {
+  await site.command('deny', (await site.reach('c1', 'AwaitingApproval')).id!)
+  await site.setPolicy({ ...policy, approval: 'Automatic' })
+  await site.reach('c1', 'Refused')
+  offer(anAssignment({}, { rounds: 3 }))
+  expect((await site.reach('c1', 'AwaitingApproval')).review?.[0]).toContain('3 rounds')
+})
+
+it('follows orders that it cannot store yet, and logs on after half a line', async () => {
+  await rm(site.paths.orders)
+  await mkdir(site.paths.orders)
+  await appendFile(site.paths.sent, '{"formatVer')
+  offer(anAssignment({}, { dataset: 'payroll' }, 'unstored'))
+  await site.reach('unstored', 'Refused')
+  expect(await site.command('status')).toContain('DiskUnusable')
+  await rm(site.paths.orders, { recursive: true })
+  expect(await eventually('the orders', () => readFile(site.paths.orders, 'utf8'))).toContain('unstored')
+  expect(await readFile(site.paths.sent, 'utf8')).toContain('{"formatVer\n{')
+  expect(await site.command('log')).toMatch(/study\/c1.*1 evaluation .*not counted: 1/s)
 })
 
 const MASKED = {

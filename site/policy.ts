@@ -78,7 +78,7 @@ export async function readPolicy(
   try {
     const value: unknown = parse((await readFileBounded(file, MAX_POLICY_BYTES)).toString())
     // An editor may have just truncated the file, which must not lift its limits.
-    if (value === null) throw new Error('the file is empty; write at least formatVersion: 1')
+    if (value === null) throw new Error('the file is empty; write at least one field, such as approval: Once')
     return toPolicy(value, paths)
   } catch (error) {
     throw new SettingsError(`policy ${file}: ${getErrorMessage(error)}`)

@@ -27,6 +27,8 @@ export interface JudgedCampaign extends SiteVerdict {
   readonly assignment: SiteAssignment
   /** Why its process is not running. */
   readonly crash: string | undefined
+  /** What its process has done last. Only the owner sees this. */
+  readonly activity: string | undefined
 }
 
 interface Findings {
@@ -100,6 +102,7 @@ export class SiteReporter {
       serial: documents.orders?.serial ?? 0,
       softwareVersion,
       answers,
+      serves: policy.serve,
       problems: listed,
       probe,
     }
@@ -117,13 +120,17 @@ export class SiteReporter {
       datasets: await Promise.all(
         [...policy.datasets].map(([name, dataset]) => this.#describeDataset(name, dataset)),
       ),
-      campaigns: campaigns.map(({ assignment: { namespace, name }, state, message, crash, id, review }) => ({
-        name: `${namespace}/${name}`,
-        state,
-        message: message ?? crash,
-        id,
-        review,
-      })),
+      campaigns: campaigns.map(
+        ({ assignment: { namespace, name, uid }, state, message, crash, id, review, activity }) => ({
+          uid,
+          activity,
+          name: `${namespace}/${name}`,
+          state,
+          message: message ?? crash,
+          id,
+          review,
+        }),
+      ),
     }
   }
 

@@ -65,7 +65,9 @@ export const LocalStatus = z.object({
   campaigns: z.array(
     z.object({
       name: z.string(),
+      uid: z.string(),
       state: z.string(),
+      activity: z.string().optional(),
       message: z.string().optional(),
       /** Both are absent if the policy alone refuses the campaign. */
       id: z.string().optional(),

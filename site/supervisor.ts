@@ -59,10 +59,12 @@ export class Supervisor {
       .filter(({ state }) => state === 'Accepted' || state === 'Checking')
       .map(({ assignment }) => assignment.uid)
     const hasJob = [...this.#judges.keys()].filter((uid) => jobs.has(toJobName(uid)))
-    await account
-      .settle(new Set([...active, ...hasJob]))
-      .then(() => orders && this.#clean(orders))
-      .catch((error: unknown) => problems.set('DiskUnusable', error))
+    const chores = [
+      () => account.settle(new Set([...active, ...hasJob])),
+      async () => orders && (await this.#clean(orders)),
+      () => documents.store(),
+    ]
+    for (const chore of chores) await chore().catch((error: unknown) => problems.set('DiskUnusable', error))
     problems.set('AgentFailing', describeExit(processes.getExit(AGENT)))
     await this.#reporter.publish({ policy: this.#policy, campaigns, problems, probe })
   }
@@ -91,7 +93,12 @@ export class Supervisor {
     const verdict = await judge.judge(assignment, offer, policy)
     const job = verdict.facts && toTrainingJob(verdict.facts, offer, paths)
     if (job && !isSuspended) jobs.set(toJobName(uid), job)
-    return { ...verdict, assignment, crash: job && describeExit(processes.getExit(toJobName(uid))) }
+    return {
+      ...verdict,
+      assignment,
+      activity: isSuspended ? 'the center has suspended it' : processes.getActivity(toJobName(uid)),
+      crash: job && describeExit(processes.getExit(toJobName(uid))),
+    }
   }
 
   /** Forgets the campaigns that are no longer assigned. */

@@ -20,7 +20,8 @@ const PARTS: readonly (readonly string[])[] = [
     'simulation/engine/thread.ts',
     'simulation/verdict/alone-thread.ts',
   ],
-  ['hub/compiler/worker.ts', 'site/review/compile-process.ts'],
+  ['hub/compiler/worker.ts'],
+  ['site/review/compile-process.ts'],
   ['site/commands/join.ts', 'site/commands/owner.ts', 'site/work/worker.ts'],
 ]
 

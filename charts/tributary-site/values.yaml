@@ -10,7 +10,8 @@ namespaces: [default]
 # Data sets by name, such as `scans: {claim: scans, path: 2026/scans.csv}`. Each PersistentVolumeClaim is mounted
 # read-only. Without a path, the whole volume is the data set.
 datasets: {}
-# The content of the policy file (docs/guides/sites.md). Empty: each campaign needs approval.
+# The content of the policy file (docs/guides/sites.md), in which approval defaults to Once.
+# Empty: each campaign needs approval.
 policy: {}
 # The volume with the site's key, decisions, budget, log and models. It outlives an uninstall.
 state:

@@ -46,6 +46,10 @@ export const SiteStatus = z
       .optional()
       .describe('When the site disconnected. Absent while it is Ready.'),
     version: text(64, 'Release of Tributary at the site.').optional(),
+    serves: z
+      .boolean()
+      .optional()
+      .describe("False if the site's policy turns serving off. No EdgeModel then selects it."),
     problems: z
       .array(
         z.object({

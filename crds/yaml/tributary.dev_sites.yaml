@@ -145,6 +145,9 @@ spec:
                   type: string
                   maxLength: 64
                   description: Release of Tributary at the site.
+                serves:
+                  description: False if the site's policy turns serving off. No EdgeModel then selects it.
+                  type: boolean
                 problems:
                   description: Problems that concern the whole site.
                   maxItems: 16

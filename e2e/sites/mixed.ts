@@ -195,6 +195,7 @@ async function installSiteChart(cluster: Cluster, center: object, data: string):
     datasets: { visits: { claim: 'clinic-data' } },
     nodeSelector: { [MEMBER]: node },
     tolerations: [{ operator: 'Exists' }],
+    resources: { requests: { cpu: '100m', memory: '128Mi' } },
   })
   await cluster.kubectl(['rollout', 'status', 'deploy/clinic', '-n', RESTRICTED, '--timeout=5m'], {
     timeoutMs: TIMEOUT_MS,

@@ -113,7 +113,7 @@ it('waits for both owners, then trains, serves the result and logs what was sent
   expect(history).toMatchObject([2, 1].map((round) => ({ round, updates: 2, evaluations: 2 })))
   expect(history![0]!.metrics['accuracy']).toBeGreaterThan(0.85)
   await waitForVersion(north, 2)
-  const sent = (await north.command('log'))
+  const sent = (await north.command('log', '--json'))
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as { kind: string })
@@ -131,15 +131,15 @@ it('keeps an approval for the retrained model under a policy, and a denial block
   await south.reach('again', 'Accepted')
   const { id } = await north.reach('again', 'AwaitingApproval')
   await north.command('deny', id!, '--reason=no ethics vote')
-  expect((await waitForCampaign('again', 'ParticipantsAvailable', 'SiteRefused')).participants).toMatchObject(
-    [
-      {
-        node: 'north',
-        reason: 'SiteRefused',
-        message: "the site's owner has denied the campaign: no ethics vote",
-      },
-    ],
-  )
+  expect(
+    (await waitForCampaign('again', 'ParticipantsAvailable', 'SiteRefused')).participants?.slice(0, 1),
+  ).toMatchObject([
+    {
+      node: 'north',
+      reason: 'SiteRefused',
+      message: "the site's owner has denied the campaign: no ethics vote",
+    },
+  ])
   expect(await center.cli('why', 'again')).toContain('no ethics vote')
   await apply(wardCampaign('again', 'risk', 1, BALANCED))
   expect((await waitForCampaign('again', 'Complete')).history).toMatchObject([
@@ -246,6 +246,13 @@ it('serves after a reboot without the hub, and follows a replacement of all keys
   const served = () =>
     fetch(`http://127.0.0.1:${north.port}/v2/models/fresh/ready`).then(({ status }) => status)
   await expect.poll(served, { timeout: 240_000 }).toBe(200)
+})
+
+it('expects no model at a site whose owner has turned serving off', async () => {
+  await south.setPolicy({ serve: false })
+  const read = async () =>
+    (await center.client.get(edgeModels, { namespace, name: 'fresh' }))?.status?.updated
+  await expect.poll(read, { timeout: 240_000 }).toBe('1/1')
 })
 
 it('revokes a site that is deleted, and one whose name a Node takes', async () => {

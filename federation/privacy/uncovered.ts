@@ -16,3 +16,11 @@ export const UNCOVERED = {
   groupSpelling: `${START} long form that spells a group's id differently, because one sample can decide whether the groups are merged; use one spelling for each group`,
   sharedMask: `${START} a mask that fits images in several directories, because one image makes the node skip the other; give each image its own mask`,
 } as const
+
+/** Lines before the header and right after it are skipped whatever the rows are. */
+export function maySkipRows({
+  skipLines = [],
+  header,
+}: { skipLines?: readonly number[] | undefined; header?: unknown } = {}): boolean {
+  return Math.max(0, ...skipLines) - new Set(skipLines).size > (header ? 0 : 1)
+}

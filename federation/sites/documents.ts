@@ -97,6 +97,7 @@ const DOCUMENTS = {
     /** Of the orders that the site has. */
     serial,
     softwareVersion: z.string().max(64),
+    serves: z.boolean(),
     answers: z.array(SiteAnswer).max(MAX_SITE_CAMPAIGNS),
     problems: z.array(z.object({ reason: z.string().regex(/^[A-Za-z]{1,64}$/), message })).max(8),
     probe: SiteProbeAnswer.optional(),

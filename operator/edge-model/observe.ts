@@ -10,6 +10,7 @@ import { hasEnded, toNodeViews, toObserved } from '../runtime/views.ts'
 import type { EdgeModel } from '../runtime/types.ts'
 import type { CampaignView, Observation } from './types.ts'
 import { hasNameConflict } from './name-conflict.ts'
+import { listServers } from '../runtime/sites.ts'
 
 export interface Sources extends Pick<Caches, 'models' | 'campaigns' | 'nodes' | 'ownPods'> {
   hub: HubClient
@@ -22,7 +23,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   const resource = sources.models.get(ref)
   if (!resource) return undefined
   const model = toObserved(resource)
-  const nodes = toNodeViews(sources.nodes.list())
+  const nodes = listServers(toNodeViews(sources.nodes.list()))
   // Read campaigns before the hub. If a campaign appears finished, the hub's state then includes its version.
   const campaigns = listCampaigns(sources, model)
   const hub = await tryHubCall(() => sources.hub.getModel(model.uid))

@@ -3,7 +3,7 @@ import type { FileDataset } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric, getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { findUnreachableEpsilon, resolveProtection } from '#federation/privacy/settings-from-spec.ts'
-import { UNCOVERED } from '#federation/privacy/uncovered.ts'
+import { UNCOVERED, maySkipRows } from '#federation/privacy/uncovered.ts'
 import { listLosses } from '#training/configuration.ts'
 import { listDeclaredMetrics } from './trainer-plan.ts'
 import type { ModelView } from './types.ts'
@@ -63,10 +63,7 @@ export function checkRowsCovered(
 ): string | undefined {
   if (privacy?.guarantee?.type !== 'Rows') return undefined
   // A listed line can follow a row only if a line other than the header is unlisted above it.
-  const maySkipLate = datasets.some(
-    ({ name, csv: { skipLines = [], header } = {} }) =>
-      name === dataset && Math.max(0, ...skipLines) - new Set(skipLines).size > (header ? 0 : 1),
-  )
+  const maySkipLate = datasets.some(({ name, csv }) => name === dataset && maySkipRows(csv))
   const gaps = [window?.everySeconds && UNCOVERED.everySeconds, maySkipLate && UNCOVERED.skipLines]
   return gaps.filter(Boolean).join('. ') || undefined
 }

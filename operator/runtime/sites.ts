@@ -28,7 +28,7 @@ export function toSiteNode({
         { type: 'Ready', status: ready?.status === 'True' ? 'True' : 'Unknown', lastTransitionTime },
       ],
     },
-    site: { uid, namespaces: spec.namespaces, campaigns: status.campaigns ?? [] },
+    site: { uid, namespaces: spec.namespaces, serves: status.serves, campaigns: status.campaigns ?? [] },
   }
 }
 
@@ -64,3 +64,7 @@ export const listSites = memoize((nodes: readonly NodeView[]) => nodes.filter(({
 /** For an entry of a status, so that advice does not point to pods. */
 export const markSite = (node: NodeView | undefined): { details: { isSite: true } } | undefined =>
   node?.site && { details: { isSite: true } }
+
+export const listServers = memoize((nodes: readonly NodeView[]) =>
+  nodes.filter(({ site }) => site?.serves !== false),
+)

@@ -48,6 +48,7 @@ export interface NodeView {
 export interface SiteView {
   uid: string
   namespaces: readonly string[]
+  serves?: boolean | undefined
   campaigns: readonly SiteCampaignStatus[]
 }
 

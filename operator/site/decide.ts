@@ -47,12 +47,12 @@ function buildStatus(observed: SiteObservation, assignments: readonly SiteAssign
   const { site, report, now } = observed
   const { lastContactTime, ...ready } = assessContact(observed)
   const problems = listProblems(observed)
-  const version = report?.softwareVersion ?? site.status?.version
+  const { version, serves } = report ? { ...report, version: report.softwareVersion } : { ...site.status }
   const status = ready.reason === 'Connected' ? 'True' : 'False'
   return {
     ...buildCommonStatus(site, [{ type: 'Ready', status, ...ready }], now),
     ...(lastContactTime && { lastContactTime }),
-    ...(version && { version }),
+    ...(version && { version, serves }),
     ...(problems.length > 0 && { problems }),
     ...(assignments.length > 0 && { campaigns: assignments.map((each) => toCampaignStatus(observed, each)) }),
     ...pickPreflight(observed),

@@ -50,7 +50,7 @@ export function createSiteCommand(dependencies: Dependencies): Command {
     status: 'show the connection, the data sets and the campaigns',
     pending: 'show each campaign that awaits approval, and what it would send',
     decisions: 'list the approvals and denials',
-    log: 'print the log of all that the site has sent, as JSON lines',
+    log: 'show what the site has sent, by campaign and kind',
     manifest: 'print the Site manifest for the center',
   }
   for (const name of Object.keys(shown) as (keyof typeof shown)[])
@@ -61,6 +61,9 @@ export function createSiteCommand(dependencies: Dependencies): Command {
       .action(async (flags: SiteFlags) =>
         reportErrors((await import('./owner.ts')).showSite(name, flags, dependencies)),
       )
+  site.commands
+    .find((command) => command.name() === 'log')
+    ?.option('--json', 'print every entry as a line of JSON')
   const addDecision = (name: string, isApproved: boolean): Command =>
     site
       .command(name)

@@ -4,11 +4,12 @@ import { createReadStream } from 'node:fs'
 import { basename } from 'node:path'
 import type { Dependencies } from '#edge-agent/actions/context.ts'
 import { DirectoryLock } from '#edge-agent/state-dir/lock.ts'
-import { listDirectory, readRecord } from '#lib/files/records.ts'
+import { listDirectory, readRecord, writeFileDurably } from '#lib/files/records.ts'
 import type { SiteFlags } from './flags.ts'
 import { escapeText } from '../log.ts'
-import { DECISION_ID, readDecision, writeDecision } from '../review/decisions.ts'
+import { DECISION_ID, readDecision, writeDecision, getDenialMark } from '../review/decisions.ts'
 import { LocalStatus, type SitePaths, formatCampaignState, getSitePaths } from '../state.ts'
+import { sumLog } from './totals.ts'
 
 const print = (lines: readonly string[]): void =>
   void process.stdout.write(`${lines.map(escapeText).join('\n')}\n`)
@@ -28,17 +29,29 @@ async function openSite(flags: SiteFlags, { environment, now }: Dependencies) {
 
 export async function showSite(
   what: 'status' | 'pending' | 'decisions' | 'log' | 'manifest',
-  flags: SiteFlags,
+  flags: SiteFlags & { json?: true },
   dependencies: Dependencies,
 ): Promise<void> {
   const { paths, status } = await openSite(flags, dependencies)
   const { name, connection, datasets, problems, campaigns } = status
   if (what === 'status') {
-    print([`site ${name} is ${connection}`, ...datasets, ...problems, ...campaigns.map(formatCampaignState)])
+    print([
+      `site ${name} is ${connection}`,
+      ...datasets,
+      ...problems,
+      ...campaigns.flatMap((each) => [
+        formatCampaignState(each),
+        ...(each.activity ? [`  ${each.activity}`] : []),
+      ]),
+    ])
     return
   }
   if (what === 'pending') {
-    print(listPending(status))
+    print(listPending(status, flags))
+    return
+  }
+  if (what === 'log' && !flags.json) {
+    print(await sumLog(paths))
     return
   }
   if (what === 'decisions') {
@@ -52,15 +65,16 @@ export async function showSite(
   })
 }
 
-function listPending({ campaigns, connection }: LocalStatus): string[] {
+function listPending({ campaigns, connection }: LocalStatus, { stateFolder }: SiteFlags): string[] {
+  const folder = stateFolder === undefined ? '' : ` --state-folder '${stateFolder}'`
   const pending = campaigns.filter(({ state }) => state === 'AwaitingApproval')
   if (pending.length === 0)
     return [`No campaign awaits approval. The site is ${connection}.`, ...campaigns.map(formatCampaignState)]
   return pending.flatMap(({ id, review = [] }) => [
     ...review,
     '',
-    `  tributary site approve ${id}`,
-    `  tributary site deny ${id} --reason TEXT`,
+    `  tributary site approve ${id}${folder}`,
+    `  tributary site deny ${id} --reason TEXT${folder}`,
     '',
   ])
 }
@@ -84,12 +98,15 @@ export async function decideCampaign(
   dependencies: Dependencies,
 ): Promise<void> {
   const { paths, status } = await openSite(flags, dependencies)
-  const earlier = DECISION_ID.test(id) ? await readDecision(paths, id) : undefined
+  const earlier = DECISION_ID.test(id) ? await readDecision(paths, id).catch(() => undefined) : undefined
   const review = (status.campaigns.find((each) => each.id === id) ?? earlier)?.review
   if (!review)
     throw new Error(
       `no campaign has the ID ${id}; it may have changed or ended, so run tributary site pending again`,
     )
+  if (!isApproved)
+    for (const { uid } of status.campaigns.filter((each) => each.id === id))
+      await writeFileDurably(getDenialMark(paths, uid), '')
   await writeDecision(paths, id, {
     isApproved,
     reason,

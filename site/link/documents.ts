@@ -21,6 +21,7 @@ export class CenterDocuments {
   readonly #paths: SitePaths
   readonly #fingerprint: string
   readonly #siteKey: string
+  #unstored: string | undefined
 
   constructor(paths: SitePaths, fingerprint: string, { secret }: SiteIdentity) {
     this.#paths = paths
@@ -47,7 +48,8 @@ export class CenterDocuments {
     this.trust = trust
   }
 
-  async acceptOrders(text: string): Promise<void> {
+  /** Orders apply before they are stored, because the end of a campaign may be what frees a full disk. */
+  acceptOrders(text: string): void {
     const orders = this.#verifyOrders(text)
     if (!orders)
       throw new Refusal(
@@ -56,8 +58,14 @@ export class CenterDocuments {
     if (isDeepStrictEqual(orders, this.orders)) return
     if (orders.serial <= (this.orders?.serial ?? -1))
       throw new Refusal('the hub sent assignments that the operator has since replaced')
-    await writeFileDurably(this.#paths.orders, text)
     this.orders = orders
+    this.#unstored = text
+  }
+
+  async store(): Promise<void> {
+    const text = this.#unstored
+    if (text !== undefined) await writeFileDurably(this.#paths.orders, text)
+    if (text === this.#unstored) this.#unstored = undefined
   }
 
   #verifyTrust(text: string): SiteTrust | undefined {

@@ -1,6 +1,6 @@
 // Every process of a site reaches the hub through this endpoint. It filters each message, and logs it durably before it
 // is sent. What cannot be logged is not sent.
-import { appendFileSync } from 'node:fs'
+import { appendFileSync, closeSync, fstatSync, fsyncSync, openSync, readSync } from 'node:fs'
 import { InterceptingCall, type Interceptor, status } from '@grpc/grpc-js'
 import type { Dependencies } from '#edge-agent/actions/context.ts'
 import { readProxy } from '#edge-agent/environment.ts'
@@ -49,7 +49,7 @@ export function createSiteEndpoint(options: EndpointOptions): HubEndpoint {
       uid: campaign?.uid,
       ...entry,
     }
-    appendFileSync(paths.sent, `${JSON.stringify(line)}\n`, { flush: true })
+    appendLine(paths.sent, JSON.stringify(line))
     lastDigests.set(entry.kind, entry.digest)
   }
   return {
@@ -75,6 +75,18 @@ export function createSiteEndpoint(options: EndpointOptions): HubEndpoint {
         digest: headers[UPLOAD_HEADERS.digest],
       })
     },
+  }
+}
+
+/** A full disk or a power cut may have left half a line, which must not swallow this one. */
+function appendLine(path: string, line: string): void {
+  const [file, last] = [openSync(path, 'a+'), Buffer.from('\n')]
+  try {
+    readSync(file, last, 0, 1, Math.max(0, fstatSync(file).size - 1))
+    appendFileSync(file, `${last.toString() === '\n' ? '' : '\n'}${line}\n`)
+    fsyncSync(file)
+  } finally {
+    closeSync(file)
   }
 }
 

@@ -18,6 +18,7 @@ export interface SiteWording {
   readonly messages: SitePolicy['messages']
   /** The site's own paths, which no text may contain. */
   readonly hidden: readonly string[]
+  readonly sendsColumns?: boolean
 }
 
 const WITHHELD = "the site's policy withholds the details; its owner finds them in the log of tributary join"
@@ -75,11 +76,16 @@ function limitMessage<Value extends { message: string }>(value: Value, wording: 
 }
 
 function limitEvaluation(
-  { device, data, ...result }: EvaluationResult,
+  { device, data, columns, ...result }: EvaluationResult,
   wording: SiteWording,
 ): EvaluationResult {
   const notes = [...new Set(data?.notes.map((note) => limitText(note, wording)))]
-  return { ...result, device: device && limitMessage(device, wording), data: data && { ...data, notes } }
+  return {
+    ...result,
+    columns: wording.sendsColumns ? columns : undefined,
+    device: device && limitMessage(device, wording),
+    data: data && { ...data, notes },
+  }
 }
 
 function limitServed({ details, failureMessage, ...model }: ServedModel, wording: SiteWording): ServedModel {

@@ -16,6 +16,8 @@ import { SerialQueue } from '#lib/serial-queue.ts'
 import { CenterDocuments } from './documents.ts'
 
 const TIMEOUT_MS = 30_000
+/** A site that the hub has not known for this long stops its campaigns' processes. */
+const REVOKED_MS = 300_000
 const MAX_TRUST_BYTES = 256 * 1024
 /** A new site waits here until the center has applied its manifest. */
 const BACKOFF = { initialMs: 1_000, maximumMs: 10_000 }
@@ -54,20 +56,29 @@ export class HubLink {
     const { hub, documents, random, signal } = this.#options
     const backoff = new Backoff(random, BACKOFF)
     while (!documents.trust && !(await this.#refreshTrust())) await backoff.wait(signal)
+    let opened: ((message: SiteMessage) => void) | undefined
+    let unknownSinceMs: number | undefined
     return await keepStreamOpen<SiteMessage, SiteUpdate>({
       open: () => {
         const client = createHubClient(SitesClient, hub)
         return { call: client.attend(), close: () => client.close() }
       },
       onOpen: (send) => {
-        this.#send = send
-        send({ report: this.#report })
+        // A report that cannot be logged ends the stream, so it waits until the orders have arrived.
+        this.#send = () => undefined
+        opened = send
       },
       onMessage: (update) => {
+        opened?.({ report: this.#report })
+        this.#send = opened ?? this.#send
+        opened = undefined
+        unknownSinceMs = undefined
         this.#setConnection('connected')
         this.#queue.add(() => this.#accept(update))
       },
       onRetry: (error) => {
+        if (getErrorReason(error) === 'SiteUnknown') unknownSinceMs ??= performance.now()
+        if (performance.now() - (unknownSinceMs ?? Infinity) > REVOKED_MS) this.campaigns = []
         if (getErrorReason(error) !== undefined)
           this.#setConnection(`not connected: ${String(Reflect.get(error, 'details'))}`)
         // The hub has not answered, so it may have a new certificate.
@@ -83,7 +94,7 @@ export class HubLink {
     const { documents } = this.#options
     try {
       await documents.acceptTrust(trust)
-      await documents.acceptOrders(orders)
+      documents.acceptOrders(orders)
       this.campaigns = campaigns
       this.rejection = undefined
     } catch (error) {
@@ -129,6 +140,8 @@ async function fetchTrust({ hub: { host, port, proxy }, signal: stop }: LinkOpti
     if (response.statusCode !== 200) throw new Error((await readProblem(response)).detail)
     return (await readStreamBounded(response, MAX_TRUST_BYTES)).toString()
   } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EPROTO')
+      throw new Error(`${host}:${port} does not speak TLS; give the chart's hub.address`, { cause: error })
     throw timeout.aborted ? new Error(`${host}:${port} did not answer within ${TIMEOUT_MS / 1000} s`) : error
   } finally {
     agent.destroy()

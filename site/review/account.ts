@@ -7,8 +7,9 @@ import { campaignCurve } from '#federation/privacy/mechanism.ts'
 import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import { digestValue } from '#federation/sites/documents.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
-import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { readRecord, writeRecord, listDirectory } from '#lib/files/records.ts'
 import { memoize } from '#lib/memoize.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import type { DatasetPolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 import type { Proposal } from './proposal.ts'
@@ -36,21 +37,32 @@ const toEntry = memoize(
 
 export class SiteAccount {
   readonly #paths: SitePaths
-  #entries: readonly Entry[]
+  #entries: readonly Entry[] = []
 
-  /** A damaged account is an error, because an empty one would grant the budget again. */
+  #damage: string | undefined
+
+  /** A lost account admits no Rows campaign, because an empty one would grant the budget again. */
   static async open(paths: SitePaths): Promise<SiteAccount> {
-    return new SiteAccount(paths, (await readRecord(paths.account, AccountRecord))?.entries ?? [])
+    const account = new SiteAccount(paths)
+    try {
+      const stored = await readRecord(paths.account, AccountRecord)
+      if (stored) account.#entries = stored.entries
+      else if ((await listDirectory(paths.rounds)).length === 0) await account.#save([])
+      else throw new Error(`${paths.account} is missing`)
+    } catch (error) {
+      account.#damage = `${getErrorMessage(error)}; restore it and restart. To forget what was spent, delete it and ${paths.rounds}`
+    }
+    return account
   }
 
-  private constructor(paths: SitePaths, entries: readonly Entry[]) {
+  private constructor(paths: SitePaths) {
     this.#paths = paths
-    this.#entries = entries
   }
 
   /** The loss of all reserved and spent rounds, and of those of `added`. */
   getEpsilon(dataset: string, delta: number, added?: Proposal): number {
     const entries = (added ? this.#with(added) : this.#entries).filter((entry) => entry.dataset === dataset)
+    if (this.#damage) return Infinity
     return entries.length === 0 ? 0 : epsilonOf(compose(entries.map(getCurve)), delta)
   }
 
@@ -69,6 +81,7 @@ export class SiteAccount {
 
   /** @param active the campaigns that have a process or may get one */
   async settle(active: ReadonlySet<string>): Promise<void> {
+    if (this.#damage) throw new Error(this.#damage)
     for (const entry of this.#entries.filter(({ uid, isSettled }) => !isSettled && !active.has(uid))) {
       const rounds = await new AnsweredRounds(this.#paths, entry.uid).count()
       const settled = rounds > 0 ? [{ ...entry, rounds, isSettled: true }] : []
@@ -79,6 +92,7 @@ export class SiteAccount {
   #with(proposal: Proposal): readonly Entry[] {
     const wanted = toEntry(proposal)
     if (!wanted) return this.#entries
+    if (this.#damage) throw new Refusal('the site cannot read the account of its privacy budget')
     const known = this.#entries.find(({ uid }) => uid === wanted.uid)
     if (!known) return [...this.#entries, wanted]
     if (digestValue(wanted) !== digestValue({ ...known, rounds: wanted.rounds, isSettled: false }))

@@ -1,19 +1,20 @@
 // Decides about one assignment: by the policy's rules, the budget, the compiled model and the owner's decision. It is
 // asked again and again, so a change of any of them takes effect at once.
 import { join } from 'node:path'
+import { existsSync } from 'node:fs'
 import type { Logger } from 'pino'
 import { ensureIdentityKey } from '#edge-agent/state-dir/identity.ts'
 import { type SiteAnswer, type SiteAssignment, digestValue } from '#federation/sites/documents.ts'
 import { SiteCampaign } from '#federation/wire/generated/tributary.ts'
 import { getErrorMessage } from '#lib/errors.ts'
-import { makeDirectory } from '#lib/files/records.ts'
+import { makeDirectory, writeFileDurably } from '#lib/files/records.ts'
 import { memoize } from '#lib/memoize.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { SitePolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 import { SiteAccount } from './account.ts'
 import { locateDataset } from './dataset.ts'
-import { getDecisionId, readDecision } from './decisions.ts'
+import { getDecisionId, readDecision, getDenialMark } from './decisions.ts'
 import { type ReviewFacts, describeCampaign } from './describe.ts'
 import { type ReviewContext, type ReviewedModel, reviewModel } from './model.ts'
 import { type Proposal, readProposal } from './proposal.ts'
@@ -110,12 +111,16 @@ export class CampaignJudge {
     const { paths, account } = this.#context
     const { plan, protection } = facts.proposal
     const decision = await readDecision(paths, id)
-    if (decision?.isApproved === false)
+    if (decision?.isApproved === false) {
+      if (!existsSync(getDenialMark(paths, plan.uid)))
+        await writeFileDurably(getDenialMark(paths, plan.uid), '')
       return {
         state: 'Refused',
         message: ["the site's owner has denied the campaign", decision.reason ?? []].flat().join(': '),
       }
-    if (!decision && needsApproval(facts)) return { state: 'AwaitingApproval' }
+    }
+    if (!decision && (needsApproval(facts) || existsSync(getDenialMark(paths, plan.uid))))
+      return { state: 'AwaitingApproval' }
     await account.reserve(facts.proposal)
     const workDir = join(paths.campaigns, plan.uid)
     await makeDirectory(workDir)

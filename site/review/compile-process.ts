@@ -13,6 +13,7 @@ import { createOutputWriter } from '#hub/compiler/output.ts'
 import { computeFileDigest } from '#lib/digest.ts'
 import { fsyncPath } from '#lib/files/durable.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
+import { sumBy } from '#lib/sum.ts'
 import { identifyModel } from './model-digest.ts'
 import { type OwnModel, type ReviewJob, digestLayout } from './model.ts'
 
@@ -40,7 +41,8 @@ async function review({ model, settings, dir }: ReviewJob): Promise<OwnModel> {
   return {
     ...identity,
     graphs: listGraphBlobs(toCompiledGraphs(graphs)),
-    parameters: compiled.parameters.byteLength / 4,
+    parameters:
+      compiled.parameters.byteLength / 4 - sumBy(compiled.localRanges ?? [], ({ start, end }) => end - start),
     layout: digestLayout(descriptor),
   }
 }

@@ -41,3 +41,7 @@ export function readDecision({ decisions }: SitePaths, id: string): Promise<Site
 export function writeDecision({ decisions }: SitePaths, id: string, decision: SiteDecision): Promise<void> {
   return writeRecord(join(decisions, `${id}.json`), { ...decision, formatVersion: 1 })
 }
+
+/** An edit gives a campaign another ID. This mark keeps the policy from accepting it then without the owner. */
+export const getDenialMark = ({ decisions }: SitePaths, uid: string): string =>
+  join(decisions, `${uid}.denied`)

@@ -40,6 +40,7 @@ export function describeCampaign(facts: ReviewFacts): string[] {
     Settings: describeSettings(proposal),
     Sends: [
       ...listSent(facts),
+      proposal.sendsColumns && !trainer && 'with each result: a digest of the column names',
       policy.messages === 'Full'
         ? 'on a failure: its reason and message; and notes on skipped data'
         : 'on a failure: its reason, without details',
@@ -81,13 +82,16 @@ function describeSettings({ plan }: Proposal): Lines {
     : { ...texts, evaluation, trainer }
   const parsed = Object.entries(shown).map(([name, json]) => [name, json && tryParseJson(json)] as const)
   return [
-    !plan.task && formatFields(local).join(', '),
+    !plan.task &&
+      formatFields({ ...local, holdoutSplit: local.holdoutSplit.split('_').at(-1)?.toLowerCase() }).join(
+        ', ',
+      ),
     ...formatFields({ ...Object.fromEntries(parsed), survey }),
   ]
 }
 
 const DATA_COUNTS = 'the numbers of rows, samples and skipped rows'
-const ABOUT_DATA = 'a digest of the column names, whether the samples have changed, and whether a GPU is used'
+const ABOUT_DATA = 'whether the samples have changed, and whether a GPU is used'
 
 function listSent({ proposal, model, trainer }: ReviewFacts): Lines {
   const { plan, activities, protection } = proposal
@@ -102,13 +106,13 @@ function listSent({ proposal, model, trainer }: ReviewFacts): Lines {
     : `loss, metrics and sample count; from ${floor} samples on, the sums behind the metrics and baselines, such as class counts, a confusion matrix or histograms of scores`
   if (plan.task) return [`once, on all samples: ${metrics}`, `once: ${DATA_COUNTS}, ${ABOUT_DATA}`]
   const { sections, needsInitialLoss } = createStrategy(parseStrategy(plan.training))
-  const update = `each round: the change of the ${model.parameters} parameters${sections.length > 0 ? ", and of the strategy's control values" : ''}`
+  const update = `each round: the change of the ${model.parameters} shared parameters${sections.length > 0 ? ", and of the strategy's control values" : ''}`
   if (isPrivate(plan)) return listProtected(update, protection)
   return [
     activities.includes('Survey') &&
-      `once, from ${floor} samples on: the count, mean and deviation of each column and of the label, and the count of each class`,
+      `once, if scales or class weights need it, and from ${floor} samples on: the count, mean and deviation of each column and of the label, and the count of each class`,
     `${update}, unmasked and without noise`,
-    `each round: the numbers of training samples and steps, and the loss ${needsInitialLoss ? 'before and ' : ''}during training`,
+    `each round: the numbers of training samples and steps, the progress, and the loss ${needsInitialLoss ? 'before and ' : ''}during training`,
     `each round and for the initial model, on the held-out samples: ${metrics}`,
     `each round: ${DATA_COUNTS}, ${ABOUT_DATA}`,
   ]
@@ -132,7 +136,11 @@ function describePrivacy({
   activities,
 }: Proposal): Lines {
   const loss = `epsilon ${roundEpsilon(epsilon)} at delta ${guarantee?.delta}`
-  if (rows) return [`Rows, with ${loss}. The site adds the noise, so this also holds against the center.`]
+  if (rows)
+    return [
+      `Rows, with ${loss}. The site adds the noise, so this also holds against the center.`,
+      'Whether a round fails has no noise, and a crafted model can make that depend on one sample.',
+    ]
   return [
     guarantee && `Nodes, with ${loss}. The center adds this noise, and can leave it out.`,
     secureAggregation &&

@@ -1,7 +1,7 @@
 // Identifies a model by what training leaves unchanged: its graph, its frozen weights and its data description. Owners
 // write this digest into their policies, so it must not depend on the compiled graphs, which differ between releases.
 import { toBinary } from '@bufbuild/protobuf'
-import { ModelProtoSchema } from 'onnx-buf'
+import { ModelProtoSchema, type NodeProto } from 'onnx-buf'
 import { publishModel } from '#training/onnx/publish.ts'
 import { digestValue } from '#federation/sites/documents.ts'
 import { computeDigest } from '#lib/digest.ts'
@@ -19,6 +19,7 @@ import { decodeModel } from '#training/onnx/read.ts'
 import { FORM_KEY } from '#training/tflite/recipe.ts'
 
 const SCALES = [CENTERS, WIDTHS, SUBSTITUTES, LABEL_CENTERS, LABEL_WIDTHS]
+const SCALING = ['Where', 'Sub', 'Div', 'Mul', 'Add']
 /** They hold the .tflite form of each version, which a site never computes with. */
 const isOfForm = (key: string): boolean => key.startsWith(FORM_KEY) || key === 'tributary.quantization'
 
@@ -32,10 +33,7 @@ export async function identifyModel(
   // Publishing also rewrites the graph, as it has done for every trained version.
   const model = decodeModel(await publishModel(file, manifest, new Uint8Array(4 * manifest.parameterCount)))
   const nodes = model.graph?.node ?? []
-  for (const { opType, output, attribute } of nodes) {
-    const isScale = opType === 'Constant' && SCALES.some((name) => output[0]?.startsWith(name))
-    for (const { t } of isScale ? attribute : []) if (t) t.rawData = new Uint8Array()
-  }
+  clearScales(nodes, model.graph?.input ?? [])
   const metadata = model.metadataProps
     .filter(({ key }) => key !== DATA_KEY && !isOfForm(key))
     .map(({ key, value }) => [key, value])
@@ -46,3 +44,14 @@ export async function identifyModel(
 
 const countOperators = (nodes: readonly { opType: string }[] = []): string =>
   [...Map.groupBy(nodes, ({ opType }) => opType)].map(([type, { length }]) => `${length} ${type}`).join(', ')
+
+function clearScales(nodes: readonly NodeProto[], inputs: readonly { name: string }[]): void {
+  const scales = new Set(SCALES.flatMap((scale) => [scale, ...inputs.map(({ name }) => `${scale}.${name}`)]))
+  // A frozen weight must not escape the digest by taking the name of a scale.
+  for (const { input } of nodes.filter(({ opType }) => !SCALING.includes(opType)))
+    for (const name of input) scales.delete(name)
+  for (const { output, attribute } of nodes.filter(({ opType }) => opType === 'Constant')) {
+    const isScale = scales.has(output.join())
+    for (const { t } of isScale ? attribute : []) if (t) t.rawData = new Uint8Array()
+  }
+}

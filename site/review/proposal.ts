@@ -1,13 +1,14 @@
 // Parses an assignment with the site's own schemas, and derives from it what the policy asks about. Pure.
 import * as z from 'zod'
 import { CampaignPlanSchema, type CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
-import { getProtection } from '#federation/coordinator/plan/protection.ts'
+import { getProtection, isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { epsilonOf } from '#federation/privacy/accountant.ts'
 import { campaignCurve } from '#federation/privacy/mechanism.ts'
 import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import { Protection, type RowsGuarantee } from '#federation/privacy/settings.ts'
 import { type SiteAssignment, Terms } from '#federation/sites/documents.ts'
+import { UNCOVERED, maySkipRows } from '#federation/privacy/uncovered.ts'
 import { type Activity, describeIssues } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 
@@ -19,6 +20,8 @@ export interface Proposal extends Omit<Terms, 'plan'> {
   readonly rows: RowsGuarantee | undefined
   /** Of all rounds. It is computed from the noise, because the center could claim any value. */
   readonly epsilon: number | undefined
+  /** The digest of the column names has no noise, and CSV settings can turn a row into the header. */
+  readonly sendsColumns: boolean
 }
 
 const UNUSED = { participants: [], finished: false, finishedReason: '', evaluationDeadlineSeconds: 1 }
@@ -52,12 +55,24 @@ export function readProposal({ uid, namespace, name, base, terms: raw }: SiteAss
     rounds,
     protection,
     activities: listActivities(plan),
+    sendsColumns: !isPrivate(plan) && terms.data['csv'] === undefined,
     rows: guarantee?.type === 'Rows' ? checkRows(guarantee, terms) : undefined,
     epsilon: guarantee && epsilonOf(campaignCurve(toMechanism(guarantee), rounds), guarantee.delta),
   }
 }
 
-function checkRows(guarantee: RowsGuarantee, { trainer }: Terms): RowsGuarantee {
+const RowSettings = z.object({
+  window: z.object({ everySeconds: z.number().optional() }).optional(),
+  csv: z
+    .object({ skipLines: z.array(z.number()).max(1024), header: z.unknown() })
+    .partial()
+    .optional(),
+})
+
+function checkRows(guarantee: RowsGuarantee, { trainer, data }: Terms): RowsGuarantee {
+  const { window, csv } = parseSettings(RowSettings, data)
+  if (window?.everySeconds) throw new Refusal(UNCOVERED.everySeconds)
+  if (maySkipRows(csv)) throw new Refusal(UNCOVERED.skipLines)
   if (guarantee.independentRows && trainer === undefined) return guarantee
   throw new Refusal(
     'a Rows guarantee needs the built-in engine, and a campaign that was created after release 0.3.0',

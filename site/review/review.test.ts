@@ -1,8 +1,9 @@
-import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { mkdtempDisposable, writeFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { SiteAssignment } from '#federation/sites/documents.ts'
+import { ParticipationService } from '#federation/wire/generated/tributary.ts'
 import { readPolicy, toPolicy } from '../policy.ts'
 import { SiteAccount } from './account.ts'
 import { locateDataset } from './dataset.ts'
@@ -12,6 +13,7 @@ import { checkRules } from './rules.ts'
 import { getSitePaths } from '../state.ts'
 import { ROWS_SPEC, anAssignment } from '../testing/assignments.ts'
 import { AnsweredRounds } from '../work/rounds.ts'
+import { filterOutgoing } from '../link/filter.ts'
 
 const MASKED = {
   completion: { minUpdates: 3 },
@@ -23,6 +25,7 @@ const NODES = {
   privacy: { guarantee: { type: 'Nodes', epsilon: 3, delta: 1e-5, maxRounds: 2 } },
 }
 const TRAINER = { training: undefined, trainer: { type: 'Container', container: { image: 'mine' } } }
+const QUESTION = { round: 2, input: 'i', learningRate: 1, settings: 's', source: 'm' }
 const BUDGET = { budget: { epsilon: 4, delta: 1e-5 } }
 
 const policyOf = (visits: object, others = {}) =>
@@ -40,6 +43,8 @@ describe('a policy', () => {
     [{ require: { guarantee: 'Any' } }, MASKED, {}, 'requires privacy.guarantee'],
     [{ require: { maxEpsilon: 9 } }, {}, {}, 'requires privacy.guarantee'],
     [{ require: { guarantee: 'Rows' } }, NODES, {}, 'of type Rows'],
+    [{}, ROWS_SPEC, { data: { csv: { skipLines: [1, 7] } } }, 'does not cover csv.skipLines'],
+    [{}, ROWS_SPEC, { data: { window: { everySeconds: 9 } } }, 'does not cover inputs[].window'],
     [BUDGET, NODES, {}, 'of type Rows'],
     [{ require: { maxEpsilon: 2 } }, ROWS_SPEC, {}, 'an epsilon of at most 2'],
     [{ require: { minMembers: 4 } }, MASKED, {}, 'minMembers of at least 4'],
@@ -105,10 +110,58 @@ it('an account reserves all rounds, returns the unused ones, and survives a rest
   expect(account.getEpsilon('visits', 1e-5)).toBeCloseTo(3, 1)
   expect(() => account.check(propose('c2'), rulesOf(BUDGET))).toThrow("the site's budget is 4")
 
-  await new AnsweredRounds(paths, 'c1').add('train', 2, 'parameters')
+  await new AnsweredRounds(paths, 'c1').add('train', QUESTION)
   await account.settle(new Set())
   expect(account.getEpsilon('visits', 1e-5)).toBe(propose('c1', { rounds: 1 }).epsilon)
   await expect(account.reserve(propose('c1', { data: {} }))).rejects.toThrow('have changed since it started')
-  await writeFile(paths.account, '{')
-  await expect(SiteAccount.open(paths)).rejects.toThrow('is damaged')
+  for (const lose of [() => writeFile(paths.account, '{'), () => rm(paths.account)]) {
+    await lose()
+    await expect((await SiteAccount.open(paths)).reserve(propose('c3'))).rejects.toThrow(
+      'cannot read the account',
+    )
+  }
+})
+
+it.each([
+  [{}, true],
+  [{ learningRate: 0.5, settings: 'edited' }, true],
+  [{ learningRate: 0.5 }, false],
+  [{ source: 'other scales' }, false],
+  [{ round: 3, source: 'other scales' }, false],
+])('a round is asked again with %j; allowed: %s', async (changes, isAllowed) => {
+  await using dir = await makeDir()
+  const rounds = new AnsweredRounds(getSitePaths(dir.path, {}), 'c1')
+  await rounds.add('train', QUESTION)
+  expect(
+    await rounds.add('train', { ...QUESTION, ...changes }).then(
+      () => true,
+      () => false,
+    ),
+  ).toBe(isAllowed)
+  expect(await rounds.count()).toBe(1)
+})
+
+it('a repeated survey gets the first answer, although the data has grown', async () => {
+  await using dir = await makeDir()
+  const survey = (samples: number) =>
+    new AnsweredRounds(getSitePaths(dir.path, {}), 'c1').answerOnce('s', () =>
+      Promise.resolve({ kind: { $case: 'summary', value: { round: 1, samples, columns: [], classes: [] } } }),
+    )
+  await survey(20)
+  expect(await survey(21)).toMatchObject({ kind: { value: { samples: 20 } } })
+})
+
+it.each([
+  [{}, {}, 'digest'],
+  [ROWS_SPEC, {}, undefined],
+  [{}, { csv: { skipLines: [1] } }, undefined],
+])('with %j and %j, the center gets of the column names: %s', (spec, data, columns) => {
+  const { sendsColumns } = readProposal(anAssignment(spec, { data }))
+  const result = { kind: { $case: 'evaluation', value: { columns: 'digest' } } }
+  const { message } = filterOutgoing(ParticipationService.participate.path, result, {
+    messages: 'Full',
+    hidden: [],
+    sendsColumns,
+  })
+  expect(message).toMatchObject({ kind: { value: { columns } } })
 })

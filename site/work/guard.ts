@@ -29,7 +29,10 @@ export function guardSiteWork(job: TrainingJob, paths: SitePaths, execute: Execu
       if (!(error instanceof Refusal)) throw error
       throw new TrainingFailure('AssignmentRejected', `the site has not approved this: ${error.message}`)
     })
-    return await execute(own, key, signal)
+    const { plan } = job.proposal
+    const run = () => execute(own, key, signal)
+    if (work.kind !== 'survey' && !plan.task) return await run()
+    return await new AnsweredRounds(paths, plan.uid).answerOnce(digestSettings(job.proposal), run)
   }
 }
 
@@ -51,7 +54,15 @@ async function admit(
   if (digestValue(listGraphBlobs(work.value.graphs)) !== graphs.announced)
     throw new Refusal('the hub sent other graphs than it had announced')
   const { uid } = proposal.plan
-  await new AnsweredRounds(paths, uid).add(work.kind, work.value.round, digestInput(work))
+  const { round, training } = work.value
+  const question = {
+    round,
+    input: digestInput(work),
+    learningRate: training?.learningRate ?? 0,
+    settings: digestSettings(proposal),
+    source: graphs.source,
+  }
+  await new AnsweredRounds(paths, uid).add(work.kind, question)
   // The trainer downloads only the blobs that it lacks.
   for (const blob of Object.values(graphs.own)) {
     const target = blobFile(join(paths.campaigns, uid, 'blobs'), blob)
@@ -59,6 +70,9 @@ async function admit(
   }
   return { ...work, value: { ...work.value, graphs: toCompiledGraphs(graphs.own) } } as GraphWork
 }
+
+const digestSettings = ({ dataset, data, rounds, plan }: Proposal): string =>
+  digestValue([dataset, data, rounds, plan.training, plan.task])
 
 const digestInput = (work: GraphWork): string =>
   digestValue([work.value.parameters?.digest, work.kind === 'train' && work.value.serverControl?.digest])

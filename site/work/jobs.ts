@@ -18,8 +18,8 @@ export interface TrainingJob {
   readonly proposal: Proposal
   readonly files: LocalDataset
   readonly trainer: RegisteredTrainer | undefined
-  /** Absent during a survey, and for a Statistics task. `announced` identifies the hub's graphs. */
-  readonly graphs: { own: OwnModel['graphs']; dir: string; announced: string } | undefined
+  /** Absent during a survey, and for a Statistics task. `announced` identifies the hub's graphs, and `source` their model. */
+  readonly graphs: { own: OwnModel['graphs']; dir: string; announced: string; source: string } | undefined
 }
 
 export type SiteJob = { readonly wording: SiteWording } & (
@@ -60,7 +60,15 @@ export function toTrainingJob(
       own: model.graphs,
       dir: model.dir,
       announced: digestValue(listGraphBlobs(offer.graphs)),
+      source: digestValue([offer.model, offer.classes]),
     }
   if (model && !graphs && !proposal.activities.includes('Survey')) return undefined
-  return { kind: 'train', proposal, files, trainer, graphs, wording: toWording(policy, paths, files) }
+  return {
+    kind: 'train',
+    proposal,
+    files,
+    trainer,
+    graphs,
+    wording: { ...toWording(policy, paths, files), sendsColumns: proposal.sendsColumns },
+  }
 }

@@ -36,6 +36,7 @@ export class SiteProcesses {
   readonly #options: ProcessOptions
   readonly #children = new Map<string, Child>()
   readonly #runs = new Map<string, ContainerRun>()
+  readonly #activities = new Map<string, string>()
   readonly #run = randomUUID()
 
   constructor(options: ProcessOptions) {
@@ -46,6 +47,10 @@ export class SiteProcesses {
   getExit(name: string): ProcessExit | undefined {
     const run = this.#runs.get(name)
     return run?.state === 'running' ? undefined : run?.ended
+  }
+
+  getActivity(name: string): string | undefined {
+    return this.#activities.get(name)
   }
 
   getJob(name: string): SiteJob | undefined {
@@ -62,6 +67,7 @@ export class SiteProcesses {
         await process.stop()
         this.#children.delete(name)
         this.#runs.delete(name)
+        this.#activities.delete(name)
       }),
     )
     for (const [name, job] of jobs) {
@@ -91,6 +97,7 @@ export class SiteProcesses {
       await rm(exitFile).catch(() => undefined)
       return { exitCode, message }
     })
+    child.on('message', (text: string) => this.#activities.set(name, text))
     child.send({ ...connection, job, exitFile, run: this.#run } satisfies SiteWork, () => undefined)
     return { exited, kill: (signal) => void child.kill(signal) }
   }

@@ -5,6 +5,8 @@ import { runTraining, type TrainOptions } from '#edge-agent/trainer/trainer.ts'
 import { withExclusiveDir } from '#edge-agent/state-dir/exclusive.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { makeDirectory } from '#lib/files/records.ts'
+import type { ExecuteWork } from '#edge-agent/trainer/participant/participant.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import type { SitePaths } from '../state.ts'
 import { guardSiteWork } from './guard.ts'
 import type { TrainingJob } from './jobs.ts'
@@ -35,7 +37,24 @@ export async function trainAtSite(
       downloadBytesPerSecond,
       trainerFolder: trainer?.sharedDir,
       handover: handover && { ...handover, folder },
-      guardWork: (execute) => guardSiteWork(job, paths, (...work) => execute(...work).catch(restartIfHung)),
+      guardWork: (execute) =>
+        withActivity(guardSiteWork(job, paths, (...work) => execute(...work).catch(restartIfHung))),
     })
   })
+}
+
+/** Tells the parent what `tributary site status` should show. */
+function withActivity(execute: ExecuteWork): ExecuteWork {
+  return (work, key, signal) => {
+    const tell = (state: string): void => {
+      if (process.connected) process.send?.(`round ${work.value.round}, ${work.kind}: ${state}`)
+    }
+    tell('running')
+    const reply = execute(work, key, signal)
+    reply.then(
+      () => tell('done'),
+      (error: unknown) => tell(signal.aborted ? 'canceled' : `failed: ${getErrorMessage(error)}`),
+    )
+    return reply
+  }
 }

@@ -3,6 +3,7 @@
 {{- /* A pod cannot start if two of its volumes name the same claim. */}}
 {{- $volumes := dict }}
 {{- range .Values.datasets }}{{ $_ := set $volumes .claim (printf "data-%s" (sha256sum .claim | trunc 8)) }}{{ end }}
+{{- if hasKey $volumes .Values.state.claim }}{{ fail "state.claim must not be the claim of a data set" }}{{ end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: {{ $name }}, labels: {{ $labels }} }

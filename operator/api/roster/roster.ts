@@ -6,6 +6,7 @@ import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { NodeCause, NodeRoster } from '#federation/wire/node-roster.ts'
 import type { Resource } from '#federation/wire/subresources.ts'
 import type { NodeSelection } from '#operator/runtime/nodes.ts'
+import { listServers } from '#operator/runtime/sites.ts'
 import { isCollectorOf, toleratesNode } from '../../device-profile/collector-pods.ts'
 import { needsCollectors } from '../../device-profile/collector-config.ts'
 import type { CollectorPodSettings } from '../../device-profile/daemon-set.ts'
@@ -78,7 +79,11 @@ function buildDaemonRoster(
   createdMs: number,
   diagnose: (node: NodeView) => NodeCause | undefined,
 ): NodeRoster {
-  const nodes = selectNodes(selection, selection.namespace, toNodeViews(caches.nodes.list())).map((node) => ({
+  const nodes = selectNodes(
+    selection,
+    selection.namespace,
+    listServers(toNodeViews(caches.nodes.list())),
+  ).map((node) => ({
     node,
     cause: diagnose(node),
     // A DaemonSet's pod starts when both its object and its node exist.
