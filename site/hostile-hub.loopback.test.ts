@@ -11,11 +11,11 @@ import {
   type Assignment,
   type Blob,
   TrainAssignment,
-  ParticipantMessage,
+  type ParticipantMessage,
   ParticipationService,
-  SiteCampaign,
-  SiteMessage,
-  SiteUpdate,
+  type SiteCampaign,
+  type SiteMessage,
+  type SiteUpdate,
   SitesService,
 } from '#federation/wire/generated/tributary.ts'
 import { filled, modelBytes, node, x } from '#training/testdata/models.ts'

@@ -5,22 +5,22 @@ import {
   MAX_SITE_MESSAGE,
   type SignDocument,
   type SiteAssignment,
-  SiteProbeAnswer,
+  type SiteProbeAnswer,
   type SiteReport,
   createDocumentSigner,
   digestValue,
 } from '#federation/sites/documents.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { writeRecord } from '#lib/files/records.ts'
-import { CenterDocuments } from './link/documents.ts'
+import { type CenterDocuments } from './link/documents.ts'
 import { limitText } from './link/filter.ts'
-import { HubLink } from './link/link.ts'
+import { type HubLink } from './link/link.ts'
 import type { DatasetPolicy, SitePolicy } from './policy.ts'
 import { Refusal } from './refusal.ts'
 import type { JudgeContext, SiteVerdict } from './review/campaign.ts'
 import { locateFiles } from './review/dataset.ts'
 import { roundEpsilon } from './review/rules.ts'
-import { LocalStatus, type SiteIdentity, formatCampaignState } from './state.ts'
+import { type LocalStatus, type SiteIdentity, formatCampaignState } from './state.ts'
 import { toWording } from './work/jobs.ts'
 
 export interface JudgedCampaign extends SiteVerdict {

@@ -2,7 +2,7 @@
 import { sleep } from '#lib/sleep.ts'
 import type { Node } from '#operator/kube/resources.ts'
 import { PREFLIGHT_ANNOTATION } from '#crds/common/names.ts'
-import { SiteProbe, SiteProbeAnswer } from '#federation/sites/documents.ts'
+import { type SiteProbe, SiteProbeAnswer } from '#federation/sites/documents.ts'
 import { tryParseJson } from '#lib/attempt.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { ApiError } from '#operator/kube/errors.ts'

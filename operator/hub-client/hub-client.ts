@@ -8,8 +8,8 @@ import {
   Change_Kind,
   ControlClient,
   Plan,
-  SitePlan,
-  SiteState,
+  type SitePlan,
+  type SiteState,
 } from '#federation/wire/generated/tributary.ts'
 import type {
   CampaignIdentity,

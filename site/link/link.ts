@@ -6,14 +6,19 @@ import { createAgent } from '#federation/wire/transfer/agent.ts'
 import { SITE_TRUST_PATH } from '#federation/sites/documents.ts'
 import { createHubClient, getErrorReason } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
-import { SiteCampaign, SiteMessage, SiteUpdate, SitesClient } from '#federation/wire/generated/tributary.ts'
+import {
+  type SiteCampaign,
+  type SiteMessage,
+  type SiteUpdate,
+  SitesClient,
+} from '#federation/wire/generated/tributary.ts'
 import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
 import { keepStreamOpen } from '#federation/wire/stream.ts'
 import { Backoff } from '#lib/backoff.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
-import { CenterDocuments } from './documents.ts'
+import { type CenterDocuments } from './documents.ts'
 
 const TIMEOUT_MS = 30_000
 /** A site that the hub has not known for this long stops its campaigns' processes. */

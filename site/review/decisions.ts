@@ -1,7 +1,7 @@
 // The owner's approvals and denials. Each is a file that is named after a digest of what was shown.
 import { join } from 'node:path'
 import * as z from 'zod'
-import { type SiteAssignment, Terms, digestValue } from '#federation/sites/documents.ts'
+import { type SiteAssignment, type Terms, digestValue } from '#federation/sites/documents.ts'
 import { digestHex } from '#lib/digest.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { readRecord, writeRecord } from '#lib/files/records.ts'

@@ -1,5 +1,5 @@
 // Answers `tributary preflight` within the limits of the policy.
-import { MAX_SITE_MESSAGE, SiteProbe, SiteProbeAnswer } from '#federation/sites/documents.ts'
+import { MAX_SITE_MESSAGE, type SiteProbe, type SiteProbeAnswer } from '#federation/sites/documents.ts'
 import { PreflightResult } from '#federation/wire/reports/preflight.ts'
 import { tryParseJson } from '#lib/attempt.ts'
 import type { ProcessExit } from '#lib/process/container-process.ts'
