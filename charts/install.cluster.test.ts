@@ -375,6 +375,7 @@ describe('uninstalling', () => {
       'customresourcedefinition.apiextensions.k8s.io/edgemodels.tributary.dev',
       'customresourcedefinition.apiextensions.k8s.io/federatedrounds.tributary.dev',
       'customresourcedefinition.apiextensions.k8s.io/privacybudgets.tributary.dev',
+      'customresourcedefinition.apiextensions.k8s.io/sites.tributary.dev',
     ])
     expect(await kubectl(['get', 'fr', '--output=name'])).toContain('/digits')
   })

@@ -52,7 +52,7 @@ describe('helm template', () => {
       const clusterWide = kind.startsWith('Cluster') || kind === 'CustomResourceDefinition'
       expect([kind, metadata.namespace]).toEqual([kind, clusterWide ? undefined : 'tributary-system'])
     }
-    expect(objects).toHaveLength(31)
+    expect(objects).toHaveLength(32)
   })
 
   it('merges security contexts over the defaults', async () => {
@@ -312,12 +312,13 @@ describe('helm template', () => {
       undefined,
       undefined,
       undefined,
+      undefined,
     ])
     expect(await definitions({ install: false })).toEqual([])
   })
 
   it('accepts global values from a parent chart', async () => {
-    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(31)
+    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(32)
   })
 })
 

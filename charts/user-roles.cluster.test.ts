@@ -63,6 +63,7 @@ const viewer = {
   campaignrecords: read,
   deviceprofiles: read,
   privacybudgets: read,
+  sites: read,
 }
 const author = { ...viewer, federatedrounds: write, edgemodels: write }
 

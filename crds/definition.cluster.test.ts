@@ -308,9 +308,9 @@ describe('the CRDs on an API server', () => {
       expect(Buffer.byteLength(stored)).toBeLessThanOrEqual(128 * 1024)
     })
 
-    it('lists all kinds under the tributary category', async () => {
+    it('lists all namespaced kinds under the tributary category', async () => {
       const everything = await kubectl(['get', 'tributary', '--output=name'])
-      for (const { plural, kind } of KINDS)
+      for (const { plural, kind } of KINDS.filter(({ scope }) => !scope))
         expect([plural, everything]).toEqual([
           plural,
           expect.stringContaining(`${kind.toLowerCase()}.${GROUP}/`),

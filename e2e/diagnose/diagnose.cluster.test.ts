@@ -211,7 +211,7 @@ describe('why', () => {
     [['traffic', ...VIEWER], 'no campaign, model or profile traffic in namespace plant'],
     [
       ['plant/digits'],
-      'unknown kind "plant"; expected one of fr, em, devprof, crec, pb. For a namespace, use --namespace',
+      'unknown kind "plant"; expected one of fr, em, devprof, crec, pb, tsite. For a namespace, use --namespace',
     ],
     [['a,b=c'], '"a,b=c" is not a name; expected NAME or KIND/NAME'],
   ])('helps with %j', async (args, message) => {
