@@ -1,6 +1,6 @@
 // Generates the field and reason tables in docs/reference/api.md, leaving the text around them unchanged.
 import { openApiSchema } from './definition.ts'
-import { type Kind } from './kinds.ts'
+import type { Kind } from './kinds.ts'
 import { type Advice, fillText } from './problems/advice.ts'
 import type { Rows } from './problems/row.ts'
 import type { Schema } from './validation/schema.ts'

@@ -1,24 +1,19 @@
 // The loop of `tributary join`: read the policy, judge each assignment, run the accepted ones, and report.
 import { join } from 'node:path'
 import { emptyDir, hasLastingRecords } from '#edge-agent/state-dir/empty.ts'
-import {
-  type Orders,
-  type SiteAssignment,
-  type SiteProbe,
-  type SiteProbeAnswer,
-} from '#federation/sites/documents.ts'
+import type { Orders, SiteAssignment, SiteProbe, SiteProbeAnswer } from '#federation/sites/documents.ts'
 import { listDirectory } from '#lib/files/records.ts'
 import { removeLargeTree } from '#lib/files/remove.ts'
 import type { ProcessExit } from '#lib/process/container-process.ts'
-import { type CenterDocuments } from './link/documents.ts'
-import { type HubLink } from './link/link.ts'
+import type { CenterDocuments } from './link/documents.ts'
+import type { HubLink } from './link/link.ts'
 import type { SitePolicy } from './policy.ts'
 import { type JudgedCampaign, SiteReporter } from './reporter.ts'
 import { CampaignJudge, type JudgeContext } from './review/campaign.ts'
 import type { SiteIdentity } from './state.ts'
 import { type ServingFlags, type SiteJob, toTrainingJob, toWording } from './work/jobs.ts'
 import { toProbeAnswer, toProbeJob } from './work/probe.ts'
-import { type SiteProcesses } from './work/processes.ts'
+import type { SiteProcesses } from './work/processes.ts'
 
 const AGENT = 'agent'
 /** An ended campaign's process gets this long to hand its personal parameters over to the agent. */

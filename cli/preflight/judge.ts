@@ -10,7 +10,7 @@ import type { Node, Pod } from '#operator/kube/resources.ts'
 import { USER } from '#operator/pods/edge-pod.ts'
 import { findObstacle } from '#operator/pods/taints.ts'
 import { toNodeView, toPodView } from '#operator/runtime/views.ts'
-import { type SiteProbeAnswer } from '#federation/sites/documents.ts'
+import type { SiteProbeAnswer } from '#federation/sites/documents.ts'
 import { getFix, type Reason, isSite } from './fixes.ts'
 import type { Subject } from './types.ts'
 

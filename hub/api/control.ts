@@ -49,7 +49,7 @@ import type { Campaigns } from '../campaigns/campaigns.ts'
 import { buildCampaignState, unknownCampaign } from '../campaigns/campaign-state.ts'
 import { buildPublication } from '../campaigns/results/publication.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import { type SiteRegistry } from '../sites/registry.ts'
+import type { SiteRegistry } from '../sites/registry.ts'
 
 export interface ControlContext extends CallContext {
   readonly models: Models

@@ -1,7 +1,7 @@
 // Stores the graphs of a compiled campaign as blobs.
 import type { CompiledTraining } from '#federation/coordinator/compiler.ts'
-import { type BlobStore } from '#federation/coordinator/store/blobs.ts'
-import { type StartRecord } from '#federation/coordinator/store/records.ts'
+import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { StartRecord } from '#federation/coordinator/store/records.ts'
 
 export async function putGraphs(
   blobs: Pick<BlobStore, 'put'>,

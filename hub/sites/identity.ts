@@ -6,7 +6,7 @@ import { type ReviewedIdentity, mayReach } from '#federation/coordinator/server/
 import { peekDocument, verifyDocument } from '#federation/sites/documents.ts'
 import { findSiteToken } from '#federation/sites/token.ts'
 import type { WallClock } from '#lib/clock.ts'
-import { type Campaigns } from '../campaigns/campaigns.ts'
+import type { Campaigns } from '../campaigns/campaigns.ts'
 import { type SiteRegistry, notAdmitted } from './registry.ts'
 
 const MAX_SKEW_MS = 3_600_000

@@ -3,7 +3,7 @@
 import { setMaxListeners } from 'node:events'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { type SiteAssignment, peekDocument } from '#federation/sites/documents.ts'
-import { type SitePlan, type SiteState } from '#federation/wire/generated/tributary.ts'
+import type { SitePlan, SiteState } from '#federation/wire/generated/tributary.ts'
 import { type WallClock, wakeAfter } from '#lib/clock.ts'
 
 const ADMISSION_MS = 50_000

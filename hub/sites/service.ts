@@ -1,15 +1,15 @@
 // The gRPC service for sites. It relays the operator's documents, and adds the model of each assigned campaign.
 import { isDeepStrictEqual } from 'node:util'
 import type { ServerDuplexStream } from '@grpc/grpc-js'
-import { type Round } from '#federation/coordinator/campaign/round.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { recordFailure } from '#federation/coordinator/nodes/node-reports.ts'
 import { type CallContext, endWithError } from '#federation/coordinator/server/grpc.ts'
 import { type Exchange, requireMethod } from '#federation/coordinator/server/http.ts'
 import { requireNode } from '#federation/coordinator/server/identity.ts'
 import { type Listener, handleStream } from '#federation/coordinator/server/streams.ts'
-import { type BlobStore } from '#federation/coordinator/store/blobs.ts'
-import { type StartRecord } from '#federation/coordinator/store/records.ts'
+import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { StartRecord } from '#federation/coordinator/store/records.ts'
 import { type SiteAnswer, type SiteAssignment, peekDocument } from '#federation/sites/documents.ts'
 import {
   Change_Kind,
@@ -23,10 +23,10 @@ import type { WallClock } from '#lib/clock.ts'
 import { getFileSize } from '#lib/files/records.ts'
 import { memoize } from '#lib/memoize.ts'
 import { sleepUnlessAborted } from '#lib/sleep.ts'
-import { type ChangeNotifier } from '../api/change-notifier.ts'
-import { type Campaigns } from '../campaigns/campaigns.ts'
-import { type Models } from '../models/models.ts'
-import { type AdmittedSite, type SiteRegistry } from './registry.ts'
+import type { ChangeNotifier } from '../api/change-notifier.ts'
+import type { Campaigns } from '../campaigns/campaigns.ts'
+import type { Models } from '../models/models.ts'
+import type { AdmittedSite, SiteRegistry } from './registry.ts'
 
 /** Polling is cheaper than following every change of a busy campaign. */
 const POLL_MS = 500

@@ -1,7 +1,7 @@
 // Groups the problem nodes of a status by reason.
 import { type Advice, findRow, warning } from '#crds/problems/advice.ts'
 import { listNodeReasons, atSite } from '#crds/problems/nodes/reasons.ts'
-import { type ParticipantDetails } from '#crds/problems/details.ts'
+import type { ParticipantDetails } from '#crds/problems/details.ts'
 import type { NodeGroup } from '../finding.ts'
 import { countOf, type Problem } from './symptom.ts'
 

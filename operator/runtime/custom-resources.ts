@@ -5,7 +5,7 @@ import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { Account, PrivacyBudgetSpec, PrivacyBudgetStatus } from '#crds/privacy-budget/privacy-budget.ts'
 import { API_VERSION } from '#crds/common/names.ts'
-import { type SiteSpec, type SiteStatus } from '#crds/site/site.ts'
+import type { SiteSpec, SiteStatus } from '#crds/site/site.ts'
 import { resourceType } from '../kube/types.ts'
 import type { KubeObject, ResourceType } from '../kube/types.ts'
 

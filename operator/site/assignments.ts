@@ -2,7 +2,7 @@
 import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import { getContainerTrainer, getRounds } from '#crds/federated-round/spec-access.ts'
 import { findUnreachableEpsilon } from '#federation/privacy/settings-from-spec.ts'
-import { type Orders, type SiteAssignment, type Terms } from '#federation/sites/documents.ts'
+import type { Orders, SiteAssignment, Terms } from '#federation/sites/documents.ts'
 import type { Caches } from '../runtime/caches.ts'
 import { describeModel } from '../federated-round/observe.ts'
 import { type Candidate, compareNames, findCandidates } from '../federated-round/participants/participants.ts'

@@ -1,6 +1,6 @@
 // Decides a Site's status and its orders. Pure. Only a report that the site has signed changes the status.
 import { siteProblem, type Problem } from '#crds/problems/problems.ts'
-import { type SiteCampaignStatus, type SiteSpec, type SiteStatus } from '#crds/site/site.ts'
+import type { SiteCampaignStatus, SiteSpec, SiteStatus } from '#crds/site/site.ts'
 import {
   MAX_SITE_CAMPAIGNS,
   type Orders,
@@ -8,7 +8,7 @@ import {
   type SiteReport,
   digestValue,
 } from '#federation/sites/documents.ts'
-import { type SiteState } from '#federation/wire/generated/tributary.ts'
+import type { SiteState } from '#federation/wire/generated/tributary.ts'
 import type { HubResult } from '../hub-client/hub-result.ts'
 import { buildCommonStatus, formatTimestamp, isConditionTrue } from '../runtime/conditions.ts'
 import type { Outcome } from '../runtime/reconcile.ts'

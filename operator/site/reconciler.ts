@@ -1,6 +1,6 @@
 // Admits each Site at the hub, and signs what the site gets: its orders and the center's public keys.
 import { PREFLIGHT_ANNOTATION } from '#crds/common/names.ts'
-import { type SiteStatus } from '#crds/site/site.ts'
+import type { SiteStatus } from '#crds/site/site.ts'
 import { getPublicKey } from '#federation/privacy/masking/keys.ts'
 import { SiteProbe, createDocumentSigner, digestValue, verifyDocument } from '#federation/sites/documents.ts'
 import { SitePlan } from '#federation/wire/generated/tributary.ts'

@@ -1,6 +1,6 @@
 // Enqueues the Sites whose assignments a change may affect.
 import type { Change } from '../kube/cache.ts'
-import { type WorkQueue } from '../kube/queue.ts'
+import type { WorkQueue } from '../kube/queue.ts'
 import type { KubeObject } from '../kube/types.ts'
 import type { Caches } from '../runtime/caches.ts'
 import type { FederatedRoundResource } from '../runtime/custom-resources.ts'

@@ -18,7 +18,7 @@ import { Backoff } from '#lib/backoff.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
-import { type CenterDocuments } from './documents.ts'
+import type { CenterDocuments } from './documents.ts'
 
 const TIMEOUT_MS = 30_000
 /** A site that the hub has not known for this long stops its campaigns' processes. */

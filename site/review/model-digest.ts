@@ -6,7 +6,7 @@ import { publishModel } from '#training/onnx/publish.ts'
 import { digestValue } from '#federation/sites/documents.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
-import { type TrainingManifest } from '#training/manifest.ts'
+import type { TrainingManifest } from '#training/manifest.ts'
 import { DATA_KEY } from '#training/onnx/proto/metadata.ts'
 import {
   CENTERS,

@@ -1,9 +1,9 @@
 // What a site's child processes do. The site builds each job itself, and replaces a process whose job has changed.
 import { basename } from 'node:path'
 import { digestValue } from '#federation/sites/documents.ts'
-import { type SiteCampaign } from '#federation/wire/generated/tributary.ts'
+import type { SiteCampaign } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
-import { type PreflightRequest } from '#federation/wire/reports/preflight.ts'
+import type { PreflightRequest } from '#federation/wire/reports/preflight.ts'
 import type { SiteConnection } from '../link/endpoint.ts'
 import type { SiteWording } from '../link/filter.ts'
 import type { RegisteredTrainer, SitePolicy } from '../policy.ts'

@@ -1,7 +1,7 @@
 // What a campaign makes of the answers of its sites. Pure.
 import { findSiteCampaign, listSites } from '#operator/runtime/sites.ts'
 import { type FederatedRound, type NodeView, type PodView, isReady } from '#operator/runtime/types.ts'
-import { type Certifier } from '../certificates/certifier.ts'
+import type { Certifier } from '../certificates/certifier.ts'
 import { getPodName } from './participants.ts'
 import { getPoolByName } from './pool.ts'
 import type { Observation } from '../types.ts'
