@@ -15,6 +15,8 @@ export const FIRST_RELEASE = '9a42cf6'
 export const BEFORE_PRIVACY = '4c8f96b'
 /** 0.3.0. */
 export const WITH_PRIVACY = 'bb4b2210'
+/** 0.4.0. */
+export const WITH_SITES = '6d258d04'
 
 /** Every release that must stay compatible, oldest first. Commits identify them, because two of them report 0.2.0. */
 export const RELEASES = [FIRST_RELEASE, BEFORE_PRIVACY, WITH_PRIVACY] as const
