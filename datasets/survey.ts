@@ -1,4 +1,5 @@
 // Summarizes samples for the survey, with one entry per column that the EdgeModel names.
+import type { Cells } from '#federation/survey/coarse.ts'
 import { type Summary, summarize } from '#federation/survey/summary.ts'
 import { getColumnIndex } from '#training/data/windows.ts'
 import { selectRows } from '#training/runtime/sample-source.ts'
@@ -7,7 +8,7 @@ import type { FeatureTable } from './named-inputs.ts'
 import type { Table } from './read.ts'
 import type { SurveyRequest } from './sample-set.ts'
 import { createInputReader } from './windows/inputs.ts'
-import { pickRows } from './windows/select.ts'
+import { listIndices, pickRows } from './windows/select.ts'
 
 /** All elements of an array, and all rows of a window, count toward the same column. */
 export function summarizeTable(
@@ -27,7 +28,7 @@ export function summarizeTable(
   const source = {
     values: table.features,
     width: width / (window?.rows ?? 1),
-    rows: listRows(table, samples),
+    ...listRows(table, samples),
     columnOf: ownerOf,
     origins: table.featureRows,
   }
@@ -42,11 +43,12 @@ export function summarizeTable(
   )
 }
 
-/** Returns each row of the samples once. */
-function listRows({ window, starts }: FeatureTable, samples: Uint32Array): Uint32Array {
-  if (!window || !starts) return samples
-  const rows: number[] = []
-  for (const start of samples.map((sample) => starts[sample] ?? 0).sort())
-    for (let row = Math.max(start, (rows.at(-1) ?? -1) + 1); row < start + window.rows; row++) rows.push(row)
-  return Uint32Array.from(rows)
+/** Returns each row of the samples once, and counts the windows that contain it. */
+function listRows({ window, starts }: FeatureTable, samples: Uint32Array): Pick<Cells, 'rows' | 'copies'> {
+  if (!window || !starts) return { rows: samples }
+  const sorted = samples.map((sample) => starts[sample] ?? 0).sort()
+  const copies = new Uint32Array((sorted.at(-1) ?? 0) + window.rows)
+  for (const start of sorted)
+    for (let row = start; row < start + window.rows; row++) copies[row] = (copies[row] as number) + 1
+  return { rows: listIndices(copies.length, (row) => copies[row] !== 0), copies }
 }

@@ -53,14 +53,31 @@ function selectRows(values: Float32Array, rows: readonly number[]): Float32Array
 
 function countColumn(column: RequestedColumn, all: Float32Array, floor: number): ColumnCounts {
   const values = all.filter((value) => !Number.isNaN(value))
+  const cells = fillCells(column, values)
+  const located = listLocated(column, values, (cell) => (cells[cell] ?? 0) >= floor)
   const hasMoments =
-    !column.categories && !isRevealing(values, floor) && !revealsSmallBins(column, values, floor)
+    !column.categories && !isRevealing(values, floor, located) && !revealsSmallBins(column, values, floor)
   return {
     count: values.length,
     missing: all.length - values.length,
     ...(hasMoments ? computeMoments(values) : { summed: 0, mean: 0, squares: 0 }),
-    cells: suppressSmallCounts(fillCells(column, values), floor),
+    cells: suppressSmallCounts(cells, floor),
   }
+}
+
+/** Returns the values in visible bins that are narrower than the deviation. The histogram shows about where they are. */
+function listLocated(
+  { binEdges }: RequestedColumn,
+  values: Float32Array,
+  isVisible: (cell: number) => boolean,
+): Iterable<number> {
+  if (!binEdges) return []
+  const edges = binEdges.map((edge) => Math.fround(edge))
+  const deviation = Math.sqrt(computeMoments(values).squares / values.length)
+  return values.filter((value) => {
+    const cell = findCell(edges, value)
+    return isVisible(cell) && (edges[cell] ?? Infinity) - (edges[cell - 1] ?? -Infinity) < deviation
+  })
 }
 
 /** If each visible bin has one distinct value, as with counts, subtracting them leaves the moments of the small bins. */

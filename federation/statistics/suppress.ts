@@ -1,10 +1,15 @@
 // Disclosure rules that a node applies before it sends statistics. docs/kinds/federatedround.md has their limits.
-import { sum } from '#lib/sum.ts'
+import { sum, sumBy } from '#lib/sum.ts'
 
 export const DEFAULT_MIN_CELL_COUNT = 10
 
-/** The mean and deviation are withheld if one value accounts for more than this share of the spread. */
+/** Outliers with more than this share of the spread follow from the mean and deviation to within about 5 %. */
 const DOMINANT_SHARE = 0.9
+/**
+ * How many times farther from the median outliers are than the other rows. The share alone would not do, because nine
+ * of 20 ordinary values often have most of the spread.
+ */
+const OUTLIER_DISTANCE = 10
 
 /**
  * Sets counts below `floor` to 0. The total is known, so the suppressed sum must not be below `floor` either: it is
@@ -21,14 +26,16 @@ export function suppressSmallCounts(counts: readonly number[], floor: number): n
 
 /**
  * Whether the mean and deviation would reveal individual values: if there are few values, if only a few differ from
- * the rest, or if one outlier dominates.
+ * the rest, or if a few outliers dominate.
+ * @param known the values that an observer knows well enough to subtract them
  */
-export function isRevealing(values: Float32Array, floor: number): boolean {
+export function isRevealing(values: Float32Array, floor: number, known: Iterable<number> = []): boolean {
   if (values.length < floor) return true
   if (floor === 1) return false
   const median = getMedian(values)
   const squares = new Float64Array(values).map((value) => (value - median) ** 2)
-  return isConcentrated(squares, floor)
+  const knownSquares = sumBy(known, (value) => (value - median) ** 2)
+  return isConcentrated(squares, floor, knownSquares)
 }
 
 export function getMedian(values: Float32Array): number {
@@ -36,17 +43,35 @@ export function getMedian(values: Float32Array): number {
 }
 
 /**
- * Whether only a few rows differ from the median, or one row dominates.
+ * Whether only a few rows differ from the median, or one row dominates, or fewer than `floor` outliers do together.
  * @param squares each row's squared distance from the median
+ * @param known the part of their sum that an observer can subtract
  */
-export function isConcentrated(squares: Float64Array, floor: number): boolean {
+export function isConcentrated(squares: Float64Array, floor: number, known = 0): boolean {
   let [differing, total, largest] = [0, 0, 0]
   for (const square of squares) {
     if (square > 0) differing += 1
     total += square
     largest = Math.max(largest, square)
   }
-  return (
-    differing > 0 && (differing < Math.min(floor, squares.length - 1) || largest > DOMINANT_SHARE * total)
-  )
+  if (differing === 0) return false
+  if (differing < Math.min(floor, squares.length - 1) || largest > DOMINANT_SHARE * total) return true
+  const most = Math.min(floor - 1, squares.length >> 1)
+  const dominant = DOMINANT_SHARE * (total - known)
+  // Most columns end here, without being sorted.
+  return most * largest > dominant && sumOutliers(squares, most) > Math.max(0, dominant)
+}
+
+/** Returns the sum of the largest set of at most `most` squares that are all far from the others, or 0. */
+function sumOutliers(squares: Float64Array, most: number): number {
+  // Rows at the median are excluded. Otherwise every count above 0 would be an outlier in a column of mostly zeros.
+  const sorted = squares.filter((square) => square > 0).sort()
+  const first = Math.max(1, sorted.length - most)
+  let others = sum(sorted.subarray(0, first))
+  for (let at = first; at < sorted.length; at++) {
+    const square = sorted[at] as number
+    if (square > (OUTLIER_DISTANCE ** 2 * others) / at) return sum(sorted.subarray(at))
+    others += square
+  }
+  return 0
 }

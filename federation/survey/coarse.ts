@@ -1,5 +1,6 @@
 // Applies the Statistics task's disclosure rule to a surveyed column. The model still needs a scale, so a column that
-// fails the rule is reported coarsely: an outlier then affects only the order of magnitude of the deviation.
+// fails the rule is reported coarsely: outliers then affect only the order of magnitude of the deviation.
+import { sum } from '#lib/sum.ts'
 import { DEFAULT_MIN_CELL_COUNT, getMedian, isConcentrated } from '../statistics/suppress.ts'
 
 /** The cells of one column. No cell occurs twice, because a repeated outlier would not seem to dominate. */
@@ -12,6 +13,8 @@ export interface Cells {
   readonly places: readonly number[]
   /** One per value, if values are held. The copies of a reading have the same number. */
   readonly origins?: Uint32Array | undefined
+  /** By row: the number of samples that copy it, if windows overlap or labels are delayed. */
+  readonly copies?: Uint32Array | undefined
 }
 
 interface Moments {
@@ -35,7 +38,7 @@ export function protectMoments<Column extends Moments>(
 ): (Column & { readonly coarse?: true }) | undefined {
   const floor = Math.min(minimum, DEFAULT_MIN_CELL_COUNT)
   let [rows, center] = [0, undefined as number | undefined]
-  for (const cells of parts.map(mergeCopies)) {
+  for (const cells of parts.flatMap(listWeightings).map(mergeCopies)) {
     const median = findMedian(cells)
     const squares = listSquares(cells, median)
     rows = Math.max(rows, squares.length)
@@ -54,10 +57,13 @@ export function protectMoments<Column extends Moments>(
   }
 }
 
-type Readings = Cells & { readonly copies?: Uint32Array }
+/** Outliers may dominate the rows, or only the samples, which copy some rows more often than others. */
+function listWeightings(cells: Cells): Cells[] {
+  return cells.copies ? [{ ...cells, copies: undefined }, cells] : [cells]
+}
 
 /** Keeps one row of each held reading, and counts its copies, because a reading that is held long can dominate. */
-function mergeCopies(cells: Cells): Readings {
+function mergeCopies(cells: Cells): Cells {
   const {
     values,
     origins,
@@ -72,10 +78,11 @@ function mergeCopies(cells: Cells): Readings {
   let first: number | undefined
   for (const row of present.sort((one, other) => getOrigin(one) - getOrigin(other) || other - one)) {
     if (first === undefined || getOrigin(row) !== getOrigin(first)) first = row
-    copies[first] = (copies[first] as number) + 1
+    copies[first] = (copies[first] as number) + (cells.copies?.[row] ?? 1)
   }
   // The mean would be that one reading, however many others there are.
-  const isOneReading = copies.some((count) => count > 1 && count > MAX_HELD_SHARE * present.length)
+  const all = sum(copies)
+  const isOneReading = copies.some((count) => count > 1 && count > MAX_HELD_SHARE * all)
   return { ...cells, copies, rows: present.filter((row) => !isOneReading && copies[row] !== 0) }
 }
 
@@ -101,16 +108,16 @@ function findMedian({ values, width, rows, places }: Cells): number {
 }
 
 /** Returns the squared distance from the median of each row that has a value. */
-function listSquares({ values, width, rows, places, copies }: Readings, median: number): Float64Array {
+function listSquares({ values, width, rows, places, copies }: Cells, median: number): Float64Array {
   const squares = new Float64Array(rows.length)
   let count = 0
   for (const row of rows) {
-    let sum: number | undefined
+    let square: number | undefined
     for (const place of places) {
       const value = values[row * width + place] as number
-      if (!Number.isNaN(value)) sum = (sum ?? 0) + (value - median) ** 2
+      if (!Number.isNaN(value)) square = (square ?? 0) + (value - median) ** 2
     }
-    if (sum !== undefined) squares[count++] = sum * (copies?.[row] ?? 1)
+    if (square !== undefined) squares[count++] = square * (copies?.[row] ?? 1)
   }
   return squares.subarray(0, count)
 }

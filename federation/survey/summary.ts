@@ -160,21 +160,22 @@ function toRowReader(
 ): RowReader {
   if ('read' in values) return values
   const width = values.length / count
-  const source = { values, width, rows: listDistinct(count, origins), columnOf }
+  const source = { values, width, ...listDistinct(count, origins), columnOf }
   return { width, source, read: (sample) => values.subarray(sample * width, (sample + 1) * width) }
 }
 
 /** Of the samples that copy the same row, only the first is listed. */
-function listDistinct(count: number, origins: Float64Array | undefined): Uint32Array {
+function listDistinct(count: number, origins: Float64Array | undefined): Pick<Cells, 'rows' | 'copies'> {
   const all = new Uint32Array(count).map((_, sample) => sample)
-  if (!origins) return all
-  const seen = new Set<number>()
-  return all.filter((sample) => {
-    const origin = origins[sample] as number
-    const isCopy = seen.has(origin)
-    if (!Number.isNaN(origin)) seen.add(origin)
-    return !isCopy
-  })
+  if (!origins) return { rows: all }
+  const firsts = new Map<number, number>()
+  const copies = new Uint32Array(count)
+  for (const [sample, origin] of origins.entries()) {
+    const first = firsts.get(origin) ?? sample
+    if (!Number.isNaN(origin)) firsts.set(origin, first)
+    copies[first] = (copies[first] as number) + 1
+  }
+  return { rows: all.filter((sample) => copies[sample] !== 0), copies }
 }
 
 function addValues(row: Values, places: readonly (Sums | undefined)[], sample: number): void {
