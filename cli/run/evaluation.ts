@@ -1,6 +1,7 @@
 // Scores an agent's predictions on the folder's test set.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
+import { selectLabeled } from '#datasets/sample-set.ts'
 import { MEAN_METRICS, type EvaluationSettings } from '#federation/metrics/settings.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { toEvaluationStatus } from '#operator/federated-round/status/evaluation.ts'
@@ -12,7 +13,7 @@ import type { Labels, SampleSource } from '#training/runtime/sample-source.ts'
 import { newBatch, sequentialIndices } from '#training/runtime/samples.ts'
 import { formatAnomalyRates, formatScores } from '../output/scores.ts'
 import { countInputs, createFilePredictor, predictOutput, type ServedPrediction } from './inference.ts'
-import { scoreOutput } from './score.ts'
+import { OutputScorer } from './score.ts'
 
 /** Limits on one request. */
 const MAX_ROWS = 200
@@ -45,30 +46,20 @@ export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentS
   try {
     if (typeof samples === 'string') throw new Error(samples)
     const { source, anomalies } = samples
-    const parts = await predictAll(agent, test, samples)
-    if (parts[0]?.scores)
-      return {
-        text: formatAnomalyScores(
-          parts.flatMap(({ scores = [] }) => scores),
-          test.anomalyThreshold,
-          anomalies,
-        ),
+    const anomalyScores: number[] = []
+    let scorer: OutputScorer | undefined
+    for await (const [indices, { scores, shape, rows }] of predictAll(agent, test, samples)) {
+      if (scores) {
+        anomalyScores.push(...scores)
+        continue
       }
-    const output = {
-      holds: test.holds,
-      shape: parts[0]?.shape ?? [],
-      values: Float64Array.from(
-        parts.flatMap(({ rows }) => rows.flat()),
-        toNumber,
-      ),
+      const batch = selectLabeled(source, indices)
+      const output = { holds: test.holds, shape, values: Float64Array.from(rows.flat(), toNumber) }
+      scorer ??= new OutputScorer(manifest, toSettings(spec), source.lastKnown !== undefined)
+      scorer.add(output, { ...batch, y: await readLabels(batch, manifest) })
     }
-    const { count, lastKnown, weights } = source
-    const summary = scoreOutput(
-      output,
-      { count, lastKnown, weights, y: await readLabels(source, manifest) },
-      manifest,
-      toSettings(spec),
-    )
+    if (!scorer) return { text: formatAnomalyScores(anomalyScores, test.anomalyThreshold, anomalies) }
+    const summary = scorer.finish()
     const evaluation = toEvaluationStatus({ ...summary, round: 0, evaluations: 1 }, classNames)
     return { text: formatScores(summary.metrics), evaluation }
   } catch (error) {
@@ -97,40 +88,34 @@ async function readLabels(source: SampleSource, manifest: TrainingManifest): Pro
   return labels
 }
 
-async function predictAll(
-  agent: string,
-  test: AgentTest,
-  { source, readFile }: TestSamples,
-): Promise<ServedPrediction[]> {
+type Predictions = AsyncGenerator<[samples: Uint32Array, ServedPrediction]>
+
+async function* predictAll(agent: string, test: AgentTest, { source, readFile }: TestSamples): Predictions {
   // A file alone lacks the columns of the model's other inputs.
-  if (!readFile || (await countInputs(agent, test.model)) > 1) return await predictRows(agent, test, source)
-  const predict = await createFilePredictor(agent, test.model, test.spec.training?.output)
-  const parts: ServedPrediction[] = []
-  for (let sample = 0; sample < source.count; sample++) {
-    const part = await predict(await readFile(sample))
-    // An autoencoder is rated by its scores, so its reconstructions need not be kept.
-    parts.push(part.scores ? { ...part, rows: [] } : part)
+  if (!readFile || (await countInputs(agent, test.model)) > 1) {
+    yield* predictRows(agent, test, source)
+    return
   }
-  return parts
+  const predict = await createFilePredictor(agent, test.model, test.spec.training?.output)
+  for (let sample = 0; sample < source.count; sample++)
+    yield [Uint32Array.of(sample), await predict(await readFile(sample))]
 }
 
-async function predictRows(
+async function* predictRows(
   agent: string,
   { model, spec, manifest }: AgentTest,
   source: SampleSource,
-): Promise<ServedPrediction[]> {
+): Predictions {
   const { count } = source
   const width = newBatch(manifest, 1).x.length
   const size = Math.max(1, Math.min(MAX_ROWS, Math.floor(MAX_VALUES / width)))
-  const parts: ServedPrediction[] = []
   const batch = newBatch(manifest, size)
   for (let first = 0; first < count; first += size) {
     const indices = Uint32Array.from({ length: Math.min(size, count - first) }, (_, row) => first + row)
     await source.fill(indices, batch)
     const rows = Array.from(indices, (_, row) => [...batch.x.subarray(row * width, (row + 1) * width)])
-    parts.push(await predictOutput(agent, model, rows, spec.training?.output))
+    yield [indices, await predictOutput(agent, model, rows, spec.training?.output)]
   }
-  return parts
 }
 
 /** An anomaly score is the mean squared error of one sample. */

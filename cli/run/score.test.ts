@@ -1,16 +1,21 @@
 import { describe, expect, it } from 'vitest'
 import type { TrainingManifest } from '#training/manifest.ts'
-import { scoreOutput } from './score.ts'
+import { OutputScorer, type ServedOutput } from './score.ts'
+
+function scoreBatches(manifest: TrainingManifest, batches: [ServedOutput, Float32Array | Int32Array][]) {
+  const scorer = new OutputScorer(manifest, { minimumSamples: 0 })
+  for (const [output, y] of batches)
+    scorer.add(output, { y, count: output.values.length / output.shape.reduce((a, b) => a * b) })
+  return scorer.finish().metrics
+}
 
 function score(loss: string, label: object, shape: number[], [values, labels]: [number[], number[]]) {
   const manifest = { loss: { type: loss }, label } as TrainingManifest
   const y = 'classes' in label ? Int32Array.from(labels) : Float32Array.from(labels)
-  const samples = { x: new Float32Array(), y, count: values.length / shape.reduce((a, b) => a * b) }
-  return scoreOutput({ shape, values: Float64Array.from(values) }, samples, manifest, { minimumSamples: 0 })
-    .metrics
+  return scoreBatches(manifest, [[{ shape, values: Float64Array.from(values) }, y]])
 }
 
-describe('scoreOutput', () => {
+describe('OutputScorer', () => {
   it.each([
     { outputs: 'logits', values: [-2, 3, 0.3, -1] },
     { outputs: 'probabilities', values: [0.1, 0.9, 0.6, 0.3] },
@@ -37,9 +42,19 @@ describe('scoreOutput', () => {
   ] as const)('reads scores between 0 and 1 that hold $holds', ({ holds, accuracy }) => {
     const manifest = { loss: { type: 'BinaryCrossEntropy' }, label: { shape: [1, 1] } } as TrainingManifest
     const output = { shape: [1], values: Float64Array.of(0.2, 0.9), holds }
-    const { metrics } = scoreOutput(output, { y: Float32Array.of(1, 1), count: 2 }, manifest, {
-      minimumSamples: 0,
-    })
+    expect(scoreBatches(manifest, [[output, Float32Array.of(1, 1)]])['accuracy']).toBe(accuracy)
+  })
+
+  it.each([
+    { values: [0.2, 0.3, 4], accuracy: 1 },
+    { values: [4, 0.2, 0.3], accuracy: 1 },
+    { values: [0.2, 0.3, 0.9], accuracy: 1 / 3 },
+  ])('tells logits from probabilities by all batches: $values', ({ values, accuracy }) => {
+    const manifest = { loss: { type: 'BinaryCrossEntropy' }, label: { shape: [1, 1] } } as TrainingManifest
+    const metrics = scoreBatches(
+      manifest,
+      values.map((value) => [{ shape: [1], values: Float64Array.of(value) }, Float32Array.of(1)]),
+    )
     expect(metrics['accuracy']).toBe(accuracy)
   })
 

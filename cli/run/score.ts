@@ -19,34 +19,50 @@ export interface ServedOutput {
 
 type ScoredSamples = Pick<LabeledSource, 'count' | 'lastKnown' | 'weights'> & { readonly y: Labels }
 
-/** Throws a RangeError that says why the output cannot be compared with the labels. */
-export function scoreOutput(
-  output: ServedOutput,
-  { y: labels, count: rows, lastKnown, weights }: ScoredSamples,
-  manifest: Pick<TrainingManifest, 'loss' | 'label' | 'scoring'>,
-  settings: EvaluationSettings,
-): Summary {
-  const scoring = getScoring(manifest)
-  if (!scoring) throw new RangeError('the model has no output that is compared with labels')
-  const target = describeTarget(scoring, {
-    ignores: manifest.label.ignores,
-    isForecast: lastKnown !== undefined,
-  })
-  const accumulator = new StatisticsAccumulator(target, settings)
-  accumulator.add({ rows, labels, predictions: toPredictions(output, scoring), lastKnown, weights })
-  const statistics = accumulator.finish()
-  if (statistics.withheld === 'NotFinite') throw new RangeError('its predictions are not finite')
-  return summarizeEvaluations([{ participant: 'test', samples: rows, metrics: {}, statistics }], settings)
-}
+/** Keeps only statistics, so memory does not grow with the test set. Throws a RangeError if it cannot score an output. */
+export class OutputScorer {
+  readonly #scoring: Scoring
+  readonly #settings: EvaluationSettings
+  readonly #asServed: StatisticsAccumulator
+  /** A served classifier may return logits or probabilities. Only all batches together show which. */
+  #asProbabilities: StatisticsAccumulator | undefined
+  #samples = 0
 
-/** Returns numbers as they are, and classes as logits. A served classifier may return logits or probabilities. */
-function toPredictions(output: ServedOutput, { loss, label }: Scoring): Float64Array {
-  const activation = getLossActivation(loss)
-  if (!activation) return output.values
-  const classes = label.classes ?? 1
-  const values = activation === 'Sigmoid' ? output.values : moveClassAxisLast(output, classes)
-  if (!areProbabilities(values, classes, output.holds)) return values
-  return values.map((p) => Math.log(activation === 'Sigmoid' ? p / (1 - p) : p))
+  constructor(
+    manifest: Pick<TrainingManifest, 'loss' | 'label' | 'scoring'>,
+    settings: EvaluationSettings,
+    isForecast = false,
+  ) {
+    const scoring = getScoring(manifest)
+    if (!scoring) throw new RangeError('the model has no output that is compared with labels')
+    const target = describeTarget(scoring, { ignores: manifest.label.ignores, isForecast })
+    this.#scoring = scoring
+    this.#settings = settings
+    this.#asServed = new StatisticsAccumulator(target, settings)
+    if (getLossActivation(scoring.loss)) this.#asProbabilities = new StatisticsAccumulator(target, settings)
+  }
+
+  add(output: ServedOutput, { y: labels, count: rows, lastKnown, weights }: ScoredSamples): void {
+    const activation = getLossActivation(this.#scoring.loss)
+    const classes = this.#scoring.label.classes ?? 1
+    const values =
+      !activation || activation === 'Sigmoid' ? output.values : moveClassAxisLast(output, classes)
+    const batch = { rows, labels, lastKnown, weights }
+    this.#samples += rows
+    this.#asServed.add({ ...batch, predictions: values })
+    if (!areProbabilities(values, classes, output.holds)) this.#asProbabilities = undefined
+    this.#asProbabilities?.add({
+      ...batch,
+      predictions: values.map((p) => Math.log(activation === 'Sigmoid' ? p / (1 - p) : p)),
+    })
+  }
+
+  finish(): Summary {
+    const statistics = (this.#asProbabilities ?? this.#asServed).finish()
+    if (statistics.withheld === 'NotFinite') throw new RangeError('its predictions are not finite')
+    const evaluation = { participant: 'test', samples: this.#samples, metrics: {}, statistics }
+    return summarizeEvaluations([evaluation], this.#settings)
+  }
 }
 
 function moveClassAxisLast({ shape, values }: ServedOutput, classes: number): Float64Array {
