@@ -11,8 +11,7 @@ import { getCandidates } from './candidates.ts'
 import { compileCampaign } from './compile.ts'
 import { DeviceReader } from './engine/device-reader.ts'
 import { loadDeviceData } from './fleet-data.ts'
-import { type ListedFiles, listFolders, reopenFolders } from './fleet/listed-files.ts'
-import { toConfiguration } from './fleet/tables.ts'
+import type { ListedFiles } from './fleet/listed-files.ts'
 import { prepareSimulation } from './prepare.ts'
 import { simulate } from './simulate.ts'
 import { openTestSamples } from './test-samples.ts'
@@ -195,14 +194,6 @@ describe('the data of virtual devices', () => {
 })
 
 describe('a test set of files', () => {
-  it('is sampled from all classes if it is too large', async () => {
-    writeMediaFolder(folder, IMAGES)
-    const { dataset } = await load()
-    const listed = await listFolders([toConfiguration(join(folder, 'test/**/*'), dataset)], 4)
-    expect([...listed.labels]).toEqual([1, 1, 0, 0])
-    expect((await reopenFolders(listed)).labels).toEqual(listed.labels)
-  })
-
   it('has class directories even if the devices have a camera', async () => {
     writeMediaFolder(folder, IMAGES)
     const { dataset, model } = await load()

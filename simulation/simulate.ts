@@ -181,7 +181,7 @@ class TrainerPoolCache {
     return { ...result, notes, skipped: hasFolders ? result.skipped : undefined }
   }
 
-  /** Broken test files are found only by the first evaluation. */
+  /** Broken test files are found only by an evaluation. */
   warnAboutTestFiles(): void {
     const { pool, test } = this.#last ?? {}
     for (const warning of describeUndecoded(test?.table, pool?.testReport)) {

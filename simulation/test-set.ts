@@ -5,7 +5,6 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { findAbsentColumn } from '#datasets/dataset-failure.ts'
 import { toDataReport } from '#datasets/dataset.ts'
 import type { Table } from '#datasets/read.ts'
-import { selectSamples } from '#datasets/windows/select.ts'
 import { type DataReport, describeData, formatCounts } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
@@ -17,8 +16,6 @@ import { listFolders } from './fleet/listed-files.ts'
 import { hasFiles, readSharedTable, type SharedData, toConfiguration } from './fleet/tables.ts'
 import { MARKS } from './test-samples.ts'
 
-/** The test set is evaluated after every round, so its size is capped. More rows would add little precision. */
-const MAX_TEST_ROWS = 5000
 const MARK_COLUMN = 'label'
 export const TEST_DIR = 'test'
 
@@ -64,13 +61,8 @@ async function listTestFiles(folder: string, dataset: NodeDataset, model: EdgeMo
     return { table: undefined, warnings: unused ? [`${relative(folder, unused)}: not used; ${remedy}`] : [] }
   }
   const settings = getTestSettings(dir, dataset, model)
-  const table = await listFolders(
-    [toConfiguration(resolveDatasetPath(dir, settings), settings)],
-    MAX_TEST_ROWS,
-  )
+  const table = await listFolders([toConfiguration(resolveDatasetPath(dir, settings), settings)])
   const lines = describeData(table.report)
-  if (table.selection)
-    lines.push(`only ${table.rows} of ${table.report.rows} files are used, at even intervals`)
   return { table, warnings: lines.map((line) => `${TEST_DIR}/: ${line}`) }
 }
 
@@ -112,7 +104,7 @@ function toAllFiles({ image, audio, frames, files = '*', cacheBytes }: NodeDatas
 /** Warns about the test files that were listed, but skipped when they were decoded. */
 export function describeUndecoded(data: SharedData | undefined, decoded: DataReport | undefined): string[] {
   if (!data || !decoded || !('folders' in data)) return []
-  const listed = data.selection ? {} : data.report.skipped
+  const listed = data.report.skipped
   const counts = Object.entries(decoded.skipped)
     .map(([reason, count]) => [reason, count - (listed[reason] ?? 0)] as const)
     .filter(([, count]) => count > 0)
@@ -129,14 +121,10 @@ async function readTestSamples(
   model: EdgeModelSpec,
 ): Promise<TestSet> {
   const marked = model.outputs?.[0]?.reconstruct ? await readMarkedSamples(path, dataset) : undefined
-  const whole = marked ?? (await readSharedTable(path, dataset).catch(rethrowAsInvalidFolder))
-  if (whole.rows === 0)
+  const table = marked ?? (await readSharedTable(path, dataset).catch(rethrowAsInvalidFolder))
+  if (table.rows === 0)
     throw new InvalidFolderError([`${path}: the test set has no samples; add rows or remove it`])
-  const lines = describeData(toDataReport(whole))
-  if (whole.rows > MAX_TEST_ROWS)
-    lines.push(`only the first ${MAX_TEST_ROWS} of ${whole.rows} samples are used`)
-  const rows = Uint32Array.from({ length: Math.min(MAX_TEST_ROWS, whole.rows) }, (_, row) => row)
-  const table = rows.length < whole.rows ? selectSamples(whole, rows) : whole
+  const lines = describeData(toDataReport(table))
   return {
     table: marked ? { ...table, labels: new Float32Array(), labelColumns: [], classes: 0 } : table,
     anomalies: marked && table.labels,

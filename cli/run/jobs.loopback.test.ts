@@ -106,9 +106,9 @@ describe('tributary run', () => {
     expect(/<polyline points="([^"]*)"/.exec(read('plot.svg'))?.[1]?.split(' ')).toHaveLength(1 + 3)
   })
 
-  it('trains on labels in the millions', async () => {
+  it('trains on labels in the millions, and scores all of a large test set', async () => {
     const row = (index: number) => ({ p: noise(index), q: noise(index, 1), label: 4e6 + 1e6 * noise(index) })
-    const files = { 'test.csv': toCsv(generateRows(row, 2000)) }
+    const files = { 'test.csv': toCsv(generateRows(row, 2000, 5100)) }
     const output = await runJob(
       {
         ...REGRESSION,
@@ -118,7 +118,7 @@ describe('tributary run', () => {
       },
       '--skip-alone',
     )
-    expect(output).toMatch(/\n {2}a: version 2, meanAbsoluteError .*, r2 1\.000\n/)
+    expect(output).toMatch(/on 5100 test rows .*\n {2}a: version 2, meanAbsoluteError .*, r2 1\.000\n/)
   })
 
   it("rates an autoencoder's served anomaly scores", async () => {

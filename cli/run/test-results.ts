@@ -9,11 +9,8 @@ import { findCampaignModel, getCampaignModel, getClassNames } from '#local/folde
 import { resolveDataset } from '#local/folder/dataset.ts'
 import { hasTrainer } from '#local/folder/trainers.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
-import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import { openTestSamples, type TestSamples } from '#simulation/test-samples.ts'
 import { describeUndecoded, readTestSet, type TestSet } from '#simulation/test-set.ts'
-import { elementCount, type TrainingManifest } from '#training/manifest.ts'
-import { selectSource } from '#training/runtime/sample-source.ts'
 import { printAgentResults } from './agent-results.ts'
 import type { AgentTest } from './evaluation.ts'
 import type { LocalCampaign } from './local-campaign.ts'
@@ -21,9 +18,6 @@ import { printDetail, printWarning, type RunOutput } from './screen.ts'
 
 type Round = CampaignFolder['rounds'][number]
 export type TestSets = ReadonlyMap<Round, TestSet>
-
-/** Limits the predicted values that are held for scoring. A mask has one for each pixel and class. */
-const MAX_MASK_VALUES = 2 ** 23
 
 export interface TestContext extends RunOutput {
   readonly folder: CampaignFolder
@@ -95,7 +89,7 @@ async function prepareAgentTest(
   const { modelVersion, evaluation } = resource.status ?? {}
   const samples = await openTestSamples(table, manifest, anomalies).then((all) => {
     for (const line of describeUndecoded(table, all.report)) printWarning(output, line)
-    return limitMasks(all, manifest)
+    return all
   }, getErrorMessage)
   return {
     model: qualifiedName(metadata),
@@ -110,17 +104,6 @@ async function prepareAgentTest(
   }
 }
 
-function limitMasks(all: TestSamples, { label }: TrainingManifest): TestSamples {
-  const { source, readFile } = all
-  if (source.labels || !readFile) return all
-  const values = elementCount(label.shape.slice(1)) * (label.classes ?? 1)
-  const kept = spreadIndices(source.count, Math.ceil(MAX_MASK_VALUES / values))
-  return { ...all, source: selectSource(source, kept), readFile: (sample) => readFile(kept[sample] ?? 0) }
-}
-
 function describeFiles(samples: TestSamples | string): string {
-  if (typeof samples === 'string') return 'test files'
-  const { count } = samples.source
-  const all = samples.report?.samples ?? count
-  return `${count < all ? `${count} of the ` : ''}${all} test files`
+  return typeof samples === 'string' ? 'test files' : `${samples.source.count} test files`
 }

@@ -5,11 +5,13 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { describe, expect, it } from 'vitest'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
+import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import { prepareSimulation } from '#simulation/prepare.ts'
+import { renderPlot } from '#simulation/report/plot.ts'
 import { formatResultsCsv } from '#simulation/report/report.ts'
-import { simulate } from '#simulation/simulate.ts'
+import { simulate, type SimulationOptions } from '#simulation/simulate.ts'
 import { int, ints } from '#training/graph/graph.ts'
 import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'
 import { node, weight, x } from '#training/testdata/models.ts'
@@ -20,7 +22,10 @@ import { CLI_ENTRY } from '../testing/entry.ts'
 
 const REGRESSION_TEST = { 'test.csv': toCsv(generateRows(REGRESSION.row, 2000, 30)) }
 
-async function simulateJob(job: Job): Promise<{ runs: RunResult[]; output: string; warnings: string[] }> {
+async function simulateJob(
+  job: Job,
+  judge?: SimulationOptions['judge'],
+): Promise<{ runs: RunResult[]; output: string; warnings: string[] }> {
   await using dir = await mkdtempDisposable(join(tmpdir(), 'tributary-job-'))
   writeJob(dir.path, job)
   const warnings: string[] = []
@@ -31,6 +36,7 @@ async function simulateJob(job: Job): Promise<{ runs: RunResult[]; output: strin
     onRound: () => undefined,
     onWarning: (warning) => warnings.push(warning),
     buildsModel: true,
+    ...(judge && { judge }),
     signal: new AbortController().signal,
   })
   return { runs, output: formatSummary(runs).join('\n'), warnings }
@@ -86,6 +92,33 @@ describe('simulated jobs', () => {
     )
     expect(output).toContain('test set, global model')
     expect(runs[0]?.final?.test?.['loss']).toBeGreaterThan(8)
+  })
+
+  it('scores the final models on all of a large test set, and the curve on an even draw', async () => {
+    // The last sixth of the labels is too high by 6, so a perfect model has a mean squared error of 6.
+    const rows = Array.from({ length: 6000 }, (_, index) => REGRESSION.row(index)).map((row, index) =>
+      index < 5000 ? row : { ...row, label: row.label + 6 },
+    )
+    const verdicts: ShownVerdict[] = []
+    const { runs, output } = await simulateJob(
+      {
+        ...REGRESSION,
+        rounds: { large: train('MeanSquaredError', 0.3) },
+        files: { 'test.csv': toCsv(rows) },
+      },
+      { entry: CLI_ENTRY, onVerdict: (_, verdict) => verdicts.push(verdict) },
+    )
+    const truth = expect.closeTo(Math.sqrt(6), 3) as number
+    expect(verdicts[0]?.overall).toMatchObject({ samples: 6000, federated: truth, alone: truth })
+    const { rounds = [], final } = runs[0] ?? {}
+    expect(final?.testStatus?.samples).toBe(6000)
+    expect(final?.test?.['meanSquaredError']).toBeCloseTo(6, 3)
+    expect(renderPlot(runs)).toContain(' (even draw)<')
+    expect(rounds[2]?.test).toEqual(final?.test)
+    expect(rounds[1]?.test?.['meanSquaredError']).toBeCloseTo(6, 1)
+    expect(output).toContain(
+      'an even draw of 5000 samples of the test set; round 3 and these results use all of it',
+    )
   })
 
   it('publishes a coarse scale for a column in which one cell dominates, and warns about it', async () => {

@@ -6,6 +6,7 @@ import { formatList } from '#lib/text/shorten.ts'
 import type { DeviceWarning } from '#simulation/engine/device-reports.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import { formatResultsTable } from '#simulation/report/report.ts'
+import { DRAWN_SAMPLES } from '#simulation/test-draw.ts'
 import { formatResults } from '../output/results.ts'
 import { formatAnomalyRates } from '../output/scores.ts'
 
@@ -34,9 +35,16 @@ function formatRun(run: RunResult): string[] {
   return [
     ...(results.length === 0 && warnings.length + planning.length > 0 ? [`\nResults of ${name}:`] : results),
     ...(rates.length > 0 ? [`  test set: ${rates.join(', ')}`] : []),
+    ...describeTestDraw(run),
     ...planning,
     ...warnings.map((warning) => `  warning: ${warning}`),
   ]
+}
+
+function describeTestDraw({ hasTestDraw, rounds, final }: RunResult): string[] {
+  if (!hasTestDraw || !rounds.some(({ round, test }) => test && round !== final?.round)) return []
+  const whole = final?.test ? `; round ${final.round} and these results use all of it` : ''
+  return [`  note: the curve uses an even draw of ${DRAWN_SAMPLES} samples of the test set${whole}`]
 }
 
 /** The final status no longer says why the campaign waited, or left devices out. */

@@ -85,6 +85,8 @@ export interface RunResult {
   /** With a Rows guarantee: the unclipped gradient norms of random samples, from all devices and rounds. */
   readonly gradientNorms?: readonly number[]
   readonly planning?: PlanningSummary | undefined
+  /** Whether the rounds' test metrics, except those of the final one, are from a draw of the test set. */
+  readonly hasTestDraw?: boolean
   /** Absent unless the campaign completed. */
   readonly final?: FinalResult | undefined
 }
@@ -127,7 +129,11 @@ export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
     const evaluate = createTestEvaluator(hub, plan.pool, getMismatchHandler(plan))
     const world = { eventQueue, store, hub, uid, evaluate, secrets }
     const result = await runToCompletion(plan, world)
-    return { ...result, final: await buildFinalResult(plan, world, result) }
+    const final = await buildFinalResult(plan, world, result)
+    const rounds = result.rounds.map((each) =>
+      each.round === final?.round ? { ...each, test: final.test } : each,
+    )
+    return { ...result, rounds, final, hasTestDraw: plan.pool.hasTestDraw }
   } finally {
     await hub.close()
   }
@@ -202,7 +208,7 @@ async function runToCompletion(
   const run: SimulationRun = new SimulationRun({
     ...world,
     lookahead: LOOKAHEAD_PER_THREAD * pool.threads,
-    evaluateOnTestSet: async (digest) => (await evaluate(digest))?.metrics,
+    evaluateOnTestSet: async (digest) => (await evaluate(digest, 'Draw'))?.metrics,
     onRound,
     onStatus: async (resource) => {
       latest = resource
@@ -242,14 +248,14 @@ async function buildFinalResult(
   const final = rounds.find(({ round }) => round === chosen) ?? rounds.at(-1)
   if (!final || status?.phase !== 'Completed') return undefined
   const { round, parameters } = final
-  const test = await evaluate(parameters)
+  const test = await evaluate(parameters, 'All')
   const testStatus =
     test &&
     toEvaluationStatus({ ...test, round, evaluations: 1 }, plan.model && getClassNames(plan.model.spec))
   const products = isTrainingSpec(spec)
     ? await buildProducts({ ...plan, test: test && plan.test }, hub, round)
     : {}
-  return { ...final, testStatus, ...products }
+  return { ...final, test: test?.metrics, testStatus, ...products }
 }
 
 async function buildProducts(

@@ -13,6 +13,7 @@ import { descriptionIn } from '#training/data/data-description.ts'
 import { readManifest } from '#training/manifest.ts'
 import { computeAnomalyScores, rateAnomalyScores, type AnomalyRates } from '../anomalies.ts'
 import type { SharedData } from '../fleet/tables.ts'
+import type { TestPart } from '../test-draw.ts'
 import { openTestSamples } from '../test-samples.ts'
 import { getGraphFiles } from './device-jobs.ts'
 import type { SimulatedHub } from './hub.ts'
@@ -20,7 +21,7 @@ import type { TrainerPool } from './trainer-pool.ts'
 
 type TestResult = Pick<EvaluationSummary, 'metrics' | 'details'>
 
-export type TestEvaluator = (parameters: string) => Promise<TestResult | undefined>
+export type TestEvaluator = (parameters: string, part: TestPart) => Promise<TestResult | undefined>
 
 /** Evaluates like `evaluateOnTestSet`. With `onMismatch`, a test set that does not fit is reported once and then skipped. */
 export function createTestEvaluator(
@@ -29,9 +30,13 @@ export function createTestEvaluator(
   onMismatch: ((message: string) => void) | undefined,
 ): TestEvaluator {
   let isSkipped = false
-  return async (parameters) => {
+  let isChecked = !pool.hasTestDraw
+  return async (parameters, part) => {
     try {
-      return isSkipped ? undefined : await evaluateOnTestSet(hub, pool, parameters)
+      // A sample outside the draw may not fit the model. That must fail the first round, not the last.
+      if (!isChecked && !isSkipped) await evaluateOnTestSet(hub, pool, parameters, 'All')
+      isChecked = true
+      return isSkipped ? undefined : await evaluateOnTestSet(hub, pool, parameters, part)
     } catch (error) {
       if (!onMismatch || !(error instanceof InvalidFolderError)) throw error
       isSkipped = true
@@ -49,6 +54,7 @@ async function evaluateOnTestSet(
   hub: SimulatedHub,
   pool: TrainerPool,
   parameters: string,
+  part: TestPart,
 ): Promise<TestResult | undefined> {
   const campaign = hub.campaign()
   if (!campaign?.start) return undefined
@@ -60,11 +66,14 @@ async function evaluateOnTestSet(
   }
   const graphs = getGraphFiles(toCompiledGraphs(campaign.start.graphs), hub.blobs)
   try {
-    const result = await pool.evaluateOnTestSet({
-      graphs,
-      parameters: hub.blobs.path(parameters || campaign.start.parameters.digest),
-      evaluation,
-    })
+    const result = await pool.evaluateOnTestSet(
+      {
+        graphs,
+        parameters: hub.blobs.path(parameters || campaign.start.parameters.digest),
+        evaluation,
+      },
+      part,
+    )
     return result && summarizeEvaluations([{ ...result, participant: 'test' }], evaluation)
   } catch (error) {
     if (!(error instanceof TrainingFailure)) throw error

@@ -17,6 +17,7 @@ import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { TrainerThread } from '#edge-agent/trainer/thread/trainer-thread.ts'
 import type { DeviceData, SharedData } from '../fleet/tables.ts'
+import { drawTestSamples, type TestPart } from '../test-draw.ts'
 import type { DevicesThreadSettings } from './thread.ts'
 
 export interface TrainerPoolOptions {
@@ -35,13 +36,16 @@ interface PoolWorker {
   jobs: number
 }
 
-/** Pseudo device name. It contains a space, so it cannot collide with a node name. */
+/** Pseudo device names. They contain a space, so they cannot collide with a node name. */
 const TEST_SET = 'test set'
+const TEST_DRAW = 'test draw'
 
 export class TrainerPool {
   readonly threads: number
-  /** The report of the last evaluation on the test set. */
+  /** The report of the last evaluation on the whole test set. */
   testReport: DataReport | undefined
+  /** Whether the test set is so large that a draw differs from it. */
+  readonly hasTestDraw: boolean
   readonly #hasTestSet: boolean
   readonly #cacheDir: string | undefined
   readonly #workers: readonly PoolWorker[]
@@ -52,6 +56,8 @@ export class TrainerPool {
     test?: SharedData,
   ) {
     const data = new Map(test ? [...devices, [TEST_SET, { table: test }]] : devices)
+    const rows = test && drawTestSamples(test.rows)
+    if (rows) data.set(TEST_DRAW, { table: test, rows })
     const caches = createCaches([...data.values()], threads)
     const settings: DevicesThreadSettings = {
       role: 'devices',
@@ -63,6 +69,7 @@ export class TrainerPool {
     this.#cacheDir = caches?.dir
     this.threads = threads
     this.#hasTestSet = test !== undefined
+    this.hasTestDraw = rows !== undefined
     this.#workers = Array.from({ length: threads }, () => ({
       trainer: new TrainerThread(entry, settings, { limits: LIMITS }),
       jobs: 0,
@@ -87,12 +94,14 @@ export class TrainerPool {
 
   async evaluateOnTestSet(
     model: Pick<EvaluateJob, 'graphs' | 'parameters' | 'evaluation'>,
+    part: TestPart,
   ): Promise<EvaluateJobResult | undefined> {
     if (!this.#hasTestSet) return undefined
     const all = { holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0, state: {} }
-    const job: EvaluateJob = { kind: 'evaluate', device: TEST_SET, ...model, ...all }
+    const device = part === 'Draw' && this.hasTestDraw ? TEST_DRAW : TEST_SET
+    const job: EvaluateJob = { kind: 'evaluate', device, ...model, ...all }
     const result = await this.evaluate(job, new AbortController().signal)
-    this.testReport = result.data
+    if (device === TEST_SET) this.testReport = result.data
     return result
   }
 

@@ -1,7 +1,7 @@
 // Describes folders of images or audio as plain data that can be sent to threads. Each thread lists the folders again.
 import { createHash } from 'node:crypto'
 import type { DatasetConfiguration } from '#datasets/configuration.ts'
-import { type EncodedFiles, selectFiles } from '#datasets/folders/encoded-files.ts'
+import type { EncodedFiles } from '#datasets/folders/encoded-files.ts'
 import { listFiles } from '#datasets/folders/open.ts'
 import { getNoteTexts, prefixNote } from '#datasets/table/notes.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
@@ -21,28 +21,22 @@ export interface ListedFiles {
   readonly labels: Float32Array
   readonly report: DataReport
   readonly namesDigest: string
-  /** The samples' positions among the listed files. Absent if all are used. */
-  readonly selection?: Uint32Array
 }
 
-/** If there are more than `maximum` files, selects that many at even intervals, because names are sorted by class. */
-export async function listFolders(folders: ListedFiles['folders'], maximum = Infinity): Promise<ListedFiles> {
+export async function listFolders(folders: ListedFiles['folders']): Promise<ListedFiles> {
   const all = await listAll(folders)
-  const { path, count, labelColumns, skipped, notes } = all
-  const selection = count > maximum ? spreadIndices(count, maximum) : undefined
-  const { labels, count: rows } = selection ? selectFiles(all, selection) : all
-  const report = { rows: count, samples: count, skipped, notes: getNoteTexts(notes) }
-  const namesDigest = digestNames(all)
-  return { folders, path, rows, labelColumns, labels, report, namesDigest, ...(selection && { selection }) }
+  const { path, count: rows, labelColumns, labels, skipped, notes } = all
+  const report = { rows, samples: rows, skipped, notes: getNoteTexts(notes) }
+  return { folders, path, rows, labelColumns, labels, report, namesDigest: digestNames(all) }
 }
 
 /** Throws a TrainingFailure if files were added or removed since `listFolders`, because indices would have shifted. */
 export async function reopenFolders(listed: ListedFiles): Promise<EncodedFiles> {
-  const { folders, path, namesDigest, selection } = listed
+  const { folders, path, namesDigest } = listed
   const files = await listAll(folders)
   if (digestNames(files) !== namesDigest)
     throw new TrainingFailure('DatasetUnreadable', `data set ${path}: its files have changed; start again`)
-  return selection ? selectFiles(files, selection) : files
+  return files
 }
 
 /** Returns `wanted` of the numbers below `count`, at even intervals. */

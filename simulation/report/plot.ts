@@ -39,7 +39,9 @@ export function renderPlot(runs: readonly RunResult[]): string {
     })
     return { name: run.name, points, better: getMetricDirection(run.round.spec, metric) }
   })
-  const metrics = curves.filter(({ values }) => values.length > 0).map(({ label }) => label)
+  const metrics = curves
+    .filter(({ values }) => values.length > 0)
+    .map(({ run, metric, label }) => (run.hasTestDraw && label !== metric ? `${label} (even draw)` : label))
   return renderLines(lines, `virtual time, ${unit.name}`, metrics, runs.map(getNotice).find(Boolean))
 }
 
