@@ -201,10 +201,11 @@ describe('the CRDs on an API server', () => {
         updatesProgress: '7/10',
         metric: '0.942',
         metricName: 'accuracy',
+        metricCoverage: '7/12',
         modelVersion: 'v4',
       })
-      expect(line).toMatch(/^NAME +PHASE +ROUND +UPDATES +METRIC +MODEL +AGE +METRIC-NAME\n/)
-      expect(line).toMatch(/\nshown +Training +3\/20 +7\/10 +0\.942 +v4 +\S+ +accuracy\n$/)
+      expect(line).toMatch(/^NAME +PHASE +ROUND +UPDATES +METRIC +MODEL +AGE +METRIC-NAME +COVERAGE\n/)
+      expect(line).toMatch(/\nshown +Training +3\/20 +7\/10 +0\.942 +v4 +\S+ +accuracy +7\/12\n$/)
     })
 
     it('shows the controller and state of each of fifty zones', async () => {
@@ -263,10 +264,10 @@ describe('the CRDs on an API server', () => {
         metric: '0.942',
         metricName: 'loss',
       })
-      expect(line).toMatch(/\nshown +v4 +RollingOut +9\/10 +0\.942 +\S+ +loss\n$/)
+      expect(line).toMatch(/\nshown +v4 +RollingOut +9\/10 +0\.942 +\S+ +loss +\n$/)
       await status('em', 'shown', { rollout: { step: '2/3', heldNodes: 0 } })
       const wide = await kubectl(['get', 'em', 'shown', '--output=wide'])
-      expect(wide).toMatch(/ AGE +METRIC-NAME +STEP +REASON\n.* 2\/3 +\n$/)
+      expect(wide).toMatch(/ AGE +METRIC-NAME +STEP +REASON +COVERAGE\n.* 2\/3 +\n$/)
       await applyManifest(minimalProfile({}, 'shown'))
       const profile = await status('devprof', 'shown', { matchedNodes: 4, readyNodes: 3, devices: 12 })
       expect(profile).toMatch(/^NAME +NODES +READY +DEVICES +AGE\nshown +4 +3 +12 +\S+\n$/)
@@ -275,7 +276,7 @@ describe('the CRDs on an API server', () => {
     it('shows a CampaignRecord in one line', async () => {
       await applyManifest(recordManifest())
       expect(await kubectl(['get', 'crec'])).toMatch(
-        /^NAME +CAMPAIGN +OUTCOME +ROUNDS +KEPT +METRIC +MODEL +VERSION +STARTED +METRIC-NAME\ndigits-1 +digits +Completed +3 +3 +0\.900 +digits +v2 +\S+ +\w*\n$/,
+        /^NAME +CAMPAIGN +OUTCOME +ROUNDS +KEPT +METRIC +MODEL +VERSION +STARTED +METRIC-NAME +COVERAGE\ndigits-1 +digits +Completed +3 +3 +0\.900 +digits +v2 +\S+ +\w* +\n$/,
       )
     })
 

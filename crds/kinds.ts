@@ -48,10 +48,17 @@ function column(name: string, jsonPath: string, description: string, priority = 
   return { name, type: 'string', jsonPath, description, ...(priority > 0 ? { priority } : {}) }
 }
 
-/** It comes last, so that scripts find the other columns in their places. */
+/** These come after the older columns, so that scripts find those in their places. */
 export const METRIC_NAME_COLUMN = 'Metric-Name'
+export const COVERAGE_COLUMN = 'Coverage'
 const metricName = (parent: string): PrinterColumn =>
   column(METRIC_NAME_COLUMN, `${parent}.metricName`, 'Name of the metric in the METRIC column.')
+const coverage = (parent: string): PrinterColumn =>
+  column(
+    COVERAGE_COLUMN,
+    `${parent}.metricCoverage`,
+    'Eligible nodes that METRIC covers, unless it covers all.',
+  )
 
 function countColumn(...described: Parameters<typeof column>): PrinterColumn {
   return { ...column(...described), type: 'integer' }
@@ -95,6 +102,7 @@ export const KINDS: Kind[] = [
         'Reason of the Progressing condition.',
         1,
       ),
+      coverage('.status'),
     ],
   },
   {
@@ -113,6 +121,7 @@ export const KINDS: Kind[] = [
       metricName('.status'),
       column('Step', '.status.rollout.step', 'Current and total rollout steps.', 1),
       column('Reason', '.status.conditions[?(@.type=="Ready")].reason', 'Reason of the Ready condition.', 1),
+      coverage('.status'),
     ],
   },
   {
@@ -180,6 +189,7 @@ export const KINDS: Kind[] = [
         1,
       ),
       column('Reason', '.spec.reason', 'Why the campaign ended.', 1),
+      coverage('.spec'),
     ],
   },
   {

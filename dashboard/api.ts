@@ -5,6 +5,7 @@
 //
 // Updates: a page repeats its GET requests every POLL_MS with If-None-Match, and gets 304 until the document changes.
 // No request stays open, because a browser allows all tabs together only six connections to one server.
+import type { Coverage } from '#crds/common/coverage.ts'
 import type { NodeQuery } from '#federation/wire/node-pages.ts'
 import type { CampaignSource } from '#insights/campaign-source.ts'
 import type { Curve } from '#insights/curve.ts'
@@ -109,7 +110,7 @@ export interface CampaignRow {
   /** Of the current round; absent for a deleted campaign. */
   updates?: { received: number; wanted: number } | undefined
   /** `error` is the standard deviation of a guarantee's noise. */
-  metric?: { name: string; value: number; error?: number } | undefined
+  metric?: { name: string; value: number; error?: number; coverage?: Coverage } | undefined
   /** That metric in the last rounds, at most ten, oldest first. */
   trend: number[]
   modelVersion?: string | undefined
@@ -123,6 +124,7 @@ export interface ModelRow extends Ref {
   updated?: string | undefined
   metric?: string | undefined
   metricName?: string | undefined
+  metricCoverage?: string | undefined
   step?: string | undefined
   candidateVersion?: number | undefined
 }

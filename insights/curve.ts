@@ -5,7 +5,7 @@ import type { CampaignSource } from './campaign-source.ts'
 
 const IN_CURVE = {
   ...keep('round', 'metrics', 'trainingLoss', 'updates', 'wanted', 'samples', 'completedAt', 'partialTotals'),
-  ...keep('evaluations', 'metricError', 'clipping'),
+  ...keep('evaluations', 'coverage', 'metricError', 'clipping'),
   ...omit(
     'bytes and totalBytes add up both directions.',
     'bytesUp',

@@ -74,11 +74,15 @@ const campaigns = () => [
   graph('Loss', 'short', [
     `${OBJECT} {{metric}}`,
     byObject(select('tributary_campaign_metric', 'metric=~"loss|trainingLoss"'), 'metric'),
-  ]).span(12),
+  ]).span(8),
   graph('Other metrics', 'short', [
     `${OBJECT} {{metric}}`,
     byObject(select('tributary_campaign_metric', 'metric!~"loss|trainingLoss"'), 'metric'),
-  ]).span(12),
+  ]).span(8),
+  graph('Nodes in the metrics, unless all', 'short', [
+    `${OBJECT} {{state}}`,
+    byObject(select('tributary_campaign_metric_nodes'), 'state'),
+  ]).span(8),
 ]
 
 const models = () => [

@@ -1,5 +1,6 @@
 // Computes the cells that `kubectl get` shows for Tributary's kinds, from the printer columns of their CRDs.
-import { KINDS, METRIC_NAME_COLUMN, type PrinterColumn } from '#crds/kinds.ts'
+import { appendCoverage } from '#crds/common/coverage.ts'
+import { COVERAGE_COLUMN, KINDS, METRIC_NAME_COLUMN, type PrinterColumn } from '#crds/kinds.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { formatAge } from '#lib/text/duration.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
@@ -20,12 +21,13 @@ export function getCells(object: KubeObject, now: number): Cell[] {
   ]
 }
 
-/** For output whose lines scripts rely on: the metric's name gets a line of its own instead of a column. */
+/** For output whose lines scripts rely on: the metric's name and coverage get a line instead of columns. */
 export function splitMetricName(all: readonly Cell[]): { cells: Cell[]; legend: string | undefined } {
   const name = all.find(({ column }) => column === METRIC_NAME_COLUMN)?.text
+  const coverage = all.find(({ column }) => column === COVERAGE_COLUMN)?.text
   return {
-    cells: all.filter(({ column }) => column !== METRIC_NAME_COLUMN),
-    legend: name ? sanitize(`METRIC of ${all[0]?.text} is ${name}`) : undefined,
+    cells: all.filter(({ column }) => column !== METRIC_NAME_COLUMN && column !== COVERAGE_COLUMN),
+    legend: name ? sanitize(`METRIC of ${all[0]?.text} is ${appendCoverage(name, coverage)}`) : undefined,
   }
 }
 

@@ -36,6 +36,11 @@ it('names the metric below a table', () => {
   expect(table).toMatch(/ AGE\n.*\nMETRIC of digits is accuracy$/)
 })
 
+it('says below a table how many nodes the metric covers', () => {
+  const table = formatTable([round({ ...TRAINING, metricName: 'accuracy', metricCoverage: '6/8' })], T0)
+  expect(table).toMatch(/ AGE\n.*\nMETRIC of digits is accuracy on 6\/8 eligible nodes$/)
+})
+
 describe('ProgressPrinter', () => {
   it('prints one line per change and appends the nodes that report a problem', () => {
     const lines: string[] = []

@@ -1,4 +1,5 @@
 // Formats what a finished campaign found: metrics beside their reference values, classes, and warnings.
+import { appendCoverage, formatCoverage } from '#crds/common/coverage.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
@@ -41,8 +42,8 @@ export function formatResults(campaign: Campaign, test?: EvaluationStatus): stri
 
 function describeSubject({ spec, status = {} }: Campaign): string {
   if (!status.evaluation) return ''
-  const { round, evaluations } = status.evaluation
-  const nodes = `${evaluations} ${evaluations === 1 ? 'node' : 'nodes'}`
+  const { round, evaluations, coverage } = status.evaluation
+  const nodes = coverage ? formatCoverage(coverage) : `${evaluations} ${evaluations === 1 ? 'node' : 'nodes'}`
   const isEvaluation = getTaskType(spec) === 'Evaluation'
   // The trainer chooses the samples, which need not be held out.
   if (getContainerTrainer(spec))
@@ -135,13 +136,14 @@ function formatUpdateMetrics({ history: [last] = [] }: FederatedRoundStatus): st
 }
 
 function formatFacts({ spec, status = {} }: Campaign): string[] {
-  const { evaluation, best, heldOutChangedIn } = status
+  const { evaluation, initial, best, heldOutChangedIn } = status
   const { anomalyThreshold } = evaluation ?? {}
   const facts = [
     ...formatTrainingLoss(spec, status),
+    ...(initial?.coverage ? [appendCoverage('evaluated before round 1', initial.coverage)] : []),
     ...(best
       ? [
-          `best round ${best.round} (${best.metricName} ${formatValue(best.metrics[best.metricName], best.metricError)})`,
+          `best round ${best.round} (${best.metricName} ${appendCoverage(formatValue(best.metrics[best.metricName], best.metricError), best.coverage)})`,
         ]
       : []),
     ...(heldOutChangedIn === undefined

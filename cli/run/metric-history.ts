@@ -20,14 +20,16 @@ export class MetricHistory {
     if (status.initial) rounds.set(0, status.initial.metrics)
     for (const { round, metrics } of status.history ?? []) rounds.set(round, metrics)
     const better = getMetricDirection(spec, status.metricName)
-    this.#campaigns.set(key, { name: metadata.name, metricName: status.metricName, better, rounds })
+    const coverage = status.history?.[0]?.coverage
+    this.#campaigns.set(key, { name: metadata.name, metricName: status.metricName, better, coverage, rounds })
   }
 
   renderPlot(): string {
     const campaigns = [...this.#campaigns.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
-    const lines = campaigns.map(({ name, metricName, better, rounds }) => ({
+    const lines = campaigns.map(({ name, metricName, better, coverage, rounds }) => ({
       name,
       better,
+      coverage,
       points: [...rounds]
         .flatMap(([x, { [metricName]: y }]) => (y === undefined ? [] : [{ x, y }]))
         .sort((a, b) => a.x - b.x),

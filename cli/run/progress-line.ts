@@ -1,4 +1,5 @@
 // Shows the progress of all campaigns in one line of a terminal.
+import { appendCoverage } from '#crds/common/coverage.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { listProblems, type Round } from '../output/progress.ts'
 import type { Screen } from './screen.ts'
@@ -15,13 +16,13 @@ export class ProgressLine {
   }
 
   show({ metadata: { name }, status = {} }: Round): void {
-    const { phase = 'Pending', roundProgress, updatesProgress, metric, metricName } = status
+    const { phase = 'Pending', roundProgress, updatesProgress, metric, metricName, metricCoverage } = status
     const problems = listProblems(status)
     const parts = [
       `${name}: ${phase}`,
       roundProgress && `round ${roundProgress}`,
       updatesProgress && `${updatesProgress} updates`,
-      metric && `${metricName ?? 'metric'} ${metric}`,
+      metric && appendCoverage(`${metricName ?? 'metric'} ${metric}`, metricCoverage),
       ...problems,
     ]
     this.#texts.set(name, parts.filter(Boolean).join(', '))

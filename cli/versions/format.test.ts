@@ -34,6 +34,11 @@ it('shows origin, parent, metrics and nodes', () => {
   ])
 })
 
+it('says how many nodes the metrics cover', () => {
+  const partial = { ...TRAINED, coverage: { nodes: 6, eligible: 8 } }
+  expect(formatVersions([partial], false)).toMatch(/ \+1 more on 6 of 8 eligible nodes$/)
+})
+
 it('shows all metrics, the digest and node names in the wide form', () => {
   const cells = formatVersions([TRAINED], true).split('\n')[1]?.split(/ {3,}/).slice(5)
   expect(cells).toEqual([

@@ -1,4 +1,5 @@
 // Formats a lineage as a table.
+import { appendCoverage } from '#crds/common/coverage.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import { describeGuarantee, describeUnprotected } from '#crds/edge-model/privacy-text.ts'
 import type { VersionSummary } from '#federation/wire/subresources.ts'
@@ -63,12 +64,12 @@ function formatOrigin({ origin }: VersionSummary): string {
   return [type, uri ?? training ?? []].flat().join(' ')
 }
 
-function formatMetrics({ metrics = {}, privacy }: VersionSummary, isWide: boolean): string {
+function formatMetrics({ metrics = {}, coverage, privacy }: VersionSummary, isWide: boolean): string {
   const error = privacy?.metricError
   const format = (value: number) =>
     error === undefined ? Number(value.toPrecision(4)) : formatWithError(value, error)
   const all = Object.entries(metrics).map(([name, value]) => `${name}=${format(value ?? NaN)}`)
-  return formatList(isWide ? all : all.slice(0, MAX_METRICS), all.length)
+  return appendCoverage(formatList(isWide ? all : all.slice(0, MAX_METRICS), all.length), coverage)
 }
 
 function formatPrivacy({ privacy }: VersionSummary): string {

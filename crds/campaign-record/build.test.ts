@@ -277,3 +277,14 @@ it('is rejected offline if a time is malformed', () => {
     'spec.startedAt: Invalid value: "yesterday": spec.startedAt in body must be of type date-time: "yesterday"',
   )
 })
+
+it.each([
+  ['runs', {}],
+  ['has completed', endedWith('Complete', 'RoundsDone')],
+])('drops the coverage of an earlier metric if the campaign %s', (_, ending) => {
+  const shown = { metric: '1.000', metricName: 'loss' }
+  const partial = loggedRound(1, { metrics: { loss: 1 }, coverage: { nodes: 2, eligible: 3 } })
+  const first = buildRecord(recordedCampaign(shown), { nowMs, rounds: [partial] })
+  const next = buildRecord(recordedCampaign({ ...shown, ...ending }), { nowMs, rounds: logOf(2, 2) }, first)
+  expect([first.metricCoverage, next.metricCoverage]).toEqual(['2/3', undefined])
+})

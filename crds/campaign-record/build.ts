@@ -1,5 +1,6 @@
 // Builds a CampaignRecord's spec from a campaign and its rounds. Pure. Rounds of the previous record are only ever
 // thinned, so a hub that has lost its data cannot empty a record.
+import { withCoverageColumn } from '../common/coverage.ts'
 import { COPY_OF_LABEL } from '../common/names.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '../federated-round/federated-round.ts'
 import { formatMetricValue } from '../federated-round/privacy-status.ts'
@@ -52,10 +53,12 @@ export function buildRecord(
     ...describeOutcome(status, metadata.deletionTimestamp),
     startedAt: previous?.startedAt ?? described.createdAt,
     ...withoutUndefined({ metric, metricName, baseVersion, modelVersion, publishedRound, initial }),
-    ...withoutUndefined({ guarantee: status.privacy?.guarantee }),
+    ...withoutUndefined({ metricCoverage: status.metricCoverage, guarantee: status.privacy?.guarantee }),
     ...(statistics && { statistics: toRecordedStatistics(statistics) }),
   }
-  return addProgress({ ...previous, ...summary }, progress, { previous, status })
+  // The previous coverage must not outlive its metric.
+  const kept = previous && metric !== undefined ? withoutCoverage(previous) : previous
+  return addProgress({ ...kept, ...summary }, progress, { previous, status })
 }
 
 /** Ends the record of a campaign whose FederatedRound has vanished at an unknown time. */
@@ -114,8 +117,8 @@ function addProgress(described: Summary, progress: Progress, known: Known): Camp
   const best = chooseBest(all, summary, progress, status)
   const baseline = all.findLast((round) => round.baseline)?.baseline ?? status.evaluation?.baseline
   const updated = {
-    ...summary,
-    ...withoutUndefined({ best, baseline, metric: formatMetric(summary, all.at(-1)) }),
+    ...withLastMetric(summary, all.at(-1)),
+    ...withoutUndefined({ best, baseline }),
     startedAt: findStart(summary, all[0]),
     updatedAt: toTime(progress.nowMs),
   }
@@ -150,13 +153,14 @@ function withHeldOutChange(summary: Summary, progress: Progress, status: Federat
 const ROUND_COUNTS_BYTES = 192
 
 /** The log can be ahead of the status. A completed campaign may show its best round instead of its last. */
-function formatMetric(
-  { outcome, metricName = '' }: Summary,
-  last: RecordedRound | undefined,
-): string | undefined {
-  if (outcome === 'Completed' || !last || !Object.hasOwn(last.metrics, metricName)) return undefined
-  return formatMetricValue(last.metrics[metricName] ?? 0, last.metricError)
+function withLastMetric(summary: Summary, last: RecordedRound | undefined): Summary {
+  const { outcome, metricName = '' } = summary
+  if (outcome === 'Completed' || !last || !Object.hasOwn(last.metrics, metricName)) return summary
+  const metric = formatMetricValue(last.metrics[metricName] ?? 0, last.metricError)
+  return { ...withoutCoverage(summary), metric, ...withCoverageColumn(last.coverage) }
 }
+
+const withoutCoverage = ({ metricCoverage: _coverage, ...summary }: Summary): Summary => summary
 
 /** A restored campaign was created after its rounds. */
 function findStart({ startedAt }: Summary, first: RecordedRound | undefined): string {

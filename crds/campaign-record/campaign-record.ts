@@ -1,6 +1,7 @@
 // CampaignRecord: the lasting history of one campaign. Everything is in the spec, because a restore drops the status.
 // No field holds a node name or a free-text message.
 import * as z from 'zod'
+import { CoverageColumn } from '../common/coverage.ts'
 import { ObjectName } from '../common/kubernetes.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
 import { GuaranteeStatus } from '../federated-round/privacy-status.ts'
@@ -76,6 +77,7 @@ export const CampaignRecordSpec = z
     updatedAt: z.iso.datetime().describe('When the operator last wrote the record.'),
     metric: z.string().max(32).optional().describe("METRIC column, as in the FederatedRound's status."),
     metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
+    metricCoverage: CoverageColumn,
     baseVersion: count('Version of the EdgeModel that it started from, or that it evaluated.').optional(),
     modelVersion: z.string().max(16).optional().describe('Last version that it published, such as v3.'),
     publishedRound: z.int().min(1).optional().describe('Round that modelVersion was made from.'),

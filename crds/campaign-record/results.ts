@@ -1,4 +1,5 @@
 // Converts a campaign's results to their form in a record: without node names, and bounded. Pure.
+import { withCoverage } from '../common/coverage.ts'
 import { truncate } from '#lib/text/shorten.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
 import { getMetricDirection } from '../federated-round/metric-direction.ts'
@@ -26,16 +27,25 @@ export function rankRounds(
     const value = Object.hasOwn(round.metrics, metricName) ? round.metrics[metricName] : undefined
     if (value !== undefined && (!best || sign * value > sign * best.value)) best = { round, value }
   }
-  return best && { round: best.round.round, metricName, metrics: best.round.metrics }
+  return (
+    best && {
+      round: best.round.round,
+      metricName,
+      metrics: best.round.metrics,
+      ...withCoverage(best.round.coverage),
+    }
+  )
 }
 
 export function toBestDetails({
   spread,
   confusion,
   metricError,
-}: EvaluationStatus): Pick<Best, 'spread' | 'confusion' | 'metricError'> {
+  coverage,
+}: EvaluationStatus): Pick<Best, 'spread' | 'confusion' | 'metricError' | 'coverage'> {
   return {
     ...(metricError !== undefined && { metricError }),
+    ...withCoverage(coverage),
     ...(spread && {
       spread: spread.map(({ metric, worst, median, best }) => ({
         metric,

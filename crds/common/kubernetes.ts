@@ -78,7 +78,7 @@ export type Condition = z.infer<typeof Condition> & { details?: ProblemDetails |
 const listByType = <Item extends z.ZodType>(item: Item): z.ZodArray<Item> =>
   z
     .array(item)
-    .max(16)
+    .max(32)
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['type'] })
 
 export const Conditions = listByType(Condition)

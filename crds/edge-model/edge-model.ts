@@ -1,5 +1,6 @@
 // An EdgeModel names a model and says where it is served. It has a history of immutable, signed versions.
 import * as z from 'zod'
+import { Coverage, CoverageColumn } from '../common/coverage.ts'
 import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'
 import { Inputs, inputsRules } from './inputs.ts'
@@ -95,6 +96,7 @@ const Version = z.object({
     .meta({ maxProperties: 16 })
     .optional()
     .describe('Federated evaluation of this version. A promoted version keeps its metrics.'),
+  coverage: Coverage,
   quantization: QuantizationVerdict.optional().describe(
     'The quantized .tflite form, if the source is quantized.',
   ),
@@ -166,6 +168,7 @@ export const EdgeModelStatus = z
         "METRIC column: this version's accuracy, or else a container trainer's own metric, or else its loss.",
       ),
     metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
+    metricCoverage: CoverageColumn,
     parameterCount: z
       .int()
       .min(0)

@@ -1,5 +1,6 @@
 // The parts of a FederatedRound's status that describe the quality of its model. All lists are bounded.
 import * as z from 'zod'
+import { Coverage } from '../common/coverage.ts'
 import { MetricError } from './privacy-status.ts'
 
 export const Metrics = z.record(z.string().max(63), z.number()).meta({ maxProperties: 64 })
@@ -50,6 +51,7 @@ export const EvaluationStatus = z
     evaluations: count('Nodes that evaluated it.'),
     metrics: Metrics.describe('All scalar metrics.'),
     metricError: MetricError,
+    coverage: Coverage,
     nodes: count('Nodes that sent statistics. Metrics that need statistics cover only these nodes.'),
     samples: count('Evaluated samples of the nodes that sent statistics.'),
     withheld: z
@@ -88,6 +90,7 @@ export const InitialStatus = z
   .object({
     evaluations: count('Nodes whose evaluation is in the metrics.'),
     metrics: Metrics.describe('All scalar metrics.'),
+    coverage: Coverage,
   })
   .describe('Evaluation of the model before round 1.')
 
@@ -104,6 +107,7 @@ export const BestStatus = z
     metricName: z.string().max(63).describe('The metric that decides: until.metric, or else loss.'),
     metrics: Metrics.describe('All scalar metrics of this round.'),
     metricError: MetricError,
+    coverage: Coverage,
   })
   .describe('The best round so far.')
 

@@ -1,5 +1,6 @@
 // The status of a FederatedRound. Lists of rounds and nodes are bounded; the CampaignRecord has the history.
 import * as z from 'zod'
+import { CoverageColumn } from '../common/coverage.ts'
 import { CampaignDetails, ParticipantDetails } from '../problems/details.ts'
 import { DataStatus } from './data-status.ts'
 import { ObservedGeneration, withDetails } from '../common/kubernetes.ts'
@@ -131,6 +132,7 @@ export const FederatedRoundStatus = z
         'METRIC column: metric of the last finished round, or of the best or last finite round once that is published.',
       ),
     metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
+    metricCoverage: CoverageColumn,
     modelVersion: z
       .string()
       .max(16)

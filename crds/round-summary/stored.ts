@@ -8,7 +8,7 @@ const roundClipping: Selection<RoundSummary>['clipping'] = (clipping) =>
   selectFields(clipping, { norm: roundValue, ...keep('clipped', 'capped') })
 
 const IN_STATUS = {
-  ...keep('round', 'updates', 'wanted', 'samples', 'evaluations'),
+  ...keep('round', 'updates', 'wanted', 'samples', 'evaluations', 'coverage'),
   metrics: toStatusMetrics,
   metricError: roundValue,
   clipping: roundClipping,
@@ -23,7 +23,7 @@ const IN_STATUS = {
 } satisfies Selection<RoundSummary>
 
 const IN_LOG = {
-  ...keep('round', 'attempts', 'updates', 'wanted', 'samples', 'evaluations', 'late'),
+  ...keep('round', 'attempts', 'updates', 'wanted', 'samples', 'evaluations', 'coverage', 'late'),
   metrics: toFiniteMetrics,
   trainingLoss: roundValue,
   metricError: roundValue,

@@ -1,5 +1,6 @@
 // The one summary of a finished round. Every status, record, curve and export derives from it; see rules.ts.
 import * as z from 'zod'
+import { Coverage } from '../common/coverage.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import { MetricError, RoundClipping } from '../federated-round/privacy-status.ts'
 import { Baseline, count, Metrics } from '../federated-round/results.ts'
@@ -33,6 +34,7 @@ export const RoundSummary = z.object({
   late: Late,
   metrics: Metrics.describe('Metrics of the merged model over the held-out samples.'),
   metricError: MetricError,
+  coverage: Coverage,
   clipping: RoundClipping.optional(),
   trainingLoss: z
     .number()
@@ -102,6 +104,7 @@ export function toRoundSummary(state: RoundState, isTraining: boolean): Reported
     late: state.late && state.late.counted + state.late.dropped > 0 ? state.late : undefined,
     metrics: state.metrics,
     metricError: state.metricError,
+    coverage: state.coverage,
     clipping: state.clipping,
     trainingLoss: isTraining && Number.isFinite(trainingLoss) ? trainingLoss : undefined,
     trainingMetrics: unlessEmpty(trainer?.training),

@@ -71,6 +71,10 @@ spec:
           jsonPath: .spec.reason
           description: Why the campaign ended.
           priority: 1
+        - name: Coverage
+          type: string
+          jsonPath: .spec.metricCoverage
+          description: Eligible nodes that METRIC covers, unless it covers all.
       schema:
         openAPIV3Schema:
           type: object
@@ -182,6 +186,10 @@ spec:
                   description: Name of the metric in the METRIC column.
                   type: string
                   maxLength: 63
+                metricCoverage:
+                  description: "COVERAGE column: nodes that METRIC covers, out of the eligible ones. Omitted if it covers all."
+                  type: string
+                  maxLength: 32
                 baseVersion:
                   type: integer
                   minimum: 0
@@ -279,6 +287,21 @@ spec:
                         description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
                         type: number
                         minimum: 0
+                      coverage:
+                        description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                        type: object
+                        properties:
+                          nodes:
+                            type: integer
+                            minimum: 0
+                            description: Nodes that contributed samples to the metrics.
+                          eligible:
+                            type: integer
+                            minimum: 0
+                            description: Nodes that matched the campaign, also those that it did not ask.
+                        required:
+                          - nodes
+                          - eligible
                       clipping:
                         type: object
                         properties:
@@ -409,6 +432,21 @@ spec:
                         type: number
                       maxProperties: 64
                       description: All scalar metrics.
+                    coverage:
+                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      type: object
+                      properties:
+                        nodes:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that contributed samples to the metrics.
+                        eligible:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that matched the campaign, also those that it did not ask.
+                      required:
+                        - nodes
+                        - eligible
                   required:
                     - evaluations
                     - metrics
@@ -452,6 +490,21 @@ spec:
                       description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
                       type: number
                       minimum: 0
+                    coverage:
+                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      type: object
+                      properties:
+                        nodes:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that contributed samples to the metrics.
+                        eligible:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that matched the campaign, also those that it did not ask.
+                      required:
+                        - nodes
+                        - eligible
                     spread:
                       description: How each metric varies between the nodes.
                       maxItems: 32

@@ -60,6 +60,10 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Progressing")].reason
           description: Reason of the Progressing condition.
           priority: 1
+        - name: Coverage
+          type: string
+          jsonPath: .status.metricCoverage
+          description: Eligible nodes that METRIC covers, unless it covers all.
       schema:
         openAPIV3Schema:
           type: object
@@ -3245,6 +3249,10 @@ spec:
                   description: Name of the metric in the METRIC column.
                   type: string
                   maxLength: 63
+                metricCoverage:
+                  description: "COVERAGE column: nodes that METRIC covers, out of the eligible ones. Omitted if it covers all."
+                  type: string
+                  maxLength: 32
                 modelVersion:
                   description: "MODEL column: last version published by this campaign."
                   type: string
@@ -3309,6 +3317,21 @@ spec:
                         description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
                         type: number
                         minimum: 0
+                      coverage:
+                        description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                        type: object
+                        properties:
+                          nodes:
+                            type: integer
+                            minimum: 0
+                            description: Nodes that contributed samples to the metrics.
+                          eligible:
+                            type: integer
+                            minimum: 0
+                            description: Nodes that matched the campaign, also those that it did not ask.
+                        required:
+                          - nodes
+                          - eligible
                       clipping:
                         type: object
                         properties:
@@ -3460,6 +3483,21 @@ spec:
                       description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
                       type: number
                       minimum: 0
+                    coverage:
+                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      type: object
+                      properties:
+                        nodes:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that contributed samples to the metrics.
+                        eligible:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that matched the campaign, also those that it did not ask.
+                      required:
+                        - nodes
+                        - eligible
                     nodes:
                       type: integer
                       minimum: 0
@@ -3627,6 +3665,21 @@ spec:
                         type: number
                       maxProperties: 64
                       description: All scalar metrics.
+                    coverage:
+                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      type: object
+                      properties:
+                        nodes:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that contributed samples to the metrics.
+                        eligible:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that matched the campaign, also those that it did not ask.
+                      required:
+                        - nodes
+                        - eligible
                   required:
                     - evaluations
                     - metrics
@@ -3652,6 +3705,21 @@ spec:
                       description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
                       type: number
                       minimum: 0
+                    coverage:
+                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      type: object
+                      properties:
+                        nodes:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that contributed samples to the metrics.
+                        eligible:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that matched the campaign, also those that it did not ask.
+                      required:
+                        - nodes
+                        - eligible
                   required:
                     - round
                     - metricName
@@ -4454,7 +4522,7 @@ spec:
                       - refusedDigest
                 conditions:
                   description: Conditions; docs/reference/api.md lists the types and reasons.
-                  maxItems: 16
+                  maxItems: 32
                   type: array
                   items:
                     type: object

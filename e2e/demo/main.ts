@@ -2,6 +2,7 @@
 // Exits with 1 if a step fails. The cluster keeps running until `make down`.
 import { dirname } from 'node:path'
 import { Command, Option } from 'commander'
+import { appendCoverage } from '#crds/common/coverage.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -96,7 +97,7 @@ function formatWatchLine(name: string, status: FederatedRoundStatus): string {
       updatesProgress,
       metric,
       modelVersion,
-      status.metricName ?? '',
+      appendCoverage(status.metricName ?? '', status.metricCoverage),
     ]) + problems.join('')
   )
 }

@@ -41,7 +41,7 @@ it.each(Object.entries(ROUND_CASES))('the %s round keeps its form in every outpu
   const written = summarizeForLog(onHub, round, undefined)
   const logged = LoggedRound.parse(JSON.parse(JSON.stringify(written)))
   const campaign = reconciled({ campaign: aCampaign(stored.spec), hub: { kind: 'known', state } })
-  const { history, metric, metricName, evaluation, best } = campaign.status ?? {}
+  const { history, metric, metricName, metricCoverage, evaluation, best } = campaign.status ?? {}
   const spec = buildRecord(campaign, { nowMs: NOW, rounds: [logged] })
   const source = { campaign, record: { metadata: metadata('record'), spec } }
   const { points } = planRun('city', { ...spec, outcome: 'Completed' }).run
@@ -50,10 +50,11 @@ it.each(Object.entries(ROUND_CASES))('the %s round keeps its form in every outpu
     'log, as written': written,
     'log, as read': logged,
     'status.history': history,
-    status: { metric, metricName, best, evaluation },
+    status: { metric, metricName, metricCoverage, best, evaluation },
     gauges: listResultSamples(campaign as FederatedRoundResource),
     'record, from the log': {
       metric: spec.metric,
+      metricCoverage: spec.metricCoverage,
       rounds: spec.rounds,
       best: spec.best,
       baseline: spec.baseline,
@@ -81,12 +82,15 @@ it('simulated rounds, and campaigns without rounds, keep their columns', async (
     { metrics: { accuracy: 2 / 3 }, metricError: 1 / 30, trainingLoss: undefined },
     { privacy: { guarantee: { type: 'Nodes' } } },
   )
+  const partial = vary({ test: undefined, coverage: { nodes: 3, eligible: 4 } })
   const sections = {
     'simulate --csv': formatResultsCsv([plain]),
     'simulate --csv, with every field': formatResultsCsv([plain, full]),
     'simulate --csv, with a guarantee': formatResultsCsv([noised, full, plain]),
     'simulate --csv, without rounds': formatResultsCsv([{ ...noised, rounds: [] }]),
     simulate: formatResultsTable([plain, full, noised]),
+    'simulate --csv, with missing nodes': formatResultsCsv([partial, noised]),
+    'simulate, with missing nodes': formatResultsTable([plain, partial]),
     'compare -o csv, without rounds': comparisonToCsv(compareCampaigns([{ campaign: reconciled({}) }])),
   }
   await expect(formatSections(sections)).toMatchFileSnapshot('testdata/golden/columns.txt')

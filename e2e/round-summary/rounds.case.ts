@@ -39,6 +39,7 @@ const details = encodeDetails(
     ],
   }),
 )
+const coverage = { nodes: 2, eligible: 4 }
 const trainer = { training: { iou: 1 / 3, dice: 2 / 3 }, received: { score: 1 / 7 }, warnings: {} }
 const clipping = { type: 'Fixed', fixed: { maximumNorm: NORM } }
 
@@ -48,7 +49,7 @@ export const ROUND_CASES: Record<string, RoundCase> = {
     plan: { training: protectedTraining({ ...fixedClipping(NORM), maxSamples: 40 }), bestBy: 'loss' },
     spec: {},
     isEventful: true,
-    results: { summary: { evaluations: 2, metrics, metricError: 0.0123456789, details }, trainer },
+    results: { summary: { evaluations: 2, metrics, metricError: 0.0123456789, coverage, details }, trainer },
     sent: { bytes: 4096 },
   },
   // As a hub of release 0.2.0 closed it.

@@ -1,6 +1,7 @@
 // The signed version manifest binds a model version's identity to its file digest, provenance and metrics.
 import type { KeyObject } from 'node:crypto'
 import * as z from 'zod'
+import { Coverage } from '../wire/reports/coverage.ts'
 import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 import { parsePayload, signEnvelope, verifyEnvelope } from './dsse.ts'
 import { ModelFormat } from './model-format.ts'
@@ -31,6 +32,8 @@ export const ModelVersionManifest = z.object({
   created: z.iso.datetime(),
   /** Sample-weighted mean over the participants' held-out samples. */
   metrics: z.record(z.string().max(128), z.number()),
+  /** Absent if the metrics cover all eligible nodes, and in manifests of 0.4.0 and older. */
+  coverage: Coverage.optional().catch(undefined),
   /** Number of contributing participants. Their identities are never recorded. */
   participants: count,
   samples: count,

@@ -1,6 +1,7 @@
 // The aggregated API behind `push`, `pull`, `versions` and the dashboard: its names, limits and JSON documents. Those of
 // `nodes` are in node-pages.ts.
 import * as z from 'zod'
+import { Coverage } from './reports/coverage.ts'
 import { PrivacySummary } from '../artifact/privacy.ts'
 import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 
@@ -105,6 +106,7 @@ export const VersionSummary = z.looseObject({
   /** `version` is absent if the parent belongs to another model. */
   parent: z.object({ digest: z.string(), version: count.optional() }).optional(),
   metrics: z.record(z.string(), z.number().nullable()).optional(),
+  coverage: Coverage.optional(),
   participants: count.optional(),
   /** What an imported file lacks until it is trained. */
   warning: z.string().optional(),

@@ -81,6 +81,7 @@ const round = apply<RoundState>({
   metrics: isNoised,
   metricError: isPublic,
   evaluations: isPublic,
+  coverage: isPublic,
   openedUnixMs: isPublic,
   deadlineUnixMs: isPublic,
   closedUnixMs: isPublic,
@@ -104,6 +105,7 @@ const round = apply<RoundState>({
 const summary = apply<EvaluationSummary>({
   round: isNoised,
   evaluations: isPublic,
+  coverage: isPublic,
   metrics: isNoised,
   metricError: isPublic,
   details: withheld,
@@ -153,6 +155,7 @@ const campaign = apply<CampaignState>({
   tiers: isPublic,
   conflicts: each(conflict),
   rejections: isPublic,
+  uncounted: isPublic,
   survey: withheld,
   problem: isPublic,
   trainedOn: isPublic,

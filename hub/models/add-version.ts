@@ -11,7 +11,7 @@ import { markUncovered, type TfliteForm } from './tflite-form.ts'
 import type { Model } from './stored-model.ts'
 import { getHighestVersion } from '../recovery/lost-versions.ts'
 
-type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'rounding'> &
+type Origin = Pick<VersionRecord, 'metrics' | 'coverage' | 'participants' | 'samples' | 'rounding'> &
   Pick<VersionRecord, 'origin' | 'parameterCount' | 'warning' | 'privacy'> & {
     readonly campaign: string
     readonly round: number
@@ -38,6 +38,7 @@ export async function addVersion(
     campaign,
     round,
     metrics,
+    coverage,
     participants,
     samples,
     rounding,
@@ -54,7 +55,8 @@ export async function addVersion(
   const imports = limitImports(listImports(model), MAX_IMPORTS.manifest)
   const lineage = { origin, parameterCount, warning, imports, ...(privacy && { privacy }) }
   const form = privacy ? markUncovered(details.form) : details.form
-  const metadata = { createdMs, campaign, round, metrics, participants, samples, ...lineage, ...form }
+  const results = { metrics, ...(coverage && { coverage }), participants, samples }
+  const metadata = { createdMs, campaign, round, ...results, ...lineage, ...form }
   const format = await detectFormat(context.blobs.path(file.digest))
   const described = { version, ...file, ...format, parentDigest, ...metadata }
   const manifest = await putManifest(context, model.identity, described)

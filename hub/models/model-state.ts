@@ -107,7 +107,7 @@ export function unknownModel(uid: string): ModelState {
 export function toModelVersion(record: VersionRecord): ModelVersion {
   const { version, digest, size, parentDigest, createdMs, campaign, round, metrics, participants, samples } =
     record
-  const { tflite, tfliteOmission } = record
+  const { tflite, tfliteOmission, coverage } = record
   const quantization = record.quantization && JSON.stringify(record.quantization)
   const from = { campaign, round, metrics, participants, samples, tflite, tfliteOmission, quantization }
   const { origin, warning } = record
@@ -116,7 +116,17 @@ export function toModelVersion(record: VersionRecord): ModelVersion {
     warning,
   }
   const privacy = record.privacy && { privacy: JSON.stringify(summarizePrivacy(record.privacy)) }
-  return { version, digest, size, parentDigest, createdUnixMs: createdMs, ...imported, ...from, ...privacy }
+  return {
+    version,
+    digest,
+    size,
+    parentDigest,
+    createdUnixMs: createdMs,
+    ...imported,
+    ...from,
+    coverage,
+    ...privacy,
+  }
 }
 
 /**

@@ -39,6 +39,7 @@ export async function putManifest(
       ...(parentDigest !== '' && { parent: parentDigest }),
       created: new Date(createdMs).toISOString(),
       metrics,
+      coverage: record.coverage,
       participants,
       samples,
       ...(campaign !== '' && { campaign, round }),

@@ -13,7 +13,8 @@ import type { Model } from './stored-model.ts'
 import type { ModelRegistry } from '../recovery/adoption.ts'
 import type { Deletions } from '../recovery/deletions.ts'
 
-export interface Publication extends Pick<VersionRecord, 'rounding'>, Pick<PublishParts, 'formResults'> {
+export interface Publication
+  extends Pick<VersionRecord, 'rounding' | 'coverage'>, Pick<PublishParts, 'formResults'> {
   readonly campaign: string
   readonly round: number
   readonly baseVersion: number

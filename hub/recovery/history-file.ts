@@ -15,6 +15,7 @@ const AdmittedSource = z.object({
   provenance: VersionRecord.pick({
     parentDigest: true,
     metrics: true,
+    coverage: true,
     participants: true,
     samples: true,
     privacy: true,

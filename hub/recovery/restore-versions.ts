@@ -140,7 +140,7 @@ export async function addStoredVersion(
   stored: StoredVersion,
 ): Promise<void> {
   const { version, parent = '', created, campaign = '', round = 0 } = stored.manifest
-  const { metrics, participants, samples, format } = stored.manifest
+  const { metrics, coverage, participants, samples, format } = stored.manifest
   const file = { ...stored.manifest.model, ...(format && { format }) }
   const { origin, imports, parameterCount, privacy } = stored.manifest
   const from = { parentDigest: parent, campaign, round, metrics, participants, samples, origin, imports }
@@ -151,6 +151,7 @@ export async function addStoredVersion(
       ...file,
       createdMs: Date.parse(created),
       ...from,
+      ...(coverage && { coverage }),
       ...(await restoreTfliteForm(context, stored.manifest, model.deleted.signal)),
       parameterCount,
       ...(privacy && { privacy }),

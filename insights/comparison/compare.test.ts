@@ -118,6 +118,13 @@ describe('a comparison', () => {
     ])
   })
 
+  it('says how many nodes the shown values cover', () => {
+    const logged = [...rounds(2), { ...round(3), coverage: { nodes: 3, eligible: 8 } }]
+    expect(compareCampaigns([recorded(campaign(), logged)]).notes).toEqual([
+      'digits evaluated round 3 on 3 of 8 eligible nodes; the others may score worse.',
+    ])
+  })
+
   it('does not call rounds lost that only the next write of the record has', () => {
     const source = { campaign: campaign(inStatus(6, 5)), record: record(campaign(), rounds(3)) }
     expect(compareCampaigns([source]).notes[0]).toContain(

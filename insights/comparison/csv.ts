@@ -1,4 +1,5 @@
 // Writes the curves of a comparison as CSV (RFC 4180), one row per campaign and round. No cell can become a formula.
+import { toCoverageCells } from '#crds/common/coverage.ts'
 import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
 import { getMetric, type CurvePoint } from '../curve.ts'
 import { sanitize } from '../sanitize.ts'
@@ -15,6 +16,7 @@ export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): s
   const isNoised = campaigns.some(({ curve }) =>
     curve.points.some((point) => point.metricError !== undefined),
   )
+  const isPartial = campaigns.some(({ curve }) => curve.points.some(({ coverage }) => coverage))
   const toCells = ({ index = 0, metrics: measured = {}, ...row }: Partial<Row>) =>
     toColumns<Row, Cell>(row, {
       namespace: true,
@@ -28,6 +30,7 @@ export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): s
         settings.map(({ path, values }) => [`spec.${path}`, values[index] ?? undefined]),
       ),
       metricError: isNoised ? true : {},
+      coverage: isPartial ? toCoverageCells(row.coverage) : {},
       ...omit('Only the JSON output has these so far.', 'clipping', 'partialTotals'),
     })
   const header = Object.keys(toCells({}))

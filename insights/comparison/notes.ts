@@ -1,4 +1,5 @@
 // Says what limits a comparison, so that nobody draws a conclusion from curves that do not measure the same thing.
+import { appendCoverage } from '#crds/common/coverage.ts'
 import type { Curve } from '../curve.ts'
 import type { ComparedCampaign, ComparedMetric } from './comparison.ts'
 import type { ComparableSpec } from './settings.ts'
@@ -70,6 +71,10 @@ function describeGaps(
   if (points.length === 0) return [`${label} has not finished a round.`]
   const lacking = metrics.filter(({ values }) => values[index] === null).map(({ name }) => name)
   const ended = metrics.filter(({ values }) => values[index]?.lastRound).map(({ name }) => name)
+  const shown = metrics.flatMap(({ values }) => {
+    const { published, lastRound = rounds, best } = { ...values[index] }
+    return [published?.round ?? lastRound, best?.round]
+  })
   return [
     campaign.publishedRound === undefined
       ? []
@@ -79,6 +84,7 @@ function describeGaps(
       ? `The later rounds of ${label} lack ${ended.join(', ')}: it was not evaluated, or not finite.`
       : [],
     omitted > 0 ? `${label} shows ${points.length} of ${rounds} rounds; ${explainOmitted(curve)}.` : [],
+    describeCoverage(campaign, shown),
     describeEvaluations(campaign) ?? [],
     curve.heldOutChangedIn === undefined
       ? []
@@ -86,6 +92,17 @@ function describeGaps(
     describeNoise(campaign) ?? [],
     describeBytes(campaign) ?? [],
   ].flat()
+}
+
+/** Covers the rounds whose values the table of results shows. */
+function describeCoverage(
+  { label, curve: { points } }: ComparedCampaign,
+  shown: readonly (number | undefined)[],
+): string[] {
+  const parts = points
+    .filter(({ round, coverage }) => coverage && shown.includes(round))
+    .map(({ round, coverage }) => appendCoverage(`round ${round}`, coverage))
+  return parts.length === 0 ? [] : [`${label} evaluated ${parts.join(', ')}; the others may score worse.`]
 }
 
 /** The last round is the campaign's result, and its metrics change if nodes are missing from it. */

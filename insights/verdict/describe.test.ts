@@ -35,7 +35,23 @@ const verdict = (overall: Scores, others: Partial<ShownVerdict> = {}): ShownVerd
 describe('the sentence', () => {
   const mixed = { nodes: [node('north', 0.7), node('south', 0.97), node('west', 0.89)] }
   const error = { metric: 'rootMeanSquaredError', better: 'Lower', baselineType: 'Mean' } as const
+  const partial = {
+    nodes: [node('north', 0.7), { name: 'south', skipped: 'NeverTrained' as const }],
+    omittedNodes: 1,
+  }
   it.each<[ShownVerdict, string]>([
+    [
+      verdict(scores(0.8, 0.03), partial),
+      'Federating helped: accuracy is 90.0 % federated and 80.0 % alone on 1 of 3 eligible nodes.',
+    ],
+    [
+      verdict(scores(0.8, 0.03), { ...partial, scoredOn: 'TestSet' }),
+      'Federating helped: accuracy is 90.0 % federated and 80.0 % alone.',
+    ],
+    [
+      verdict({ federated: 0.9 }, { notCompared: 'Cluster', coverage: { nodes: 6, eligible: 8 } }),
+      'The model has accuracy 90.0 % on 6 of 8 eligible nodes; on a cluster, no node trains alone for comparison.',
+    ],
     [verdict(scores(0.8, 0.03)), 'Federating helped: accuracy is 90.0 % federated and 80.0 % alone.'],
     [verdict(scores(0.95, 0.03)), 'Federating hurt: accuracy is 90.0 % federated and 95.0 % alone.'],
     [

@@ -1,4 +1,5 @@
 // Makes the sentence and the table of a verdict, for the terminal, the dashboard and the report. Pure.
+import { appendCoverage, type Coverage } from '#crds/common/coverage.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import type { Difference, NodeScores, NotCompared, ShownVerdict } from './verdict.ts'
@@ -108,7 +109,10 @@ function findEffect(difference: Difference | undefined, { better }: ShownVerdict
 function describeResult(verdict: ShownVerdict, reason: NotCompared): string {
   const { federated, baseline } = verdict.overall
   if (federated === undefined) return `There is no verdict: ${NOT_COMPARED[reason]}`
-  const result = `The model has ${verdict.metric} ${formatResult(verdict, federated)}`
+  const result = appendCoverage(
+    `The model has ${verdict.metric} ${formatResult(verdict, federated)}`,
+    verdict.coverage,
+  )
   // A baseline that knows the scored labels can beat a useful model, for example if the labels have a trend.
   const shortfall = verdict.baselineType === 'NoChange' ? describeShortfall(verdict) : undefined
   const against = baseline === undefined ? '' : `, ${shortfall ?? 'against'} ${nameBaseline(verdict)}`
@@ -132,10 +136,17 @@ function describeComparison(verdict: ShownVerdict): string {
   const { federated, alone } = verdict.overall
   const metric = verdict.isReconstruction ? `the reconstruction's ${verdict.metric}` : verdict.metric
   const scores = `${metric} is ${formatScore(verdict, federated)} federated and ${formatScore(verdict, alone)} alone`
-  const effect = describeEffect(verdict, scores)
+  const effect = describeEffect(verdict, appendCoverage(scores, countCompared(verdict)))
   const shortfall = describeShortfall(verdict)
   if (shortfall === undefined) return effect.charAt(0).toUpperCase() + effect.slice(1)
   return `The federated model is ${shortfall} ${nameBaseline(verdict)}; compared with training alone, ${effect}`
+}
+
+/** A test set belongs to no node, but held-out samples come only from the nodes that also trained alone. */
+function countCompared({ scoredOn, nodes, omittedNodes = 0 }: ShownVerdict): Coverage {
+  const compared = nodes.filter(({ skipped }) => !skipped).length
+  const eligible = nodes.length + omittedNodes
+  return scoredOn !== 'TestSet' && compared < eligible ? { nodes: compared, eligible } : undefined
 }
 
 /** The scores come before the exceptions, so that nobody takes them for those of a named node. */

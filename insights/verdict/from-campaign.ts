@@ -9,7 +9,7 @@ import { getMetric } from '../curve.ts'
 import type { NotCompared, ShownVerdict, Verdict } from './verdict.ts'
 
 type Spec = Partial<FederatedRoundSpec>
-type Result = Pick<EvaluationStatus, 'metrics' | 'metricError' | 'baseline' | 'withheld'> & {
+type Result = Pick<EvaluationStatus, 'metrics' | 'metricError' | 'coverage' | 'baseline' | 'withheld'> & {
   samples?: number
 }
 
@@ -44,6 +44,7 @@ export function summarizeCampaign(
     ...describeTask(spec, notCompared),
     baselineType: baseline === undefined ? undefined : result.baseline?.type,
     metricError: result.metricError,
+    coverage: result.coverage,
     withheldNodes:
       baseline === undefined ? undefined : sum(Object.values(result.withheld ?? {})) || undefined,
     overall: {
@@ -75,7 +76,14 @@ function findResult({ campaign, record }: CampaignSource): Result | undefined {
   const { rounds = [], publishedRound, baseline } = record?.spec ?? {}
   const evaluated = rounds.filter(({ metrics }) => Object.keys(metrics).length > 0)
   const result = evaluated.find(({ round }) => round === publishedRound) ?? evaluated.at(-1)
-  return result && { metrics: result.metrics, metricError: result.metricError, baseline }
+  return (
+    result && {
+      metrics: result.metrics,
+      metricError: result.metricError,
+      coverage: result.coverage,
+      baseline,
+    }
+  )
 }
 
 /** Once the held-out samples have changed, the first evaluation is not on the same samples as the result. */

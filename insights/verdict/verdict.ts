@@ -1,6 +1,7 @@
 // The facts that answer "did federating help?". The sentence and the table are made from them when they are shown.
 // A verdict holds no free text, so no error message can carry a cell or a file name into a record.
 import * as z from 'zod'
+import { Coverage } from '#crds/common/coverage.ts'
 
 export const MAX_NODES_ALONE = 8
 /** A score on fewer of a node's samples could reveal one of their labels. */
@@ -59,6 +60,8 @@ export const Verdict = z.object({
   withheldNodes: count.optional(),
   /** The standard deviation of the noise that a guarantee has added to the federated score. */
   metricError: z.number().optional(),
+  /** The nodes behind a result that the campaign itself measured, unless they are all. */
+  coverage: Coverage,
   overall: Scores,
   nodes: z.array(NodeScores).max(MAX_NODES_ALONE),
   /** Further nodes of the campaign, which did not train alone. */

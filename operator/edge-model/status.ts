@@ -1,4 +1,5 @@
 // Builds an EdgeModel's status (admission result, versions, rollout progress) and the events for its changes.
+import { withCoverage, withCoverageColumn } from '#crds/common/coverage.ts'
 import { type EdgeModelStatus, MAX_UNLISTED_REASONS } from '#crds/edge-model/edge-model.ts'
 import { formatMetricValue } from '#crds/federated-round/privacy-status.ts'
 import type { ModelState, ModelVersion, RolloutState } from '#federation/wire/generated/tributary.ts'
@@ -186,7 +187,9 @@ function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeMo
 }
 
 /** A container trainer's own metric, such as mAP, says more than its loss. Of several, the first by name is shown. */
-function formatMetric(version: ModelVersion): Pick<EdgeModelStatus, 'metric' | 'metricName'> {
+function formatMetric(
+  version: ModelVersion,
+): Pick<EdgeModelStatus, 'metric' | 'metricName' | 'metricCoverage'> {
   const { metrics } = version
   const [own = 'loss'] = Object.keys(metrics)
     .filter((name) => !findMetric(name))
@@ -194,7 +197,11 @@ function formatMetric(version: ModelVersion): Pick<EdgeModelStatus, 'metric' | '
   const metricName = 'accuracy' in metrics ? 'accuracy' : own
   const value = metrics[metricName]
   if (value === undefined) return {}
-  return { metric: formatMetricValue(value, toPrivacyStatus(version).privacy?.metricError), metricName }
+  return {
+    metric: formatMetricValue(value, toPrivacyStatus(version).privacy?.metricError),
+    metricName,
+    ...withCoverageColumn(version.coverage),
+  }
 }
 
 function buildHubFields(
@@ -236,6 +243,7 @@ function toVersionStatus(version: ModelVersion): NonNullable<EdgeModelStatus['ve
       participants,
       ...(samples > 0 && { samples }),
       metrics: toStatusMetrics(version.metrics),
+      ...withCoverage(version.coverage),
     }),
     ...toQuantizationStatus(version),
     ...toPrivacyStatus(version),

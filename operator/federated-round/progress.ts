@@ -1,4 +1,5 @@
 // Reads a campaign's progress from the hub's state. Pure.
+import { appendCoverage } from '#crds/common/coverage.ts'
 import { getBestMetric, getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import type {
@@ -69,10 +70,12 @@ function describeReachedTarget(observed: Observation, round: RoundState): Proble
   const until = observed.campaign.spec.until
   const value = until && getMetric(round, until.metric)
   if (!until || value === undefined) return undefined
-  if (until.atLeast !== undefined && value >= until.atLeast)
-    return campaignProblem('TargetReached', until.metric, value, `at least ${until.atLeast}`, round.round)
-  if (until.atMost !== undefined && value <= until.atMost)
-    return campaignProblem('TargetReached', until.metric, value, `at most ${until.atMost}`, round.round)
+  const describe = (target: string): Problem => {
+    const { reason, message } = campaignProblem('TargetReached', until.metric, value, target, round.round)
+    return { reason, message: appendCoverage(message, round.coverage) }
+  }
+  if (until.atLeast !== undefined && value >= until.atLeast) return describe(`at least ${until.atLeast}`)
+  if (until.atMost !== undefined && value <= until.atMost) return describe(`at most ${until.atMost}`)
   return undefined
 }
 

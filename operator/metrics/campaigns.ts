@@ -49,7 +49,7 @@ export function listResultSamples({ status }: FederatedRoundResource): ObjectSam
   const results = toColumns<StatusRound, number | undefined>(round, {
     trainingLoss: true,
     metrics: round.metrics ?? {},
-    ...omit('It has its own gauge.', 'metricError'),
+    ...omit('These have their own gauges.', 'metricError', 'coverage'),
     ...omit('Other gauges report the progress.', 'round', 'updates', 'wanted', 'completedAt'),
     ...omit('These do not measure a model.', 'samples', 'evaluations', 'late', 'cutOff', 'clipping'),
     ...omit('Their names can equal those of metrics.', 'trainingMetrics', 'receivedMetrics'),
@@ -61,6 +61,8 @@ export function listResultSamples({ status }: FederatedRoundResource): ObjectSam
       { metric },
     ]),
     ['tributary_campaign_metric_noise', round.metricError],
+    ['tributary_campaign_metric_nodes', round.coverage?.nodes, { state: 'covered' }],
+    ['tributary_campaign_metric_nodes', round.coverage?.eligible, { state: 'eligible' }],
   ]
 }
 

@@ -35,6 +35,10 @@ export const OBJECT_GAUGES = {
     help: "Standard deviation of a guarantee's noise in the metric of the last completed round.",
     labels: [],
   },
+  tributary_campaign_metric_nodes: {
+    help: 'Nodes behind the metrics of the last completed round, by state: covered, eligible. Absent if the metrics cover all.',
+    labels: ['state'],
+  },
   tributary_model_info: {
     help: 'Always 1. The phase of an EdgeModel and the reason of its Ready condition.',
     labels: ['phase', 'reason'],

@@ -1,4 +1,5 @@
 // Chooses the values by which campaigns are compared.
+import type { Coverage } from '#crds/common/coverage.ts'
 import type { RunResult } from '../engine/engine.ts'
 
 export interface Curve {
@@ -8,6 +9,8 @@ export interface Curve {
   readonly label: string
   /** One per round; undefined if the round has no such metric. */
   readonly values: readonly (number | undefined)[]
+  /** That of the last round. A test set has none. */
+  readonly coverage: Coverage
 }
 
 export function hasPersonalModels(runs: readonly RunResult[]): boolean {
@@ -27,6 +30,7 @@ export function chooseCurves(runs: readonly RunResult[]): Curve[] {
     const name = run.round.status?.metricName ?? common
     const usesTest = !isPersonal && run.rounds.some(({ test }) => test !== undefined)
     const values = run.rounds.map(({ test, metrics }) => (usesTest ? test : metrics)?.[name])
-    return { run, metric: name, label: usesTest ? `test ${name}` : name, values }
+    const coverage = usesTest ? undefined : run.rounds.at(-1)?.coverage
+    return { run, metric: name, label: usesTest ? `test ${name}` : name, values, coverage }
   })
 }

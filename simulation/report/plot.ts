@@ -1,4 +1,5 @@
 // Plots each campaign's metric as SVG.
+import { type Coverage, formatCoverage } from '#crds/common/coverage.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import { cutOffDiverged, findExtreme, type Point } from '#insights/cut-off.ts'
 import { truncate } from '#lib/text/shorten.ts'
@@ -8,6 +9,8 @@ import type { RunResult } from '../engine/engine.ts'
 import { chooseTimeUnit } from './units.ts'
 
 export interface Line {
+  /** That of the last point. */
+  readonly coverage?: Coverage
   readonly name: string
   readonly points: readonly Point[]
   readonly better: 'Higher' | 'Lower' | undefined
@@ -32,12 +35,12 @@ const LEGEND = { top: 458, columns: 4, width: 175, height: 18 } as const
 export function renderPlot(runs: readonly RunResult[]): string {
   const unit = chooseTimeUnit(Math.max(0, ...runs.map(({ rounds }) => rounds.at(-1)?.seconds ?? 0)))
   const curves = chooseCurves(runs)
-  const lines = curves.map(({ run, metric, values }): Line => {
+  const lines = curves.map(({ run, metric, values, coverage }): Line => {
     const points = run.rounds.flatMap(({ seconds }, index) => {
       const y = values[index]
       return y === undefined ? [] : [{ x: seconds / unit.size, y }]
     })
-    return { name: run.name, points, better: getMetricDirection(run.round.spec, metric) }
+    return { name: run.name, points, coverage, better: getMetricDirection(run.round.spec, metric) }
   })
   const metrics = curves
     .filter(({ values }) => values.length > 0)
@@ -53,11 +56,12 @@ export function renderLines(
   notice?: string,
 ): string {
   const lines = cutOffDiverged(whole, new Set(metrics).size === 1 ? whole[0]?.better : undefined)
-  const notes = lines.flatMap(({ name, points }) => {
+  const notes = lines.flatMap(({ name, points, coverage }) => {
     const extreme = findExtreme(points)
-    return extreme === undefined
-      ? []
-      : `${name} is cut off at the arrows. It reaches ${extreme.toPrecision(3)}.`
+    return [
+      extreme === undefined ? [] : `${name} is cut off at the arrows. It reaches ${extreme.toPrecision(3)}.`,
+      coverage ? `The last value of ${name} covers ${formatCoverage(coverage)}.` : [],
+    ].flat()
   })
   const points = lines.flatMap((line) => line.points)
   const x = createAxis([0, ...points.map((point) => point.x)], AREA.left, AREA.right)

@@ -1,3 +1,4 @@
+import { toCoverageCells, withCoverageColumn } from '#crds/common/coverage.ts'
 import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
 import { padColumns } from '#lib/text/columns.ts'
 import type { FinishedRound } from '../engine/simulation-run.ts'
@@ -44,6 +45,14 @@ export function formatResultsTable(runs: readonly RunResult[]): string {
       String(index + 1),
       ...curves.map(({ values }) => (index < values.length ? formatNumber(values[index]) : '')),
     ]),
+    ...(curves.some(({ coverage }) => coverage)
+      ? [
+          [
+            'devices in the last metric',
+            ...curves.map(({ coverage }) => withCoverageColumn(coverage).metricCoverage ?? ''),
+          ],
+        ]
+      : []),
     ...(runs.every(({ round }) => round.status?.phase === 'Completed')
       ? []
       : [row('phase', ({ round }) => round.status?.phase ?? '')]),
@@ -82,6 +91,7 @@ const formatDevices = ({ devices }: FinishedRound): string =>
 export function formatResultsCsv(runs: readonly RunResult[]): string {
   const all = runs.flatMap((run) => run.rounds)
   const [hasGuarantee, showsCutOff] = [runs.some(getNotice), runs.some(hasCutOff)]
+  const isPartial = all.some(({ coverage }) => coverage)
   const listNames = (field: 'metrics' | 'test'): string[] =>
     [...new Set(all.flatMap((round) => Object.keys(round[field] ?? {})))].sort()
   const [metrics, tests] = [listNames('metrics'), listNames('test')]
@@ -103,6 +113,7 @@ export function formatResultsCsv(runs: readonly RunResult[]): string {
       ),
       cutOff: showsCutOff ? { cutOff: round.cutOff ?? 0 } : {},
       metricError: hasGuarantee ? { metricError: round.metricError, notice: run && getNotice(run) } : {},
+      coverage: isPartial ? toCoverageCells(round.coverage) : {},
       ...omit('seconds has the virtual time.', 'completedAt'),
       ...omit('A container trainer cannot be simulated.', 'trainingMetrics', 'receivedMetrics'),
       ...omit(

@@ -1,6 +1,7 @@
 // Describes a CampaignRecord as an MLflow run. Pure. A point's value never changes once its round has finished, because
 // MLflow only appends to a metric.
 import { hash } from 'node:crypto'
+import { toCoverageCells } from '#crds/common/coverage.ts'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { omit, toColumns } from '#crds/round-summary/rules.ts'
 import type { RecordedRound } from '#crds/round-summary/stored.ts'
@@ -147,6 +148,7 @@ function listRoundValues(round: RecordedRound): Values {
     wanted: '_round/wanted',
     samples: { '_round/samples': getKnownSamples(round) },
     evaluations: '_round/evaluations',
+    coverage: prefix('round', toCoverageCells(round.coverage)),
     attempts: { '_round/attempts': attempts },
     late: { '_round/lateCounted': late?.counted ?? 0, '_round/lateDropped': late?.dropped ?? 0 },
     bytesUp: '_round/bytesUp',
@@ -170,6 +172,10 @@ function listResults({ best, baseline, statistics, rounds }: CampaignRecordSpec)
   const { nodes, rows, suppressedRows, columns = [] } = { ...statistics }
   return Object.assign(
     prefix('best', { ...best?.metrics, [`${OWN}metricError`]: bestError }),
+    prefix('best', {
+      [`${OWN}coveredNodes`]: best?.coverage?.nodes,
+      [`${OWN}eligibleNodes`]: best?.coverage?.eligible,
+    }),
     prefix('baseline', baseline?.metrics ?? {}),
     prefix('statistics', { nodes, rows, suppressedRows }),
     ...columns.map(({ name, count, missing, mean, deviation }) =>

@@ -117,6 +117,15 @@ export const WARNINGS = {
       'Train with spec.evaluation.split: Stratified. To change spec.evaluation, create another FederatedRound.',
     ),
   },
+  NodesNeverCounted: {
+    conditions: { NodesCounted: 'Warning' },
+    advice: warning(
+      'Some nodes were asked and never counted, so the metrics may be too good for the whole fleet.',
+      'If the nodes that the message names are slow, remove spec.participants.overProvision and raise spec.completion.deadlineSeconds (docs/guides/links.md). Otherwise, check that they are online and do not fail.',
+      DESCRIBE_CAMPAIGN,
+    ),
+    note: 'A node is named after three such rounds (more with FedBuff), or if it missed every round of a shorter campaign.',
+  },
   HeldOutChanged: {
     conditions: { RoundsComparable: 'Warning' },
     message: (cause: string, effects: readonly string[]) =>

@@ -1,4 +1,5 @@
 // Reduces objects to the rows of the overview, whose size then depends on neither rounds nor nodes.
+import { withCoverage } from '#crds/common/coverage.ts'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
 import type { RoundSummary } from '#crds/round-summary/summary.ts'
@@ -66,11 +67,13 @@ function toLiveRow({ metadata, spec, status = {} }: Campaign): CampaignRow {
   }
 }
 
-type Measured = Pick<RoundSummary, 'metrics' | 'metricError'>
+type Measured = Pick<RoundSummary, 'metrics' | 'metricError' | 'coverage'>
 
 function readMetric(round: Measured | undefined, name = ''): CampaignRow['metric'] {
   const [value, error] = [round && getMetric(round, name), round?.metricError]
-  return value === undefined ? undefined : { name, value, ...(error !== undefined && { error }) }
+  return value === undefined
+    ? undefined
+    : { name, value, ...(error !== undefined && { error }), ...withCoverage(round?.coverage) }
 }
 
 function findRecordedMetric(spec: CampaignRecordSpec): CampaignRow['metric'] {
@@ -100,6 +103,7 @@ export function toModelRow({ metadata, status = {} }: Model): ModelRow {
     updated: status.updated,
     metric: status.metric,
     metricName: status.metricName,
+    metricCoverage: status.metricCoverage,
     step: status.rollout?.step,
     candidateVersion: status.rollout?.candidateVersion,
   }

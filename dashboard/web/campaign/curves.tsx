@@ -1,5 +1,6 @@
 // The charts over the rounds of a training campaign.
 import type { ReactNode } from 'react'
+import { appendCoverage } from '#crds/common/coverage.ts'
 import type { CampaignPage } from '#dashboard/api.ts'
 import { formatCount } from '#dashboard/display/format.ts'
 import { Chart } from '../charts/chart.tsx'
@@ -41,6 +42,8 @@ export function Curves({ page }: { page: CampaignPage }): ReactNode {
   const metric = names.includes(wanted) ? wanted : (names[0] ?? '')
   const hasRounds = page.curve.rounds > 0
   const isNoised = page.curve.points.some(({ metricError }) => metricError !== undefined)
+  const partial = page.curve.points.findLast(({ coverage }) => coverage)
+  const covered = partial && `${appendCoverage(`Round ${partial.round} was evaluated`, partial.coverage)}.`
   const noLoss = isNoised ? 'The guarantee withholds the loss.' : 'No round has a loss.'
   return (
     <Columns>
@@ -54,7 +57,7 @@ export function Curves({ page }: { page: CampaignPage }): ReactNode {
           spec={createLearningCurve(page, metric)}
           empty={hasRounds ? 'No round has metrics.' : NO_ROUND}
         />
-        <Notes notes={[isNoised && ERROR_BARS, describeOmitted(page)]} />
+        <Notes notes={[isNoised && ERROR_BARS, covered, describeOmitted(page)]} />
       </Card>
       <Card title="Loss">
         <Chart spec={createLossCurve(page.curve)} empty={hasRounds ? noLoss : NO_ROUND} />

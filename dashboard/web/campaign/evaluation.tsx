@@ -1,5 +1,6 @@
 // The details of one evaluated round: its metrics, their spread over the nodes, and the confusion matrix.
 import type { CSSProperties, ReactNode } from 'react'
+import { formatCoverage } from '#crds/common/coverage.ts'
 import type { CampaignPage } from '#dashboard/api.ts'
 import { readMetric } from '#dashboard/display/curves.ts'
 import {
@@ -23,9 +24,9 @@ export function EvaluationCards({ page }: { page: CampaignPage }): ReactNode {
     return !isTraining && <EmptyCard title="Metrics">No node has sent its evaluation.</EmptyCard>
   }
   const point = page.curve.points.find((each) => each.round === evaluation.round)
-  const nodes = point
-    ? `Evaluated by ${formatCount(point.evaluations)} of ${pluralize(point.wanted, 'node')}. `
-    : ''
+  const asked = point && `${formatCount(point.evaluations)} of ${pluralize(point.wanted, 'node')}`
+  const evaluators = evaluation.coverage ? formatCoverage(evaluation.coverage) : asked
+  const nodes = evaluators ? `Evaluated by ${evaluators}. ` : ''
   const round = (isTraining ? `Round ${formatCount(evaluation.round)}. ` : '') + nodes
   return (
     <Columns>

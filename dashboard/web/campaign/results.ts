@@ -17,7 +17,15 @@ interface SpreadRow {
 
 export interface Evaluation extends Pick<
   EvaluationStatus,
-  'round' | 'metrics' | 'metricError' | 'baseline' | 'classes' | 'confusion' | 'notes' | 'withheld'
+  | 'round'
+  | 'metrics'
+  | 'metricError'
+  | 'coverage'
+  | 'baseline'
+  | 'classes'
+  | 'confusion'
+  | 'notes'
+  | 'withheld'
 > {
   spread?: SpreadRow[] | undefined
 }
@@ -27,7 +35,7 @@ export function findEvaluation({ campaign, record, curve }: CampaignPage): Evalu
   const { best, baseline } = record?.spec ?? {}
   if (!best) {
     const last = curve.points.findLast(({ metrics }) => Object.keys(metrics).length > 0)
-    return last && { round: last.round, metrics: last.metrics, baseline }
+    return last && { round: last.round, metrics: last.metrics, coverage: last.coverage, baseline }
   }
   const spread = best.spread?.map(({ metric, worst, median, best: value }) => ({
     metric,
@@ -35,8 +43,16 @@ export function findEvaluation({ campaign, record, curve }: CampaignPage): Evalu
     median: { value: median },
     best: { value },
   }))
-  const { round, metrics, metricError, confusion } = best
-  return { round, metrics, ...(metricError !== undefined && { metricError }), confusion, baseline, spread }
+  const { round, metrics, metricError, coverage, confusion } = best
+  return {
+    round,
+    metrics,
+    ...(metricError !== undefined && { metricError }),
+    coverage,
+    confusion,
+    baseline,
+    spread,
+  }
 }
 
 /** The campaign's main metric comes first. */

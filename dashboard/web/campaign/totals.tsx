@@ -1,5 +1,6 @@
 // The figures at the top of the campaign page.
 import type { ReactNode } from 'react'
+import { appendCoverage } from '#crds/common/coverage.ts'
 import type { CampaignPage } from '#dashboard/api.ts'
 import { readMetric } from '#dashboard/display/curves.ts'
 import {
@@ -70,11 +71,11 @@ function Participation({ page }: { page: CampaignPage }): ReactNode {
 }
 
 function Metric({ page }: { page: CampaignPage }): ReactNode {
-  const { name = 'Metric', value, error } = page.row.metric ?? {}
+  const { name = 'Metric', value, error, coverage } = page.row.metric ?? {}
   const baseline = readMetric(findEvaluation(page)?.baseline?.metrics, name)
   return (
     <Stat
-      label={name}
+      label={appendCoverage(name, coverage)}
       value={formatNoisy(value, error)}
       note={baseline !== undefined && `Baseline ${formatNumber(baseline)}`}
     />
@@ -90,7 +91,13 @@ function Best({ page: { campaign, record, curve } }: { page: CampaignPage }): Re
     <Stat
       label="Best round"
       value={formatCount(best?.round)}
-      note={best && `${best.metricName} ${formatNoisy(readMetric(best.metrics, best.metricName), error)}`}
+      note={
+        best &&
+        appendCoverage(
+          `${best.metricName} ${formatNoisy(readMetric(best.metrics, best.metricName), error)}`,
+          best.coverage,
+        )
+      }
     />
   )
 }

@@ -2,6 +2,7 @@
 import { Checkbox } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link } from 'wouter'
+import { appendCoverage } from '#crds/common/coverage.ts'
 import type { CampaignRow } from '#dashboard/api.ts'
 import type { ChartSpec } from '#dashboard/display/chart.ts'
 import { formatCount, formatNoisy, NONE } from '#dashboard/display/format.ts'
@@ -139,7 +140,11 @@ const COLUMNS: Column<CampaignRow>[] = [
   },
   {
     title: 'Metric',
-    cell: ({ metric }) => <Lines note={metric?.name}>{formatNoisy(metric?.value, metric?.error)}</Lines>,
+    cell: ({ metric }) => (
+      <Lines note={metric && appendCoverage(metric.name, metric.coverage)}>
+        {formatNoisy(metric?.value, metric?.error)}
+      </Lines>
+    ),
   },
   {
     title: 'Trend',

@@ -9,7 +9,7 @@ type Known = 'version' | 'digest' | 'created' | 'states'
 type Described = 'size' | 'nodes' | 'origin' | 'parent' | 'metrics' | 'participants' | 'samples' | 'warning'
 
 export type Version = Pick<VersionSummary, Known> &
-  Partial<Pick<VersionSummary, Described>> & { privacy?: PrivacyStatus | undefined }
+  Partial<Pick<VersionSummary, Described | 'coverage'>> & { privacy?: PrivacyStatus | undefined }
 
 /** The status has the ten latest versions, but not their nodes or the names of their campaigns. */
 export function listStatusVersions({ status = {} }: Model): Version[] {

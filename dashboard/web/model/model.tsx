@@ -1,5 +1,6 @@
 // A model: its rollout, the nodes that serve it, and its versions.
 import type { ReactNode } from 'react'
+import { appendCoverage } from '#crds/common/coverage.ts'
 import { type ModelPage, type Ref, ROUTES } from '#dashboard/api.ts'
 import { formatCount, NONE, pluralize } from '#dashboard/display/format.ts'
 import type { ModelNodePage } from '#federation/wire/node-pages.ts'
@@ -101,7 +102,11 @@ function Totals({
         total={serving}
         tone={updated === serving ? 'good' : 'busy'}
       />
-      <Stat label="Metric" value={metric} note={status.metric && `${metricName} of ${latestVersion}`} />
+      <Stat
+        label="Metric"
+        value={metric}
+        note={status.metric && appendCoverage(`${metricName} of ${latestVersion}`, status.metricCoverage)}
+      />
       <Stat
         label="Drifted nodes"
         value={formatCount(drift)}

@@ -2,6 +2,7 @@
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link } from 'wouter'
+import { formatCoverage } from '#crds/common/coverage.ts'
 import { describeGuarantee, describeUnprotected } from '#crds/edge-model/privacy-text.ts'
 import { type CampaignRow, type Ref, ROUTES } from '#dashboard/api.ts'
 import { readMetric } from '#dashboard/display/curves.ts'
@@ -65,6 +66,10 @@ export function Versions({ target, model, campaigns }: Props): ReactNode {
           { title: 'Origin', cell: (version) => <Origin version={version} campaigns={campaigns} /> },
           versions.some(({ privacy }) => privacy) && GUARANTEE_COLUMN,
           ...metrics,
+          versions.some(({ coverage }) => coverage) && {
+            title: 'Metrics cover',
+            cell: ({ coverage }) => (coverage ? formatCoverage(coverage) : NONE),
+          },
           data !== undefined && {
             title: 'Nodes',
             isNumeric: true,

@@ -1,6 +1,7 @@
 // The overview: what needs attention, then the campaigns, models and profiles.
 import { type ReactNode, use } from 'react'
 import { Link } from 'wouter'
+import { appendCoverage } from '#crds/common/coverage.ts'
 import { type ModelRow, type OverviewPage, type ProfileRow, ROUTES } from '#dashboard/api.ts'
 import { formatCount, NONE } from '#dashboard/display/format.ts'
 import { SEVERITIES } from '#insights/finding.ts'
@@ -209,7 +210,8 @@ const MODEL_COLUMNS: Column<ModelRow>[] = [
   {
     title: 'Metric',
     isNumeric: true,
-    cell: ({ metric = NONE, metricName = '' }) => `${metric} ${metricName}`.trim(),
+    cell: ({ metric = NONE, metricName = '', metricCoverage }) =>
+      appendCoverage(`${metric} ${metricName}`.trim(), metricCoverage),
   },
 ]
 

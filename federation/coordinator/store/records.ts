@@ -30,6 +30,7 @@
 //
 // A round's phase is derived solely from which of these files exist.
 import * as z from 'zod'
+import { Coverage } from '#federation/wire/reports/coverage.ts'
 import { ImportEntry, VersionOrigin } from '#federation/artifact/origin.ts'
 import { VersionPrivacy } from '#federation/artifact/privacy.ts'
 import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
@@ -273,6 +274,7 @@ export const VersionRecord = z.object({
   campaign: z.string(),
   round: z.number(),
   metrics: Metrics,
+  coverage: Coverage.optional(),
   participants: z.number(),
   samples: z.number(),
   manifest: BlobRecord,

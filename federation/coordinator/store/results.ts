@@ -1,6 +1,7 @@
 // The nodes' evaluations, and the results that the hub stores in a round's closed.json. Each round carries the
 // campaign-wide results forward, so one write updates all of them and old rounds can be deleted.
 import * as z from 'zod'
+import { Coverage } from '#federation/wire/reports/coverage.ts'
 import { TrainerReport } from '#federation/trainer/report.ts'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
@@ -36,6 +37,7 @@ const SummaryRecord = z.object({
   metrics: Metrics,
   /** With a guarantee, the standard deviation of the metric's noise. */
   metricError: z.number().optional(),
+  coverage: Coverage.optional(),
   /** An encoded EvaluationDetails message. */
   details: z.base64().optional(),
 })
@@ -64,6 +66,25 @@ const OutliersRecord = z.object({
 })
 export type OutliersRecord = z.infer<typeof OutliersRecord>
 
+const ParticipationRecord = z.object({
+  /** Above 1 if an older release closed the earlier rounds. */
+  sinceRound: z.number(),
+  /** For each node, the rounds that asked it in vain. It is 0 once the node has counted in any round. */
+  missedRounds: z.array(z.tuple([z.string(), z.number()])),
+  /** See UncountedNodes in the proto. */
+  uncounted: z
+    .object({
+      nodes: z.array(z.string()),
+      count: z.number(),
+      rounds: z.number(),
+      others: z.number(),
+      sinceRound: z.number(),
+      isEarly: z.boolean(),
+    })
+    .optional(),
+})
+export type ParticipationRecord = z.infer<typeof ParticipationRecord>
+
 const ResultsRecord = z.object({
   formatVersion,
   summary: SummaryRecord,
@@ -86,6 +107,7 @@ const ResultsRecord = z.object({
   /** Set if this round's model is not finite. `lastFinite` can be published instead. */
   divergence: z.object({ sinceRound: z.number(), lastFinite: FinishedRound.optional() }).optional(),
   outliers: OutliersRecord,
+  participation: ParticipationRecord.optional(),
 })
 export type ResultsRecord = z.infer<typeof ResultsRecord>
 

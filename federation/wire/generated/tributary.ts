@@ -2174,7 +2174,11 @@ export interface ModelVersion {
     | string
     | undefined;
   /** JSON: QuantizationVerdict; only descendants of a quantized .tflite source have one */
-  quantization?: string | undefined;
+  quantization?:
+    | string
+    | undefined;
+  /** of `metrics` */
+  coverage?: Coverage | undefined;
 }
 
 export interface ModelVersion_MetricsEntry {
@@ -2504,7 +2508,34 @@ export interface CampaignState {
     | number
     | undefined;
   /** absent from hubs of 0.3.0 and older, which cannot pool weighted statistics */
-  supportsSampleWeights?: boolean | undefined;
+  supportsSampleWeights?:
+    | boolean
+    | undefined;
+  /** absent: none, or the hub is 0.4.0 or older */
+  uncounted?: UncountedNodes | undefined;
+}
+
+/** Nodes that were asked in several finished rounds, but had no update merged, or sent no result of a task. */
+export interface UncountedNodes {
+  /** the first 20 by name */
+  nodes: string[];
+  count: number;
+  /** each was asked in at least this many rounds */
+  rounds: number;
+  /** nodes that never counted either, but were asked less often */
+  others: number;
+  /** above 1 if an older hub closed the earlier rounds */
+  sinceRound: number;
+  /** they missed every round, but so few have finished that this may be chance */
+  isEarly: boolean;
+}
+
+/** The nodes behind a set of metrics. It is absent if they are all eligible nodes, and from hubs of 0.4.0 and older. */
+export interface Coverage {
+  /** nodes that contributed samples */
+  nodes: number;
+  /** see RoundPlan.population */
+  eligible: number;
 }
 
 /**
@@ -2533,6 +2564,7 @@ export interface EvaluationSummary {
     | undefined;
   /** see RoundState */
   metricError?: number | undefined;
+  coverage?: Coverage | undefined;
 }
 
 export interface EvaluationSummary_MetricsEntry {
@@ -2775,7 +2807,11 @@ export interface RoundState {
     | number
     | undefined;
   /** only for a finished round whose container trainers reported something */
-  trainer?: TrainerResults | undefined;
+  trainer?:
+    | TrainerResults
+    | undefined;
+  /** of `metrics`; only for a finished round */
+  coverage?: Coverage | undefined;
 }
 
 export const RoundState_Phase = {
@@ -19467,6 +19503,7 @@ function createBaseModelVersion(): ModelVersion {
     warning: undefined,
     privacy: undefined,
     quantization: undefined,
+    coverage: undefined,
   };
 }
 
@@ -19519,6 +19556,9 @@ export const ModelVersion: MessageFns<ModelVersion> = {
     }
     if (message.quantization !== undefined) {
       writer.uint32(122).string(message.quantization);
+    }
+    if (message.coverage !== undefined) {
+      Coverage.encode(message.coverage, writer.uint32(178).fork()).join();
     }
     return writer;
   },
@@ -19667,6 +19707,14 @@ export const ModelVersion: MessageFns<ModelVersion> = {
             message.quantization = reader.string();
             continue;
           }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.coverage = Coverage.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -19712,6 +19760,9 @@ export const ModelVersion: MessageFns<ModelVersion> = {
     message.warning = object.warning ?? undefined;
     message.privacy = object.privacy ?? undefined;
     message.quantization = object.quantization ?? undefined;
+    message.coverage = (object.coverage !== undefined && object.coverage !== null)
+      ? Coverage.fromPartial(object.coverage)
+      : undefined;
     return message;
   },
 };
@@ -21409,6 +21460,7 @@ function createBaseCampaignState(): CampaignState {
     divergence: undefined,
     revision: undefined,
     supportsSampleWeights: undefined,
+    uncounted: undefined,
   };
 }
 
@@ -21524,6 +21576,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.supportsSampleWeights !== undefined) {
       writer.uint32(488).bool(message.supportsSampleWeights);
+    }
+    if (message.uncounted !== undefined) {
+      UncountedNodes.encode(message.uncounted, writer.uint32(498).fork()).join();
     }
     return writer;
   },
@@ -21837,6 +21892,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.supportsSampleWeights = reader.bool();
             continue;
           }
+          case 62: {
+            if (tag !== 498) {
+              break;
+            }
+
+            message.uncounted = UncountedNodes.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -21911,6 +21974,191 @@ export const CampaignState: MessageFns<CampaignState> = {
       : undefined;
     message.revision = object.revision ?? undefined;
     message.supportsSampleWeights = object.supportsSampleWeights ?? undefined;
+    message.uncounted = (object.uncounted !== undefined && object.uncounted !== null)
+      ? UncountedNodes.fromPartial(object.uncounted)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseUncountedNodes(): UncountedNodes {
+  return { nodes: [], count: 0, rounds: 0, others: 0, sinceRound: 0, isEarly: false };
+}
+
+export const UncountedNodes: MessageFns<UncountedNodes> = {
+  encode(message: UncountedNodes, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodes) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.count !== 0) {
+      writer.uint32(16).uint32(message.count);
+    }
+    if (message.rounds !== 0) {
+      writer.uint32(24).uint32(message.rounds);
+    }
+    if (message.others !== 0) {
+      writer.uint32(32).uint32(message.others);
+    }
+    if (message.sinceRound !== 0) {
+      writer.uint32(40).uint32(message.sinceRound);
+    }
+    if (message.isEarly !== false) {
+      writer.uint32(48).bool(message.isEarly);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UncountedNodes {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUncountedNodes();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodes.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.rounds = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.others = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.sinceRound = reader.uint32();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.isEarly = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UncountedNodes>): UncountedNodes {
+    return UncountedNodes.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UncountedNodes>): UncountedNodes {
+    const message = createBaseUncountedNodes();
+    message.nodes = object.nodes?.map((e) => e) || [];
+    message.count = object.count ?? 0;
+    message.rounds = object.rounds ?? 0;
+    message.others = object.others ?? 0;
+    message.sinceRound = object.sinceRound ?? 0;
+    message.isEarly = object.isEarly ?? false;
+    return message;
+  },
+};
+
+function createBaseCoverage(): Coverage {
+  return { nodes: 0, eligible: 0 };
+}
+
+export const Coverage: MessageFns<Coverage> = {
+  encode(message: Coverage, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodes !== 0) {
+      writer.uint32(8).uint32(message.nodes);
+    }
+    if (message.eligible !== 0) {
+      writer.uint32(16).uint32(message.eligible);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Coverage {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCoverage();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.nodes = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.eligible = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Coverage>): Coverage {
+    return Coverage.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Coverage>): Coverage {
+    const message = createBaseCoverage();
+    message.nodes = object.nodes ?? 0;
+    message.eligible = object.eligible ?? 0;
     return message;
   },
 };
@@ -22040,7 +22288,7 @@ export const CompileWarnings: MessageFns<CompileWarnings> = {
 };
 
 function createBaseEvaluationSummary(): EvaluationSummary {
-  return { round: 0, evaluations: 0, metrics: {}, details: undefined, metricError: undefined };
+  return { round: 0, evaluations: 0, metrics: {}, details: undefined, metricError: undefined, coverage: undefined };
 }
 
 export const EvaluationSummary: MessageFns<EvaluationSummary> = {
@@ -22059,6 +22307,9 @@ export const EvaluationSummary: MessageFns<EvaluationSummary> = {
     }
     if (message.metricError !== undefined) {
       writer.uint32(41).double(message.metricError);
+    }
+    if (message.coverage !== undefined) {
+      Coverage.encode(message.coverage, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -22119,6 +22370,14 @@ export const EvaluationSummary: MessageFns<EvaluationSummary> = {
             message.metricError = reader.double();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.coverage = Coverage.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22151,6 +22410,9 @@ export const EvaluationSummary: MessageFns<EvaluationSummary> = {
       ? EvaluationDetails.fromPartial(object.details)
       : undefined;
     message.metricError = object.metricError ?? undefined;
+    message.coverage = (object.coverage !== undefined && object.coverage !== null)
+      ? Coverage.fromPartial(object.coverage)
+      : undefined;
     return message;
   },
 };
@@ -24090,6 +24352,7 @@ function createBaseRoundState(): RoundState {
     clipping: undefined,
     metricError: undefined,
     trainer: undefined,
+    coverage: undefined,
   };
 }
 
@@ -24178,6 +24441,9 @@ export const RoundState: MessageFns<RoundState> = {
     }
     if (message.trainer !== undefined) {
       TrainerResults.encode(message.trainer, writer.uint32(322).fork()).join();
+    }
+    if (message.coverage !== undefined) {
+      Coverage.encode(message.coverage, writer.uint32(330).fork()).join();
     }
     return writer;
   },
@@ -24422,6 +24688,14 @@ export const RoundState: MessageFns<RoundState> = {
             message.trainer = TrainerResults.decode(reader, reader.uint32());
             continue;
           }
+          case 41: {
+            if (tag !== 330) {
+              break;
+            }
+
+            message.coverage = Coverage.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -24486,6 +24760,9 @@ export const RoundState: MessageFns<RoundState> = {
     message.metricError = object.metricError ?? undefined;
     message.trainer = (object.trainer !== undefined && object.trainer !== null)
       ? TrainerResults.fromPartial(object.trainer)
+      : undefined;
+    message.coverage = (object.coverage !== undefined && object.coverage !== null)
+      ? Coverage.fromPartial(object.coverage)
       : undefined;
     return message;
   },

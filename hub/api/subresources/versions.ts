@@ -68,6 +68,7 @@ function describe(
     size,
     formats: tflite ? [format, 'tflite'] : [format],
     metrics,
+    coverage: record.coverage,
     participants,
     samples,
     warning: record.warning,

@@ -17,7 +17,8 @@ function aRound(first: { samples: number; loss: number }): Round {
     const { samples, loss } = index === 0 ? first : { samples: 1, loss: 1 }
     return { participant: `node-${index}`, samples, metrics: { loss } }
   })
-  return { evaluations: new Map(records.map((record) => [record.participant, record])) } as unknown as Round
+  const evaluations = new Map(records.map((record) => [record.participant, record]))
+  return { evaluations, attempt: { population: 100, participants: [] } } as unknown as Round
 }
 
 function release(round: Round, seed: number): { value: number; error: number } {

@@ -14,6 +14,7 @@ import { addNoise, newNoiseKey, noiseDeviation } from '#federation/privacy/noise
 import { getNominalHeldOut, type NodesGuarantee, type RowsGuarantee } from '#federation/privacy/settings.ts'
 import { sumBy } from '#lib/sum.ts'
 import { getLossActivation } from '#training/configuration.ts'
+import { addCoverage, isCovered } from './coverage.ts'
 import { explainMissingMetrics } from './no-metrics.ts'
 
 type Plan = Campaign['plan']
@@ -33,7 +34,9 @@ export function summarizePrivately(
   const evaluations = [...round.evaluations.values()].sort((a, b) => (a.participant < b.participant ? -1 : 1))
   const obstacle = explainUnmeasurable(plan)
   const release = obstacle === undefined ? combine(plan, evaluations, createKey) : NOTHING
-  const summary = { evaluations: evaluations.length, ...release }
+  // Under a guarantee, a node's samples are a constant, so this count reveals only who responded.
+  const covered = evaluations.filter(isCovered).length
+  const summary = addCoverage({ evaluations: evaluations.length, ...release }, covered, round.attempt)
   if (Object.keys(summary.metrics).length > 0) return { summary }
   return { summary, noMetrics: obstacle ?? explainMissingMetrics(round, usesTrainer(plan)) }
 }

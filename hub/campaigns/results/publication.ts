@@ -36,6 +36,7 @@ export function buildPublication(campaign: Campaign, number: number, published: 
     anomalyThreshold: decodeDetails(summary)?.anomalyThreshold,
     formResults: getFormResults(plan, finished),
     metrics: summary.metrics,
+    coverage: summary.coverage,
     participants,
     samples: isPrivate(plan) ? 0 : samples,
     spending: findSpending(campaign, finished),

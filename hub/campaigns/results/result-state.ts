@@ -16,9 +16,10 @@ export function buildCampaignResults(
   campaign: Campaign,
 ): Pick<
   CampaignState,
-  'initial' | 'best' | 'bestBy' | 'heldOutChangedIn' | 'divergence' | 'outliers' | 'statistics'
+  'initial' | 'best' | 'bestBy' | 'heldOutChangedIn' | 'divergence' | 'outliers' | 'statistics' | 'uncounted'
 > {
-  const { initial, statistics, heldOutChangedIn, divergence } = findNewestResults(campaign) ?? {}
+  const { initial, statistics, heldOutChangedIn, divergence, participation } =
+    findNewestResults(campaign) ?? {}
   const best = findBestRound(campaign)
   const finite = divergence?.lastFinite
   return {
@@ -32,6 +33,7 @@ export function buildCampaignResults(
     },
     outliers: listOutliers(campaign),
     statistics,
+    uncounted: participation?.uncounted,
   }
 }
 

@@ -115,6 +115,28 @@ async function finishPartly(round: number, loss: number): Promise<CampaignState>
   return scenario.waitForPhase(RoundState_Phase.DONE)
 }
 
+it('counts the nodes behind a metric and names those that never counted, also after a restart', async () => {
+  const participants = [...NODES, 'slow'].map((node) => ({ node, pod: `pod-${node}` }))
+  const asked = { participants: [...NODES, 'slow'], enoughUpdates: 2, population: 4 }
+  const withheld = { samples: 0, statistics: { values: {}, withheld: 'TooFewSamples' } }
+  expect((await finish(1, evaluate([0, 2], 2), evaluate([0, 2], 2))).current?.coverage).toBeUndefined()
+  const named = []
+  for (const round of [2, 3, 4]) {
+    await plan(round, { participants, round: { ...firstRound!, round, rounds: 20, ...asked } })
+    named.push((await finish(round, evaluate([0, 2], 1), withheld)).uncounted?.nodes)
+    await scenario.restart()
+    connect()
+  }
+  expect(named).toEqual([undefined, undefined, ['slow']])
+  const coverage = { nodes: 1, eligible: 4 }
+  expect(await scenario.campaign()).toMatchObject({
+    current: { evaluations: 2, coverage },
+    best: { round: 2, coverage },
+    uncounted: { nodes: ['slow'], isEarly: false },
+  })
+  expect(await scenario.publish(4)).toMatchObject({ coverage })
+})
+
 describe('statistics with initial evaluations', () => {
   const first = { ...evaluate([0, 2], 1), initial: evaluate([0, 2], 4) }
   const areStored = (): boolean =>

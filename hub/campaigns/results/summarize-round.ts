@@ -15,10 +15,12 @@ import {
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { EvaluationAggregator } from '#federation/metrics/summarize.ts'
 import { StatisticsAggregator } from '#federation/statistics/summarize.ts'
+import { addCoverage, isCovered } from './coverage.ts'
 import { findDivergence } from './divergence.ts'
 import { FormAggregator } from './form-results.ts'
 import { hasHeldOutChanged } from './held-out.ts'
 import { explainMissingMetrics } from './no-metrics.ts'
+import { addParticipation, readParticipation } from './participation.ts'
 import { summarizePrivately } from './private-summary.ts'
 import { addRoundOutliers } from './round-outliers.ts'
 import { summarizeTrainers } from './trainer-results.ts'
@@ -43,11 +45,19 @@ export async function summarizeRound(
     return { summary, outliers, statistics: await summarizeColumns(round, request) }
   }
   const earlier = findNewestResults(campaign)
-  const carried = { ...carryRanking(campaign, round), divergence: findDivergence(campaign, round) }
+  const participation = addParticipation(earlier?.participation, {
+    ...readParticipation(round, campaign.plan.task !== undefined),
+    bufferSize: campaign.lateRule?.bufferSize,
+  })
+  const carried = {
+    ...carryRanking(campaign, round),
+    divergence: findDivergence(campaign, round),
+    participation,
+  }
   const trainers = summarizeTrainers(campaign, round, earlier)
   if (isPrivate(campaign.plan))
     return { ...summarizePrivately(campaign, round, createNoiseKey), ...trainers, outliers, ...carried }
-  const summary = await summarize(campaign, listEvaluations(round), (record, { statistics }) => ({
+  const summary = await summarize(campaign, round, listEvaluations(round), (record, { statistics }) => ({
     ...record,
     statistics,
   }))
@@ -93,7 +103,7 @@ async function summarizeInitial(campaign: Campaign, round: Round): Promise<Summa
   const newestFirst = [...campaign.rounds.values()].sort((a, b) => b.number - a.number)
   const all = newestFirst.flatMap(listEvaluations).filter(({ record }) => record.stored?.initial)
   const firstByNode = new Map(all.map((evaluation) => [evaluation.record.participant, evaluation]))
-  return summarize(campaign, [...firstByNode.values()], ({ participant }, { initial }) => ({
+  return summarize(campaign, round, [...firstByNode.values()], ({ participant }, { initial }) => ({
     participant,
     samples: 0,
     metrics: {},
@@ -103,6 +113,7 @@ async function summarizeInitial(campaign: Campaign, round: Round): Promise<Summa
 
 async function summarize(
   { plan }: Campaign,
+  { attempt }: Round,
   evaluations: readonly StoredEvaluation[],
   select: (record: EvaluationRecord, stored: NodeStatistics) => Parameters<EvaluationAggregator['add']>[0],
 ): Promise<SummaryRecord> {
@@ -111,15 +122,21 @@ async function summarize(
     readEvaluationSettings(plan.training.local.evaluation),
     getTrainer(plan)?.metrics,
   )
-  await forEachStored(evaluations, (record, stored) => total.add(select(record, stored)))
+  let covered = 0
+  await forEachStored(evaluations, (record, stored) => {
+    const evaluation = select(record, stored)
+    total.add(evaluation)
+    if (isCovered(evaluation)) covered += 1
+  })
   const { metrics, details } = total.summarize()
   // JSON cannot store other numbers.
   const finite = Object.entries(metrics).filter(([, value]) => Number.isFinite(value))
-  return {
+  const summary = {
     evaluations: evaluations.length,
     metrics: Object.fromEntries(finite),
     details: encodeDetails(details),
   }
+  return addCoverage(summary, covered, attempt)
 }
 
 async function summarizeForm({ start, plan }: Campaign, round: Round): Promise<Pick<ResultsRecord, 'form'>> {

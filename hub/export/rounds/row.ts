@@ -40,6 +40,7 @@ export function toLine(campaign: ExportedCampaign, round: LoggedRound): string {
       baseline: { baseline_type: round.baseline?.type },
       metrics: { metrics: listMetrics(round) },
       metricError: 'metric_error',
+      coverage: { covered_nodes: round.coverage?.nodes, eligible_nodes: round.coverage?.eligible },
       ...omit('Each entry of metrics has its own.', 'spread'),
       ...omit('A query adds up the rows.', 'totalBytesUp', 'totalBytesDown', 'totalSeconds', 'partialTotals'),
       ...omit('The table has no column for it yet.', 'clipping'),

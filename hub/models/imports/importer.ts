@@ -20,7 +20,7 @@ import { findVersionWithFile } from './lineage.ts'
 /** What a promoted version keeps from the campaign that trained it. */
 export type Provenance = Pick<
   VersionRecord,
-  'parentDigest' | 'metrics' | 'participants' | 'samples' | 'privacy'
+  'parentDigest' | 'metrics' | 'coverage' | 'participants' | 'samples' | 'privacy'
 >
 
 export interface ImportRequest {

@@ -51,9 +51,9 @@ async function readSource(
   const promoted = parsePromotionUri(storageUri, namespace)
   if (promoted) {
     const version = findPromotedVersion(promoted, namespace, findModel)
-    const { digest, size, parentDigest, metrics, participants, samples, privacy } = version
+    const { digest, size, parentDigest, metrics, coverage, participants, samples, privacy } = version
     pin(version)
-    const provenance = { parentDigest, metrics, participants, samples, ...(privacy && { privacy }) }
+    const provenance = { parentDigest, metrics, coverage, participants, samples, ...(privacy && { privacy }) }
     return { file: { digest, size }, origin: { type: 'Promotion', ...origin }, provenance }
   }
   // The resolved reference names the same bytes after a tag has moved.

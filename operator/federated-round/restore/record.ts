@@ -18,6 +18,7 @@ export const Result = FederatedRoundStatus.pick({
   updatesProgress: true,
   metric: true,
   metricName: true,
+  metricCoverage: true,
   modelVersion: true,
   baseVersion: true,
   history: true,

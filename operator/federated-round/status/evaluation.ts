@@ -1,4 +1,5 @@
 // Builds the status fields that describe a campaign's results, within the bounds of their schemas. Pure.
+import { withCoverage } from '#crds/common/coverage.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import {
   MAX_CLASSES,
@@ -32,10 +33,20 @@ export function buildResults(observed: Observation, state: CampaignState): Resul
   return {
     ...(evaluation && { evaluation }),
     ...(initial && {
-      initial: { evaluations: initial.evaluations, metrics: toStatusMetrics(initial.metrics) },
+      initial: {
+        evaluations: initial.evaluations,
+        metrics: toStatusMetrics(initial.metrics),
+        ...withCoverage(initial.coverage),
+      },
     }),
     ...(best && {
-      best: { round: best.round, metricName, metrics: toStatusMetrics(best.metrics), ...toMetricError(best) },
+      best: {
+        round: best.round,
+        metricName,
+        metrics: toStatusMetrics(best.metrics),
+        ...toMetricError(best),
+        ...withCoverage(best.coverage),
+      },
     }),
     ...(heldOutChangedIn !== undefined && { heldOutChangedIn }),
     ...parseStatistics(state.statistics),
@@ -92,6 +103,7 @@ export function toEvaluationStatus(
     evaluations,
     metrics,
     metricError,
+    coverage,
     details = EvaluationDetails.fromPartial({}),
   }: EvaluationSummary,
   classNames: readonly string[] = [],
@@ -106,6 +118,7 @@ export function toEvaluationStatus(
     nodes,
     samples,
     ...toMetricError({ metricError }),
+    ...withCoverage(coverage),
     ...(Object.keys(withheld).length > 0 && { withheld: toStatusMetrics(withheld) }),
     ...(baseline && { baseline: { type: baseline.type, metrics: toStatusMetrics(baseline.metrics) } }),
     ...buildClasses(details, classNames),

@@ -1,4 +1,5 @@
 // Derives a FederatedRound's events from two consecutive statuses. A crash may lose events, not conditions.
+import { appendCoverage } from '#crds/common/coverage.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import type { StatusRound } from '#crds/round-summary/stored.ts'
@@ -86,7 +87,9 @@ function roundDoneEvents(
     .map((round) => ({
       type: 'Normal',
       reason: 'RoundDone',
-      note: [describeRound(round, after.task), formatMetrics(round)].filter(Boolean).join('; '),
+      note: [describeRound(round, after.task), appendCoverage(formatMetrics(round), round.coverage)]
+        .filter(Boolean)
+        .join('; '),
     }))
 }
 

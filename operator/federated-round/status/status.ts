@@ -1,4 +1,5 @@
 // Builds a FederatedRound's status. Every reconcile recomputes it in full from the observation and situation.
+import { withCoverageColumn } from '#crds/common/coverage.ts'
 import { formatMetricValue } from '#crds/federated-round/privacy-status.ts'
 import { getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { toStatusRound, type StatusRound } from '#crds/round-summary/stored.ts'
@@ -216,13 +217,17 @@ function buildMetricStatus(
   done: RoundState | undefined,
 ): Partial<FederatedRoundStatus> {
   if (!done) return {}
-  const { metrics, metricError } = findPublishedResult(observed) ?? done
+  const { metrics, metricError, coverage } = findPublishedResult(observed) ?? done
   const { spec } = observed.campaign
   const wanted = [spec.until?.metric, 'accuracy', 'loss', ...listDeclaredMetrics(spec)].find(
     (name) => name !== undefined && getMetric({ metrics }, name) !== undefined,
   )
   if (wanted === undefined) return {}
-  return { metric: formatMetricValue(metrics[wanted] ?? 0, metricError), metricName: wanted }
+  return {
+    metric: formatMetricValue(metrics[wanted] ?? 0, metricError),
+    metricName: wanted,
+    ...withCoverageColumn(coverage),
+  }
 }
 
 function buildHistory(

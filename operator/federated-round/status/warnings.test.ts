@@ -43,7 +43,21 @@ const commonest = { accuracy: 0.991, macroF1: 0.498 }
 const local = { type: 'LocalParameters', localParameters: { names: ['head.*'] } }
 const sorted = { message: UNEVEN_SPLIT, count: 2, node: 'a' }
 
+const uncounted = { nodes: ['b', 'c'], count: 2, rounds: 3, others: 0, sinceRound: 1, isEarly: false }
+const early = { ...uncounted, nodes: ['c'], count: 1, rounds: 1, isEarly: true }
+
 const WARNINGS: [reason: string, text: string, Case][] = [
+  [
+    'NodesNeverCounted',
+    'b, c were asked in at least 3 rounds and never counted, so the model may fail on their data although its metrics are good; if they are slow, give them time',
+    { state: { uncounted } },
+  ],
+  [
+    'NodesNeverCounted',
+    'b, c and 7 more were asked in at least 3 rounds since round 5',
+    { state: { uncounted: { ...uncounted, count: 9, sinceRound: 5 } } },
+  ],
+  ['NodesNeverCounted', 'c was asked and never counted', { state: { uncounted: early } }],
   ['NoEvaluations', 'no node evaluated round 3: a failed: the loss is NaN', { round: unevaluated }],
   [
     'NoEvaluations',
@@ -183,4 +197,19 @@ describe('outliers', () => {
       ]),
     )
   })
+})
+
+it('does not warn of a node that has missed the first round while more rounds follow', () => {
+  expect(listWarnings(buildStatus({ round: { round: 1 }, state: { uncounted: early } }))).toEqual([])
+})
+
+it('says in conditions and events how many nodes a metric covers', () => {
+  const status = buildStatus({
+    spec: { until: { metric: 'accuracy', atLeast: 0.9 } },
+    round: { ...against(commonest, commonest), coverage: { nodes: 2, eligible: 3 } },
+  })
+  const partial = deriveEvents(undefined, status).filter(({ note }) =>
+    note.includes('on 2 of 3 eligible nodes'),
+  )
+  expect(partial.map(({ reason }) => reason)).toEqual(['RoundDone', 'TargetReached', 'NoBetterThanBaseline'])
 })

@@ -1,4 +1,5 @@
 // Conditions that warn about a campaign's results without stopping it. Each is present only while it applies. Pure.
+import { appendCoverage } from '#crds/common/coverage.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
@@ -46,6 +47,7 @@ import { checkCoverage, checkGroups, checkNoiseLevel } from './privacy.ts'
 import { adviseOnLearning } from './remedies.ts'
 import { listFlaws } from './statistics.ts'
 import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
+import { checkUncounted } from './uncounted-nodes.ts'
 
 export const listWarnings = (status: FederatedRoundStatus | undefined): Condition[] =>
   (status?.conditions ?? []).filter(({ type }) => isWarningType(type))
@@ -73,6 +75,7 @@ export function buildWarnings(
     BetterThanBaseline: isComplete && evaluation ? checkBaseline(observed, evaluation) : undefined,
     PersonalizationServed: checkPersonalization(observed) ?? checkEvaluatedModel(observed),
     SplitRepresentative: checkSplit(observed, data),
+    NodesCounted: checkUncounted(observed, isComplete),
     RoundsComparable: checkHeldOut(observed),
     LocalStateIntact: checkNote(data, LOCAL_STATE_LOST, 'LocalStateLost'),
     TrainerCompatible: checkTrainer(findLastDoneRound(observed)),
@@ -249,7 +252,7 @@ function checkBaseline(observed: Observation, evaluation: EvaluationStatus): War
     'NoBetterThanBaseline',
     subject,
     baseline.type,
-    values,
+    appendCoverage(values, evaluation.coverage),
     adviseOnLearning(observed, metrics['loss']),
   )
 }

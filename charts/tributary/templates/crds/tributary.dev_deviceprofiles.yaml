@@ -1810,7 +1810,7 @@ spec:
                       - nodes
                 conditions:
                   description: Conditions; docs/reference/api.md lists the types and reasons.
-                  maxItems: 16
+                  maxItems: 32
                   type: array
                   items:
                     type: object

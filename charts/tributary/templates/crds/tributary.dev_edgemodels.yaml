@@ -66,6 +66,10 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
           description: Reason of the Ready condition.
           priority: 1
+        - name: Coverage
+          type: string
+          jsonPath: .status.metricCoverage
+          description: Eligible nodes that METRIC covers, unless it covers all.
       schema:
         openAPIV3Schema:
           type: object
@@ -1219,6 +1223,10 @@ spec:
                   description: Name of the metric in the METRIC column.
                   type: string
                   maxLength: 63
+                metricCoverage:
+                  description: "COVERAGE column: nodes that METRIC covers, out of the eligible ones. Omitted if it covers all."
+                  type: string
+                  maxLength: 32
                 parameterCount:
                   description: Number of trainable parameters of the stable version, or of the latest one without spec.rollout.
                   type: integer
@@ -1299,6 +1307,21 @@ spec:
                         additionalProperties:
                           type: number
                         maxProperties: 16
+                      coverage:
+                        description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                        type: object
+                        properties:
+                          nodes:
+                            type: integer
+                            minimum: 0
+                            description: Nodes that contributed samples to the metrics.
+                          eligible:
+                            type: integer
+                            minimum: 0
+                            description: Nodes that matched the campaign, also those that it did not ask.
+                        required:
+                          - nodes
+                          - eligible
                       quantization:
                         description: The quantized .tflite form, if the source is quantized.
                         type: object
@@ -1751,7 +1774,7 @@ spec:
                   description: State of automatic retraining. Set only with spec.retraining.
                 conditions:
                   description: Conditions; docs/reference/api.md lists the types and reasons.
-                  maxItems: 16
+                  maxItems: 32
                   type: array
                   items:
                     type: object

@@ -71,6 +71,10 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Progressing")].reason
           description: Reason of the Progressing condition.
           priority: 1
+        - name: Coverage
+          type: string
+          jsonPath: .status.metricCoverage
+          description: Eligible nodes that METRIC covers, unless it covers all.
       schema:
         openAPIV3Schema:
           type: object
@@ -2860,6 +2864,10 @@ spec:
                   description: Name of the metric in the METRIC column.
                   type: string
                   maxLength: 63
+                metricCoverage:
+                  description: "COVERAGE column: nodes that METRIC covers, out of the eligible ones. Omitted if it covers all."
+                  type: string
+                  maxLength: 32
                 modelVersion:
                   description: "MODEL column: last version published by this campaign."
                   type: string
@@ -2924,6 +2932,21 @@ spec:
                         description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
                         type: number
                         minimum: 0
+                      coverage:
+                        description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                        type: object
+                        properties:
+                          nodes:
+                            type: integer
+                            minimum: 0
+                            description: Nodes that contributed samples to the metrics.
+                          eligible:
+                            type: integer
+                            minimum: 0
+                            description: Nodes that matched the campaign, also those that it did not ask.
+                        required:
+                          - nodes
+                          - eligible
                       clipping:
                         type: object
                         properties:
@@ -3070,6 +3093,21 @@ spec:
                       description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
                       type: number
                       minimum: 0
+                    coverage:
+                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      type: object
+                      properties:
+                        nodes:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that contributed samples to the metrics.
+                        eligible:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that matched the campaign, also those that it did not ask.
+                      required:
+                        - nodes
+                        - eligible
                     nodes:
                       type: integer
                       minimum: 0
@@ -3235,6 +3273,21 @@ spec:
                         type: number
                       maxProperties: 64
                       description: All scalar metrics.
+                    coverage:
+                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      type: object
+                      properties:
+                        nodes:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that contributed samples to the metrics.
+                        eligible:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that matched the campaign, also those that it did not ask.
+                      required:
+                        - nodes
+                        - eligible
                   required:
                     - evaluations
                     - metrics
@@ -3260,6 +3313,21 @@ spec:
                       description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
                       type: number
                       minimum: 0
+                    coverage:
+                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      type: object
+                      properties:
+                        nodes:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that contributed samples to the metrics.
+                        eligible:
+                          type: integer
+                          minimum: 0
+                          description: Nodes that matched the campaign, also those that it did not ask.
+                      required:
+                        - nodes
+                        - eligible
                   required:
                     - round
                     - metricName
@@ -4054,7 +4122,7 @@ spec:
                       - refusedDigest
                 conditions:
                   description: Conditions; docs/reference/api.md lists the types and reasons.
-                  maxItems: 16
+                  maxItems: 32
                   type: array
                   items:
                     type: object

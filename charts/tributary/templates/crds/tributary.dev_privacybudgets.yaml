@@ -284,7 +284,7 @@ spec:
                   minimum: -1
                 conditions:
                   description: Ready, Stalled while it is not, and AccountComplete while that is False.
-                  maxItems: 16
+                  maxItems: 32
                   type: array
                   items:
                     type: object

@@ -104,7 +104,7 @@ spec:
                   minimum: -1
                 conditions:
                   description: Ready, which is True while the site is connected.
-                  maxItems: 16
+                  maxItems: 32
                   type: array
                   items:
                     type: object
