@@ -1,6 +1,7 @@
 // The interface between a campaign and a data set of any kind: a table, a folder of files, or a camera's frames.
 import type { Summary } from '#federation/survey/summary.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import type { Skipped } from '#federation/wire/reports/skipped.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { type SampleSource, selectRows, selectSource } from '#training/runtime/sample-source.ts'
 
@@ -21,6 +22,8 @@ export interface SplitOptions {
   readonly seed: number
   /** The previous split time. The split never moves backward, so a training sample is never held out later. */
   readonly border?: number | undefined
+  /** Makes a Tail split use the blocks of block-split.ts. Never set under a Rows guarantee. */
+  readonly retrains?: boolean | undefined
   /** Set under a Rows guarantee. See row-protection.ts. */
   readonly protectsRows?: boolean | undefined
   /** Selects the split of independent-split.ts. `tailSize` is the number of samples that Tail holds out. */
@@ -34,6 +37,8 @@ export interface SplitIndices {
   readonly heldOut: Uint32Array
   /** The split time, if samples have timestamps. */
   readonly border?: number | undefined
+  /** What a retraining's split adds to the data report. */
+  readonly report?: { readonly skipped: Skipped; readonly notes: readonly string[] }
 }
 
 export interface LabeledSource extends SampleSource {

@@ -5,6 +5,7 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { type BlockSettings, splitInBlocks } from './block-split.ts'
 import { mismatchError } from './dataset-failure.ts'
 import { splitByGroup } from './groups.ts'
 import type { SplitIndices, SplitOptions } from './sample-set.ts'
@@ -12,7 +13,7 @@ import { chooseStratified, isOneClassEach } from './stratified.ts'
 import { listIndices } from './windows/select.ts'
 import { areWindows, splitAtTime } from './windows/time-split.ts'
 
-export interface Split extends SplitOptions {
+export interface Split extends SplitOptions, Pick<BlockSettings, 'day' | 'labelRows'> {
   /** Start and end time of each sample. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array | undefined
   /** Set for a Groups split: the id of each sample's group. */
@@ -49,7 +50,8 @@ export function splitIndices(samples: Labeled, split: Split, path: string): Spli
     if (kind === HoldoutSplit.RANDOM) return splitRandomly(count, heldOut, seed)
     return splitByClass(samples, heldOut, seed, path)
   }
-  return spans ? splitInTime(count, { ...split, spans }, path) : splitTail(count, heldOut)
+  const tail = spans ? splitInTime(count, { ...split, spans }, path) : splitTail(count, heldOut)
+  return split.retrains && heldOut > 0 ? splitInBlocks(tail, count, split) : tail
 }
 
 function splitTail(count: number, heldOut: number): SplitIndices {

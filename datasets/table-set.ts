@@ -23,13 +23,15 @@ import { areWindows } from './windows/time-split.ts'
 export function toSampleSet(read: Dataset | SampleSet): SampleSet {
   if ('divide' in read) return read
   let data = read
+  let unused = 0
   return {
     grows: read.grows,
     extent: read.extent,
     divide(manifest, split) {
       data = fitToModel(data, manifest)
       const { notes, ...division } = divideTable(data, manifest, split)
-      data = withReport(data, { notes })
+      data = withReport(withReport(data, { notes }), division.report ?? {})
+      unused = division.report?.skipped.betweenBlocks ?? 0
       return division
     },
     summarize(split, request) {
@@ -40,7 +42,7 @@ export function toSampleSet(read: Dataset | SampleSet): SampleSet {
           : splitIndices({ labels, count }, toSplit(data, split), path).training
       return summarizeTable(data, samples, request)
     },
-    getReport: () => toDataReport(data),
+    getReport: () => ({ ...toDataReport(data), samples: data.rows - unused }),
   }
 }
 
@@ -73,9 +75,9 @@ export function divideTable(
 function noteHeldLabels(
   { rows, readingRows }: Dataset,
   { fraction, groups }: Split,
-  { training, heldOut }: SplitIndices,
+  { training, heldOut, report }: SplitIndices,
 ): string[] {
-  if (!readingRows || groups) return []
+  if (!readingRows || groups || report?.skipped.betweenBlocks) return []
   const [unused, wanted] = [rows - training.length - heldOut.length, countHeldOut(rows, fraction)]
   return [
     ...(unused > 0
@@ -105,11 +107,12 @@ function splitTable(
   return { ...splitTableIndependently(data, split, split.independent.tailSize), countForMinRows }
 }
 
-function toSplit({ stratified, spans, splitsGroups, groups }: Dataset, options: SplitOptions): Split {
+function toSplit(data: Dataset, options: SplitOptions): Split {
+  const { stratified, spans, labelRows, splitsGroups, groups } = data
   // Without groupBy there are no groups, which the split reports.
   if (splitsGroups) return { ...options, groups: groups ?? new Float64Array() }
   const isStratified = options.kind === HoldoutSplit.RANDOM && stratified === true
-  return { ...options, spans, kind: isStratified ? HoldoutSplit.STRATIFIED : options.kind }
+  return { ...options, spans, labelRows, kind: isStratified ? HoldoutSplit.STRATIFIED : options.kind }
 }
 
 function checkAggregate({ averagesLabels, path }: Dataset, manifest: TrainingManifest): void {

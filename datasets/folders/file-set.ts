@@ -60,6 +60,8 @@ interface Prepared extends Scan {
   readonly source: FileSource
 }
 
+const NO_SPLIT_REPORT: NonNullable<FileSplit['report']> = { skipped: {}, notes: [] }
+
 export function getSourceId({ path, labels }: DatasetConfiguration): string {
   return JSON.stringify([path, labels])
 }
@@ -75,6 +77,7 @@ export class FileSet implements SampleSet {
   readonly #notStored: number
   #log = new SkipLog()
   #splitNotes: string[] = []
+  #splitReport: FileSplit['report']
   #prepared: Prepared | undefined
   #round: number | undefined
 
@@ -144,17 +147,20 @@ export class FileSet implements SampleSet {
     const { records, samples, labels, source } = this.#getPrepared()
     if (samples.length === 0) throw this.#noSamplesError()
     const { files, index } = records
+    const pick = (values?: Float64Array) => values && pickRows(values, files.count, samples)
     const hashed = {
       path: files.path,
       names: pickRows(index.names, index.count, samples),
       contents: new Float64Array(samples).map((file) => index.getContentHash(file)),
       labels: this.#mayBeClasses(manifest, split) ? labels : undefined,
-      times: files.times && pickRows(files.times, files.count, samples),
+      times: pick(files.times),
+      labelRows: pick(files.labelRows),
     }
     const indices = await this.#split(hashed, split)
     if (!hashed.times && !split.independent && indices.training.length > 0)
       await this.#store.saveTrained(addTrained(await this.#store.loadTrained(), hashed, indices.training))
     this.#splitNotes = noteCopies(hashed.contents, labels, hashed.times && indices.heldOut)
+    this.#splitReport = indices.report
     await this.#store.pinIndex(this.#round)
     source.setHeldOut(indices.heldOut)
     // All nodes take the input's layout from the model, so there is nothing to compare.
@@ -167,7 +173,8 @@ export class FileSet implements SampleSet {
     const { labelClasses, labelLimits } = this.#configuration
     const { minimum, classes = labelLimits ? labelLimits.length + 1 : (labelClasses?.length ?? 0) } = request
     const names = new Float64Array(count).map((_, file) => hashText(this.#files.getName(file)))
-    const hashed = { path, names, contents: names, times, labels: this.#pickSurveyLabels(classes, split) }
+    const surveyLabels = this.#pickSurveyLabels(classes, split)
+    const hashed = { path, names, contents: names, times, labelRows, labels: surveyLabels }
     const training =
       count < Math.max(2, minimum)
         ? listIndices(count, () => true)
@@ -180,13 +187,19 @@ export class FileSet implements SampleSet {
   getReport(): LocalReport {
     const { count, notes, times } = this.#files
     const { samples = { length: count }, source = { lost: 0 } } = this.#prepared ?? {}
-    const skipped = sumSkipped([this.#files.skipped, this.#log.skipped, { deletedFile: source.lost }])
+    const split = this.#splitReport ?? NO_SPLIT_REPORT
+    const skipped = sumSkipped([
+      this.#files.skipped,
+      this.#log.skipped,
+      split.skipped,
+      { deletedFile: source.lost },
+    ])
     // Only camera frames have times. They are rows of a database, which have no permissions.
     const access =
       (skipped.unreadableFile ?? 0) > 0 && !times ? [`some files cannot be read; ${suggestReadAccess()}`] : []
     return {
       rows: count,
-      samples: samples.length - source.lost,
+      samples: samples.length - source.lost - (split.skipped.betweenBlocks ?? 0),
       skipped,
       ...toReportedNotes([
         ...this.#noteStorage(),
@@ -194,6 +207,7 @@ export class FileSet implements SampleSet {
         ...notes,
         ...this.#log.notes,
         ...this.#splitNotes,
+        ...split.notes,
       ]),
     }
   }

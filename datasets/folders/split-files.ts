@@ -3,7 +3,7 @@ import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import { splitFilesIndependently } from '../independent-split.ts'
 import type { Division, SplitIndices, SplitOptions } from '../sample-set.ts'
-import { countHeldOut, isShuffled, notClassesError, splitIndices } from '../split.ts'
+import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from '../split.ts'
 import { isOneClassEach } from '../stratified.ts'
 import { listIndices } from '../windows/select.ts'
 import { type HashedFiles, splitByName } from './name-split.ts'
@@ -15,9 +15,13 @@ export interface SplitFiles extends Omit<HashedFiles, 'classes'> {
   readonly labels: Float32Array | undefined
   /** Unix seconds. */
   readonly times: Float64Array | undefined
+  /** For delayed labels: see MatchedLabels. */
+  readonly labelRows?: Float64Array | undefined
 }
 
 export type FileSplit = SplitIndices & Pick<Division, 'countForMinRows'>
+
+const DAY_SECONDS = 86_400
 
 export function splitFiles(files: SplitFiles, split: SplitOptions, trained: Float64Array): FileSplit {
   const { path, names, labels, times } = files
@@ -25,7 +29,7 @@ export function splitFiles(files: SplitFiles, split: SplitOptions, trained: Floa
   if (split.fraction >= 1) return { training: new Uint32Array(), heldOut: listIndices(count, () => true) }
   if (split.fraction > 0 && count === 1)
     throw mismatchError(files, 'holding out its only file leaves none to train on')
-  if (times) return splitByTime(path, times, split)
+  if (times) return splitByTime(path, times, { ...split, day: DAY_SECONDS, labelRows: files.labelRows })
   const classes = labels && isOneClassEach(labels, count) ? labels : undefined
   if (split.kind === HoldoutSplit.STRATIFIED && !classes) throw notClassesError(path)
   const byName = splitByName({ ...files, classes }, split, trained)
@@ -35,7 +39,7 @@ export function splitFiles(files: SplitFiles, split: SplitOptions, trained: Floa
   return { ...splitFilesIndependently(files.contents, split, split.independent.tailSize), countForMinRows }
 }
 
-function splitByTime(path: string, times: Float64Array, split: SplitOptions): SplitIndices {
+function splitByTime(path: string, times: Float64Array, split: Split): SplitIndices {
   if (isShuffled(split.kind)) {
     const problem =
       'neighboring frames are nearly identical, so a random split would test on what was trained on'

@@ -64,10 +64,10 @@ export function describeData(report: DataReport): string[] {
   return [...(counts ? [`${samples} samples; skipped: ${counts}`] : []), ...(loss ? [loss] : []), ...notes]
 }
 
-/** Excludes `gap`, `ignoredLabel` and `zeroWeight`. The manifests ask for those, so no data is lost. */
+/** Excludes the reasons that the manifests ask for, because no data is lost by them. */
 function filterLosses(skipped: SkipCounts, unit: 'row' | 'sample'): SkipCounts {
   const isLoss = (reason: string): boolean =>
-    !['gap', 'ignoredLabel', 'zeroWeight'].includes(reason) &&
+    !['gap', 'ignoredLabel', 'zeroWeight', 'betweenBlocks'].includes(reason) &&
     Object.hasOwn(SKIP_REASONS, reason) &&
     SKIP_REASONS[reason as SkipReason].unit === unit
   return Object.fromEntries(Object.entries(skipped).filter(([reason]) => isLoss(reason)))

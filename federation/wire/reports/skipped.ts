@@ -32,6 +32,7 @@ export const SKIP_REASONS = {
   noLabel: { unit: 'sample', meaning: 'has no label, or none yet' },
   ignoredLabel: { unit: 'sample', meaning: 'all its labels are listed in `ignore`' },
   zeroWeight: { unit: 'sample', meaning: 'its `weightColumn` is 0' },
+  betweenBlocks: { unit: 'sample', meaning: 'fits neither a training nor a held-out block of a retraining' },
   unknownLabel: { unit: 'sample', meaning: 'the label is not a class of the model' },
   undeclaredClass: { unit: 'sample', meaning: 'in a directory that is not a class of the model' },
   conflictingLabel: { unit: 'sample', meaning: 'the label table gives the file different labels' },
