@@ -75,6 +75,8 @@ export const TrainSettings = HubSettings.extend(CampaignSettings.shape)
       .regex(/^[A-Za-z0-9-]{1,64}$/, 'expected the UID of an EdgeModel')
       .optional(),
     TRIBUTARY_HANDOVER_EVERY_ROUND: z.enum(['true', 'false'], 'expected true or false').optional(),
+    /** A variable, so that older releases ignore it and keep their split. */
+    TRIBUTARY_RETRAINS: z.enum(['true', 'false'], 'expected true or false').optional(),
     /** With secure aggregation: verifies the certificates of the other members. */
     TRIBUTARY_OPERATOR_KEY: Key.optional(),
   })

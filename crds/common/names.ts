@@ -22,6 +22,8 @@ export const LABELS = {
 /** Metadata of a campaign that spec.retraining created: the original campaign, and the reason to retrain. */
 export const COPY_OF_LABEL = `${GROUP}/copy-of`
 export const REASON_ANNOTATION = `${GROUP}/reason`
+/** With the value "true", nodes use the split of a retraining. Copies that 0.4.0 created lack it and keep their split. */
+export const RETRAINS_ANNOTATION = `${GROUP}/retrains`
 
 /** On a CampaignRecord: the name of its FederatedRound. */
 export const CAMPAIGN_LABEL = `${GROUP}/campaign`

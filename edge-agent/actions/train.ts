@@ -32,6 +32,7 @@ export async function train(flags: TrainFlags, context: Context): Promise<string
     workFolder: flags.workFolder,
     trainerFolder: flags.trainerFolder ?? settings.TRIBUTARY_TRAINER,
     handover: modelUid === undefined ? undefined : { folder: flags.handoverFolder, modelUid, everyRound },
+    retrains: settings.TRIBUTARY_RETRAINS === 'true',
     ...readProtectionSettings(flags.protection, settings),
     threadEntry: entry,
     shardEntry: entry,

@@ -46,6 +46,8 @@ export interface DataJob {
   readonly holdoutSplit: HoldoutSplit
   /** The campaign's seed. It selects the same held-out rows in every round. */
   readonly campaignSeed: number
+  /** See SplitOptions. */
+  readonly retrains?: boolean | undefined
 }
 
 /** The parts of an assignment that only a container trainer needs. */

@@ -44,6 +44,8 @@ export interface TrainOptions extends BuiltinOptions {
   readonly handover?: HandoverSettings | undefined
   /** From the operator, not from the hub. */
   readonly protection?: Protection | undefined
+  /** Whether the campaign is a retraining, which splits its newest samples in blocks. Also from the operator. */
+  readonly retrains?: boolean | undefined
   /** With secure aggregation: the public key that verifies the other members' certificates. */
   readonly operatorKey?: string | undefined
   /** Replaces both the built-in engine and a container trainer. */
@@ -99,7 +101,9 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   }
   const recordUpdate = async () => await privacy?.recordUpdate(outbox)
   const callbacks = { notify, reportKept, onAccepted, hasSeenController, recordUpdate }
-  const context: WorkContext = { ...shared, ...files, ...callbacks, ...engine, http: uplink }
+  // The blocks depend on all rows, which a Rows guarantee does not cover.
+  const retrains = options.retrains && options.protection?.guarantee?.type !== 'Rows'
+  const context: WorkContext = { ...shared, ...files, ...callbacks, ...engine, http: uplink, retrains }
   let isFinished = false
   try {
     const listener = createListener({ ...shared, participant, resender, hasSeenController }, options)

@@ -47,6 +47,11 @@ const SiteAssignment = z.object({
   /** The version that the hub offers before the campaign starts. 0 is the served one. */
   base: z.object({ modelUid: uid, version: z.int().min(0) }).optional(),
   isSuspended: z.boolean(),
+  /**
+   * The campaign is a retraining, which holds out only a part of the approved tail. This is not among the terms, so an
+   * approval covers the copies, and sites of 0.4.0 ignore it.
+   */
+  retrains: z.boolean().optional(),
   /** Parsed later, so that terms of a newer release affect only their own campaign. */
   terms: z.unknown(),
 })

@@ -1,6 +1,6 @@
 // Copies a finished campaign for retraining. The copy's name has the due time, so retries cannot duplicate it.
 import { hash } from 'node:crypto'
-import { API_VERSION, COPY_OF_LABEL, REASON_ANNOTATION } from '#crds/common/names.ts'
+import { API_VERSION, COPY_OF_LABEL, REASON_ANNOTATION, RETRAINS_ANNOTATION } from '#crds/common/names.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { EdgeModel } from '../runtime/types.ts'
 import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
@@ -35,7 +35,7 @@ export function buildCampaignCopy(
       namespace: model.namespace,
       // Do not copy the original's labels: a tool that claims objects by label might prune the copy.
       labels: { [COPY_OF_LABEL]: original },
-      annotations: { [REASON_ANNOTATION]: reason },
+      annotations: { [REASON_ANNOTATION]: reason, [RETRAINS_ANNOTATION]: 'true' },
       ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }],
     },
     spec: { ...spec, suspend: false },

@@ -89,7 +89,7 @@ describe('scheduled retraining', () => {
           name: COPY,
           namespace: 'city',
           labels: { 'tributary.dev/copy-of': 'digits' },
-          annotations: { 'tributary.dev/reason': REASON },
+          annotations: { 'tributary.dev/reason': REASON, 'tributary.dev/retrains': 'true' },
           ownerReferences: [
             {
               apiVersion: 'tributary.dev/v1alpha1',

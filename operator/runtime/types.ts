@@ -19,6 +19,8 @@ export interface ObjectIdentity {
   deleting: boolean
   deletedAt?: number | undefined
   finalizers: string[]
+  /** Set for a campaign with RETRAINS_ANNOTATION. */
+  retrains?: true
 }
 
 export interface Observed<Spec, Status> extends ObjectIdentity {

@@ -1,5 +1,5 @@
 // Trims Kubernetes objects for the caches and converts them to the views that reconcilers read. Pure.
-import { COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { COMPONENTS, LABELS, RETRAINS_ANNOTATION } from '#crds/common/names.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
 import { EXIT_REPLACE_POD } from '#federation/wire/protocol.ts'
 import { isConditionTrue } from './conditions.ts'
@@ -30,6 +30,7 @@ export function toObserved<Spec, Status>(resource: CustomResource<Spec, Status>)
     deleting: metadata.deletionTimestamp !== undefined,
     ...(metadata.deletionTimestamp !== undefined && { deletedAt: Date.parse(metadata.deletionTimestamp) }),
     finalizers: metadata.finalizers ?? [],
+    ...(metadata.annotations?.[RETRAINS_ANNOTATION] === 'true' && { retrains: true }),
     spec,
     status,
   }

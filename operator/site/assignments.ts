@@ -39,7 +39,7 @@ function assign(
   campaign: FederatedRound,
   node: NodeView,
 ): SiteAssignment | undefined {
-  const { uid, namespace, name, spec, status } = campaign
+  const { uid, namespace, name, spec, status, retrains } = campaign
   const resource = spec.modelRef && models.get({ namespace, name: spec.modelRef.name })
   const model = resource && { ...describeModel(resource), uid: toObserved(resource).uid }
   const offers = spec.participants.profiles.flatMap(
@@ -58,6 +58,7 @@ function assign(
     name,
     base: model && { modelUid: model.uid, version: getWantedVersion(spec) },
     isSuspended: status?.phase === 'Suspended',
+    ...(retrains && { retrains }),
     terms: buildTerms({ campaign, model }, candidate),
   }
 }

@@ -22,6 +22,8 @@ export interface Proposal extends Omit<Terms, 'plan'> {
   readonly epsilon: number | undefined
   /** The digest of the column names has no noise, and CSV settings can turn a row into the header. */
   readonly sendsColumns: boolean
+  /** From the operator's signed orders, so the hub cannot change the split. */
+  readonly retrains: boolean | undefined
 }
 
 const UNUSED = { participants: [], finished: false, finishedReason: '', evaluationDeadlineSeconds: 1 }
@@ -34,7 +36,8 @@ export function parseSettings<Value>(schema: z.ZodType<Value>, value: unknown): 
   )
 }
 
-export function readProposal({ uid, namespace, name, base, terms: raw }: SiteAssignment): Proposal {
+export function readProposal(assignment: SiteAssignment): Proposal {
+  const { uid, namespace, name, base, retrains, terms: raw } = assignment
   const terms = parseSettings(Terms, raw)
   const plan = parseSettings(CampaignPlanSchema, {
     ...terms.plan,
@@ -54,6 +57,7 @@ export function readProposal({ uid, namespace, name, base, terms: raw }: SiteAss
     plan,
     rounds,
     protection,
+    retrains,
     activities: listActivities(plan),
     sendsColumns: !isPrivate(plan) && terms.data['csv'] === undefined,
     rows: guarantee?.type === 'Rows' ? checkRows(guarantee, terms) : undefined,

@@ -33,6 +33,7 @@ export async function trainAtSite(
       campaign: plan.uid,
       workFolder,
       protection,
+      retrains: job.proposal.retrains,
       bytesPerSecond,
       downloadBytesPerSecond,
       trainerFolder: trainer?.sharedDir,

@@ -158,6 +158,6 @@ function isCurrent(data: SampleSet, isSameRound: boolean): boolean {
   return (isSameRound || !data.grows) && data.isStale?.() !== true
 }
 
-function getSplitOptions({ holdoutFraction, holdoutSplit, campaignSeed }: DataJob): SplitOptions {
-  return { fraction: holdoutFraction, kind: holdoutSplit, seed: campaignSeed }
+function getSplitOptions({ holdoutFraction, holdoutSplit, campaignSeed, retrains }: DataJob): SplitOptions {
+  return { fraction: holdoutFraction, kind: holdoutSplit, seed: campaignSeed, retrains }
 }

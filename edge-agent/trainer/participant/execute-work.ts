@@ -41,6 +41,8 @@ export interface WorkContext extends SendContext, DownloadContext, Engine {
   readonly reportKept: () => void
   /** Makes the outbox's update count as released. */
   readonly recordUpdate?: () => Promise<void>
+  /** See SplitOptions. */
+  readonly retrains?: boolean | undefined
   /** Sends a best-effort message. */
   readonly notify: (message: ParticipantMessage) => void
 }
@@ -231,20 +233,20 @@ async function computeStatistics(
 }
 
 async function survey(
-  { trainer }: WorkContext,
+  { trainer, retrains }: WorkContext,
   { round, training, minimumSamples, columns, labels }: SurveyAssignment,
   signal: AbortSignal,
 ): Promise<ParticipantMessage> {
   const settings = getSplitSettings(requireField(training, 'training'))
   const answer = await trainer.survey(
-    { kind: 'survey', minimumSamples, columns, labels, ...settings },
+    { kind: 'survey', minimumSamples, columns, labels, retrains, ...settings },
     signal,
   )
   return { kind: { $case: 'summary', value: { round, ...answer } } }
 }
 
 async function getCommonJobFields(
-  { state, node }: WorkContext,
+  { state, node, retrains }: WorkContext,
   { round, graphs, parameters, training }: Prepared,
 ) {
   return {
@@ -252,6 +254,7 @@ async function getCommonJobFields(
     parameters,
     learningRate: training.learningRate,
     ...getSplitSettings(training),
+    retrains,
     ...getContainerSettings(round, training, node),
     state: await state.vectors(),
   }

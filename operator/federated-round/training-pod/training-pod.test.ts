@@ -34,6 +34,14 @@ function getEnv(changes: Partial<TrainingPod>): Record<string, string | undefine
   return Object.fromEntries(entries)
 }
 
+it('tells only the pods of a retraining to split in blocks', () => {
+  const isTold = (changes: { retrains?: true }) =>
+    buildTrainingPod(aCampaign({}, changes), POD, SETTINGS).spec?.containers?.[0]?.env?.some(
+      ({ name }) => name === 'TRIBUTARY_RETRAINS',
+    )
+  expect([isTold({ retrains: true }), isTold({})]).toEqual([true, false])
+})
+
 it('sets HTTPS_PROXY only if a proxy is configured', () => {
   const getProxyEnv = (proxy?: string) => {
     const { spec } = buildTrainingPod(aCampaign(), POD, { ...SETTINGS, proxy })

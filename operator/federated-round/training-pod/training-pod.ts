@@ -112,7 +112,7 @@ function buildContainer(
     image: settings.image,
     imagePullPolicy: settings.imagePullPolicy,
     args: ['train', ...buildProtectionArgs(campaign, settings)],
-    env: [...env, ...buildOperatorKeyEnv(settings)],
+    env: [...env, ...buildOperatorKeyEnv(settings), ...buildRetrainingEnv(campaign)],
     resources: campaign.spec.template.resources,
     // FallbackToLogsOnError would copy the log, which may contain data set values, into the pod status.
     terminationMessagePolicy: 'File',
@@ -129,6 +129,10 @@ function buildContainer(
 function buildProtectionArgs({ spec }: FederatedRound, { revision }: PodSettings): string[] {
   const protection = resolveProtection(spec, revision)
   return protection ? ['--protection', serializeProtection(protection)] : []
+}
+
+function buildRetrainingEnv({ retrains }: FederatedRound): EnvironmentVariable[] {
+  return retrains ? [{ name: 'TRIBUTARY_RETRAINS', value: 'true' }] : []
 }
 
 function buildOperatorKeyEnv({ operatorKey }: PodSettings): EnvironmentVariable[] {
