@@ -101,8 +101,7 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   }
   const recordUpdate = async () => await privacy?.recordUpdate(outbox)
   const callbacks = { notify, reportKept, onAccepted, hasSeenController, recordUpdate }
-  // The blocks depend on all rows, which a Rows guarantee does not cover.
-  const retrains = options.retrains && options.protection?.guarantee?.type !== 'Rows'
+  const retrains = splitsInBlocks(options)
   const context: WorkContext = { ...shared, ...files, ...callbacks, ...engine, http: uplink, retrains }
   let isFinished = false
   try {
@@ -126,6 +125,11 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
     // The directory may stay for days, but its copies of the data need not. The caller then empties the outbox.
     if (isFinished) await removeCaches(options.workFolder).then(recordUpdate)
   }
+}
+
+/** The blocks depend on all rows, which a Rows guarantee does not cover. */
+function splitsInBlocks({ retrains, protection }: TrainOptions): boolean {
+  return retrains === true && protection?.guarantee?.type !== 'Rows'
 }
 
 function guard(
@@ -197,8 +201,9 @@ interface Parts {
 
 function createListener(
   { participant, outbox, unsettled, resender, masker, hasSeenController }: Parts,
-  { campaign, softwareVersion, trainerFolder, log }: TrainOptions,
+  options: TrainOptions,
 ): UplinkListener {
+  const { campaign, softwareVersion, trainerFolder, log } = options
   return {
     hello: () => {
       const newest = outbox.newestRound ?? 0
@@ -209,6 +214,7 @@ function createListener(
         round,
         ...announce('ParticipantHello'),
         ...(trainerFolder === undefined && { hasTrainer: undefined }),
+        ...(splitsInBlocks(options) && { retrains: true }),
         ...(hasSeenController() && { kept: resender.listKept() }),
       }
     },

@@ -234,6 +234,14 @@ export const CAPABILITIES = {
     operator: 'It selects no site. Sites keep serving.',
     hub: 'Each Site reports `HubOutdated`, and keeps serving.',
   },
+  retrainingSplit: {
+    since: '0.5.0',
+    feature: 'A retraining that trains on its newest rows',
+    operator: 'Its copies hold out all the newest rows, and keep that split.',
+    hub: 'Newer pods train on them, but cannot confirm it, so the copy reports `OriginalSplitKept`.',
+    controller: 'The same as for the hub.',
+    pod: 'A pod or site holds out all its newest rows, and the copy reports `OriginalSplitKept`.',
+  },
 } satisfies Record<string, Row>
 
 export type Capability = keyof typeof CAPABILITIES

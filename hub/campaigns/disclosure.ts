@@ -127,6 +127,7 @@ const participant = apply<ParticipantState>({
   countsNext: isPublic,
   otherColumns: isPublic,
   idleRounds: isPublic,
+  retrains: isPublic,
   cutOff: isPublic,
 })
 

@@ -110,6 +110,13 @@ export const WARNINGS = {
       'Train with spec.evaluation.split: Groups. To change spec.evaluation, create another FederatedRound.',
     ),
   },
+  OriginalSplitKept: {
+    conditions: { SplitRepresentative: 'Warning' },
+    advice: warning(
+      'A retraining does not train on the newest rows, or may be scored on rows that earlier versions trained on.',
+      'The message names the cause and the remedy (docs/kinds/edgemodel.md).',
+    ),
+  },
   SortedByLabel: {
     conditions: { SplitRepresentative: 'Warning' },
     advice: warning(

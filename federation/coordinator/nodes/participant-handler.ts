@@ -41,7 +41,7 @@ export class ParticipantHandler {
     const kept = sanitizeKeptUpdates(hello.kept)
     const lacks = listLacking('ParticipantHello', hello)
     if (this.#lacksProtection) lacks.push('protection')
-    this.#updatePresence({ stream: this, trainsFrom: hello.round, kept, lacks })
+    this.#updatePresence({ stream: this, trainsFrom: hello.round, kept, lacks, retrains: hello.retrains })
     this.#recordLeftController(hello)
   }
 

@@ -40,5 +40,6 @@ function buildParticipantState(campaign: Campaign, node: string): Omit<Participa
     countsNext: counted.get(number + 1).has(node),
     idleRounds: undefined,
     ...(round?.isCutOff(node) && { cutOff: true }),
+    ...(presence.retrains(node) && { retrains: true }),
   }
 }

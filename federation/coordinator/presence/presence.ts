@@ -26,6 +26,8 @@ export interface NodeRecord {
   readonly kept: readonly KeptUpdate[]
   /** What the connected pod has not announced. */
   readonly lacks: readonly Capability[]
+  /** From the pod's last hello. */
+  readonly retrains?: boolean | undefined
 }
 
 const UNKNOWN: NodeRecord = {
@@ -110,6 +112,12 @@ export class Presence {
   trainsFrom(node: string): number {
     const { stream, trainsFrom } = this.get(node)
     return stream === undefined ? (this.getReportedState(node)?.trainsFrom ?? trainsFrom) : trainsFrom
+  }
+
+  /** Whether the node's pod has confirmed the split of a retraining. */
+  retrains(node: string): boolean {
+    const { stream, retrains } = this.get(node)
+    return (stream === undefined ? this.getReportedState(node)?.retrains : retrains) === true
   }
 
   getProgress(node: string): Progress | undefined {

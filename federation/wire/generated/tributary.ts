@@ -183,7 +183,11 @@ export interface ParticipantHello {
     | boolean
     | undefined;
   /** JSON: the pod's own Protection (federation/privacy), with a guarantee or secure aggregation */
-  protection?: string | undefined;
+  protection?:
+    | string
+    | undefined;
+  /** the pod splits as a retraining; absent in other campaigns, and from 0.4.0 and older */
+  retrains?: boolean | undefined;
 }
 
 /** Finished updates that the pod retains in case its edge controller is lost, in ascending order. */
@@ -2942,7 +2946,11 @@ export interface ParticipantState {
     | number
     | undefined;
   /** the round had enough updates without this node, which is neither late nor failed */
-  cutOff?: boolean | undefined;
+  cutOff?:
+    | boolean
+    | undefined;
+  /** see ParticipantHello; only while the pod is connected */
+  retrains?: boolean | undefined;
 }
 
 export interface PublishRequest {
@@ -3212,6 +3220,7 @@ function createBaseParticipantHello(): ParticipantHello {
     runsTasks: undefined,
     hasTrainer: undefined,
     protection: undefined,
+    retrains: undefined,
   };
 }
 
@@ -3240,6 +3249,9 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
     }
     if (message.protection !== undefined) {
       writer.uint32(66).string(message.protection);
+    }
+    if (message.retrains !== undefined) {
+      writer.uint32(72).bool(message.retrains);
     }
     return writer;
   },
@@ -3321,6 +3333,14 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
             message.protection = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.retrains = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3350,6 +3370,7 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
     message.runsTasks = object.runsTasks ?? undefined;
     message.hasTrainer = object.hasTrainer ?? undefined;
     message.protection = object.protection ?? undefined;
+    message.retrains = object.retrains ?? undefined;
     return message;
   },
 };
@@ -24998,6 +25019,7 @@ function createBaseParticipantState(): ParticipantState {
     otherColumns: false,
     idleRounds: undefined,
     cutOff: undefined,
+    retrains: undefined,
   };
 }
 
@@ -25047,6 +25069,9 @@ export const ParticipantState: MessageFns<ParticipantState> = {
     }
     if (message.cutOff !== undefined) {
       writer.uint32(120).bool(message.cutOff);
+    }
+    if (message.retrains !== undefined) {
+      writer.uint32(128).bool(message.retrains);
     }
     return writer;
   },
@@ -25184,6 +25209,14 @@ export const ParticipantState: MessageFns<ParticipantState> = {
             message.cutOff = reader.bool();
             continue;
           }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.retrains = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -25216,6 +25249,7 @@ export const ParticipantState: MessageFns<ParticipantState> = {
     message.otherColumns = object.otherColumns ?? false;
     message.idleRounds = object.idleRounds ?? undefined;
     message.cutOff = object.cutOff ?? undefined;
+    message.retrains = object.retrains ?? undefined;
     return message;
   },
 };

@@ -26,6 +26,7 @@ import {
   findNote,
   GROUPS_DIVIDED,
   LOCAL_STATE_LOST,
+  NO_BLOCKS,
   UNEVEN_SPLIT,
 } from '#federation/wire/reports/released-messages.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
@@ -45,6 +46,7 @@ import { checkEvaluatedModel } from './evaluated-model.ts'
 import { checkHeldOut } from './held-out.ts'
 import { checkCoverage, checkGroups, checkNoiseLevel } from './privacy.ts'
 import { adviseOnLearning } from './remedies.ts'
+import { checkRetrainingSplit } from './retraining-split.ts'
 import { listFlaws } from './statistics.ts'
 import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
 import { checkUncounted } from './uncounted-nodes.ts'
@@ -96,7 +98,9 @@ function checkSplit(observed: Observation, data: FederatedRoundStatus['data']): 
   return (
     checkNote(data, GROUPS_DIVIDED, 'GroupsDivided') ??
     checkNote(data, UNEVEN_SPLIT, 'SortedByLabel') ??
-    checkPrivateGroups(observed)
+    checkPrivateGroups(observed) ??
+    checkNote(data, NO_BLOCKS, 'OriginalSplitKept') ??
+    checkRetrainingSplit(observed)
   )
 }
 

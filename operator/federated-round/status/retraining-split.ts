@@ -1,0 +1,50 @@
+// Warns if a retraining keeps the split of its original. See datasets/block-split.ts for its own split. Pure.
+import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import type { Problem } from '#crds/problems/problems.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import { getParticipantStates } from '../progress.ts'
+import type { Observation } from '../types.ts'
+
+const reason = 'OriginalSplitKept'
+const MAX_LISTED = 3
+
+export function checkRetrainingSplit(observed: Observation): Problem | undefined {
+  const { retrains, spec, status } = observed.campaign
+  if (!retrains || getContainerTrainer(spec) || spec.evaluation.holdoutFraction === 0) return undefined
+  const message = describeSettings(observed) ?? describeOlderNodes(observed)
+  if (message !== undefined) return { reason, message }
+  // A pod that has left is no longer reported, but its rounds still count.
+  const earlier = status?.conditions?.find((condition) => condition.reason === reason)
+  return earlier && { reason, message: earlier.message }
+}
+
+function describeSettings(observed: Observation): string | undefined {
+  const { evaluation, privacy } = observed.campaign.spec
+  const hasRows = privacy?.guarantee?.type === 'Rows'
+  if (evaluation.split === 'Tail')
+    return hasRows && needsBlocks(observed)
+      ? 'under a Rows guarantee, this retraining holds out all the newest rows and does not train on them; to train on them, set evaluation.split of the original to Random'
+      : undefined
+  // Under Rows, a Random split draws each row by its own values.
+  return hasRows
+    ? undefined
+    : `if rows were added, the ${evaluation.split} split can hold out rows that earlier versions trained on, so the metrics may be too good; retrain a campaign whose evaluation.split is Tail`
+}
+
+function describeOlderNodes(observed: Observation): string | undefined {
+  if (observed.campaign.spec.evaluation.split !== 'Tail' || !needsBlocks(observed)) return undefined
+  const older = getParticipantStates(observed).filter(({ connected, retrains }) => connected && !retrains)
+  if (older.length === 0) return undefined
+  const names = formatList(
+    older.map(({ node }) => node),
+    MAX_LISTED,
+  )
+  return `these nodes have not confirmed that they train on their newest rows, which pods and sites of 0.4.0 and older only hold out: ${names}; upgrade the hub, the edge image and the sites`
+}
+
+/** Tail splits a directory by file name, so it trains on the newest files anyway. */
+function needsBlocks({ campaign, profiles }: Observation): boolean {
+  return profiles
+    .flatMap(({ spec }) => spec.datasets)
+    .some(({ name, labels }) => name === campaign.spec.dataset && !labels)
+}
