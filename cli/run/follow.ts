@@ -3,7 +3,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { ProgressPrinter } from '../output/progress.ts'
 import { type LocalCampaign } from './local-campaign.ts'
 import { MetricHistory } from './metric-history.ts'
-import { waitForOutcome, type Outcome } from './outcome.ts'
+import { describeTimeouts, waitForOutcome, type Outcome } from './outcome.ts'
 import { ProgressLine } from './progress-line.ts'
 import { getLatestVersion, saveResults } from './results.ts'
 import { cannotStart, createCrashLoopReporter, formatTrainerFailures } from './trainer-failures.ts'
@@ -29,7 +29,7 @@ export async function followCampaigns(
     context.incidents.add(object)
   })
   try {
-    return await waitForOutcome(caches, {
+    const outcome = await waitForOutcome(caches, {
       signal,
       now: () => runtime.clock.now(),
       isDoomed: (round) => cannotStart(round, campaign.listTrainers()),
@@ -47,6 +47,8 @@ export async function followCampaigns(
         }
       },
     })
+    for (const line of describeTimeouts(caches.campaigns.list(), runtime.clock.now())) print(line)
+    return outcome
   } catch (error) {
     printTrainerFailures(campaign, context)
     print(await saveInterrupted(campaign, context))

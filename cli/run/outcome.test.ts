@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
-import { getOutcome } from './outcome.ts'
+import { describeTimeouts, getOutcome } from './outcome.ts'
 
 const NOW = Date.UTC(2026, 0, 1)
 const condition = (type: string) => [
@@ -11,6 +11,40 @@ const round = (status: object): FederatedRoundResource =>
 const model = (status: object): EdgeModelResource => ({ metadata: { name: 'm' }, status }) as never
 const served = model({ latestVersion: 'v2', conditions: condition('Ready') })
 const completed = round({ phase: 'Completed', modelVersion: 'v2' })
+
+const ago = (seconds: number): string => new Date(NOW - seconds * 1000).toISOString()
+/** `modelSeconds` is the age of the condition ModelReady, which a Statistics task lacks. */
+function waiting(reason: string, seconds: number, modelSeconds?: number): FederatedRoundResource {
+  const modelReady =
+    modelSeconds === undefined ? [] : [{ type: 'ModelReady', lastTransitionTime: ago(modelSeconds) }]
+  const conditions = [{ type: 'Progressing', status: 'False', reason }, ...modelReady]
+  return round({ phase: 'Waiting', waitingSince: ago(seconds), conditions })
+}
+
+describe('the time limit of a wait', () => {
+  it.each([
+    {
+      when: 'the hub has been reading the model for ten minutes',
+      campaign: waiting('WaitingForModel', 600, 600),
+    },
+    { when: 'most of the wait was for the model', campaign: waiting('WaitingForNodes', 600, 59) },
+    { when: 'the hub is unreachable', campaign: waiting('HubUnreachable', 600, 600) },
+    { when: 'nodes have been missing for less than a minute', campaign: waiting('WaitingForNodes', 59, 600) },
+  ])('is not reached if $when', ({ campaign }) => {
+    expect(getOutcome([campaign], [served], NOW)).toBeUndefined()
+    expect(describeTimeouts([campaign], NOW)).toEqual([])
+  })
+
+  it.each([
+    { when: 'with a model', failed: waiting('WaitingForNodes', 600, 61) },
+    { when: 'without a model', failed: waiting('WaitingForNodes', 61) },
+  ])('is reached and reported after a minute without nodes, $when', ({ failed }) => {
+    expect(getOutcome([completed, failed], [served], NOW)).toEqual({ failed })
+    expect(describeTimeouts([completed, failed], NOW)).toEqual([
+      expect.stringContaining('r timed out after waiting 60 s for nodes'),
+    ])
+  })
+})
 
 describe('getOutcome', () => {
   it.each([
@@ -35,11 +69,6 @@ describe('getOutcome', () => {
       rounds: [completed],
       models: [model({ latestVersion: 'v2' })],
     },
-    {
-      when: 'a campaign has waited less than a minute for nodes',
-      rounds: [round({ phase: 'Waiting', waitingSince: '2025-12-31T23:59:30Z' })],
-      models: [served],
-    },
   ])('returns no outcome yet: $when', ({ rounds, models }) => {
     expect(getOutcome(rounds, models, NOW)).toBeUndefined()
   })
@@ -60,15 +89,9 @@ describe('getOutcome', () => {
     expect(getOutcome([completed], [served, elsewhere], NOW)).toBe('completed')
   })
 
-  it.each([
-    { when: 'a campaign failed', failed: round({ phase: 'Failed' }), models: [served] },
-    {
-      when: 'a campaign has waited more than a minute for nodes',
-      failed: round({ phase: 'Waiting', waitingSince: '2025-12-31T23:58:30Z' }),
-      models: [served],
-    },
-  ])('fails when $when', ({ failed, models }) => {
-    expect(getOutcome([completed, failed], models, NOW)).toEqual({ failed })
+  it('fails when a campaign failed', () => {
+    const failed = round({ phase: 'Failed' })
+    expect(getOutcome([completed, failed], [served], NOW)).toEqual({ failed })
   })
 
   it('fails when an agent cannot load a version and no staged rollout will roll the version back', () => {

@@ -1,4 +1,5 @@
 // Waits until every campaign has finished and every agent serves the result, or until a permanent failure occurs.
+import { findCondition } from '#crds/common/find-condition.ts'
 import { isConditionTrue } from '#operator/runtime/conditions.ts'
 import type { Caches } from '#operator/runtime/caches.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
@@ -79,15 +80,33 @@ export function getOutcome(
   return unusable && { failed: failed ?? unusable }
 }
 
-function hasFailed({ status }: FederatedRoundResource, now: number): boolean {
-  const { phase, conditions, waitingSince = '' } = status ?? {}
+function hasFailed(campaign: FederatedRoundResource, now: number): boolean {
+  const { phase, conditions } = campaign.status ?? {}
   return (
     phase === 'Failed' ||
     isConditionTrue(conditions, 'Stalled') ||
     // Nobody can raise the limit of a local run.
     (conditions?.some(({ reason }) => reason === 'WaitingForBudget') ?? false) ||
-    now - Date.parse(waitingSince) > NODE_WAIT_TIMEOUT_MS
+    hasNodeWaitTimedOut(campaign, now)
   )
+}
+
+function hasNodeWaitTimedOut(campaign: FederatedRoundResource, now: number): boolean {
+  if (findCondition(campaign, 'Progressing')?.reason !== 'WaitingForNodes') return false
+  const waitingSince = campaign.status?.waitingSince ?? ''
+  // waitingSince also covers the wait for the model, which the hub may take minutes to read.
+  const modelReadySince = findCondition(campaign, 'ModelReady')?.lastTransitionTime ?? waitingSince
+  return now - Math.max(Date.parse(waitingSince), Date.parse(modelReadySince)) > NODE_WAIT_TIMEOUT_MS
+}
+
+/** The status of such a campaign still says that it waits until its start deadline. */
+export function describeTimeouts(campaigns: readonly FederatedRoundResource[], now: number): string[] {
+  return campaigns
+    .filter((campaign) => hasNodeWaitTimedOut(campaign, now))
+    .map(
+      ({ metadata }) =>
+        `note: ${metadata.name} timed out after waiting ${NODE_WAIT_TIMEOUT_MS / 1000} s for nodes, because no more can join a local run; on a cluster, it would wait for startDeadlineSeconds`,
+    )
 }
 
 /** Whether an agent failed to load the model and no staged rollout will roll it back. */
