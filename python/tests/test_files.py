@@ -15,6 +15,7 @@ from safetensors import safe_open
 from safetensors.numpy import load_file
 
 from tributary_fl import save
+from tributary_fl import _process
 from tributary_fl._files import replacing, to_array
 from tributary_fl._frameworks import TESTED_VERSIONS, prepare_framework
 
@@ -97,10 +98,10 @@ def test_the_wheel_has_every_source_file(tmp_path: Path, monkeypatch: pytest.Mon
     assert packed == {str(path.relative_to(SOURCE)) for path in SOURCE.rglob("*.py")} | {"tributary_fl/py.typed"}
 
 
-def test_the_extras_pin_the_tested_versions() -> None:
+def test_the_extras_accept_the_oldest_tested_version_and_all_later_ones() -> None:
     extras = tomli.loads((SOURCE.parent / "pyproject.toml").read_text())["project"]["optional-dependencies"]
-    assert extras["flower"] == ["flwr>={},<={}".format(*TESTED_VERSIONS["flwr"])]
-    assert {f"nvflare=={version}" for version in TESTED_VERSIONS["nvflare"]} == set(extras["nvflare"])
+    assert extras["flower"] == ["flwr>=" + TESTED_VERSIONS["flwr"][0]]
+    assert extras["nvflare"] == ["nvflare>=" + TESTED_VERSIONS["nvflare"][0]]
 
 
 @pytest.mark.parametrize("installed", ["1.22.0", "1.26.1", "1.42.0"])
@@ -112,18 +113,29 @@ def test_accepts_a_tested_version(
     assert capsys.readouterr().err == ""
 
 
-@pytest.mark.parametrize(
-    ("package", "installed", "tested"),
-    [("flwr", "1.42.1", "1.22.0 to 1.42.0"), ("flwr", "1.100.0", "1.22.0 to 1.42.0"), ("nvflare", "2.8.0", "2.9.0")],
-)
-def test_another_version_needs_the_flag(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], package: str, installed: str, tested: str
+@pytest.mark.parametrize(("package", "installed"), [("flwr", "1.42.1"), ("flwr", "1.100.0"), ("nvflare", "2.10.0")])
+@pytest.mark.parametrize(("allow_untested", "codes"), [(False, {"UntestedVersion"}), (True, set())])
+def test_a_newer_version_warns_unless_the_flag_accepts_it(
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    package: str,
+    installed: str,
+    allow_untested: bool,
+    codes: set[str],
 ) -> None:
     monkeypatch.setattr("importlib.metadata.version", lambda _: installed)
-    with pytest.raises(SystemExit, match=f"only with {tested}: pip install {package}==.*--allow-untested-version"):
-        prepare_framework(package, allow_untested=False)
-    prepare_framework(package, allow_untested=True)
-    assert f"tested only with {tested}" in capsys.readouterr().err
+    monkeypatch.setattr(_process, "warnings", set())
+    prepare_framework(package, allow_untested)
+    assert _process.warnings == codes
+    assert f"{package} {installed} is installed, but this adapter is tested only with" in capsys.readouterr().err
+
+
+def test_an_older_nvflare_needs_the_flag(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+    monkeypatch.setattr("importlib.metadata.version", lambda _: "2.8.0")
+    with pytest.raises(SystemExit, match="only with 2.9.0: pip install nvflare==2.9.0, or pass --allow-untested"):
+        prepare_framework("nvflare", allow_untested=False)
+    prepare_framework("nvflare", allow_untested=True)
+    assert "tested only with 2.9.0" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("installed", ["1.21.0", "1.9.0"])

@@ -7,9 +7,9 @@ import os
 import re
 from importlib import metadata
 
-from ._process import log
+from ._process import log, warn
 
-# The adapters use private parts of the frameworks. Keep the oldest and newest equal to the extras in pyproject.toml.
+# The adapters use private parts of the frameworks. Keep the oldest equal to the extras in pyproject.toml.
 TESTED_VERSIONS = {"flwr": ("1.22.0", "1.42.0"), "nvflare": ("2.9.0", "2.9.0")}
 NO_TELEMETRY = {
     "FLWR_TELEMETRY_ENABLED": "0",
@@ -20,12 +20,12 @@ NO_TELEMETRY = {
 
 
 def add_version_flag(parser: argparse.ArgumentParser, package: str) -> None:
-    text = f"run with another version of {package} than {_describe_tested(package)}"
+    text = f"accept another version of {package} than {_describe_tested(package)}, without a warning"
     parser.add_argument("--allow-untested-version", action="store_true", help=text)
 
 
 def prepare_framework(package: str, allow_untested: bool) -> None:
-    """Turns telemetry off, and exits unless a tested version is installed."""
+    """Turns telemetry off. Exits if the framework is missing or too old, and warns if it is too new."""
     os.environ.update(NO_TELEMETRY)
     oldest, newest = TESTED_VERSIONS[package]
     remedy = f"pip install {package}=={newest}"
@@ -39,9 +39,13 @@ def prepare_framework(package: str, allow_untested: bool) -> None:
     if package == "flwr" and _parse(installed) < _parse(oldest):
         raise SystemExit(f"tributary: flwr {installed} is installed, but the oldest supported is {oldest}: {remedy}")
     problem = f"{package} {installed} is installed, but this adapter is tested only with {_describe_tested(package)}"
-    if not allow_untested:
-        raise SystemExit(f"tributary: {problem}: {remedy}, or pass --allow-untested-version")
-    log(problem)
+    advice = f"{remedy}, or pass --allow-untested-version"
+    if allow_untested:
+        log(problem)
+    elif _parse(installed) > _parse(newest):
+        warn("UntestedVersion", f"{problem}: {advice}")
+    else:
+        raise SystemExit(f"tributary: {problem}: {advice}")
 
 
 def _describe_tested(package: str) -> str:
