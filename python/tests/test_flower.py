@@ -1,15 +1,20 @@
 from __future__ import annotations
 
+import copy
+import json
 import os
+import pickle
 import sys
 import types
 import weakref
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, TypeAlias
 
 import numpy as np
 import pytest
+import yaml
 from conftest import END, Tributary
 from flwr.app import Array, ArrayRecord, ConfigRecord, Context, Error, Message, MetricRecord, RecordDict
 from flwr.client import NumPyClient
@@ -114,9 +119,10 @@ def read_node_config(tributary: Tributary, run: Run, read: Callable[[Any], Any],
     [
         (lambda config: "partition-id" in config or "num-partitions" in config.keys(), False, False),
         (lambda config: [*config, *dict(config), len(config)], ["data-path", "data-path", 1], False),
-        (lambda config: (Path(config["data-path"]).name, config.get("other", 3)), ("data", 3), False),
+        (lambda config: (Path(config["data-path"]).name, config.get("data-path") is None), ("data", False), False),
         (lambda config: (config["partition-id"], config["num-partitions"]), (0, 1), True),
         (lambda config: (config.copy()["partition-id"], list(config.copy())), (0, ["data-path"]), True),
+        (lambda config: pickle.loads(pickle.dumps(config))["partition-id"], 0, True),
         (lambda config: (config.get("partition-id"), config.get("num-partitions", 10)), (0, 1), True),
     ],
 )
@@ -238,6 +244,99 @@ def test_runs_a_numpy_client_only_on_an_ordered_file(tributary: Tributary, run: 
     run(ClientApp(lambda context: Client().to_client()))
     assert tributary.output() == {"w": [2, 4], "b": [10, 20], "count": 7}
     assert tributary.results == [DONE, {"samples": 0, "metrics": {}}, {"error": "ModelMismatch"}]
+
+
+def ask(tributary: Tributary, run: Run, source: str, lookup: Callable[[Any], Any]) -> list[Any]:
+    """Returns what `lookup` finds in one of the mappings that an app receives."""
+    seen = []
+
+    def train(message: Message, context: Context) -> Message:
+        content = message.content
+        sources = {"config": content["config"], "content": content, "view": content.config_records, **vars(context)}
+        seen.append(lookup(sources[source]))
+        return echo(message, context)
+
+    class Asking(NumPyClient):
+        def fit(self, parameters: list[Any], config: dict[str, Any]) -> Any:
+            seen.append(lookup(config))
+            return parameters, 4, {}
+
+        def evaluate(self, parameters: list[Any], config: dict[str, Any]) -> Any:
+            return 0.0, *self.fit(parameters, config)[1:]
+
+    tributary.offer("evaluate" if source == "evaluate" else "train")
+    run(ClientApp(lambda context: Asking().to_client()) if source in ("fit", "evaluate") else make_app(train))
+    return seen
+
+
+def index_or_none(mapping: Any) -> Any:
+    with suppress(KeyError):
+        return mapping["server_round"]
+
+
+REMEDIES = {
+    **dict.fromkeys(["fit", "evaluate", "config"], "the round is 'server-round'"),
+    **dict.fromkeys(["content", "view"], "a message has only two records"),
+    "run_config": "set it in trainer.container.config",
+    "node_config": "set it with --node-config",
+}
+
+
+@pytest.mark.parametrize("source", REMEDIES)
+def test_warns_of_every_kind_of_lookup_of_an_unsent_key(
+    tributary: Tributary, run: Run, capsys: Capture, source: str
+) -> None:
+    def lookup(sent: Any) -> list[Any]:
+        found = [index_or_none(sent), sent.get("by-get", 1), "by-in" in sent, "by-keys" in sent.keys()]
+        return [*found, sent.pop("by-pop", 2), copy.copy(sent).get("by-copy"), sent.copy().get("by-method")]
+
+    assert ask(tributary, run, source, lookup) == [[None, 1, False, False, 2, None, None]]
+    keys = ["by-copy", "by-get", "by-in", "by-keys", "by-method", "by-pop", "server_round"]
+    assert tributary.warnings == [["KeyNotSent", *(f"KeyNotSent:{key}" for key in keys)]]
+    place = f"{__file__}:{index_or_none.__code__.co_firstlineno + 2}"
+    assert f"{place} asks for 'server_round', which was not sent: {REMEDIES[source]}" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("source", ["run_config", "node_config"])
+def test_watches_a_deep_copy_and_setdefault(tributary: Tributary, run: Run, source: str) -> None:
+    assert ask(tributary, run, source, lambda sent: copy.deepcopy(sent).setdefault("mu", 3)) == [3]
+    assert tributary.warnings == [["KeyNotSent", "KeyNotSent:mu"]]
+
+
+@pytest.mark.parametrize("source", REMEDIES)
+def test_does_not_warn_of_keys_that_were_sent_or_stored(tributary: Tributary, run: Run, source: str) -> None:
+    def lookup(sent: Any) -> bool:
+        sent["own"] = next(iter(sent.values()))
+        return all(key in sent and sent.get(key) is sent[key] for key in sent)
+
+    assert ask(tributary, run, source, lookup) == [True]
+    assert tributary.warnings == [[]]
+
+
+def test_names_a_computed_key_nowhere(tributary: Tributary, run: Run, capsys: Capture) -> None:
+    def lookup(sent: Any) -> bool:
+        # Two cells equal literals of this function.
+        cells = b"diabetes,Smith,7".decode().split(",")
+        found = [sent.get(cell) for cell in cells]
+        return cells[0] == "diabetes" and cells[2] == "7" and not any(found)
+
+    assert ask(tributary, run, "fit", lookup) == [True]
+    assert tributary.warnings == [["KeyNotSent"]]
+    [line] = [line for line in capsys.readouterr().err.splitlines() if "warning" in line]
+    assert "asks for a key, which was not sent" in line
+
+
+@pytest.mark.parametrize("dump", [yaml.dump, yaml.safe_dump, json.dumps, lambda c: type(pickle.loads(pickle.dumps(c)))])
+def test_the_run_config_is_saved_like_a_dict(tributary: Tributary, run: Run, dump: Callable[[Any], Any]) -> None:
+    assert ask(tributary, run, "run_config", lambda sent: dump(sent) == dump(dict(sent))) == [True]
+
+
+def test_an_app_with_omegaconf_gets_a_plain_run_config(
+    tributary: Tributary, run: Run, capsys: Capture, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setitem(sys.modules, "omegaconf", types.ModuleType("omegaconf"))
+    assert ask(tributary, run, "run_config", type) == [dict]
+    assert "OmegaConf needs a plain dict" in capsys.readouterr().err
 
 
 @pytest.mark.usefixtures("no_automatic_collection")

@@ -69,6 +69,18 @@ def test_gives_the_script_its_arguments_site_and_settings(tributary: Tributary, 
     assert "['--evaluate', 'own'] edge-a 1 5 {'learning_rate': 0.5, 'mode': 'fast'} __main__" in log
 
 
+@pytest.mark.parametrize(("key", "warnings"), [("mode", []), ("mu", ["KeyNotSent", "KeyNotSent:mu"])])
+def test_warns_of_a_key_that_the_meta_lacks(tributary: Tributary, run: Run, key: str, warnings: list[str]) -> None:
+    tributary.offer("train", config={"mode": "fast"}, round=1)
+    log = run(f"""
+        model = flare.receive()
+        model.meta.get({key!r}, 0)
+        flare.send(model)
+    """)
+    assert tributary.warnings == [warnings]
+    assert ("client.py:5 asks for 'mu', which was not sent" in log) == bool(warnings)
+
+
 def test_adds_a_diff_to_the_global_model(tributary: Tributary, run: Run) -> None:
     tributary.offer("train")
     run("""

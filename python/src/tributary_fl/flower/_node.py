@@ -14,7 +14,9 @@ from flwr.proto.recorddict_pb2 import RecordDict as ProtoRecordDict
 
 from .._process import log_once
 from .._task import Task
+from .._unsent import watch
 from ._config import make_configs
+from ._content import watch_content
 from ._messages import STEPS_KEY, make_content, make_legacy_content, read_legacy_reply, read_reply
 from ._node_config import make_node_config
 
@@ -38,7 +40,7 @@ class Node:
         run_config, config = make_configs(self._defaults, task)
         stored = task.state()
         state = self._evaluated[1] if self._evaluated and self._evaluated[0] == stored else stored
-        context = _make_context(task, run_config, make_node_config(task, self._options.node_config), state)
+        context = _make_context(task, watch(run_config), make_node_config(task, self._options.node_config), state)
         content = self._call(task, config, context)
         reply = read_legacy_reply(task, content) if self._is_legacy else read_reply(task, content, self._options)
         if reply is None:
@@ -78,7 +80,7 @@ class Node:
             message_type=self._types[task.kind],
         )
         # The public constructor works only in a process that Flower has started.
-        reply = self._app(Message(content=content, metadata=metadata), context)
+        reply = self._app(Message(content=watch_content(content), metadata=metadata), context)
         if not isinstance(reply, Message):
             raise TypeError(f"the app's {task.kind} function returned a {type(reply).__name__}: return a Message")
         if reply.has_error():

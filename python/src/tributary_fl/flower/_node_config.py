@@ -9,19 +9,23 @@ from flwr.common.config import parse_config_args
 
 from .._process import warn
 from .._task import Task
+from .._unsent import WatchedDict
 
 PARTITION = {"partition-id": 0, "num-partitions": 1}
 
 
-class NodeConfig(dict[str, Any]):
+class NodeConfig(WatchedDict):
     """The partition keys can be read, but `in` and iteration do not find them.
 
     Flower's guide has apps take these keys as the sign of a simulation, in which they load demo data.
     """
 
+    remedy = "set it with --node-config"
+
     def __missing__(self, key: str) -> int:
         if key not in PARTITION:
-            raise KeyError(f"node_config has no {key!r}, only {list(self)}: set it with --node-config")
+            self._report(key)
+            raise KeyError(f"node_config has no {key!r}, only {list(self)}: {self.remedy}")
         warn("SamePartition", f"the app reads {key}, but every node gets partition 0 of 1: see --node-config")
         return PARTITION[key]
 
@@ -29,8 +33,14 @@ class NodeConfig(dict[str, Any]):
         # Many apps read the partition this way, as Flower itself does for `client_fn(cid)`, and fail without it.
         return self[key] if key in self or key in PARTITION else default
 
-    def copy(self) -> NodeConfig:
-        return NodeConfig(self)
+    def __reduce__(self) -> Any:
+        # A worker process needs the partition too.
+        return NodeConfig, (dict(self),)
+
+    def _report(self, key: object) -> None:
+        # An app that tests for these keys gets the right answer: this is no simulation.
+        if key not in PARTITION:
+            super()._report(key)
 
 
 def make_node_config(task: Task, options: list[str]) -> NodeConfig:

@@ -12,6 +12,7 @@ from .._files import to_array
 from .._process import log_once
 from .._report import round_weight
 from .._task import Task
+from .._unsent import watch
 from ._layers import from_layers, has_layer_names, to_layers
 
 SAMPLES_KEY = "samples"
@@ -39,11 +40,12 @@ def make_model(task: Task, exchange: str) -> FLModel:
     planned = {"learning_rate": task.learning_rate, "epochs": task.epochs, "batch_size": task.batch_size}
     meta = {**{key: value for key, value in planned.items() if value is not None}, **task.config}
     # NVFlare counts rounds from 0.
-    return FLModel(params=parameters, current_round=task.round - 1, total_rounds=task.rounds, meta=meta)
+    return FLModel(params=parameters, current_round=task.round - 1, total_rounds=task.rounds, meta=watch(meta))
 
 
 def send_model(task: Task, model: FLModel, logged: Mapping[str, Any], exchange: str) -> None:
-    meta = model.meta or {}
+    # The script may send the meta that it received, in which the lookups below would warn.
+    meta = dict(model.meta or {})
     metrics = {**logged, **(model.metrics or {})}
     steps = round_weight(MetaKey.NUM_STEPS_CURRENT_ROUND, meta.get(MetaKey.NUM_STEPS_CURRENT_ROUND))
     # NVFlare's FedAvg weighs by steps, and equally without them.
