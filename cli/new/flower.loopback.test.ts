@@ -10,7 +10,7 @@ import { ProcessGroup } from '../testing/process-group.ts'
 import { writeExample } from './new.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
 
-/** Adds a metric and a warning, whose way from the app to the output crosses every program. */
+/** Adds a metric and two warnings, whose way from the app to the output crosses every program. */
 const REPORTING = `
 example = app
 app = ClientApp()
@@ -20,6 +20,7 @@ app.evaluate()(example)
 def train_and_report(message, context):
     reply = example(message, context)
     reply.content["more"] = MetricRecord({"epsilon": 7.25 * context.node_config["num-partitions"]})
+    message.content["config"].get("server_round", 1)
     return reply
 `
 
@@ -39,6 +40,7 @@ it('trains the Flower example to a useful accuracy', async () => {
   expect(run.output).toMatch(/\n {2}accuracy +0\.[89]/)
   expect(run.output).toContain('training in round 5: epsilon 7.25')
   expect(run.output.match(/(?<=\n {2}warning: )\w+/g)).toEqual(['SamePartition'])
+  expect(run.output).toContain('asked for keys that were not sent ("server_round")')
   const { stdout } = await promisify(execFile)(python, ['evaluate.py', 'out/flower.safetensors'], {
     cwd: folder,
   })

@@ -294,7 +294,7 @@ describe('a result', () => {
       beforeTraining: ['accuracy'],
       warnings,
     })
-    expect(body).toContain('warnings other than SamePartition and MissedFirstRound are dropped')
+    expect(body).toMatch(/warnings other than SamePartition, .* are dropped/)
     expect((await trained).metrics).toEqual({
       training: { epsilon: { sum: 6, count: 2 } },
       received: { accuracy: { sum: 1, count: 2 } },

@@ -4,7 +4,7 @@ import type { LocalReport } from '#datasets/table/notes.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { RowsGuarantee } from '#federation/privacy/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'
-import type { TrainerWarning, UpdateMetrics } from '#federation/trainer/report.ts'
+import type { UpdateMetrics } from '#federation/trainer/report.ts'
 import type {
   Blob,
   CompiledGraphs,
@@ -171,7 +171,7 @@ export interface EvaluateJobResult {
   readonly device?: AcceleratorUse | undefined
   readonly data?: DataReport
   /** Only from a container trainer. */
-  readonly warnings?: TrainerWarning[]
+  readonly warnings?: string[]
   /** Identifies the held-out samples. It stays on the node. */
   readonly heldOutDigest?: string
   /** Set if the data set is read again for each round. It stays on the node. */

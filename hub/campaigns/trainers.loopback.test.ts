@@ -258,9 +258,10 @@ describe('results', () => {
       return { metrics: {}, trainer: { round, training: { bleu: { sum, count } }, received, warnings } }
     }
     await trainAll(pods)
-    await respond(pods.a, report(1, 1, 1))
-    await respond(pods.b, report(1, 0, 3, ['MissedFirstRound', 'secret']))
-    const warnings = { MissedFirstRound: 'b' }
+    const keys = Array.from({ length: 16 }, (_, index) => `KeyNotSent:key${index}`)
+    await respond(pods.a, report(1, 1, 1, keys))
+    await respond(pods.b, report(1, 0, 3, ['MissedFirstRound', 'secret', 'KeyNotSent:oneTooMany']))
+    const warnings = { MissedFirstRound: 'b', ...Object.fromEntries(keys.map((key) => [key, 'a'])) }
     const first = { training: { bleu: 0.25 }, received: { bleu: 0.5 }, warnings }
     expect((await waitUntilDone(1)).current).toMatchObject({ metrics: {}, trainer: first })
     await scenario.restart()

@@ -165,6 +165,20 @@ export const WARNINGS = {
       'If it sets up a protection there, do that in its first training instead, and train again.',
     ),
   },
+  KeyNotSent: {
+    conditions: { TrainerCompatible: 'Warning' },
+    advice: warning(
+      'The Flower app or NVFlare script asked for a key that was not sent, so it may have used a default.',
+      'Set the key in trainer.container.config, or change the app (docs/guides/flower-nvflare.md).',
+    ),
+  },
+  UntestedVersion: {
+    conditions: { TrainerCompatible: 'Warning' },
+    advice: warning(
+      "The trainer's Flower or NVFlare is newer than the releases that its adapter is tested with.",
+      "Check the results and pass --allow-untested-version, or install the release that the trainer's log names.",
+    ),
+  },
   StatisticsOmitted: {
     conditions: { StatisticsComplete: 'Warning' },
     advice: warning(

@@ -5,7 +5,7 @@ import { open, readFile } from 'node:fs/promises'
 import type { Logger } from 'pino'
 
 import { findTrainerLoss, toTrainerEvaluation, toUpdateMetrics } from '#federation/trainer/metrics.ts'
-import { selectWarnings, type TrainerWarning } from '#federation/trainer/report.ts'
+import { selectWarnings } from '#federation/trainer/report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 import type {
@@ -68,7 +68,7 @@ class ContainerTrainer implements Trainer<ModelFiles> {
   /** Reported with the next evaluation. */
   #lastTraining: { readonly samples: number; readonly notes: readonly string[] } = { samples: 0, notes: [] }
   /** All that the trainer has reported. They go with every evaluation, because one may arrive too late to count. */
-  #warnings: TrainerWarning[] = []
+  #warnings: string[] = []
 
   constructor(parts: Parts) {
     this.#parts = parts

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 
 import { MetricsReport } from '#federation/trainer/metrics.ts'
-import { TRAINER_WARNINGS } from '#federation/trainer/report.ts'
+import { selectWarnings, TRAINER_WARNINGS } from '#federation/trainer/report.ts'
 
 import { tryParseJson } from '#lib/attempt.ts'
 import { InvalidResultError, toReportedFailure } from './failures.ts'
@@ -76,6 +76,8 @@ function describeUnknownFields(value: object): string[] {
 }
 
 function describeUnknownWarnings({ warnings }: Pick<Result, 'warnings'>): string[] {
-  const isKnown = warnings.every((code) => TRAINER_WARNINGS.some((known) => known === code))
-  return isKnown ? [] : [`warnings other than ${TRAINER_WARNINGS.join(' and ')} are dropped`]
+  const isKnown = selectWarnings(warnings).length === new Set(warnings).size
+  return isKnown
+    ? []
+    : [`warnings other than ${TRAINER_WARNINGS.join(', ')} and a few names of keys are dropped`]
 }

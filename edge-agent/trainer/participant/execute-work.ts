@@ -14,7 +14,6 @@ import type {
 
 import type { Work } from './assignments.ts'
 import { describeDataFreeError } from '#lib/redact-errors.ts'
-import { keepWarnings } from '#federation/trainer/report.ts'
 import { digestTraining } from '#federation/wire/training-digest.ts'
 import { requireField } from '#federation/wire/training-failures.ts'
 import { hasHeldOutChanged } from './held-out-file.ts'
@@ -220,7 +219,7 @@ async function buildTrainerReport(
   const update = await context.outbox.newest()
   const metrics = update && (await readMetrics(getMetricsPath(context), update))
   if (metrics) return { trainer: { round: update.round, ...metrics, warnings } }
-  return warnings.length === 0 ? {} : { trainer: keepWarnings({ warnings }) }
+  return warnings.length === 0 ? {} : { trainer: { round: 0, training: {}, received: {}, warnings } }
 }
 
 async function computeStatistics(

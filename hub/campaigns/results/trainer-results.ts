@@ -5,7 +5,7 @@ import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { ResultsRecord } from '#federation/coordinator/store/results.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
-import type { UpdateMetrics } from '#federation/trainer/report.ts'
+import { selectWarnings, type UpdateMetrics } from '#federation/trainer/report.ts'
 
 type Results = Pick<ResultsRecord, 'trainer'>
 
@@ -32,7 +32,10 @@ export function summarizeTrainers({ plan, counted }: Campaign, round: Round, ear
     const means = Object.entries(summarizeEvaluations(nodes, undefined).metrics)
     return Object.fromEntries(means.filter(([name]) => declared.some(({ as }) => as === name)))
   }
-  const warnings = { ...earlier.trainer?.warnings }
-  for (const report of reports) for (const code of report.warnings) warnings[code] ??= report.participant
+  const firstNodes = { ...earlier.trainer?.warnings }
+  for (const report of reports) for (const code of report.warnings) firstNodes[code] ??= report.participant
+  // Each node may name other keys, so their union needs the limit too.
+  const kept = selectWarnings(Object.keys(firstNodes))
+  const warnings = Object.fromEntries(Object.entries(firstNodes).filter(([code]) => kept.includes(code)))
   return { trainer: { training: average('training'), received: average('received'), warnings } }
 }

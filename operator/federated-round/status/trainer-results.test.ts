@@ -80,6 +80,14 @@ describe('what trainers report with their updates', () => {
     expect(report({}, {}, spec).warnings[0]?.message).toContain('privacy withholds the metrics')
   })
 
+  it.each([
+    { named: {}, text: 'were not sent, so' },
+    { named: { 'KeyNotSent:round': 'c', 'KeyNotSent:mu': 'b' }, text: 'were not sent ("mu", "round"), so' },
+  ])('names the unsent keys that the nodes have named: $text', ({ named, text }) => {
+    const trainer = { ...none, warnings: { KeyNotSent: 'b', ...named } }
+    expect(report({ trainer, metrics: { accuracy: 1 } }).warnings[0]?.message).toContain(text)
+  })
+
   it.each(TRAINER_WARNINGS)('warns with %s', (reason) => {
     const trainer = { ...none, warnings: { OfTomorrow: 'a', [reason]: 'b' } }
     expect(report({ trainer, metrics: { accuracy: 1 } }).warnings).toMatchObject([

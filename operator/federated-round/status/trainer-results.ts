@@ -1,5 +1,5 @@
 // Builds the parts of the status that come from what container trainers report apart from their evaluations. Pure.
-import { TRAINER_WARNINGS, type TrainerWarning } from '#federation/trainer/report.ts'
+import { listUnsentKeys, selectCodes, type TrainerWarning } from '#federation/trainer/report.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 
 const WARNINGS: Record<TrainerWarning, string> = {
@@ -7,6 +7,10 @@ const WARNINGS: Record<TrainerWarning, string> = {
     'the Flower app read partition-id or num-partitions, and every node gets partition 0 of 1, so all may train on the same data: load the data from node_config["data-path"], or, unless the app tests for these keys, set both with --node-config',
   MissedFirstRound:
     "the NVFlare script started after round 0, so it trained without whatever it sets up in that round, such as differential privacy: do the setup in the script's first training, whichever round that is",
+  KeyNotSent:
+    'the app asked for keys that were not sent{keys}, so it may have used its defaults: set them in trainer.container.config, or with --node-config for node_config; read the round from config["server-round"] in Flower, or from current_round in NVFlare; the trainer\'s log gives the line of each lookup',
+  UntestedVersion:
+    "the trainer's Flower or NVFlare is newer than the releases that its adapter is tested with: check the results, and then pass --allow-untested-version, or install the release that the trainer's log names",
 }
 
 /** The declared metrics that came with the round's updates. An evaluation need not have them too. */
@@ -19,8 +23,12 @@ export function checkTrainer(
   done: RoundState | undefined,
 ): { reason: TrainerWarning; message: string } | undefined {
   const nodes = done?.trainer?.warnings ?? {}
-  const codes = TRAINER_WARNINGS.filter((code) => Object.hasOwn(nodes, code))
+  const codes = selectCodes(Object.keys(nodes))
   const [reason] = codes
-  const message = codes.map((code) => `first on node ${nodes[code]}: ${WARNINGS[code]}`).join('; ')
+  const keys = listUnsentKeys(Object.keys(nodes)).map((key) => `"${key}"`)
+  const named = keys.length === 0 ? '' : ` (${keys.join(', ')})`
+  const message = codes
+    .map((code) => `first on node ${nodes[code]}: ${WARNINGS[code].replace('{keys}', named)}`)
+    .join('; ')
   return reason && { reason, message }
 }
