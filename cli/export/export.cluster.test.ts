@@ -12,6 +12,7 @@ import { createCampaignStatus } from '#dashboard/server/testing/objects.ts'
 import { shareApiServer } from '#crds/testing/shared-api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { startMlflowServer, type TestMlflowServer } from '#e2e/mlflow/server.ts'
+import { findCommand, listMissingLines } from '#e2e/tutorial/guide.ts'
 import { createSend, type Send } from '#federation/storage/http/client.ts'
 import { saveRun } from '#local/runs/store.ts'
 import { keptRun, VERDICT } from '#local/testing/kept-runs.ts'
@@ -97,8 +98,15 @@ describe('the command', () => {
     return { status: await tool.ended, output: tool.output, errors: tool.errors }
   }
 
-  it('writes ten campaigns as ten runs', async () => {
-    const { status, output, errors } = await run()
+  it('writes ten campaigns as ten runs, with the command of the monitoring guide', async () => {
+    const { command, shown } = findCommand('monitoring', 'tributary export')
+    const { status, output, errors } = await run(
+      ...command
+        .replace(/https:\S+/, mlflow.url)
+        .split(' ')
+        .slice(2),
+    )
+    expect(listMissingLines(shown, output.replace('c0@uid1', 'traffic@1'))).toEqual([])
     expect({ status, errors }).toEqual({
       status: 0,
       errors:

@@ -10,6 +10,7 @@ import { getEnvironment, getPodSpec, NAMESPACE, renderChart } from '#charts/test
 import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 import { createKubectl } from '#crds/testing/cluster.ts'
 import { type ApiServer, startApiServer } from '#e2e/cluster/api-server.ts'
+import { findCommand } from '#e2e/tutorial/guide.ts'
 import type { RunningHub } from '#hub/options.ts'
 import { parseHubEnvironment } from '#hub/settings.ts'
 import { startHub } from '#hub/start.ts'
@@ -161,7 +162,9 @@ it('continues a rotation of both keys, updates running pods, and names an offlin
   expect((await keys('status')).output).toMatch(
     /run: tributary keys rotate signing\n.*valid until 2100.*Secret issued of hub.tlsSecret is not used/s,
   )
-  const { failed, output } = await keys('rotate', 'signing', 'hub')
+  const { failed, output } = await keys(
+    ...findCommand('operations', 'tributary keys').command.split(' ').slice(2),
+  )
   expect([failed, output.match(/^\w+: (added|switched|retired)/gm)], output).toEqual([
     false,
     ['hub: added', 'signing: switched', 'hub: switched', 'signing: retired', 'hub: retired'],
