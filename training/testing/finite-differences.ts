@@ -1,6 +1,7 @@
 /*
  * Compares compiled gradients with central finite differences. Uses float64 if ONNX Runtime supports it, and otherwise
- * a fourth-order float32 stencil. All cases share one graph, so each run perturbs every case.
+ * a fourth-order float32 stencil. The gradients of all cases come from one graph. The differences need a graph for each
+ * case, or every case would run as often as the largest one.
  */
 import { InferenceSession, Tensor } from '../onnx/onnx-runtime.ts'
 
@@ -22,20 +23,10 @@ const STENCILS = {
 export async function findGradientMismatches(cases: readonly NodeCase[]): Promise<Mismatch[]> {
   const gradients = await computeGradients(cases)
   const found: Mismatch[] = []
-  for (const precision of ['float64', 'float32'] as const) {
-    const chosen: number[] = []
-    for (const [index, given] of cases.entries()) {
-      if ((await choosePrecision(given)) === precision) chosen.push(index)
-    }
-    if (chosen.length === 0) continue
-    const differences = await computeDifferences(cases, chosen, precision)
-    for (const index of chosen) {
-      const given = cases[index]
-      if (given)
-        found.push(
-          ...compareGradients(given, gradients(index), differences(index), STENCILS[precision].tolerance),
-        )
-    }
+  for (const [index, given] of cases.entries()) {
+    const precision = await choosePrecision(given)
+    const differences = await computeDifferences(given, precision)
+    found.push(...compareGradients(given, gradients(index), differences, STENCILS[precision].tolerance))
   }
   return found
 }
@@ -56,10 +47,12 @@ function compareGradients(given: NodeCase, got: Gradients, want: Gradients, tole
 
 const inputName = (index: number, input: number): string => `case${index}.in${input}`
 const outputName = (index: number, output: number): string => `case${index}.out${output}`
+const listOutputs = (given: NodeCase, index: number): string[] =>
+  Array.from({ length: given.outputs ?? 1 }, (_, output) => outputName(index, output))
 
 function buildNode(given: NodeCase, index: number): Node {
   const inputs = given.inputs.map((value, input) => (value ? inputName(index, input) : ''))
-  const outputs = Array.from({ length: given.outputs ?? 1 }, (_, output) => outputName(index, output))
+  const outputs = listOutputs(given, index)
   // TopK's indices output is required.
   if (given.op === 'TopK') outputs.push(outputName(index, 1))
   return { op: given.op, name: `case${index}`, inputs, outputs, attributes: given.attributes ?? {} }
@@ -80,12 +73,7 @@ function collectInputs(cases: readonly NodeCase[], trainable: boolean): Record<s
 const upstreamGradient = (count: number): number[] => someNumbers(count, 3)
 
 async function computeGradients(cases: readonly NodeCase[]): Promise<(index: number) => Gradients> {
-  const outputs = cases.flatMap((given, index) =>
-    Array.from({ length: given.outputs ?? 1 }, (_, output) => ({
-      name: outputName(index, output),
-      dy: upstreamGradient,
-    })),
-  )
+  const outputs = cases.flatMap(listOutputs).map((name) => ({ name, dy: upstreamGradient }))
   const run = await runGraph({
     nodes: cases.map(buildNode),
     opset: OPSETS.highest,
@@ -112,7 +100,7 @@ async function choosePrecision(given: NodeCase): Promise<Precision> {
   if (found) return found
   let precision: Precision = IN_FLOAT32.has(given.op) ? 'float32' : 'float64'
   try {
-    const session = await createSession([[given, 0]], 'float64')
+    const session = await createSession(given, 'float64')
     await session.release()
   } catch {
     precision = 'float32'
@@ -121,24 +109,18 @@ async function choosePrecision(given: NodeCase): Promise<Precision> {
   return precision
 }
 
-type Indexed = readonly (readonly [NodeCase, number])[]
-
-function createSession(cases: Indexed, precision: Precision): Promise<InferenceSession> {
+function createSession(given: NodeCase, precision: Precision): Promise<InferenceSession> {
   const inputs: ValueInfo[] = []
   const initializers = new Map<string, TensorValue>()
-  for (const [given, index] of cases) {
-    for (const [input, value] of given.inputs.entries()) {
-      if (!value) continue
-      const cast = inPrecision(value, precision)
-      const name = inputName(index, input)
-      if (given.learning.includes(input)) inputs.push({ name, type: cast.type, shape: [...cast.shape] })
-      else initializers.set(name, cast)
-    }
+  for (const [input, value] of given.inputs.entries()) {
+    if (!value) continue
+    const cast = inPrecision(value, precision)
+    const name = inputName(0, input)
+    if (given.learning.includes(input)) inputs.push({ name, type: cast.type, shape: [...cast.shape] })
+    else initializers.set(name, cast)
   }
-  const nodes = cases.map(([given, index]) => buildNode(given, index))
-  const outputs = cases.flatMap(([given, index]) =>
-    Array.from({ length: given.outputs ?? 1 }, (_, output) => ({ name: outputName(index, output) })),
-  )
+  const nodes = [buildNode(given, 0)]
+  const outputs = listOutputs(given, 0).map((name) => ({ name }))
   const bytes = writeModel({ inputs, outputs, initializers, nodes }, 'differences', OPSETS.highest)
   return InferenceSession.create(bytes, {
     intraOpNumThreads: 1,
@@ -154,71 +136,57 @@ function inPrecision(value: TensorValue, precision: Precision): TensorValue {
   return { type: precision, shape: value.shape, data }
 }
 
-/** One element of a trainable input. Write to `data` to perturb it. */
-interface InputElement {
-  data: Float64Array | Float32Array
-  input: string
-  element: number
-}
-
-async function computeDifferences(
-  cases: readonly NodeCase[],
-  chosen: readonly number[],
-  precision: Precision,
-): Promise<(index: number) => Gradients> {
-  const indexed = chosen.flatMap((index) => {
-    const given = cases[index]
-    return given ? [[given, index] as const] : []
-  })
-  const session = await createSession(indexed, precision)
-  const feeds: Record<string, Tensor> = {}
-  const places = new Map<number, InputElement[]>()
-  for (const [given, index] of indexed)
-    places.set(index, addTrainableFeeds(given, { index, precision, feeds }))
-  const results = new Map(
-    Object.entries(feeds).map(([name, { data }]) => [name, Array<number>(data.length).fill(0)] as const),
-  )
-  const computeLoss = (index: number, outputs: Outputs): number => {
-    const count = cases[index]?.outputs ?? 1
-    const parts = Array.from({ length: count }, (_, output) =>
-      dot(outputs[outputName(index, output)]?.data ?? []),
-    )
-    return parts.reduce((sum, part) => sum + part, 0)
+async function computeDifferences(given: NodeCase, precision: Precision): Promise<Gradients> {
+  const session = await createSession(given, precision)
+  const feeds = createFeeds(given, precision)
+  const outputs = listOutputs(given, 0)
+  const upstream: number[][] = []
+  const computeLoss = async (): Promise<number> => {
+    const values = await session.run(feeds)
+    return outputs.reduce((loss, name, output) => {
+      const data = (values[name]?.data ?? []) as ArrayLike<number>
+      return loss + dot(data, (upstream[output] ??= upstreamGradient(data.length)))
+    }, 0)
   }
-  const most = Math.max(...[...places.values()].map((own) => own.length))
-  for (let turn = 0; turn < most; turn++) {
-    const moving = [...places].flatMap(([index, own]) => {
-      const place = own[turn]
-      return place ? [{ index, place }] : []
-    })
-    for (const { by, weight } of stencilPoints(precision)) {
-      const outputs = await runPerturbed(session, feeds, { moving: moving.map(({ place }) => place), by })
-      for (const { index, place } of moving) {
-        const result = results.get(place.input) ?? []
-        result[place.element] = (result[place.element] ?? 0) + weight * computeLoss(index, outputs)
-      }
-    }
-  }
+  const results = new Map<string, number[]>()
+  for (const [name, { data }] of Object.entries(feeds))
+    results.set(name, await differentiate(data as Floats, computeLoss, precision))
   await session.release()
-  return (index) => (input) => results.get(inputName(index, input)) ?? []
+  return (input) => results.get(inputName(0, input)) ?? []
 }
 
-type Outputs = InferenceSession.ReturnType
+type Floats = Float64Array | Float32Array
 
-/** Adds a case's trainable inputs to `feeds` and returns their elements. */
-function addTrainableFeeds(
-  given: NodeCase,
-  { index, precision, feeds }: { index: number; precision: Precision; feeds: Record<string, Tensor> },
-): InputElement[] {
-  return given.learning.flatMap((input) => {
+/** Returns a copy of each trainable input. */
+function createFeeds(given: NodeCase, precision: Precision): Record<string, Tensor> {
+  const entries = given.learning.flatMap((input) => {
     const value = given.inputs[input]
     if (!value) return []
     const { type, shape, data } = inPrecision(value, precision)
     if (!(data instanceof Float64Array || data instanceof Float32Array)) return []
-    const name = inputName(index, input)
-    feeds[name] = new Tensor(type, data, shape)
-    return Array.from(data, (_, element) => ({ data, input: name, element }))
+    return [[inputName(0, input), new Tensor(type, data, shape)] as const]
   })
+  return Object.fromEntries(entries)
+}
+
+/** Perturbs each element of `data` in place, and restores it. */
+async function differentiate(
+  data: Floats,
+  computeLoss: () => Promise<number>,
+  precision: Precision,
+): Promise<number[]> {
+  const points = stencilPoints(precision)
+  const differences: number[] = []
+  for (const [element, value] of data.entries()) {
+    let difference = 0
+    for (const { by, weight } of points) {
+      data[element] = value + by
+      difference += weight * (await computeLoss())
+    }
+    data[element] = value
+    differences.push(difference)
+  }
+  return differences
 }
 
 function stencilPoints(precision: Precision): { by: number; weight: number }[] {
@@ -229,21 +197,8 @@ function stencilPoints(precision: Precision): { by: number; weight: number }[] {
   ])
 }
 
-/** Perturbs one element of every case, runs the graph and restores the elements. */
-async function runPerturbed(
-  session: InferenceSession,
-  feeds: Record<string, Tensor>,
-  { moving, by }: { moving: readonly InputElement[]; by: number },
-): Promise<Outputs> {
-  const before = moving.map(({ data, element }) => data[element] ?? 0)
-  for (const [index, { data, element }] of moving.entries()) data[element] = (before[index] ?? 0) + by
-  const outputs = await session.run(feeds)
-  for (const [index, { data, element }] of moving.entries()) data[element] = before[index] ?? 0
-  return outputs
-}
-
-function dot(data: Iterable<unknown>): number {
-  const values = Array.from(data, Number)
-  const seed = upstreamGradient(values.length)
-  return values.reduce((sum, value, index) => sum + value * (seed[index] ?? 0), 0)
+function dot(values: ArrayLike<number>, weights: readonly number[]): number {
+  let sum = 0
+  for (let index = 0; index < values.length; index++) sum += (values[index] ?? 0) * (weights[index] ?? 0)
+  return sum
 }
