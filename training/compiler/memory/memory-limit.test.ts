@@ -62,6 +62,9 @@ function chain({ width, layers }: { width: number; layers: number }): Uint8Array
   })
 }
 
+/** Every plan replaces only the step of this compilation. */
+const compilations = new Map<Uint8Array, CompiledModel>()
+
 /** Returns undefined if the plan does not apply to the model. */
 async function trainWithPlan(plan: MemoryPlan, { file, configuration, classes }: Subject) {
   const given: TrainingConfigurationInput = {
@@ -71,7 +74,8 @@ async function trainWithPlan(plan: MemoryPlan, { file, configuration, classes }:
     ...configuration,
   }
   const model = readModel(file)
-  const compiled = await compileTraining(model, given)
+  const compiled = compilations.get(file) ?? (await compileTraining(model, given))
+  compilations.set(file, compiled)
   const settings = readConfiguration(given)
   const whole = prepareModel(model, settings.frozen)
   const discovered = await discover(whole, 4)
@@ -91,7 +95,7 @@ async function trainWithPlan(plan: MemoryPlan, { file, configuration, classes }:
   const y = someNumbers(sizes[1]!, 3)
   // Two full batches and one partial batch.
   const result = await trainer.trainEpochs({
-    parameters: new Float32Array(initialParameters.buffer),
+    parameters: new Float32Array(initialParameters.buffer).slice(),
     samples: {
       x: Float32Array.from(someNumbers(sizes[0]!, 2)),
       y: classes === undefined ? Float32Array.from(y) : Int32Array.from(y, (_, index) => index % classes),
