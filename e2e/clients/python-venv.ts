@@ -2,14 +2,24 @@
 // benchmarks use that interpreter without checking its packages.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { access, chmod, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { access, chmod, glob, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { cacheFolder } from '#build/common/paths.ts'
 
 const run = promisify(execFile)
 const VENVS = join(cacheFolder, 'venvs')
-const INSTALL_TIMEOUT_MS = 30 * 60_000
+const LIMITS = { timeout: 30 * 60_000, maxBuffer: 2 ** 24 }
+const UV = 'uv==0.14.0'
+
+/** With this option, a module is compiled when it is first imported. Tests import few of a package's modules. */
+export const NO_COMPILE = '--no-compile'
+
+/**
+ * Python runs this file of a venv at every start. It caches bytecode outside the checkout, even under -B or
+ * PYTHONDONTWRITEBYTECODE, which would otherwise have every process compile NumPy or Flower again.
+ */
+export const BYTECODE_HOOK = 'cache-bytecode.pth'
 
 /** Disables telemetry in the compared frameworks and their libraries. */
 export const NO_TELEMETRY = {
@@ -42,8 +52,10 @@ export async function readRequirements(file: string | URL): Promise<string[]> {
 }
 
 function hashRequirements(requirements: readonly string[]): string {
+  // Older checkouts share the cache, and their venvs lack the hook.
+  const hook = requirements.includes(NO_COMPILE) ? [BYTECODE_HOOK] : []
   return createHash('sha256')
-    .update([...requirements].sort().join('\n'))
+    .update([...requirements, ...hook].sort().join('\n'))
     .digest('hex')
     .slice(0, 16)
 }
@@ -57,9 +69,7 @@ async function install(venv: string, requirements: readonly string[]): Promise<v
   console.error(`Installing ${requirements.join(', ')} into ${venv}`)
   const own = await mkdtemp(`${venv}-`)
   try {
-    await run('python3', ['-m', 'venv', own], { timeout: INSTALL_TIMEOUT_MS })
-    const arguments_ = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...requirements]
-    await run(join(own, 'bin', 'python'), arguments_, { timeout: INSTALL_TIMEOUT_MS, maxBuffer: 2 ** 24 })
+    await (requirements.includes(NO_COMPILE) ? installWithUv : installWithPip)(own, requirements)
     await writeFile(join(own, 'complete'), `${requirements.join('\n')}\n`)
     await chmod(own, 0o755)
     await symlink(basename(own), venv)
@@ -67,6 +77,37 @@ async function install(venv: string, requirements: readonly string[]): Promise<v
     await rm(own, { recursive: true, force: true })
     if (!(await exists(join(venv, 'complete')))) throw error
   }
+}
+
+async function installWithPip(venv: string, requirements: readonly string[]): Promise<void> {
+  await run('python3', ['-m', 'venv', venv], LIMITS)
+  const arguments_ = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...requirements]
+  await run(join(venv, 'bin', 'python'), arguments_, LIMITS)
+}
+
+/** For the venvs of tests, which pip would take minutes to install. The packages come from pip's configured sources. */
+async function installWithUv(venv: string, requirements: readonly string[]): Promise<void> {
+  const installer = await ensureVenv([UV])
+  const options = toSourceOptions((await run(installer, ['-m', 'pip', 'config', 'list'], LIMITS)).stdout)
+  await run('python3', ['-m', 'venv', '--without-pip', venv], LIMITS)
+  const command = ['pip', 'install', '--quiet', '--no-cache', '--no-config', '--system-certs', ...options]
+  const target = `--python=${join(venv, 'bin', 'python')}`
+  await run(join(installer, '../uv'), [...command, target, ...requirements], LIMITS)
+  const prefix = JSON.stringify(join(cacheFolder, 'bytecode'))
+  const hook = `import sys; sys.dont_write_bytecode = False; sys.pycache_prefix = ${prefix}\n`
+  for await (const packages of glob('lib/python*/site-packages', { cwd: venv }))
+    await writeFile(join(venv, packages, BYTECODE_HOOK), hook)
+}
+
+/** Reads the output of `pip config list`. A later section overrides an earlier one, as in pip. */
+function toSourceOptions(configuration: string): string[] {
+  return ['index-url', 'extra-index-url', 'find-links'].flatMap((name) => {
+    const values = ['global', 'install', ':env:'].flatMap(
+      (section) => new RegExp(`^${section}\\.${name}='(.*)'$`, 'm').exec(configuration)?.[1] ?? [],
+    )
+    const sources = values.at(-1)?.split(/\s|\\n/) ?? []
+    return sources.filter((source) => source !== '').map((source) => `--${name}=${source}`)
+  })
 }
 
 async function exists(path: string): Promise<boolean> {

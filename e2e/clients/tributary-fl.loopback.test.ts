@@ -12,11 +12,6 @@ import { ensureClientsPython, ensureOldestFlower } from './python.ts'
 
 const SOURCE = join(checkoutFolder, 'python/src')
 const PROGRAMS = join(checkoutFolder, 'e2e/clients/trainers')
-// The venv has no bytecode, and compiling the frameworks takes longer than these tests.
-const BYTECODE = {
-  PYTHONDONTWRITEBYTECODE: '',
-  PYTHONPYCACHEPREFIX: join(checkoutFolder, '.tributary/pycache'),
-}
 // The order is not the sorted one, and two shapes are equal.
 const MODEL = [
   floats('w', [1, 2]),
@@ -33,7 +28,7 @@ beforeAll(async () => {
 function runPytest(files: readonly string[], packages: readonly string[] = []) {
   return spawnSync(python, ['-m', 'pytest', '-q', '-p', 'no:cacheprovider', ...files], {
     cwd: join(checkoutFolder, 'python/tests'),
-    env: { PYTHONPATH: [SOURCE, ...packages].join(':'), ...BYTECODE },
+    env: { PYTHONPATH: [SOURCE, ...packages].join(':') },
     encoding: 'utf8',
     timeout: 220_000,
   })
@@ -57,7 +52,7 @@ it.each([
   ['nvflare', 'nvflare_script.py'],
 ])('tributary_fl.%s runs %s across a restart, and connects only to the socket', async (adapter, program) => {
   await using harness = await TrainerHarness.start(MODEL, { config: { lr: '0.5' } })
-  const env = { PYTHONPATH: `${SOURCE}:${PROGRAMS}`, ...BYTECODE }
+  const env = { PYTHONPATH: `${SOURCE}:${PROGRAMS}` }
   const start = () =>
     harness.spawn(python, ['-m', `tributary_fl.${adapter}`, program], { cwd: PROGRAMS, env })
 
@@ -78,7 +73,7 @@ it.each(['task.parameters()', '{"w": task.parameters()["w"]}'])(
     const scale = { name: 'scale', dtype: 'F8_E4M3', shape: [1], data: Uint8Array.of(0x3c) } as const
     await using harness = await TrainerHarness.start([floats('w', [1, 2]), scale])
     const code = `import tributary_fl\nfor task in tributary_fl.tasks(): task.done(${result}, samples=3)`
-    harness.spawn(python, ['-c', code], { cwd: PROGRAMS, env: { PYTHONPATH: SOURCE, ...BYTECODE } })
+    harness.spawn(python, ['-c', code], { cwd: PROGRAMS, env: { PYTHONPATH: SOURCE } })
     expect(await harness.train()).toMatchObject({ samples: 3, tensors: { w: [1, 2] } })
   },
 )

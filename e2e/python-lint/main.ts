@@ -2,13 +2,14 @@
 // the types of other third-party packages are unchecked.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { checkoutFolder as cwd } from '#build/common/paths.ts'
-import { ensureVenv, readRequirements } from '../clients/python-venv.ts'
+import { ensureVenv, NO_COMPILE, readRequirements } from '../clients/python-venv.ts'
 
 const PACKAGE = 'python/src/'
 const RUFF = ['ruff', 'check', '--no-cache', '--line-length=120', '--select=E,F,B,ANN', '--ignore=ANN401']
 const MYPY = ['mypy', '--ignore-missing-imports', '--explicit-package-bases', '--follow-imports=silent']
 
-const python = await ensureVenv(await readRequirements(new URL('requirements.txt', import.meta.url)))
+const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
+const python = await ensureVenv([NO_COMPILE, ...requirements])
 const untyped = new Set(await readRequirements(new URL('untyped.txt', import.meta.url)))
 const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.py'], {
   cwd,

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 
 import { checkoutFolder } from '#build/common/paths.ts'
-import { ensureVenv, readRequirements } from '../clients/python-venv.ts'
+import { ensureVenv, NO_COMPILE, readRequirements } from '../clients/python-venv.ts'
 
 const FOLDER = join(checkoutFolder, 'examples/microcontroller')
 
@@ -15,7 +15,7 @@ export const toArguments = (flags: object): string[] =>
   Object.entries(flags).flatMap(([name, value]) => [`--${name}`, ...[value].flat().map(String)])
 
 export async function ensureMicroPython(): Promise<string> {
-  return await ensureVenv(await readRequirements(join(FOLDER, 'requirements.txt')))
+  return await ensureVenv([NO_COMPILE, ...(await readRequirements(join(FOLDER, 'requirements.txt')))])
 }
 
 export class Microcontroller {

@@ -8,7 +8,7 @@ import { run } from '#build/common/run.ts'
 import { unpackPackages } from '#build/images/debian.ts'
 import { type Image, layerFile, packLayer, withImageLock, writeImage } from '#build/images/oci.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
-import { ensureVenv, readRequirements } from '#e2e/clients/python-venv.ts'
+import { BYTECODE_HOOK, ensureVenv, NO_COMPILE, readRequirements } from '#e2e/clients/python-venv.ts'
 import { ensureVenvModule } from '#e2e/clients/python.ts'
 
 export interface TrainerImage {
@@ -42,7 +42,7 @@ const CONFIG: Image['config'] = {
   Entrypoint: ['python', '/app/digits_trainer.py'],
   WorkingDir: '/app',
 }
-const PIP_OPTIONS = ['--no-compile', '--only-binary=:all:']
+const PIP_OPTIONS = [NO_COMPILE, '--only-binary=:all:']
 const TIMEOUT_MS = 10 * 60_000
 
 export function trainerReference(tag: string): string {
@@ -107,13 +107,16 @@ async function ensureBase(python: string): Promise<string> {
 }
 
 function isNeeded(file: string): boolean {
+  if (path.basename(file) === BYTECODE_HOOK) return false
   return !/\/(__pycache__|site-packages\/(pip(-[^/]+)?|numpy\/(.+\/)?tests))$/.test(file)
 }
 
 /** The container's root is read-only, so Python would compile every module on every start. */
 async function compileBytecode(python: string, root: string): Promise<void> {
-  // The result is ignored, because some packages ship templates that are not valid Python.
+  // The result is ignored, because some packages ship templates that are not valid Python. The venv's prefix would
+  // put the bytecode outside the image.
   const script = `import compileall, py_compile, sys
+sys.pycache_prefix = None
 compileall.compile_dir(sys.argv[1], quiet=2, stripdir=sys.argv[1], prependdir="/",
     invalidation_mode=py_compile.PycInvalidationMode.UNCHECKED_HASH)`
   await run(python, ['-c', script, root], { timeoutMs: TIMEOUT_MS })
