@@ -3,9 +3,10 @@ import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { withLockWaiting } from './lock.ts'
 import { stateFolder } from './paths.ts'
+import { toAptOptions, withPrivateApt } from './private-apt.ts'
 import { run, tryRun } from './run.ts'
 
-const TIMEOUT_MS = 5 * 60_000
+const TIMEOUT_MS = 20 * 60_000
 
 export async function ensureUnpackedPackage(name: string): Promise<string> {
   const dir = path.join(stateFolder, 'programs', name)
@@ -23,24 +24,17 @@ export async function ensureUnpackedPackage(name: string): Promise<string> {
 }
 
 async function unpack(name: string, dir: string): Promise<void> {
-  const apt = path.join(dir, 'apt')
-  const archives = path.join(apt, 'archives')
-  await mkdir(path.join(apt, 'lists', 'partial'), { recursive: true })
+  const archives = path.join(dir, 'archives')
   await mkdir(path.join(archives, 'partial'), { recursive: true })
-  const settings = {
-    'APT::Sandbox::User': 'root',
-    'Debug::NoLocking': 'true',
-    'Dir::State::lists': path.join(apt, 'lists'),
-    'Dir::Cache': apt,
-  }
-  const options = Object.entries(settings).flatMap(([key, value]) => ['-o', `${key}=${value}`])
-  const download = ['install', '--download-only', '--yes', '--no-install-recommends', '-qq', name]
-  await run('apt-get', [...options, 'update', '-qq'], { timeoutMs: TIMEOUT_MS })
-  await run('apt-get', [...options, ...download], { timeoutMs: TIMEOUT_MS })
-  // `install` skips a package that the system has, or that another process is installing at this moment.
-  await run('apt-get', [...options, 'download', '-qq', name], { cwd: archives, timeoutMs: TIMEOUT_MS })
+  const architecture = (await run('dpkg', ['--print-architecture'])).trim()
+  await withPrivateApt(architecture, async (aptGet) => {
+    const into = toAptOptions({ 'Dir::Cache::archives': archives })
+    await aptGet([...into, 'install', '--download-only', '--yes', '--no-install-recommends', name])
+    // `install` skips a package that the system has, or that another process is installing at this moment.
+    await aptGet(['download', name], archives)
+  })
   for (const file of (await readdir(archives)).filter((each) => each.endsWith('.deb'))) {
     await run('dpkg-deb', ['--extract', path.join(archives, file), dir])
   }
-  await rm(apt, { recursive: true })
+  await rm(archives, { recursive: true })
 }

@@ -3,6 +3,7 @@ import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { withLockWaiting } from '../common/lock.ts'
 import { stateFolder } from '../common/paths.ts'
+import { NOTHING_INSTALLED, withPrivateApt } from '../common/private-apt.ts'
 import { run } from '../common/run.ts'
 import type { Architecture } from './platform.ts'
 
@@ -19,7 +20,7 @@ export async function unpackPackages(
   names: readonly string[],
   architecture: Architecture,
 ): Promise<UnpackedPackages> {
-  // Tests that run in parallel share the cache and apt's package lists.
+  // Tests that run in parallel share the cache.
   const file = path.join(stateFolder, `debian-${architecture}.lock`)
   const lock = { file, what: `unpacking ${names.join(' ')}`, limitMs: 4 * timeoutMs }
   return await withLockWaiting(lock, async () => await unpack(names, architecture))
@@ -38,9 +39,7 @@ async function unpack(names: readonly string[], architecture: Architecture): Pro
   if (cached.release === release && cached.packages) return { files, packages: cached.packages }
   await rm(dir, { recursive: true, force: true })
   await mkdir(files, { recursive: true })
-  const apt = await preparePrivateApt(path.join(stateFolder, 'debian', architecture, 'apt'), architecture)
-  await run('apt-get', [...apt, 'update', '-qq'], { timeoutMs })
-  await run('apt-get', [...apt, 'download', '-qq', ...names], { cwd: dir, timeoutMs })
+  await withPrivateApt(architecture, (aptGet) => aptGet([...NOTHING_INSTALLED, 'download', ...names], dir))
   const packages: UnpackedPackages['packages'][number][] = []
   for (const archive of (await readdir(dir)).filter((file) => file.endsWith('.deb')).sort()) {
     const file = path.join(dir, archive)
@@ -56,20 +55,4 @@ async function unpack(names: readonly string[], architecture: Architecture): Pro
 
 interface Stamp extends Pick<UnpackedPackages, 'packages'> {
   readonly release: string
-}
-
-/** Returns apt options for private package lists, cache and state. */
-async function preparePrivateApt(dir: string, architecture: Architecture): Promise<string[]> {
-  await mkdir(path.join(dir, 'lists', 'partial'), { recursive: true })
-  await mkdir(path.join(dir, 'cache', 'archives', 'partial'), { recursive: true })
-  const settings = {
-    'APT::Architecture': architecture,
-    'APT::Architectures': architecture,
-    'APT::Sandbox::User': 'root',
-    'Dir::State': dir,
-    'Dir::State::lists': path.join(dir, 'lists'),
-    'Dir::State::status': '/dev/null',
-    'Dir::Cache': path.join(dir, 'cache'),
-  }
-  return Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`])
 }
