@@ -31,8 +31,17 @@ export class ProcessGroup {
   /** Returns a set that collects, in hexadecimal, every address that a process of the group listens on from now on. */
   watchAddresses(): ReadonlySet<string> {
     const addresses = new Set<string>()
+    const looks = new Map<string, number>()
+    // A process is in the group from its start, or never.
+    let strangers = new Set<string>()
     const timer = setInterval(() => {
-      for (const address of this.#listListeningAddresses()) addresses.add(address)
+      const pids = listAllPids()
+      const members = pids.filter((pid) => !strangers.has(pid) && this.#isLiveMember(pid))
+      strangers = new Set(pids).difference(new Set(members))
+      const sockets = members.flatMap(listSocketInodes)
+      for (const inode of new Set(sockets)) looks.set(inode, (looks.get(inode) ?? 0) + 1)
+      const recent = new Set(sockets.filter((inode) => (looks.get(inode) ?? 0) <= MAX_LOOKS))
+      if (recent.size > 0) for (const address of listListeningAddresses(recent)) addresses.add(address)
     }, 100)
     this.#ended.finally(() => clearInterval(timer)).catch(() => undefined)
     return addresses
@@ -52,27 +61,32 @@ export class ProcessGroup {
   }
 
   #listPids(): string[] {
-    return readdirSync('/proc').filter((pid) => {
-      // The fields after the command name (which may contain any character) are state, parent PID and group ID.
-      const [state, , group] = readProcFile(`/proc/${pid}/stat`)
-        .replace(/^.*\) /s, '')
-        .split(' ')
-      return /^\d+$/.test(pid) && group === String(this.#leader.pid) && state !== 'Z'
-    })
+    return listAllPids().filter((pid) => this.#isLiveMember(pid))
   }
 
-  #listListeningAddresses(): string[] {
-    const sockets = new Set(this.#listPids().flatMap(listSocketInodes))
-    return ['tcp', 'tcp6'].flatMap((table) =>
-      readProcFile(`/proc/net/${table}`)
-        .split('\n')
-        .map((line) => line.trim().split(/\s+/))
-        .filter(([, , , state, , , , , , inode = '']) => state === LISTENING && sockets.has(inode))
-        .map(([, address = '']) => address.split(':')[0] ?? ''),
-    )
+  #isLiveMember(pid: string): boolean {
+    // The fields after the command name (which may contain any character) are state, parent PID and group ID.
+    const [state, , group] = readProcFile(`/proc/${pid}/stat`)
+      .replace(/^.*\) /s, '')
+      .split(' ')
+    return group === String(this.#leader.pid) && state !== 'Z'
   }
 }
 
+const listAllPids = (): string[] => readdirSync('/proc').filter((name) => /^\d+$/.test(name))
+
+function listListeningAddresses(sockets: ReadonlySet<string>): string[] {
+  return ['tcp', 'tcp6'].flatMap((table) =>
+    readProcFile(`/proc/net/${table}`)
+      .split('\n')
+      .map((line) => line.trim().split(/\s+/))
+      .filter(([, , , state, , , , , , inode = '']) => state === LISTENING && sockets.has(inode))
+      .map(([, address = '']) => address.split(':')[0] ?? ''),
+  )
+}
+
+/** A server listens right after it has created its socket. Reading the kernel's tables takes milliseconds. */
+const MAX_LOOKS = 5
 const LISTENING = '0A'
 const DRAIN_TIMEOUT_MS = 1000
 
