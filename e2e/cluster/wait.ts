@@ -5,6 +5,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 export interface WaitOptions {
   readonly what: string
   readonly timeoutMs: number
+  /** By default 200 ms, and up to a second after a slow attempt, such as one that starts kubectl. */
   readonly intervalMs?: number
 }
 
@@ -13,6 +14,7 @@ export async function waitFor<T>(options: WaitOptions, attempt: () => Promise<T 
   const deadline = AbortSignal.timeout(options.timeoutMs)
   let lastError = ''
   for (;;) {
+    const startMs = performance.now()
     try {
       const answer = await attempt()
       if (answer !== undefined) return answer
@@ -25,6 +27,6 @@ export async function waitFor<T>(options: WaitOptions, attempt: () => Promise<T 
         `timed out after ${seconds} s waiting for ${options.what}${lastError === '' ? '' : `; last error: ${lastError}`}`,
       )
     }
-    await sleep(options.intervalMs ?? 200)
+    await sleep(options.intervalMs ?? Math.min(1000, Math.max(200, 4 * (performance.now() - startMs))))
   }
 }

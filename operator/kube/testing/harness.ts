@@ -41,10 +41,11 @@ export async function until(
   condition: () => boolean | Promise<boolean>,
   timeoutMs = 90_000,
 ): Promise<void> {
-  const end = performance.now() + timeoutMs
+  const startMs = performance.now()
   while (!(await condition())) {
-    if (performance.now() > end)
-      throw new Error(`timed out after ${String(timeoutMs)} ms waiting for: ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 20))
+    const waitedMs = performance.now() - startMs
+    if (waitedMs > timeoutMs) throw new Error(`timed out after ${String(timeoutMs)} ms waiting for: ${what}`)
+    // Most conditions call the API server, so a long wait asks less often.
+    await new Promise((resolve) => setTimeout(resolve, Math.min(200, 20 + waitedMs / 5)))
   }
 }
