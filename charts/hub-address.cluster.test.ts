@@ -2,8 +2,7 @@
 import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { run } from '#build/common/run.ts'
-import { toolPath } from '#build/tools/tools.ts'
+import { runTool } from '#build/tools/tools.ts'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { CHART, helm, NAMESPACE } from './testing/helm.ts'
 
@@ -31,7 +30,7 @@ const EDGE = buildNode('pi', { '192.0.2.99': 'InternalIP' }, { 'node-role.kubern
 const CLOUD = { server: 'Hostname', '192.0.2.1': 'InternalIP' }
 
 const kubectl = (args: string[], input = ''): Promise<string> =>
-  run(toolPath('kubectl'), [`--kubeconfig=${server.kubeconfig}`, ...args], { input })
+  runTool('kubectl', [`--kubeconfig=${server.kubeconfig}`, ...args], { input })
 
 async function replaceNodes(...cloud: Addresses[]): Promise<void> {
   const items = [EDGE, ...cloud.map((addresses, index) => buildNode(`cloud-${index}`, addresses))]

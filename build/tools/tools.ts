@@ -8,6 +8,7 @@ import { ensureCondaPackages } from '../common/conda.ts'
 import { withLockWaiting } from '../common/lock.ts'
 import { binFolder, toolModulesFolder } from '../common/paths.ts'
 import { type Progress, step } from '../common/progress.ts'
+import { run, type RunOptions } from '../common/run.ts'
 import { toolPackages, tools, type Tool, type ToolName } from './tool-list.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 
@@ -22,6 +23,17 @@ export interface ToolSettings {
 
 export function toolPath(name: ToolName): string {
   return path.join(binFolder, name)
+}
+
+/** With these settings of Go's runtime, a short command needs half the processor time. */
+const SHORT_COMMAND = { GOGC: 'off', GOMEMLIMIT: '512MiB', GOMAXPROCS: '1' }
+
+export function runTool(
+  name: 'kubectl' | 'helm',
+  args: readonly string[],
+  options: RunOptions = {},
+): Promise<string> {
+  return run(toolPath(name), args, { ...options, environment: { ...SHORT_COMMAND, ...options.environment } })
 }
 
 /** Installs the named tools into the checkout's bin directory, in order. */

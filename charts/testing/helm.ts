@@ -1,8 +1,7 @@
 // Runs Helm on the committed chart and parses its output.
 import { fileURLToPath } from 'node:url'
-import { parseAllDocuments } from 'yaml'
-import { run } from '#build/common/run.ts'
-import { toolPath } from '#build/tools/tools.ts'
+import { parse } from 'yaml'
+import { runTool } from '#build/tools/tools.ts'
 
 export const CHART = fileURLToPath(new URL('../tributary', import.meta.url))
 export const NAMESPACE = 'tributary-system'
@@ -38,8 +37,8 @@ export interface Rendered {
 }
 
 export async function helm(args: string[], values?: object): Promise<string> {
-  if (values === undefined) return run(toolPath('helm'), args)
-  return run(toolPath('helm'), [...args, '--values=-'], { input: JSON.stringify(values) })
+  if (values === undefined) return runTool('helm', args)
+  return runTool('helm', [...args, '--values=-'], { input: JSON.stringify(values) })
 }
 
 export async function renderChart(
@@ -47,7 +46,19 @@ export async function renderChart(
   flags: string[] = [],
 ): Promise<Rendered[]> {
   const output = await helm(['template', 'tributary', CHART, `--namespace=${NAMESPACE}`, ...flags], values)
-  return parseAllDocuments(output).map((document) => document.toJS() as Rendered)
+  return output
+    .split(/^---\n/m)
+    .slice(1)
+    .map(parseDocument)
+}
+
+/** Parsing the CRDs takes longer than rendering the chart, and most values do not change them. */
+const parsed = new Map<string, Rendered>()
+
+function parseDocument(text: string): Rendered {
+  const object = parsed.get(text) ?? (parse(text) as Rendered)
+  parsed.set(text, object)
+  return structuredClone(object)
 }
 
 /** Renders the chart, without its CRDs, with monitoring enabled and for a cluster that has the Prometheus Operator. */

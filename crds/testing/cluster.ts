@@ -1,8 +1,8 @@
 // Runs kubectl against a test API server and installs the CRDs.
 import { fileURLToPath } from 'node:url'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
-import { CommandError, run } from '#build/common/run.ts'
-import { toolPath } from '#build/tools/tools.ts'
+import { CommandError } from '#build/common/run.ts'
+import { runTool } from '#build/tools/tools.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { KINDS } from '../kinds.ts'
 import { GROUP } from '../common/names.ts'
@@ -11,7 +11,7 @@ export type Kubectl = (args: string[], input?: unknown) => Promise<string>
 
 export function createKubectl(server: ApiServer): Kubectl {
   return (args, input) =>
-    run(toolPath('kubectl'), [`--kubeconfig=${server.kubeconfig}`, ...args], {
+    runTool('kubectl', [`--kubeconfig=${server.kubeconfig}`, ...args], {
       ...(input === undefined ? {} : { input: JSON.stringify(input) }),
     })
 }

@@ -6,7 +6,7 @@ import { beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
-import { toolPath } from '#build/tools/tools.ts'
+import { runTool } from '#build/tools/tools.ts'
 import { findReason } from '#crds/problems/problems.ts'
 import { ensureCondaProgram } from '#e2e/storage/conda-program.ts'
 import { computeKstatus, type Kstatus } from '#operator/testing/kstatus.ts'
@@ -69,7 +69,7 @@ beforeAll(async () => {
     '--type=merge',
     `--patch-file=${getFile('argocd-health.yaml')}`,
   ]
-  const output = await run(toolPath('kubectl'), [...patch, '--output=json'], {
+  const output = await runTool('kubectl', [...patch, '--output=json'], {
     input: JSON.stringify(configMap),
   })
   settings = (JSON.parse(output) as { data: Record<string, string> }).data

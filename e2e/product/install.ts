@@ -4,8 +4,8 @@ import { API_VERSION } from '#crds/common/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { callApi } from '#e2e/cluster/call-api.ts'
 import { checkoutFolder } from '#build/common/paths.ts'
-import { run, tryRun } from '#build/common/run.ts'
-import { toolPath } from '#build/tools/tools.ts'
+import { tryRun } from '#build/common/run.ts'
+import { runTool, toolPath } from '#build/tools/tools.ts'
 
 export const NAMESPACE = 'tributary-system'
 
@@ -52,8 +52,8 @@ export async function installRelease(cluster: Cluster, release: Release): Promis
   }
   await clearInterruptedInstall(cluster)
   const args = ['upgrade', '--install', 'tributary', release.chart, ...(release.helmFlags ?? [])]
-  await run(
-    toolPath('helm'),
+  await runTool(
+    'helm',
     [
       ...args,
       `--namespace=${NAMESPACE}`,
@@ -77,7 +77,7 @@ async function clearInterruptedInstall(cluster: Cluster): Promise<void> {
   const status =
     text === undefined ? undefined : (JSON.parse(text) as { info: { status: string } }).info.status
   if (status === 'pending-install') await uninstallTributary(cluster)
-  if (status === 'pending-upgrade') await run(toolPath('helm'), ['rollback', 'tributary', ...flags])
+  if (status === 'pending-upgrade') await runTool('helm', ['rollback', 'tributary', ...flags])
 }
 
 /** Creates the hub's hostPath directory, as an administrator would on a cluster without a storage provisioner. */
@@ -106,8 +106,8 @@ export async function hubVolume(cluster: Cluster): Promise<string> {
 
 /** Runs `helm uninstall` with no further cleanup, so that tests can detect leftovers. */
 export async function uninstallTributary(cluster: Cluster): Promise<void> {
-  await run(
-    toolPath('helm'),
+  await runTool(
+    'helm',
     [
       'uninstall',
       'tributary',

@@ -3,8 +3,7 @@ import { copyFile, mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { readImageArchive, type ArchivedImage } from '../image-archive.ts'
 import { AGENT_PORT, type Cluster } from '../cluster.ts'
-import { run } from '#build/common/run.ts'
-import { toolPath } from '#build/tools/tools.ts'
+import { runTool } from '#build/tools/tools.ts'
 import type { NodeTopology } from '../topology.ts'
 import { nodeLocalPath, type NetnsLayout, type NodeLayout } from './layout.ts'
 import { setLinkDown, setLinkUp } from './network.ts'
@@ -76,7 +75,7 @@ export class NetnsCluster implements Cluster {
     args: readonly string[],
     options: { readonly input?: string; readonly timeoutMs?: number } = {},
   ): Promise<string> {
-    return run(toolPath('kubectl'), [`--kubeconfig=${this.kubeconfig}`, ...args], options)
+    return runTool('kubectl', [`--kubeconfig=${this.kubeconfig}`, ...args], options)
   }
 
   #node(name: string): NodeLayout {
