@@ -37,6 +37,9 @@ exec "$@"
 /** By default, all pods together get the share of one program, and fail their probes while another cluster starts. */
 const CLUSTER_WEIGHT = 3
 
+/** Go's idle threads spin, and all nodes share this machine's processors. Containers do not inherit the variable. */
+const ONE_THREAD = ['env', 'GOMAXPROCS=1']
+
 export async function ensureKeeper(layout: NetnsLayout, node: NodeLayout): Promise<void> {
   const name = recordName(node, 'keeper')
   if ((await isRunning(layout.recordsFolder, name)) && (await isInNetns(layout, node))) return
@@ -135,11 +138,12 @@ async function ensureInNode(
 ): Promise<void> {
   const name = recordName(node, role)
   if (await isRunning(layout.recordsFolder, name)) return
+  const entered = await getNsenterArgs(layout, node)
   await startProcess({
     name,
     recordsFolder: layout.recordsFolder,
     logFile: logFile(layout, node, role),
-    command: await wrapInCgroups(node, ['nsenter', ...(await getNsenterArgs(layout, node)), ...command]),
+    command: await wrapInCgroups(node, [...ONE_THREAD, 'nsenter', ...entered, ...command]),
   })
 }
 
