@@ -7,8 +7,7 @@ export type Component = 'operator' | 'hub' | 'agent' | 'agent-fetcher' | 'traini
 export const COMPONENTS: Component[] = ['operator', 'hub', 'agent', 'agent-fetcher', 'training pod']
 
 /** Kills every process whose cgroup path contains the container id in $1. */
-const KILL_SCRIPT =
-  'for p in /proc/[0-9]*; do if grep -qs "$1" "$p/cgroup"; then kill -9 "${p#/proc/}"; fi; done; true'
+const KILL_SCRIPT = 'for p in $(grep -ls "$1" /proc/[0-9]*/cgroup | cut -d/ -f3); do kill -9 "$p"; done; true'
 
 interface Pod {
   metadata: { name: string; namespace: string; uid: string }
