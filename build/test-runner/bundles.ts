@@ -8,7 +8,7 @@ import { checkoutFolder } from '../common/paths.ts'
 import { bundleTogether } from '../images/bundle.ts'
 import { ASSET_DIRECTORY } from '#dashboard/asset-directory.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
-import { BUNDLES, bundleName, COMPILE_CACHE_ENV } from '#lib/process/testing/bundles.ts'
+import { BUNDLES, bundleName, COMPILE_CACHE_ENV, IMAGES_BUILT } from '#lib/process/testing/bundles.ts'
 
 const PROGRAMS = ['edge-agent/main.ts', 'cli/main.ts', 'operator/main.ts']
 const TEST_PROGRAMS = [
@@ -22,6 +22,7 @@ export default async function setup(): Promise<void> {
   // Vitest calls this function for each suite.
   if (process.env[BUNDLES] === dir) return
   await mkdir(dir, { recursive: true })
+  await rm(join(dir, IMAGES_BUILT), { force: true })
   await ensureAddon()
   // Bundles load the native add-on, the dashboard's pages and the shipped files from their own directory.
   await replaceLink(join(dir, 'native'), join(checkoutFolder, 'kernels', 'native'))

@@ -1,6 +1,7 @@
 // Runs a full campaign in an isolated network namespace. Traces every program with strace and prints JSON.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { rowsAsCsv } from '#edge-agent/testing/scripted-campaign.ts'
 import { checkoutFolder, stateFolder } from '#build/common/paths.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
@@ -20,6 +21,7 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { call, createClients } from '#hub/testing/clients.ts'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { startEmptyServer } from './empty-server.ts'
 import { startFakeApiServer } from './fake-api-server.ts'
 import { TracedProgram, type Traces } from './traced-program.ts'
@@ -68,10 +70,13 @@ async function write(name: string, content: string): Promise<string> {
   return path
 }
 
-/** Bundles a program as the image build does. */
+/** Returns the test run's bundle of a program, or else makes one. Both are bundled as in the image build. */
 async function bundleProgram(entry: string): Promise<string> {
+  const source = join(checkoutFolder, entry, 'main.ts')
+  const built = fileURLToPath(resolveEntry(pathToFileURL(source)))
+  if (built !== source) return built
   const output = join(folder, 'bundles', entry, 'main.mjs')
-  await bundle(join(checkoutFolder, entry, 'main.ts'), output)
+  await bundle(source, output)
   return output
 }
 const [cloud, edge, tool] = await Promise.all([

@@ -5,6 +5,7 @@ import { ensurePackages } from '#build/common/system-packages.ts'
 import { checkoutFolder } from '#build/common/paths.ts'
 import { createProgress } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
+import { BUNDLES } from '#lib/process/testing/bundles.ts'
 import type { Traces } from './traced-program.ts'
 
 const PROGRAMS: readonly { name: string; peers: readonly string[] }[] = [
@@ -29,7 +30,9 @@ describe('a campaign in an isolated network namespace', () => {
     const write = (text: string): boolean => process.stderr.write(text)
     await ensurePackages(packages, createProgress({ isTTY: false, write, now: () => performance.now() }))
     const script = `${checkoutFolder}/e2e/outbound/main.ts`
-    const inside = `ip link set lo up && exec env --ignore-environment "PATH=$PATH" "$0" "$1"`
+    // The traced programs do not get these variables.
+    const kept = ['PATH', BUNDLES, 'NODE_COMPILE_CACHE'].map((name) => `"${name}=$${name}"`).join(' ')
+    const inside = `ip link set lo up && exec env --ignore-environment ${kept} "$0" "$1"`
     const unshareArgs = ['--user', '--map-root-user', '--net', 'sh', '-c', inside, process.execPath, script]
     reports = JSON.parse(await run('unshare', unshareArgs, { timeoutMs: 280_000 })) as typeof reports
   })

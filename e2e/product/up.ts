@@ -5,7 +5,8 @@ import { type Progress, step } from '#build/common/progress.ts'
 import { chooseProvider } from '#e2e/cluster/providers.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'
-import { buildImages, imageArchive } from '#build/images/build.ts'
+import { ensureImages } from '#e2e/images/ensure.ts'
+import { imageArchive } from '#build/images/build.ts'
 import { images } from '#build/images/bundle.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
 import { CHART, installRelease, type Release } from './install.ts'
@@ -45,7 +46,7 @@ export async function productUp(
 
 export async function imagesUp(cluster: Cluster, progress: Progress): Promise<void> {
   const architecture = toImageArchitecture(process.arch)
-  await buildImages(architecture, progress)
+  await ensureImages(progress)
   await step(progress, 'load images onto the nodes', async () => {
     for (const image of images) await cluster.loadImage(imageArchive(image, architecture))
   })

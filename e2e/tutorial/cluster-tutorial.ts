@@ -5,12 +5,12 @@ import path from 'node:path'
 import { binFolder } from '#build/common/paths.ts'
 import { silentProgress } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
-import { buildImages } from '#build/images/build.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
 import { getK3sBundleName, writeK3sBundles } from '#build/release/k3s.ts'
 import { packChart, releaseFiles } from '#build/release/release.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology, type Topology } from '#e2e/cluster/topology.ts'
+import { ensureImages } from '#e2e/images/ensure.ts'
 import { waitForRollout } from '#e2e/product/campaign-status.ts'
 import { clusterDown, clusterUp } from '#e2e/product/up.ts'
 import { installFromDataDir, resembleK3s } from './k3s.ts'
@@ -69,7 +69,7 @@ export async function writeRelease(folder: string, npmPackage: string): Promise<
   const chart = path.join(folder, releaseFiles.chart)
   await copyFile(npmPackage, path.join(folder, releaseFiles.tool))
   await packChart(chart)
-  await buildImages(architecture, silentProgress)
+  await ensureImages(silentProgress)
   await writeK3sBundles({ folder, architecture, chart, mtime: new Date(0) })
   for (const [role, named] of [
     ['server', 'amd64'],

@@ -7,6 +7,9 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 /** Environment variable with the directory of this run's bundles, if any. */
 export const BUNDLES = 'TRIBUTARY_TEST_BUNDLES'
 
+/** This file is among the bundles once the run has built the container images too. */
+export const IMAGES_BUILT = 'images-built'
+
 /** Enables Node's compile cache for test processes. Without it, most tests would spend their time compiling. */
 export const COMPILE_CACHE_ENV = { NODE_COMPILE_CACHE: join(tmpdir(), 'tributary-compile-cache') }
 
