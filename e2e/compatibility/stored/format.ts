@@ -1,9 +1,14 @@
 // The description of a stored format, and values that the samples of several formats share.
+import { importFrom } from '../release.ts'
 
 /** Imports a module of a release, or of the current sources. */
-export type Load = <Module>(path: string) => Promise<Module>
+export type Load = (<Module>(path: string) => Promise<Module>) & { readonly sources: string }
 
-interface Format {
+export function createLoad(sources: string): Load {
+  return Object.assign(async <Module>(path: string) => await importFrom<Module>(sources, path), { sources })
+}
+
+export interface Format {
   /** Writes a sample with the loaded writer. */
   readonly write: (load: Load, folder: string) => Promise<void>
   /** Returns all that the loaded reader finds in the sample, as JSON values. */

@@ -7,14 +7,13 @@ import { dirname, join } from 'node:path'
 import { run } from '#build/common/run.ts'
 
 import { pack } from '../folders/packed.ts'
-import { importFrom, parseRelease, ensureSources } from '../release.ts'
-import type { Load } from './format.ts'
+import { parseRelease, ensureSources } from '../release.ts'
+import { createLoad } from './format.ts'
 import { getFormats } from './formats.ts'
 import { type Recording, recordingPath } from './recording.ts'
 
 const release = parseRelease(process.argv[2])
-const sources = await ensureSources(release)
-const load: Load = async (path) => await importFrom(sources, path)
+const load = createLoad(await ensureSources(release))
 const recording: Recording = {}
 for (const [name, { write, read }] of Object.entries(getFormats(release))) {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-stored-'))

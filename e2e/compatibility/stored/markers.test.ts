@@ -7,14 +7,14 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 
 import { unpack } from '../folders/packed.ts'
-import { BEFORE_PRIVACY, PRESENT, importFrom } from '../release.ts'
-import type { Load } from './format.ts'
+import { BEFORE_PRIVACY, PRESENT } from '../release.ts'
+import { createLoad } from './format.ts'
 import { EARLIER_FORMATS } from './formats/earlier.ts'
 import { readRecording } from './recording.ts'
 
 type Mark = (text: string, version: number) => string
 
-const load: Load = async (path) => await importFrom(PRESENT, path)
+const load = createLoad(PRESENT)
 const recording = await readRecording(BEFORE_PRIVACY)
 
 const inFirstObject: Mark = (text, version) => text.replace('{', `{"formatVersion":${version},`)

@@ -8,12 +8,12 @@ import { beforeAll, describe, expect, it } from 'vitest'
 
 import { compare } from '../behaviour/outcome.ts'
 import { unpack } from '../folders/packed.ts'
-import { FIRST_RELEASE, PRESENT, RELEASES, importFrom } from '../release.ts'
-import type { Load } from './format.ts'
+import { FIRST_RELEASE, PRESENT, RELEASES } from '../release.ts'
+import { createLoad } from './format.ts'
 import { getFormats } from './formats.ts'
 import { type Recording, readRecording } from './recording.ts'
 
-const load: Load = async (path) => await importFrom(PRESENT, path)
+const load = createLoad(PRESENT)
 
 // The first release has none of these formats.
 describe.each(RELEASES.filter((each) => each !== FIRST_RELEASE))('files stored by release %s', (release) => {

@@ -20,8 +20,8 @@ import { CAMPAIGN, IMPORTS, METRICS, ORIGIN, PRIVACY } from './values.ts'
 
 /** The PKCS #8 form of the Ed25519 key whose seed is zero. */
 const KEY_BYTES = Buffer.from('302e020100300506032b657004220420'.padEnd(96, '0'), 'hex')
-const KEY = createPrivateKey({ key: KEY_BYTES, format: 'der', type: 'pkcs8' })
-const TRUSTED = [createPublicKey(KEY)]
+export const KEY = createPrivateKey({ key: KEY_BYTES, format: 'der', type: 'pkcs8' })
+export const TRUSTED = [createPublicKey(KEY)]
 
 const [WEIGHTS, TFLITE] = [Buffer.from('weights'), Buffer.from('TFL3')]
 const describe = (bytes: Uint8Array) => ({ digest: computeDigest(bytes), size: bytes.length })

@@ -36,8 +36,8 @@ const MEASURED = { digest: 'update', samples: 30, steps: 4, loss: 0.5, norm: 1.2
 export const UPDATE = { ...MEASURED, participant: 'a' }
 
 const OUTLIERS = [{ node: 'c', round: 2, message: 'its loss is high' }]
-const COLUMN = { count: 30, mean: 1.5, deviation: 0.5, missing: 2 }
-const START: StartRecord = {
+export const COLUMN = { count: 30, mean: 1.5, deviation: 0.5, missing: 2 }
+export const START: StartRecord = {
   baseVersion: 1,
   baseDigest: 'model',
   parameters: blob('parameters'),
@@ -111,7 +111,7 @@ export async function loadCampaign(load: Load, folder: string): Promise<Campaign
   return campaign
 }
 
-async function openStatistics(load: Load, folder: string): Promise<Statistics.StatisticsFiles> {
+export async function openStatistics(load: Load, folder: string): Promise<Statistics.StatisticsFiles> {
   const { StatisticsFiles } = await load<typeof Statistics>(
     'federation/coordinator/store/statistics-files.ts',
   )

@@ -16,7 +16,7 @@ import type { Formats, Load } from '../format.ts'
 type Settings = Partial<Training.TrainingConfigurationInput>
 
 /** The last bits of trained parameters depend on the CPU. */
-const TOLERANCE = 1e-5
+export const TOLERANCE = 1e-5
 const ROWS = 4
 const PRIVATE_STEPS: Training.PrivateSteps = {
   steps: 1,
@@ -76,7 +76,11 @@ export async function compile(
   return await compileTraining(readModel(file), { ...defaults, stepsPerCall: 1, ...settings })
 }
 
-async function writeGraphs(load: Load, folder: string, compiled: Training.CompiledModel): Promise<void> {
+export async function writeGraphs(
+  load: Load,
+  folder: string,
+  compiled: Training.CompiledModel,
+): Promise<void> {
   const { joinFrozenFile } = await load<typeof Frozen>('training/runtime/features/frozen-file.ts')
   const { manifest, trainingStep, evaluation, initialParameters } = compiled
   const files = { descriptor: JSON.stringify(manifest), trainingStep, evaluation, initialParameters }
@@ -84,9 +88,10 @@ async function writeGraphs(load: Load, folder: string, compiled: Training.Compil
     await writeFile(join(folder, name), content)
 }
 
-async function trainStep(
+export async function trainStep(
   load: Load,
   folder: string,
+  y: Int32Array | Float32Array = Int32Array.of(0, 1, 1, 1),
 ): Promise<{ found: object; graphs: Training.TrainingArtifacts }> {
   const { LocalTrainer, readManifest } = await load<typeof Training>('training/index.ts')
   const { openFrozenFile } = await load<typeof Frozen>('training/runtime/features/frozen-file.ts')
@@ -100,7 +105,7 @@ async function trainStep(
   }
   const length = manifest.input.shape.slice(1).reduce((product, size) => product * size, ROWS)
   const x = Float32Array.from({ length }, (_, index) => ((index * 5) % 7) / 4)
-  const samples = { x, y: Int32Array.of(0, 1, 1, 1), count: ROWS }
+  const samples = { x, y, count: ROWS }
   const initial = new Float32Array(Uint8Array.from(await read('initialParameters')).buffer)
   const request = { samples, parameters: initial, epochs: 1, learningRate: 0.5, seed: 1 }
   const trainer = await LocalTrainer.load(graphs)

@@ -3,6 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
 import type * as Records from '#crds/campaign-record/build.ts'
+import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import type * as Campaigns from '#crds/federated-round/federated-round.ts'
 import { minimalRound, statisticsRound } from '#crds/testing/manifests.ts'
@@ -15,7 +16,7 @@ import type * as Layout from '#hub/export/rounds/layout.ts'
 import type * as Rows from '#hub/export/rounds/row.ts'
 import type * as Restore from '#operator/federated-round/restore/record.ts'
 
-import { type Formats, ignore, type Load, STRICT_LOG } from '../format.ts'
+import { type Format, type Formats, ignore, type Load, STRICT_LOG } from '../format.ts'
 import { CAMPAIGN, METRICS } from './values.ts'
 
 const [CREATED, ENDED] = ['2026-01-01T00:00:00Z', '2026-01-01T00:00:30.000Z']
@@ -28,7 +29,7 @@ const EXPORTED = {
 } as const
 const BASELINE = { type: 'Mean', metrics: { loss: 1 } }
 
-const ROUND: LoggedRound = {
+export const ROUND: LoggedRound = {
   round: 2,
   attempts: 2,
   updates: 3,
@@ -60,7 +61,7 @@ const GUARANTEE = {
   delta: 1e-6,
   noiseMultiplier: 3,
 }
-const RESULT = {
+export const RESULT = {
   round: 2,
   metric: '0.250',
   metricName: 'loss',
@@ -74,7 +75,7 @@ const RESULT = {
 
 const onNode = (value: number) => ({ node: 'edge-a', value })
 const COMPLETE = { type: 'Complete', status: 'True', reason: 'RoundsDone', message: '' } as const
-const STATUS: Campaigns.FederatedRoundStatus = {
+export const STATUS: Campaigns.FederatedRoundStatus = {
   ...RESULT,
   conditions: [{ ...COMPLETE, lastTransitionTime: ENDED }],
   evaluation: {
@@ -103,7 +104,7 @@ const COLUMN = {
   suppressed: 2,
   quantiles: [{ quantile: 0.5, value: 30 }],
 }
-const STATISTICS_STATUS: Campaigns.FederatedRoundStatus = {
+export const STATISTICS_STATUS: Campaigns.FederatedRoundStatus = {
   statistics: {
     nodes: 3,
     rows: 90,
@@ -115,7 +116,10 @@ const STATISTICS_STATUS: Campaigns.FederatedRoundStatus = {
   },
 }
 
-async function parseSpec(load: Load, { spec } = minimalRound()): Promise<Campaigns.FederatedRoundSpec> {
+export async function parseSpec(
+  load: Load,
+  { spec } = minimalRound(),
+): Promise<Campaigns.FederatedRoundSpec> {
   const { FederatedRoundSpec } = await load<typeof Campaigns>('crds/federated-round/federated-round.ts')
   return FederatedRoundSpec.parse(spec)
 }
@@ -135,16 +139,20 @@ export async function readResource(load: Load, folder: string): Promise<Fields> 
   return object
 }
 
-async function writeCampaignRecord(
+type Recorded = Omit<Records.RecordedCampaign, 'metadata'> & Pick<Records.Progress, 'rounds'>
+
+export async function buildCampaignRecord(
   load: Load,
-  folder: string,
-  { spec, status, rounds }: Omit<Records.RecordedCampaign, 'metadata'> & Pick<Records.Progress, 'rounds'>,
-): Promise<void> {
+  { spec, status, rounds }: Recorded,
+): Promise<CampaignRecordSpec> {
   const { buildRecord } = await load<typeof Records>('crds/campaign-record/build.ts')
   const labels = { 'tributary.dev/copy-of': 'first' }
   const metadata = { name: 'traffic-1', uid: CAMPAIGN, creationTimestamp: CREATED, labels }
-  const record = buildRecord({ metadata, spec, status }, { nowMs: Date.parse(ENDED), rounds })
-  await writeResource(folder, 'CampaignRecord', { spec: record })
+  return buildRecord({ metadata, spec, status }, { nowMs: Date.parse(ENDED), rounds })
+}
+
+export async function writeCampaignRecord(load: Load, folder: string, campaign: Recorded): Promise<void> {
+  await writeResource(folder, 'CampaignRecord', { spec: await buildCampaignRecord(load, campaign) })
 }
 
 async function openCompletions(load: Load, folder: string) {
@@ -154,6 +162,20 @@ async function openCompletions(load: Load, folder: string) {
   await completions.load()
   const identity = restore.identifyCampaign({ ...EXPORTED, spec: await parseSpec(load) } as never)
   return { completions, identity, parseRecord: restore.parseRecord }
+}
+
+export function describeCompletion(result: Restore.CampaignResult): Format {
+  return {
+    write: async (load, folder) => {
+      const { completions, identity } = await openCompletions(load, folder)
+      const completion = JSON.stringify({ uid: CAMPAIGN, result })
+      await completions.save({ ...identity, uid: CAMPAIGN, completion })
+    },
+    read: async (load, folder) => {
+      const { completions, identity, parseRecord } = await openCompletions(load, folder)
+      return parseRecord(completions.find(identity))
+    },
+  }
 }
 
 async function openLog(load: Load, folder: string): Promise<Log.RoundLogFile> {
@@ -170,17 +192,7 @@ async function exportRound(load: Load): Promise<{ key: string; line: string }> {
 }
 
 export const HISTORY_FORMATS: Formats = {
-  'completions/': {
-    write: async (load, folder) => {
-      const { completions, identity } = await openCompletions(load, folder)
-      const completion = JSON.stringify({ uid: CAMPAIGN, result: RESULT })
-      await completions.save({ ...identity, uid: CAMPAIGN, completion })
-    },
-    read: async (load, folder) => {
-      const { completions, identity, parseRecord } = await openCompletions(load, folder)
-      return parseRecord(completions.find(identity))
-    },
-  },
+  'completions/': describeCompletion(RESULT),
   'rounds.jsonl': {
     write: async (load, folder) => (await openLog(load, folder)).append(ROUND),
     read: async (load, folder) => {

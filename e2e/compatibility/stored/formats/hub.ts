@@ -55,7 +55,7 @@ const PRUNED: VersionRecord = {
   parameterCount: 12,
   warning: 'no scales',
 }
-const KEPT: VersionRecord = {
+export const KEPT: VersionRecord = {
   ...PROVENANCE,
   ...blob('model'),
   version: 2,

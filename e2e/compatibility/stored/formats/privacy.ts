@@ -10,7 +10,7 @@ import type * as Settings from '#federation/privacy/settings.ts'
 import type * as Ledgers from '#operator/privacy-budget/ledger.ts'
 import type { PrivacyBudgetResource } from '#operator/runtime/custom-resources.ts'
 
-import type { Formats, Load } from '../format.ts'
+import type { Format, Formats, Load } from '../format.ts'
 import { createCampaign, createRound, loadCampaign, loadRound, UPDATE } from './campaign.ts'
 import { readResource, writeResource } from './history.ts'
 import { CAMPAIGN, METRICS } from './values.ts'
@@ -22,34 +22,43 @@ const CLAIM = {
   maxRounds: 20,
   metric: { name: 'loss', maximum: 10 },
 }
-const PROTECTIONS: Readonly<Record<string, Settings.Protection>> = {
-  Nodes: {
-    clipping: { type: 'Fixed', maximumNorm: 1 },
-    guarantee: { type: 'Nodes', ...CLAIM, noiseMultiplier: 3.109375 },
-  },
-  Rows: {
-    maxSamples: 500,
-    secureAggregation: { minMembers: 3, maxChange: 0.5 },
-    guarantee: {
-      type: 'Rows',
-      ...CLAIM,
-      noiseMultiplier: 1.5,
-      metricNoiseMultiplier: 9,
-      maximumNorm: 1,
-      minRows: 1000,
-      batchSize: 8,
-      epochs: 1,
-      holdoutFraction: 0.2,
-      split: 'Tail',
-      seed: 1,
-    },
-  },
+const NODES_PROTECTION: Settings.Protection = {
+  clipping: { type: 'Fixed', maximumNorm: 1 },
+  guarantee: { type: 'Nodes', ...CLAIM, noiseMultiplier: 3.109375 },
 }
+export const ROWS_PROTECTION = {
+  maxSamples: 500,
+  secureAggregation: { minMembers: 3, maxChange: 0.5 },
+  guarantee: {
+    type: 'Rows',
+    ...CLAIM,
+    noiseMultiplier: 1.5,
+    metricNoiseMultiplier: 9,
+    maximumNorm: 1,
+    minRows: 1000,
+    batchSize: 8,
+    epochs: 1,
+    holdoutFraction: 0.2,
+    split: 'Tail',
+    seed: 1,
+  },
+} satisfies Settings.Protection
 
 const SPEC = { dataset: 'roads', protects: 'Rows', epsilon: 50, delta: 1e-6 } as const
-const ENTRY = { createdAt: '2026-01-01T00:00:00Z', model: 'traffic', reserved: 5, spent: 3, lastRound: 2 }
+export const ENTRY = {
+  createdAt: '2026-01-01T00:00:00Z',
+  model: 'traffic',
+  reserved: 5,
+  spent: 3,
+  lastRound: 2,
+}
 const NODES = { type: 'Nodes', noiseMultiplier: 8 } as const
-const ROWS = { noiseMultiplier: 1.5, samplingRate: 0.01, stepsPerRound: 100, evaluationNoiseMultiplier: 9 }
+export const ROWS = {
+  noiseMultiplier: 1.5,
+  samplingRate: 0.01,
+  stepsPerRound: 100,
+  evaluationNoiseMultiplier: 9,
+}
 const ENTRIES: Entry[] = [
   { ...ENTRY, campaign: 'running', uid: 'u1', mechanism: NODES, lastRun: 'run-7' },
   { ...ENTRY, campaign: 'ended', uid: 'u2', mechanism: { type: 'Rows', ...ROWS }, closed: 'Unconfirmed' },
@@ -79,9 +88,8 @@ async function getVerdict(check: Promise<void>): Promise<string> {
   )
 }
 
-const PLAN_FORMATS = Object.entries(PROTECTIONS).map(([type, protection]): [string, Formats[string]] => [
-  `the plan of a campaign with a ${type} guarantee`,
-  {
+export function describePlan(protection: Settings.Protection): Format {
+  return {
     write: async (load, folder) => {
       const { serializeProtection } = await load<typeof Settings>('federation/privacy/settings.ts')
       const { training } = campaignPlan()
@@ -92,18 +100,17 @@ const PLAN_FORMATS = Object.entries(PROTECTIONS).map(([type, protection]): [stri
       const { getProtection } = await load<typeof Plans>('federation/coordinator/plan/protection.ts')
       return getProtection((await loadCampaign(load, folder)).plan)
     },
-  },
-])
+  }
+}
 
-export const PRIVACY_FORMATS: Formats = {
-  ...Object.fromEntries(PLAN_FORMATS),
-  "a PrivacyBudget's account": {
+export function describeAccount(entries: Entry[]): Format {
+  return {
     write: async (load, folder) => {
       const { planAccountWrite } = await load<typeof Ledgers>('operator/privacy-budget/ledger.ts')
       const { accountCurve } = await load<typeof Accounts>('crds/privacy-budget/account.ts')
-      const curve = [...accountCurve('Rows', { entries: ENTRIES.slice(0, 1) }, 'spent')]
+      const curve = [...accountCurve('Rows', { entries: entries.slice(0, 1) }, 'spent')]
       const folded = { campaigns: 2, rounds: 3, createdUntil: '2025-12-01T00:00:00Z', curve }
-      const [write] = planAccountWrite({ uid: 'budget-1', spec: SPEC } as never, { entries: ENTRIES, folded })
+      const [write] = planAccountWrite({ uid: 'budget-1', spec: SPEC } as never, { entries, folded })
       await writeResource(folder, 'PrivacyBudget', { spec: SPEC, account: write?.account })
     },
     // The epsilons show that the stored curve and mechanisms still mean the same loss.
@@ -116,7 +123,13 @@ export const PRIVACY_FORMATS: Formats = {
       const epsilons = { reserved: getEpsilon('reserved'), spent: getEpsilon('spent') }
       return { account: budget.account, isTooNew: isTooNew(budget), epsilons }
     },
-  },
+  }
+}
+
+export const PRIVACY_FORMATS: Formats = {
+  'the plan of a campaign with a Nodes guarantee': describePlan(NODES_PROTECTION),
+  'the plan of a campaign with a Rows guarantee': describePlan(ROWS_PROTECTION),
+  "a PrivacyBudget's account": describeAccount(ENTRIES),
   'noise-key.json': {
     write: async (load, folder) => {
       const { loadOrCreateNoiseKey } = await load<typeof NoiseKeys>(
