@@ -9,7 +9,7 @@ import { run } from '#build/common/run.ts'
 
 import { INSTALL_TIMEOUT_MS, installPackages } from './packages.ts'
 
-/** 0.1.0, the oldest version to upgrade from. Only `make faults` runs its programs. */
+/** 0.1.0, the oldest version to upgrade from. */
 export const FIRST_RELEASE = '9a42cf6'
 /** 0.2.0, the last release without privacy, tasks, container trainers and media. */
 export const BEFORE_PRIVACY = '4c8f96b'
@@ -19,8 +19,11 @@ export const WITH_PRIVACY = 'bb4b2210'
 export const WITH_SITES = '6d258d04'
 
 /** Every release that must stay compatible, oldest first. Commits identify them, because two of them report 0.2.0. */
-export const RELEASES = [FIRST_RELEASE, BEFORE_PRIVACY, WITH_PRIVACY] as const
+export const RELEASES = [FIRST_RELEASE, BEFORE_PRIVACY, WITH_PRIVACY, WITH_SITES] as const
 export type Release = (typeof RELEASES)[number]
+
+/** `make test` runs the programs of this release only, and `make faults` runs those of the others. */
+export const LAST_RELEASE: Release = WITH_SITES
 
 export function isBefore(release: Release, other: Release): boolean {
   return RELEASES.indexOf(release) < RELEASES.indexOf(other)
@@ -68,7 +71,10 @@ async function buildCommit(commit: string, folder: string): Promise<void> {
   await installPackages(tempDir)
   const bundler = findPath(tempDir, 'build/images/bundle.ts', 'e2e/images/bundle.ts')
   const script = `import { bundleImages } from './${bundler}'; await bundleImages()`
-  await run(process.execPath, ['--input-type=module', '--eval', script], { cwd: tempDir })
+  await run(process.execPath, ['--input-type=module', '--eval', script], {
+    cwd: tempDir,
+    timeoutMs: INSTALL_TIMEOUT_MS,
+  })
   await rename(tempDir, folder)
 }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 
 import packageDescription from '../../package.json' with { type: 'json' }
-import { PRESENT, RELEASES, WITH_SITES } from './release.ts'
+import { PRESENT, RELEASES } from './release.ts'
 
 const changelog = readFileSync(join(PRESENT, 'CHANGELOG.md'), 'utf8')
 const released = [...changelog.matchAll(/^## (\S+) \(commit `(\w+)`\)$/gm)].map(([, version, commit]) => ({
@@ -29,5 +29,5 @@ it('lists the working version first in the changelog, and then only releases wit
 })
 
 it('tests compatibility with every release in the changelog', () => {
-  expect(released.map(({ commit }) => commit).toReversed()).toEqual([...RELEASES, WITH_SITES])
+  expect(released.map(({ commit }) => commit).toReversed()).toEqual(RELEASES)
 })

@@ -1,16 +1,23 @@
 // All stored formats that have a recorded sample, by the release that introduced them.
-import { BEFORE_PRIVACY, isBefore, type Release, RELEASES, WITH_PRIVACY } from '../release.ts'
+import { BEFORE_PRIVACY, isBefore, type Release, RELEASES, WITH_PRIVACY, WITH_SITES } from '../release.ts'
 import type { Formats } from './format.ts'
 import { AGENT_FORMATS } from './formats/agent.ts'
 import { CAMPAIGN_FORMATS } from './formats/campaign.ts'
 import { COLLECTOR_FORMATS } from './formats/collector.ts'
 import { EARLIER_FORMATS } from './formats/earlier.ts'
+import { EXTENDED_FORMATS } from './formats/extended.ts'
 import { GRAPH_FORMATS } from './formats/graphs.ts'
 import { HISTORY_FORMATS } from './formats/history.ts'
 import { HUB_FORMATS } from './formats/hub.ts'
+import { KEPT_RUN_FORMATS } from './formats/kept-run.ts'
 import { MASKING_FORMATS } from './formats/masking.ts'
 import { MODEL_FILE_FORMATS } from './formats/model-files.ts'
+import { MODEL_INPUT_FORMATS } from './formats/model-inputs.ts'
 import { PRIVACY_FORMATS } from './formats/privacy.ts'
+import { QUANTIZED_FORMATS } from './formats/quantized.ts'
+import { SITE_DECISION_FORMATS } from './formats/site-decisions.ts'
+import { SITE_DOCUMENT_FORMATS } from './formats/site-documents.ts'
+import { SITE_STATE_FORMATS } from './formats/site-state.ts'
 import { TRAINING_POD_FORMATS } from './formats/training-pod.ts'
 
 /** The tests in ../folders cover the formats of the first release. */
@@ -27,6 +34,15 @@ const INTRODUCED: Partial<Record<Release, Formats>> = {
     ...COLLECTOR_FORMATS,
     ...MODEL_FILE_FORMATS,
     ...GRAPH_FORMATS,
+  },
+  [WITH_SITES]: {
+    ...EXTENDED_FORMATS,
+    ...KEPT_RUN_FORMATS,
+    ...MODEL_INPUT_FORMATS,
+    ...QUANTIZED_FORMATS,
+    ...SITE_DECISION_FORMATS,
+    ...SITE_DOCUMENT_FORMATS,
+    ...SITE_STATE_FORMATS,
   },
 }
 

@@ -11,7 +11,9 @@ export interface Names {
 }
 
 /** Source directories to scan. A release may lack some of them. */
-const SOURCE_DIRS = 'crds operator hub federation training kernels datasets lib edge-agent cli'.split(' ')
+const SOURCE_DIRS = 'crds operator hub federation training kernels datasets lib edge-agent site cli'.split(
+  ' ',
+)
 const REASON = /(?<=['\s])([A-Z][a-z]+[A-Za-z]*)(?=':|:|')/g
 const METRIC = /'(tributary_[a-z_]+)'/g
 /** Matches a flag definition: a flag with a value placeholder, or a bare flag passed to an option call. */

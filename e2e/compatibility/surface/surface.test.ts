@@ -44,6 +44,8 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
 
   it('still accepts all released chart values, with the same defaults', () => {
     expect(findBreakingChanges(released.values, present.values)).toEqual([])
+    if (released.siteValues)
+      expect(findBreakingChanges(released.siteValues, present.siteValues ?? {})).toEqual([])
   })
 
   it('keeps every documented condition, reason and phase', () => {

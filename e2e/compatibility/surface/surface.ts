@@ -1,5 +1,5 @@
 // Reads a release's public API: CRD schemas, chart values and names. Excludes stored and wire formats.
-import { globSync } from 'node:fs'
+import { existsSync, globSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -12,6 +12,8 @@ export interface Surface {
   /** Keyed by the kind's plural name. */
   readonly kinds: Record<string, Kind>
   readonly values: Schema
+  /** The values of the site chart. Absent before 0.4.0. */
+  readonly siteValues?: Schema
   readonly names: Names
 }
 
@@ -34,6 +36,8 @@ interface Definition {
   }
 }
 
+const SITE_VALUES = 'charts/tributary-site/values.schema.json'
+
 export async function readSurface(sources: string): Promise<Surface> {
   const read = async (path: string): Promise<string> => await readFile(join(sources, path), 'utf8')
   const files = globSync('crds/yaml/tributary.dev_*.yaml', { cwd: sources }).sort()
@@ -42,6 +46,9 @@ export async function readSurface(sources: string): Promise<Surface> {
   return {
     kinds: Object.fromEntries(definitions.map((each) => [each.spec.names.plural, toKind(each)])),
     values: withoutProse(values) as Schema,
+    ...(existsSync(join(sources, SITE_VALUES)) && {
+      siteValues: withoutProse(JSON.parse(await read(SITE_VALUES))) as Schema,
+    }),
     names: extractNames(sources),
   }
 }

@@ -116,6 +116,33 @@ export const DATA_FILES: Readonly<Record<string, DataCase>> = {
   'Parquet named .csv': { content: readCorpusFile('samples.parquet') },
   NumPy: { content: readCorpusFile('samples.npy'), file: 'samples.npy' },
   SQLite: { content: readCorpusFile('samples.sqlite'), file: 'samples.sqlite' },
+  'a JSON array': { content: '[{"a":1.5,"label":0},\n{"a":-3,"label":1}]', file: 'samples.json' },
+  Excel: { content: readCorpusFile('samples.xlsx'), file: 'samples.xlsx' },
+  'a named sheet': {
+    content: readCorpusFile('samples.xlsx'),
+    file: 'samples.xlsx',
+    settings: { sheet: 'Second' },
+  },
+  'a column of weights': { content: 'a,w,label\n1,2,0\n3,0.5,1\n', settings: { weightColumn: 'w' } },
+  'a valid range': {
+    ...withColumn('1', '900', '3'),
+    settings: { columns: [{ name: 'a', validRange: { minimum: 0, maximum: 100 } }] },
+  },
+  'readings reduced to steps': {
+    content: `time,a,b,label\n${counting(0, 20, 9)
+      .map((second, n) => `${1_772_434_800 + Number(second)},${n},${n},1\n`)
+      .join('')}`,
+    settings: { time: { column: 'time' }, stepSeconds: 60, columns: [{ name: 'b', aggregate: 'Maximum' }] },
+  },
+  'padded lists': {
+    content: '{"a":[1,2],"label":0}\n{"a":[3],"label":1}\n{"a":[4,5,6,7],"label":0}\n',
+    file: 'samples.jsonl',
+    settings: {
+      featureColumns: ['a'],
+      featureSizes: { a: 3 },
+      padding: { a: { size: 3, value: -1, cut: true } },
+    },
+  },
   ...UNTIDY_TABLES,
   'only a header': withRows(),
   'no label column': withHeader('a,b,c'),

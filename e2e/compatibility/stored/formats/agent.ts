@@ -26,7 +26,7 @@ export const TRUSTED = [createPublicKey(KEY)]
 const [WEIGHTS, TFLITE] = [Buffer.from('weights'), Buffer.from('TFL3')]
 const describe = (bytes: Uint8Array) => ({ digest: computeDigest(bytes), size: bytes.length })
 
-const VERSION: Manifests.ModelVersionManifest = {
+export const VERSION: Manifests.ModelVersionManifest = {
   ...MANIFEST,
   model: describe(WEIGHTS),
   format: 'safetensors',

@@ -1,4 +1,4 @@
-// Values that the samples of several formats of 0.3.0 contain.
+// Values that the samples of several formats contain.
 import type { VersionPrivacy } from '#federation/artifact/privacy.ts'
 
 import { FILE } from '../format.ts'
@@ -26,6 +26,13 @@ export const PRIVACY: VersionPrivacy = {
   ],
   unprotected: [{ model: 'city/traffic', version: 1, reason: 'Imported' }],
   metricError: 0.01,
+}
+
+export const FORM_RESULTS = {
+  ranges: [0, 3],
+  nextRanges: [0, 4],
+  evaluation: { digest: 'form', nodes: 2, samples: 50, float32: METRICS, quantized: { accuracy: 0.5 } },
+  note: 'one node is outdated',
 }
 
 export const STATISTICS = {

@@ -1,0 +1,78 @@
+// What the samples of a site share: campaigns as a release's operator assigns them, and the state directory.
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import type { SiteAssignment } from '#federation/sites/documents.ts'
+import type * as Refusals from '#site/refusal.ts'
+import type * as State from '#site/state.ts'
+import type * as Assignments from '#site/testing/assignments.ts'
+
+import type { Load } from '../format.ts'
+
+const GUARANTEE = { epsilon: 3, delta: 1e-5, maxRounds: 2 }
+const TASK = { rounds: undefined, training: undefined }
+const COLUMNS = [{ name: 'age', binEdges: [0, 50, 100] }]
+
+/** Changes to the spec of a FederatedRound. None uses a field that 0.4.0 lacks. */
+const SPECS = {
+  plain: {},
+  rows: { privacy: { guarantee: { type: 'Rows', ...GUARANTEE, rows: { minRows: 100 } } } },
+  nodes: {
+    aggregation: { clipping: { type: 'Adaptive' } },
+    privacy: { guarantee: { type: 'Nodes', ...GUARANTEE } },
+  },
+  masked: {
+    completion: { minUpdates: 3 },
+    aggregation: { maxSamples: 100 },
+    privacy: { secureAggregation: { minMembers: 3 } },
+  },
+  trainer: { training: undefined, trainer: { type: 'Container', container: { image: 'mine' } } },
+  evaluation: { ...TASK, task: { type: 'Evaluation' } },
+  statistics: {
+    ...TASK,
+    modelRef: undefined,
+    task: { type: 'Statistics', statistics: { columns: COLUMNS } },
+  },
+}
+type CampaignKind = keyof typeof SPECS
+
+/** By UID. `terms` replaces some of the terms, whose data set is `visits`. */
+export type Campaigns = Readonly<Record<string, { kind: CampaignKind; terms?: object }>>
+
+export const EVERY_KIND: Campaigns = Object.fromEntries(
+  Object.keys(SPECS).map((kind) => [kind, { kind: kind as CampaignKind }]),
+)
+
+export async function assign(load: Load, campaigns: Campaigns): Promise<SiteAssignment[]> {
+  const { anAssignment } = await load<typeof Assignments>('site/testing/assignments.ts')
+  return Object.entries(campaigns).map(([uid, { kind, terms }]) =>
+    anAssignment(SPECS[kind], { ...(kind === 'trainer' && { trainer: 'mine' }), ...terms }, uid),
+  )
+}
+
+/** Stores the assignments with the sample, so that today's site gets them from an operator of the release. */
+export async function writeAssignments(load: Load, folder: string, campaigns: Campaigns): Promise<void> {
+  await writeFile(join(folder, 'assignments.json'), JSON.stringify(await assign(load, campaigns)))
+}
+
+export async function readAssignments(folder: string): Promise<SiteAssignment[]> {
+  return JSON.parse(await readFile(join(folder, 'assignments.json'), 'utf8')) as SiteAssignment[]
+}
+
+export async function openState(load: Load, folder: string): Promise<State.SitePaths> {
+  const { getSitePaths, prepareState } = await load<typeof State>('site/state.ts')
+  const paths = getSitePaths(join(folder, 'state'), {})
+  await prepareState(paths)
+  return paths
+}
+
+export async function getVerdict(load: Load, act: () => unknown): Promise<'allowed' | 'refused'> {
+  const { Refusal } = await load<typeof Refusals>('site/refusal.ts')
+  try {
+    await act()
+    return 'allowed'
+  } catch (error) {
+    if (error instanceof Refusal) return 'refused'
+    throw error
+  }
+}
