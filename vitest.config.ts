@@ -1,6 +1,6 @@
 // The suites, selected by file name (see CONTRIBUTING.md). Unit tests open no sockets; loopback tests exercise a
 // protocol on localhost; cluster tests use a real kube-apiserver; e2e tests use a full cluster. Oracle tests
-// check that the fault suites detect broken programs, and run with them in `make faults`.
+// check that the fault suites detect broken programs, or run the programs of older releases; `make faults` runs them.
 import { availableParallelism } from 'node:os'
 import { configDefaults, defineConfig } from 'vitest/config'
 import { Queue } from './build/test-runner/queue.ts'
@@ -84,6 +84,7 @@ export default defineConfig({
           name: 'oracle',
           include: suffixed('oracle'),
           fileParallelism: false,
+          hookTimeout: minutes(15),
           expect: { poll: LONG_POLL },
         },
       },

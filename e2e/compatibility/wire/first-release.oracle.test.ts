@@ -1,14 +1,9 @@
 // Runs the programs of the first release. Only `make faults` runs this file; `make test` uses that release's recordings.
-import { vi } from 'vitest'
-
 import { FIRST_RELEASE } from '../release.ts'
-import { TIMEOUT_MS } from '../testing/describe-release.ts'
 import { describeMixedCampaign } from './mixed-campaign.ts'
 import { describeNewerFeatures } from './newer-features.ts'
 import { describeMissingProtection } from './protection.ts'
 import { describeTfliteManifest } from './tflite-manifest.ts'
-
-vi.setConfig({ hookTimeout: TIMEOUT_MS })
 
 describeMixedCampaign(FIRST_RELEASE)
 describeNewerFeatures(FIRST_RELEASE)

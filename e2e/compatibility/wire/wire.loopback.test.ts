@@ -1,5 +1,7 @@
-// Runs campaigns with the programs of each release but the first, which first-release.oracle.test.ts covers.
-import { FIRST_RELEASE, RELEASES } from '../release.ts'
+// Runs campaigns with the programs of the last release. The *.oracle.test.ts files cover the earlier ones.
+import { LAST_RELEASE } from '../release.ts'
 import { describeMixedCampaign } from './mixed-campaign.ts'
+import { describeProtection } from './protection.ts'
 
-for (const release of RELEASES) if (release !== FIRST_RELEASE) describeMixedCampaign(release)
+describeMixedCampaign(LAST_RELEASE)
+describeProtection(LAST_RELEASE)
