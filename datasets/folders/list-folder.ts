@@ -1,11 +1,10 @@
 // Lists a folder's files with their labels, and opens none of them. Errors and notes quote only the manifests.
-import { basename, dirname } from 'node:path'
-
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
 import { DatasetFailure } from '../dataset-failure.ts'
+import { splitPath } from '../files/split-path.ts'
 import { MismatchError, UnreadableError, describeError } from '../table/errors.ts'
 import { getNoteTexts } from '../table/notes.ts'
 import { encodeLabels } from '../windows/encode-labels.ts'
@@ -91,13 +90,6 @@ async function listOnDisk({
     isExcluded,
     isLastResort: matchUndeclared(configuration, pattern),
   })
-}
-
-export function splitPath({ path, files }: DatasetConfiguration): { root: string; pattern: string } {
-  if (files !== undefined && path.endsWith(`/${files}`))
-    return { root: path.slice(0, -files.length - 1), pattern: files }
-  const [, root = dirname(path), pattern = basename(path)] = /^([^*?]+)\/([^/]*[*?].*)$/s.exec(path) ?? []
-  return { root, pattern }
 }
 
 async function label(folder: Folder, type: LayoutName): Promise<LabeledFiles> {
