@@ -6,7 +6,7 @@ export function escapeText(text: string): string {
   return text.replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, (char) => `\\u{${char.codePointAt(0)?.toString(16)}}`)
 }
 
-export function createSiteLog(source: string, level: 'info' | 'warn' = 'info'): Logger {
+export function createSiteLog(source: string): Logger {
   const write = (json: string): void => {
     const {
       level: _,
@@ -19,5 +19,5 @@ export function createSiteLog(source: string, level: 'info' | 'warn' = 'info'): 
       `${new Date(time).toISOString()} ${escapeText(`${source}: ${msg}${details.join('')}`)}\n`,
     )
   }
-  return pino({ base: null, level }, { write })
+  return pino({ base: null }, { write })
 }
