@@ -1,19 +1,13 @@
 // Combines the center's settings for reading a data set with the site's own paths.
-import { realpath, stat } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
 import * as z from 'zod'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import type { Terms } from '#federation/sites/documents.ts'
 import type { DatasetPolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
+import { type LocalFiles, locateFiles } from './files.ts'
 import { parseSettings } from './proposal.ts'
 
-export interface LocalDataset {
-  /** The readers stay inside this directory. */
-  readonly dir: string
-  /** The file, or the pattern of the files. */
-  readonly path: string
-  readonly files: string | undefined
+export interface LocalDataset extends LocalFiles {
   /** The JSON that a training pod gets. */
   readonly configuration: string
 }
@@ -33,16 +27,6 @@ const LABEL_PATHS = new Map([
   ['LabelStudio', 'file'],
   ['Masks', 'directory'],
 ])
-
-export async function locateFiles({
-  path,
-  files,
-}: DatasetPolicy): Promise<Omit<LocalDataset, 'configuration'>> {
-  const [, root = path, pattern = files] = /^([^*?]+)\/([^/]*[*?].*)$/s.exec(path) ?? []
-  const real = await realpath(root)
-  if (!(await stat(real)).isDirectory()) return { dir: dirname(real), path: real, files: undefined }
-  return { dir: real, path: join(real, pattern ?? '**/*'), files: pattern ?? '**/*' }
-}
 
 export async function locateDataset(
   policy: DatasetPolicy,
