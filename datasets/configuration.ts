@@ -141,6 +141,8 @@ const Fields = z.strictObject({
     .optional(),
   /** Maps column names in the file to names in the manifests. */
   rename: z.record(z.string().max(256), ColumnName).optional(),
+  /** Set by a site: the only columns that the reader may infer to hold tags, values or times of day. */
+  inferableColumns: z.array(ColumnName).optional(),
   /** Whether the rows are sensor readings stored by a collector. */
   collected: z.literal(true).optional(),
   /** The interval that each row covers, starting at its timestamp. The rows of files are reduced to it. */

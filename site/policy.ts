@@ -19,11 +19,16 @@ const relativePath = z
     'expected a path below the data set, without hidden or parent directories',
   )
 
+const Name = z.string().min(1).max(256)
+
 const DatasetPolicy = z.strictObject({
   path: z.string().refine(isAbsolute, 'expected an absolute path').optional(),
   files: relativePath.optional(),
   /** The table of labels, or the directory of masks. */
   labels: relativePath.optional(),
+  columns: z.array(Name).min(1).optional(),
+  sqlite: z.strictObject({ table: Name }).optional(),
+  sheet: Name.optional(),
   /** Nobody approves a preflight, so it must be listed. */
   allow: z.array(Activity).default(['Training', 'Survey', 'Statistics', 'Evaluation']),
   require: z

@@ -18,7 +18,7 @@ import type { HubLink } from './link/link.ts'
 import type { DatasetPolicy, SitePolicy } from './policy.ts'
 import { Refusal } from './refusal.ts'
 import type { JudgeContext, SiteVerdict } from './review/campaign.ts'
-import { locateFiles } from './review/files.ts'
+import { describePlace, locateFiles } from './review/files.ts'
 import { roundEpsilon } from './review/rules.ts'
 import { type LocalStatus, type SiteIdentity, formatCampaignState } from './state.ts'
 import { toWording } from './work/jobs.ts'
@@ -136,7 +136,7 @@ export class SiteReporter {
 
   async #describeDataset(name: string, dataset: DatasetPolicy): Promise<string> {
     const place = await locateFiles(dataset).then(
-      ({ path }) => `is at ${path}`,
+      ({ path }) => `is at ${describePlace(path, dataset)}`,
       (error: unknown) => `cannot be opened: ${getErrorMessage(error)}`,
     )
     const { budget } = dataset

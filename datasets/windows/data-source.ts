@@ -12,6 +12,8 @@ import type { ClockChange } from '../table/time-columns.ts'
 
 export interface SourceSettings extends TableSettings {
   readonly longForm?: LongForm | undefined
+  /** The only columns that infer-settings.ts may use without a setting that names them. Default: all. */
+  readonly inferableColumns?: readonly string[] | undefined
 }
 
 /** The row range of one file in the combined table. */

@@ -1,13 +1,12 @@
 // Infers settings that only a whole column reveals: yyyymmddhh times, a separate time-of-day column, and long form.
 // After each guess, reads the data again with the guessed setting and adds a note that names the setting.
-import { toLooseName } from '../table/match-columns.ts'
+import { listNamedColumns, toLooseName } from '../table/match-columns.ts'
 import { toDetailed } from '../table/notes.ts'
 import type { Rows } from '../table/table.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { quote } from '../table/diagnosis.ts'
 import { LONG_WIDTH, TAG, UNUSED } from './long-form.ts'
 import { warnUncovered, withReport } from '../table/report.ts'
-import { listKeyColumns } from '../table/row-keys.ts'
 import { forEachAdjacentPair, sortRows } from './row-order.ts'
 import type { RawTable, DataSource, SourceSettings } from './data-source.ts'
 import { CLOCK_NUMBERS } from '../table/time-columns.ts'
@@ -139,13 +138,9 @@ async function readWithTimeOfDay(
   source: DataSource,
   settings: SourceSettings,
 ): Promise<RawTable | undefined> {
-  const { time, labelColumns, featureColumns = [] } = settings
+  const { time } = settings
   if (!time || time.timeOfDayColumn !== undefined) return undefined
-  const [column] = await findColumns(source, TIME_OF_DAY_COLUMNS, [
-    ...listKeyColumns(settings),
-    ...labelColumns,
-    ...featureColumns,
-  ])
+  const [column] = await findColumns(source, TIME_OF_DAY_COLUMNS, settings)
   if (column === undefined) return undefined
   // If this read fails, the guess was wrong and the first result is kept.
   const raw = await source
@@ -165,11 +160,10 @@ async function readAsLong(
   settings: SourceSettings,
   mismatch: MismatchError,
 ): Promise<RawTable | undefined> {
-  const { featureColumns = [], labelColumns, time } = settings
-  const taken = [...listKeyColumns(settings), ...labelColumns, ...featureColumns]
-  const [valueColumn] = await findColumns(source, VALUE_COLUMNS, taken)
+  const { featureColumns = [], time } = settings
+  const [valueColumn] = await findColumns(source, VALUE_COLUMNS, settings)
   if (valueColumn === undefined || (await source.hasColumns(featureColumns.slice(0, 1)))) return undefined
-  for (const tagColumn of await findColumns(source, TAG_COLUMNS, taken)) {
+  for (const tagColumn of await findColumns(source, TAG_COLUMNS, settings)) {
     if (!time)
       throw new MismatchError(
         `${mismatch.message}; if it is in long form (time, tag, value), set the data set's time and longForm`,
@@ -189,10 +183,11 @@ async function readAsLong(
 async function findColumns(
   source: DataSource,
   candidates: readonly string[],
-  taken: readonly string[],
+  settings: SourceSettings,
 ): Promise<string[]> {
-  const used = new Set(taken.map(toLooseName))
-  const unused = candidates.filter((name) => !used.has(toLooseName(name)))
+  const used = new Set(listNamedColumns(settings).map(toLooseName))
+  const allowed = new Set((settings.inferableColumns ?? candidates).map(toLooseName))
+  const unused = candidates.filter((name) => allowed.has(toLooseName(name)) && !used.has(toLooseName(name)))
   if (unused.length === 0 || !(await source.hasAnyColumn(unused))) return []
   const found: string[] = []
   for (const name of unused) if (await source.hasColumns([name])) found.push(name)

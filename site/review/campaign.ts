@@ -102,7 +102,7 @@ export class CampaignJudge {
     const budget =
       limit &&
       `With this campaign, the data set is at epsilon ${total} of its budget of ${limit.epsilon}, at delta ${limit.delta}.`
-    const facts = { proposal, policy, files, model, trainer, budget }
+    const facts = { proposal, policy, dataset, files, model, trainer, budget }
     const id = getDecisionId(assignment, { model: model?.digest, dataset }, policy)
     return { id, review: describeCampaign(facts), ...(await this.#decide(id, facts)) }
   }

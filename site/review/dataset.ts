@@ -1,9 +1,10 @@
-// Combines the center's settings for reading a data set with the site's own paths.
+// Combines the center's settings for reading a data set with the site's own paths and limits.
 import * as z from 'zod'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
-import type { Terms } from '#federation/sites/documents.ts'
+import { type Terms, digestValue } from '#federation/sites/documents.ts'
 import type { DatasetPolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
+import { checkColumns } from './columns.ts'
 import { type LocalFiles, locateFiles } from './files.ts'
 import { parseSettings } from './proposal.ts'
 
@@ -11,6 +12,8 @@ export interface LocalDataset extends LocalFiles {
   /** The JSON that a training pod gets. */
   readonly configuration: string
 }
+
+type Reading = Pick<Terms, 'dataset' | 'data' | 'trainer'>
 
 const PATH_FIELDS = ['path', 'files', 'labelsFrom', 'collected', 'frames']
 const Labels = z
@@ -30,7 +33,7 @@ const LABEL_PATHS = new Map([
 
 export async function locateDataset(
   policy: DatasetPolicy,
-  { dataset, data, trainer }: Pick<Terms, 'dataset' | 'data' | 'trainer'>,
+  { dataset, data, trainer }: Reading,
 ): Promise<LocalDataset> {
   const labels = parseSettings(Labels, data['labels'])
   const given =
@@ -49,8 +52,32 @@ export async function locateDataset(
     files: found.files,
     labels: { ...labels, ...(field && { [field]: policy.labels }) },
   }
-  const configuration = { ...data, path: found.path, ...media }
+  const configuration = {
+    ...data,
+    path: found.path,
+    ...media,
+    ...limitReading(policy, { dataset, data, trainer }),
+  }
   // A registered trainer reads the files in its own way.
-  if (trainer === undefined) parseSettings(DatasetConfiguration, configuration)
+  const settings = trainer === undefined ? parseSettings(DatasetConfiguration, configuration) : undefined
+  if (settings && policy.columns) checkColumns(dataset, policy.columns, settings)
   return { ...found, configuration: JSON.stringify(configuration) }
+}
+
+/** Returns the settings that the policy adds to the center's. */
+function limitReading(
+  { columns, sqlite, sheet }: DatasetPolicy,
+  { dataset, data, trainer }: Reading,
+): object {
+  if (trainer !== undefined && (columns ?? sqlite ?? sheet))
+    throw new Refusal(
+      `the site's policy limits the columns, table or sheet of data set ${dataset}, so no trainer may read its files`,
+    )
+  const fixed = Object.entries({ sqlite, sheet }).filter(([, value]) => value !== undefined)
+  for (const [field, value] of fixed)
+    if (digestValue(data[field] ?? value) !== digestValue(value))
+      throw new Refusal(
+        `the site's policy sets ${field} of data set ${dataset} to another value; omit it in the site's DeviceProfile`,
+      )
+  return { ...Object.fromEntries(fixed), ...(columns && { inferableColumns: columns }) }
 }

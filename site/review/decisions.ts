@@ -29,9 +29,11 @@ export function getDecisionId(
   { approval }: SitePolicy,
 ): string {
   const { bytesPerSecond: _up, downloadBytesPerSecond: _down, ...covered } = terms as Terms
-  const { path, files, labels } = local.dataset
+  const { path, files, labels, sqlite, sheet } = local.dataset
+  // Without a table or sheet, the ID must stay that of release 0.4.0.
+  const place = [path, files, labels, ...((sqlite ?? sheet) ? [sqlite, sheet] : [])]
   const scope = approval === 'EachCampaign' ? uid : ''
-  return digestHex(digestValue([namespace, scope, covered, local.model, path, files, labels])).slice(0, 32)
+  return digestHex(digestValue([namespace, scope, covered, local.model, ...place])).slice(0, 32)
 }
 
 export function readDecision({ decisions }: SitePaths, id: string): Promise<SiteDecision | undefined> {

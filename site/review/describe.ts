@@ -6,8 +6,9 @@ import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import { tryParseJson } from '#lib/attempt.ts'
-import type { RegisteredTrainer, SitePolicy } from '../policy.ts'
+import type { DatasetPolicy, RegisteredTrainer, SitePolicy } from '../policy.ts'
 import type { LocalDataset } from './dataset.ts'
+import { describePlace } from './files.ts'
 import type { ReviewedModel } from './model.ts'
 import type { Proposal } from './proposal.ts'
 import { getMinCount, roundEpsilon } from './rules.ts'
@@ -15,6 +16,7 @@ import { getMinCount, roundEpsilon } from './rules.ts'
 export interface ReviewFacts {
   readonly proposal: Proposal
   readonly policy: SitePolicy
+  readonly dataset: DatasetPolicy
   readonly files: LocalDataset
   readonly model: ReviewedModel | undefined
   readonly trainer: RegisteredTrainer | undefined
@@ -24,13 +26,13 @@ export interface ReviewFacts {
 type Lines = readonly (string | false | undefined)[]
 
 export function describeCampaign(facts: ReviewFacts): string[] {
-  const { proposal, policy, files, model, trainer, budget } = facts
+  const { proposal, policy, dataset, files, model, trainer, budget } = facts
   const { namespace, name } = proposal.plan
   const sections: Record<string, Lines> = {
     Campaign: [
       `${namespace}/${name}: ${proposal.activities.join(' and ')}, at most ${proposal.rounds} ${proposal.rounds === 1 ? 'round' : 'rounds'}`,
     ],
-    'Data set': [`${proposal.dataset} at ${files.path}`],
+    'Data set': [`${proposal.dataset} at ${describePlace(files.path, dataset)}`],
     Reads: trainer
       ? [`whatever this command reads: ${JSON.stringify(trainer.command)}`]
       : describeReading(proposal),

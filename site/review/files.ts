@@ -49,3 +49,10 @@ function includes(outer: string, inner: string): boolean {
   const text = inner.split('/').map((segment) => (segment === '**' ? ANY_DIRECTORIES : segment))
   return new RegExp(`^${source.join('')}$`, 'su').test(`${text.join('/')}/`)
 }
+
+export function describePlace(path: string, { sqlite, sheet, columns }: DatasetPolicy): string {
+  const limits = Object.entries({ table: sqlite?.table, sheet, 'only the columns': columns })
+  return [path, ...limits.flatMap(([name, value]) => (value ? `${name} ${JSON.stringify(value)}` : []))].join(
+    ', ',
+  )
+}
