@@ -81,6 +81,8 @@ export interface GraphJob<Files = GraphFiles> extends DataJob {
   readonly container?: ContainerAssignment
   /** Set under a Rows guarantee: training is then DP-SGD, and an evaluation gives one metric with noise. */
   readonly rows?: RowsJob | undefined
+  /** Set by a site: nothing that comes from fewer samples may leave. See privacy/min-count.ts. */
+  readonly minCount?: number | undefined
   /** If set, the GPU must not be used again. The value is the reason. */
   readonly gpuFailure?: string | undefined
   /** Path of a flat little-endian float32 vector. */

@@ -22,6 +22,7 @@ import { recoverLastUpdate } from './outbox/submit-update.ts'
 import { Outbox } from './outbox/outbox.ts'
 import { type ExecuteWork, Participant } from './participant/participant.ts'
 import { isPrivate } from './privacy/disclosure.ts'
+import { withMinCount } from './privacy/min-count.ts'
 import { PodPrivacy } from './privacy/pod-privacy.ts'
 import { type BuiltinOptions, createBuiltinEngine } from './thread/builtin-engine.ts'
 import { UnsettledUpdates } from './outbox/unsettled.ts'
@@ -52,6 +53,8 @@ export interface TrainOptions extends BuiltinOptions {
   readonly engine?: Engine
   /** Sees each assignment first. A site checks it against what its owner has approved. */
   readonly guardWork?: (execute: ExecuteWork) => ExecuteWork
+  /** The `require.minCount` of a site's policy. */
+  readonly minCount?: number | undefined
   readonly random: () => number
   /** Monotonic time in milliseconds. Defaults to `performance.now`. */
   readonly now?: () => number
@@ -76,7 +79,7 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   const uplink = await Uplink.open({ hub, connect, stateFile: memories.parent, log, random, now })
   reclaimCachesOnFullDisk(options.workFolder)
   const masker = await openMasker(options, { campaign, node, log, random, outbox, state, http: uplink })
-  const opened = await openEngine(options, journal)
+  const opened = withMinCount(await openEngine(options, journal), options.minCount)
   const engine = privacy?.guardEngine(opened) ?? opened
   const execute: ExecuteWork = async (work, key, signal) => {
     if (work.kind === 'train' && state instanceof HandoverState) await state.recordAssignment(work.value)

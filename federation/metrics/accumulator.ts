@@ -2,6 +2,7 @@
 import { sum } from '#lib/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import type { StatisticName, Target } from './metric.ts'
+import { UNDER_MIN_COUNT } from './min-count.ts'
 import { type EvaluationSettings, selectMetrics } from './settings.ts'
 import { AnomalyHistogram } from './statistics/anomaly-scores.ts'
 import { encodeTarget, NO_CHANGE, STATISTICS } from './statistics/index.ts'
@@ -35,6 +36,7 @@ export class StatisticsAccumulator {
   readonly #target: Target
   readonly #settings: EvaluationSettings
   readonly #model: Collector[]
+  readonly #minCount: number
   #noChange: Collector[] | undefined
   #anomalies: AnomalyHistogram | undefined
   #rows = 0
@@ -46,7 +48,9 @@ export class StatisticsAccumulator {
   #sampleWeights: number | undefined
   #isFinite = true
 
-  constructor(target: Target, settings: EvaluationSettings) {
+  /** @param minCount if above 1, the statistics that would describe fewer samples are not collected or not sent */
+  constructor(target: Target, settings: EvaluationSettings, minCount = 0) {
+    this.#minCount = minCount
     this.#target = target
     this.#settings = settings
     this.#model = this.#createCollectors()
@@ -69,7 +73,7 @@ export class StatisticsAccumulator {
     )
     this.#weight += (counted * batch.rows) / labels.length
     this.#labeledRows += countLabeledRows(labels, batch.rows)
-    for (const collector of this.#model) collector.add(observed)
+    for (const collector of this.#model) collector.add(observed, batch.rows)
     if (batch.lastKnown)
       this.#addNoChange(repeatLastKnown(observed, batch.lastKnown, batch.rows, this.#target), batch.rows)
   }
@@ -109,7 +113,7 @@ export class StatisticsAccumulator {
   }
 
   #addScores(scores: Numbers): void {
-    if (this.#settings.anomalyQuantile === undefined) return
+    if (this.#settings.anomalyQuantile === undefined || this.#minCount > 1) return
     this.#anomalies ??= new AnomalyHistogram()
     if (scores.every(Number.isFinite)) this.#anomalies.add(scores)
     else this.#isFinite = false
@@ -119,7 +123,7 @@ export class StatisticsAccumulator {
     // The baseline has no scores; the hub derives its ranking from the class counts.
     this.#noChange ??= this.#createCollectors('scores')
     this.#forecastRows += countLabeledRows(observed.labels, rows)
-    for (const collector of this.#noChange) collector.add(observed)
+    for (const collector of this.#noChange) collector.add(observed, rows)
   }
 
   #createCollectors(except?: StatisticName): Collector[] {
@@ -129,7 +133,11 @@ export class StatisticsAccumulator {
     if (needed.includes('outputs')) needed.push('errors')
     const { minimumSamples } = this.#settings
     const names = [...new Set(needed)].filter((name) => name !== except)
-    return names.flatMap((name) => STATISTICS[name].collect(this.#target, minimumSamples) ?? [])
+    return names.flatMap((name) => {
+      const collector = STATISTICS[name].collect(this.#target, minimumSamples)
+      if (!collector || this.#minCount <= 1) return collector ?? []
+      return UNDER_MIN_COUNT[name](collector, this.#target, this.#minCount) ?? []
+    })
   }
 }
 

@@ -15,6 +15,8 @@ export interface StatisticsRequest extends Pick<EvaluateRequest, 'parameters' | 
   /** May be empty. Forecasts have `lastKnown`: each sample's last known value of each label column. */
   readonly samples: EvaluateRequest['samples'] &
     HeldSamples & { readonly lastKnown?: Float32Array | undefined }
+  /** Set by a site. No part of the statistics then describes fewer samples. */
+  readonly minCount?: number | undefined
 }
 
 export interface Evaluation {
@@ -57,7 +59,8 @@ export async function evaluateWithStatistics(
     ignores: manifest.label.ignores,
     isForecast: !!lastKnown,
   })
-  const accumulator = settings && new StatisticsAccumulator(target, settings)
+  const minCount = request.minCount && raiseFloor(request.minCount, request.samples)
+  const accumulator = settings && new StatisticsAccumulator(target, settings, minCount)
   const columns = (lastKnown?.length ?? 0) / count
   const onBatch: EvaluateRequest['onBatch'] = (batch) => {
     const { first, rows } = batch

@@ -42,7 +42,11 @@ export function explainMissingSenders({ name, needs }: Metric, { nodes, model }:
   const missing = nodes - (model.senders.get(needs) ?? 0)
   if (missing === 0) return []
   const effect = missing === nodes ? 'left out' : `leaves out ${missing} of ${nodes} nodes`
-  const causes = [STATISTICS[needs].limit ?? [], 'the metric was chosen after a node evaluated'].flat()
+  const causes = [
+    STATISTICS[needs].limit ?? [],
+    'the metric was chosen after a node evaluated',
+    needs === 'classes' || needs === 'scores' ? "a site's require.minCount withholds it" : [],
+  ].flat()
   return [`${name}: ${effect}, because ${causes.join(', or ')}`]
 }
 

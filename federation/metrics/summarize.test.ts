@@ -123,7 +123,7 @@ describe('summarizeEvaluations', () => {
     [
       'auc',
       createRows(createTarget('Classes', 33), [0], Array<number>(33).fill(0)),
-      'left out, because the model has more than 32 classes, or the metric was chosen after a node evaluated',
+      "left out, because the model has more than 32 classes, or the metric was chosen after a node evaluated, or a site's require.minCount withholds it",
     ],
   ])('omits %s with a note (%#)', (name, rows, note) => {
     const { metrics, details } = summarizeRows(rows)

@@ -67,6 +67,11 @@ function findMissingCount(
   return `${field} of at least ${minCount}`
 }
 
+/** The fewest samples behind a loss, metric or update. Under Rows, the noise protects even a single sample. */
+export function getOwnMinCount({ require }: DatasetPolicy, { rows }: Proposal): number | undefined {
+  return rows ? undefined : require.minCount
+}
+
 /** The fewest samples that a summary, bin or confusion matrix describes. Infinity if the campaign sends none. */
 export function getMinCount({ plan, data }: Proposal): number {
   const request = getStatisticsRequest(plan)

@@ -11,6 +11,7 @@ import type { LocalDataset } from '../review/dataset.ts'
 import type { ReviewFacts } from '../review/describe.ts'
 import type { OwnModel } from '../review/model.ts'
 import type { Proposal } from '../review/proposal.ts'
+import { getOwnMinCount } from '../review/rules.ts'
 import type { SitePaths } from '../state.ts'
 
 export interface TrainingJob {
@@ -18,6 +19,7 @@ export interface TrainingJob {
   readonly proposal: Proposal
   readonly files: LocalDataset
   readonly trainer: RegisteredTrainer | undefined
+  readonly minCount: number | undefined
   /** Absent during a survey, and for a Statistics task. `announced` identifies the hub's graphs, and `source` their model. */
   readonly graphs: { own: OwnModel['graphs']; dir: string; announced: string; source: string } | undefined
 }
@@ -50,7 +52,7 @@ export function toWording({ messages }: SitePolicy, { root }: SitePaths, files?:
 
 /** Returns undefined while the hub has nothing to do for the site. */
 export function toTrainingJob(
-  { proposal, policy, files, trainer, model }: ReviewFacts,
+  { proposal, policy, dataset, files, trainer, model }: ReviewFacts,
   offer: SiteCampaign | undefined,
   paths: SitePaths,
 ): SiteJob | undefined {
@@ -68,6 +70,7 @@ export function toTrainingJob(
     proposal,
     files,
     trainer,
+    minCount: getOwnMinCount(dataset, proposal),
     graphs,
     wording: { ...toWording(policy, paths, files), sendsColumns: proposal.sendsColumns },
   }

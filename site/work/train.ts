@@ -34,6 +34,7 @@ export async function trainAtSite(
       workFolder,
       protection,
       retrains: job.proposal.retrains,
+      minCount: job.minCount,
       bytesPerSecond,
       downloadBytesPerSecond,
       trainerFolder: trainer?.sharedDir,

@@ -21,6 +21,7 @@ import type {
 import type { StateVector } from '../outbox/client-state.ts'
 import { writeUpdate } from '../outbox/write-update.ts'
 import { resolveModelFiles } from '../participant/graph-files.ts'
+import { limitReported, tooFewSamplesError } from '../privacy/min-count.ts'
 import { InvalidResultError } from './failures.ts'
 import { GlobalModel } from './global-model.ts'
 import { storeState, TRAINER_STATE } from './local-state.ts'
@@ -92,6 +93,7 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     }
     const handlers = { accept, onProgress: throttleProgress(onProgress) }
     const { update, notes, local, ...figures } = await this.#run(job, model, handlers, signal)
+    if (job.minCount && figures.samples < job.minCount) throw tooFewSamplesError(job.minCount)
     const initialLoss = job.measureInitialLoss ? { initialLoss: await this.#measureLoss(job, signal) } : {}
     this.#lastTraining = { samples: figures.samples, notes }
     const written = await writeUpdate({ update, state: await readResidual(job) }, model.descriptor, job)
@@ -103,7 +105,8 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     const accept = async (_id: string, body: string) => {
       const report = this.#parse(await Promise.resolve(body))
       const { trainerNotes, ...result } = toTrainerEvaluation(report, getSettings(job), job.evaluation)
-      return { result: { ...result, samples: report.samples }, notes: [...report.notes, ...trainerNotes] }
+      const limited = limitReported({ ...result, samples: report.samples }, job)
+      return { result: { ...limited, notes: result.notes }, notes: [...report.notes, ...trainerNotes] }
     }
     const { notes, ...result } = await this.#run(job, model, { accept }, signal)
     const samples = this.#lastTraining.samples + result.samples

@@ -13,6 +13,7 @@ import { FeatureCache, type FeatureCacheSettings } from '#training/runtime/featu
 import { newBatch } from '#training/runtime/samples.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
+import { hasSamples, hasTrainingSamples } from '../data/count-samples.ts'
 import { digestHeldOut } from '../data/held-out-digest.ts'
 import { redactGraphError } from '#lib/redact-errors.ts'
 import { writeUpdate } from '../outbox/write-update.ts'
@@ -30,6 +31,7 @@ import type {
 import { type LoadedTrainers, type LoadSettings, loadTrainers, readManifestFile } from './load-trainers.ts'
 import { trainLocally } from './local-training.ts'
 import { ParameterFile } from './parameter-file.ts'
+import { getEvaluationMinimum, tooFewSamplesError, WITHHELD_EVALUATION } from '../privacy/min-count.ts'
 import { checkManifest, checkSampleCount, createSteps, evaluateWithNoise } from '../privacy/rows-job.ts'
 import { computeStatistics } from '../statistics/compute-statistics.ts'
 import { type ClientVectors, getPersonalParameters } from './personalization.ts'
@@ -72,7 +74,9 @@ export class OnnxTrainer {
   ): Promise<TrainJobResult> {
     const { trainers, samples } = await this.#load(job, signal)
     const { manifest } = trainers.shared
-    const { epochs, learningRate, seed, measureInitialLoss } = job
+    const { epochs, learningRate, seed, measureInitialLoss, minCount } = job
+    if (minCount && !(await hasTrainingSamples(minCount, samples.training, manifest)))
+      throw tooFewSamplesError(minCount)
     const running = runningMean(samples.training.count, manifest.batchSize)
     const round = {
       parameters: await this.#parameters.read(job.parameters, manifest.parameterCount),
@@ -101,6 +105,9 @@ export class OnnxTrainer {
     const { trainers, samples } = await this.#load(job, signal)
     const { shared, device } = trainers
     const { manifest } = shared
+    const about = { columns: samples.columns, device, ...(samples.grows && { isReread: true }) }
+    if (!(await hasSamples(getEvaluationMinimum(job), samples.heldOut, manifest)))
+      return { ...WITHHELD_EVALUATION, ...about, data: this.#updateReport() }
     const global = await this.#parameters.read(job.parameters, manifest.parameterCount)
     const state = await readState(job)
     const result = await withGraphErrors(signal, async () => {
@@ -108,7 +115,7 @@ export class OnnxTrainer {
       const request = { parameters, samples: samples.heldOut, signal }
       return await (job.rows
         ? evaluateWithNoise(shared, request, job.rows)
-        : evaluateWithStatistics(shared, request, job.evaluation))
+        : evaluateWithStatistics(shared, { ...request, minCount: job.minCount }, job.evaluation))
     })
     await assertFiniteMetrics(result.metrics, samples.heldOut, manifest)
     const float32 = getPersonalParameters(manifest, global, state) === global ? result : undefined
@@ -117,12 +124,10 @@ export class OnnxTrainer {
     return {
       ...result,
       ...form,
-      columns: samples.columns,
-      device,
+      ...about,
       data,
       ...countSamples(job, samples),
       ...(job.digestsHeldOut && { heldOutDigest: await digestHeldOut(samples.heldOut, manifest) }),
-      ...(samples.grows && { isReread: true }),
     }
   }
 

@@ -21,7 +21,7 @@ export interface Observations {
 export type IsAmount = (value: number) => boolean
 
 export interface Collector {
-  add(batch: Observations): void
+  add(batch: Observations, rows: number): void
   finish(): Vectors
 }
 

@@ -1,0 +1,45 @@
+// Keeps losses, metrics and updates that come from too few samples on the node. A site's owner sets the minimum, and
+// an Evaluation task has its survey.minSamples. The built-in engine counts its samples before it computes anything.
+// A container trainer is held to the count that it reports.
+import { withhold } from '#federation/metrics/accumulator.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+
+import type { Engine, EvaluateJob, EvaluateJobResult, ModelFiles, Trainer } from '../jobs.ts'
+
+/** Gives every job the site's minimum. */
+export function withMinCount(engine: Engine, minCount: number | undefined): Engine {
+  if (minCount === undefined) return engine
+  const { trainer } = engine
+  const limited: Trainer<ModelFiles> = {
+    train: (job, onProgress, signal) => trainer.train({ ...job, minCount }, onProgress, signal),
+    evaluate: (job, signal) => trainer.evaluate({ ...job, minCount }, signal),
+    // A site refuses a survey or a Statistics task whose own minimum is lower.
+    survey: (job, signal) => trainer.survey(job, signal),
+    computeStatistics: (job, signal) => trainer.computeStatistics(job, signal),
+    close: () => trainer.close(),
+  }
+  return { ...engine, trainer: limited }
+}
+
+type Minimums = Pick<EvaluateJob, 'minCount' | 'holdoutFraction' | 'evaluation'>
+
+/** Only an Evaluation task holds out all samples. In training, a small node still counts in the mean metrics. */
+export function getEvaluationMinimum({ minCount = 0, holdoutFraction, evaluation }: Minimums): number {
+  return Math.max(minCount, holdoutFraction < 1 ? 0 : (evaluation?.minimumSamples ?? 0))
+}
+
+export const WITHHELD_EVALUATION = { samples: 0, metrics: {}, statistics: withhold('TooFewSamples') }
+
+/** A site cannot tell how many samples are behind each part of a trainer's statistics, so it sends none. */
+export function limitReported(result: EvaluateJobResult, job: Minimums): EvaluateJobResult {
+  if (result.samples < getEvaluationMinimum(job)) return WITHHELD_EVALUATION
+  if (job.minCount === undefined || !result.statistics) return result
+  return { ...result, statistics: { ...result.statistics, ...withhold('NotSent') } }
+}
+
+export function tooFewSamplesError(minCount: number): TrainingFailure {
+  return new TrainingFailure(
+    'DatasetTooSmall',
+    `the site's policy requires ${minCount} training samples (require.minCount), and fewer are left; repeats of a held reading count once, and uneven weights lower the count`,
+  )
+}

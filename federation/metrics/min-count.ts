@@ -1,0 +1,39 @@
+// What a site with `require.minCount` sends of each statistic. The type demands a rule for every statistic.
+import type { StatisticName, Target } from './metric.ts'
+import { type Collector, increment } from './statistics/statistic.ts'
+
+type Rule = (collector: Collector, target: Target, minCount: number) => Collector | undefined
+
+export const UNDER_MIN_COUNT: Readonly<Record<StatisticName, Rule>> = {
+  // These are sums over all samples, and `outputs` already omits an output with too few labels.
+  errors: (collector) => collector,
+  outputs: (collector) => collector,
+  // Most bins hold the exact score of one sample, and wider bins would distort the AUC.
+  scores: () => undefined,
+  classes: withoutSmallClasses,
+}
+
+/** Sends no class counts if they would give the precision or recall of a class with too few samples. */
+function withoutSmallClasses(collector: Collector, { kind, size }: Target, minCount: number): Collector {
+  const sizes = { labels: new Map<number, number>(), predicted: new Map<number, number>() }
+  // Each yes/no label has two classes of its own.
+  const getOffset = (at: number): number => (kind === 'Labels' ? 2 * (at % size) : 0)
+  return {
+    add(observed, rows) {
+      collector.add(observed, rows)
+      const perRow = observed.labels.length / rows
+      for (const side of ['labels', 'predicted'] as const)
+        for (let first = 0; first < observed.labels.length; first += perRow) {
+          // A mask or a sequence counts once in each class that it contains.
+          const found = new Set<number>()
+          for (let at = first; at < first + perRow; at++)
+            if (!Number.isNaN(observed.labels[at])) found.add(getOffset(at) + (observed[side][at] as number))
+          for (const index of found) increment(sizes[side], index)
+        }
+    },
+    finish() {
+      const all = [...sizes.labels.values(), ...sizes.predicted.values()]
+      return all.every((count) => count >= minCount) ? collector.finish() : {}
+    },
+  }
+}
