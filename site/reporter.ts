@@ -13,7 +13,7 @@ import {
 import { getErrorMessage } from '#lib/errors.ts'
 import { writeRecord } from '#lib/files/records.ts'
 import type { CenterDocuments } from './link/documents.ts'
-import { limitText } from './link/filter.ts'
+import { limitText } from './disclosure/wording.ts'
 import type { HubLink } from './link/link.ts'
 import type { DatasetPolicy, SitePolicy } from './policy.ts'
 import { Refusal } from './refusal.ts'

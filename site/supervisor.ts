@@ -76,7 +76,8 @@ export class Supervisor {
 
   #planServing(): Map<string, SiteJob> {
     const { documents, serving: flags, paths } = this.#context
-    const job = { kind: 'serve', flags, wording: toWording(this.#policy, paths) } as const
+    const wording = { ...toWording(this.#policy, paths), topics: ['serving'] as const }
+    const job = { kind: 'serve', flags, wording } as const
     return new Map(documents.trust && this.#policy.serve ? [[AGENT, job]] : [])
   }
 

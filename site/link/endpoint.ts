@@ -10,7 +10,8 @@ import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { getErrorMessage } from '#lib/errors.ts'
-import { type SiteWording, filterIncoming, filterOutgoing } from './filter.ts'
+import type { SiteWording } from '../disclosure/wording.ts'
+import { checkUpload, filterIncoming, filterOutgoing } from './filter.ts'
 import type { SiteIdentity, SitePaths } from '../state.ts'
 
 export interface SiteConnection {
@@ -65,6 +66,7 @@ export function createSiteEndpoint(options: EndpointOptions): HubEndpoint {
     interceptor: createInterceptor(options.wording, record),
     onRequest: ({ method, path, headers = {} }) => {
       if (method !== 'PATCH') return
+      checkUpload(headers, options.wording)
       const [, round, group] = /\/rounds\/(\d+)(\/groups\/)?/.exec(path) ?? []
       const [bytes, offset] = [Number(headers['content-length']), Number(headers[UPLOAD_HEADERS.offset])]
       record({
@@ -103,7 +105,7 @@ function createInterceptor(wording: SiteWording, record: (entry: SentEntry) => v
           record({ ...entry, bytes: bytes.length, digest: computeDigest(bytes) })
           next(message)
         } catch (error) {
-          call.cancelWithStatus(status.UNAVAILABLE, `cannot log a message: ${getErrorMessage(error)}`)
+          call.cancelWithStatus(status.UNAVAILABLE, `cannot send a message: ${getErrorMessage(error)}`)
         }
       },
     })

@@ -1,99 +1,58 @@
-// What a site removes from the messages of the shared protocol. Pure.
+// Applies the site's allow-list to what it sends, and removes from what it receives. Pure.
 import {
+  AgentReport,
   type Assignment,
-  type AgentReport,
-  type EvaluationResult,
-  type ServedModel,
   type DesiredModels,
   DistributionService,
-  type ParticipantMessage,
+  ParticipantMessage,
   ParticipationService,
   RecoveryService,
+  SiteMessage,
   SitesService,
+  VersionPiece,
 } from '#federation/wire/generated/tributary.ts'
-import type { SitePolicy } from '../policy.ts'
+import { UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
+import { AGENT_REPORT, REPLIES, SITE_MESSAGE, UPLOAD, VERSION_PIECE } from '../disclosure/fields.ts'
+import type { SiteWording } from '../disclosure/wording.ts'
 
-/** How much a text may say. */
-export interface SiteWording {
-  readonly messages: SitePolicy['messages']
-  /** The site's own paths, which no text may contain. */
-  readonly hidden: readonly string[]
-  readonly sendsColumns?: boolean
+interface Outgoing {
+  readonly kind: string
+  readonly round?: number | undefined
+  readonly message: unknown
 }
 
-const WITHHELD = "the site's policy withholds the details; its owner finds them in the log of tributary join"
-/** Their messages quote only what the center has sent. */
-const OF_THE_CENTER = new Set(['AssignmentRejected', 'BlobRefused', 'MaskingRejected', 'UpdateRefused'])
-
-export function limitText(text: string, { messages, hidden }: SiteWording): string {
-  if (messages === 'ReasonOnly') return text && WITHHELD
-  return hidden
-    .toSorted((a, b) => b.length - a.length)
-    .reduce((rest, path) => rest.replaceAll(path, '…'), text)
+const OTHER_CALLS = {
+  [SitesService.attend.path]: { kind: 'status', rule: SITE_MESSAGE, type: SiteMessage },
+  [RecoveryService.uploadVersion.path]: { kind: 'version', rule: VERSION_PIECE, type: VersionPiece },
+  [DistributionService.follow.path]: { kind: 'serving', rule: AGENT_REPORT, type: AgentReport },
 }
 
-/** Throws for a method that is not listed, so that nothing new leaves a site by accident. */
-export function filterOutgoing(
-  method: string,
-  message: unknown,
-  wording: SiteWording,
-): { kind: string; round?: number | undefined; message: unknown } {
-  switch (method) {
-    case SitesService.attend.path:
-      return { kind: 'status', message }
-    case RecoveryService.uploadVersion.path:
-      return { kind: 'version', message }
-    case DistributionService.follow.path: {
-      const report = message as AgentReport
-      return {
-        kind: 'serving',
-        message: { ...report, models: report.models.map((model) => limitServed(model, wording)) },
-      }
-    }
-    case ParticipationService.participate.path: {
-      const kind = limitReply((message as ParticipantMessage).kind as Reply, wording)
-      return {
-        kind: kind.$case,
-        round: 'round' in kind.value ? kind.value.round : undefined,
-        message: { kind },
-      }
-    }
-    default:
-      throw new Error(`a site does not call ${method}`)
+/** Throws for a method or a message that is not covered, so that nothing new leaves a site by accident. */
+export function filterOutgoing(method: string, message: unknown, wording: SiteWording): Outgoing {
+  if (method === ParticipationService.participate.path)
+    return filterReply(message as ParticipantMessage, wording)
+  const [, call] = Object.entries(OTHER_CALLS).find(([path]) => path === method) ?? []
+  const sent = call?.rule(message as never, wording)
+  if (!call || !sent) throw new Error(`this process of a site does not call ${method}`)
+  return { kind: call.kind, message: call.type.create(sent) }
+}
+
+function filterReply({ kind }: ParticipantMessage, wording: SiteWording): Outgoing {
+  const value = kind && REPLIES[kind.$case](kind.value as never, wording)
+  if (!kind || !value) throw new Error(`the owner was not told that this campaign sends ${kind?.$case}`)
+  return {
+    kind: kind.$case,
+    round: 'round' in kind.value ? kind.value.round : undefined,
+    message: ParticipantMessage.create({ kind: { $case: kind.$case, value } as typeof kind }),
   }
 }
 
-type Reply = NonNullable<ParticipantMessage['kind']>
-
-function limitReply(reply: Reply, wording: SiteWording): Reply {
-  if (reply.$case === 'evaluation') return { ...reply, value: limitEvaluation(reply.value, wording) }
-  if (reply.$case !== 'failure' || OF_THE_CENTER.has(reply.value.reason)) return reply
-  return { ...reply, value: limitMessage(reply.value, wording) }
-}
-
-function limitMessage<Value extends { message: string }>(value: Value, wording: SiteWording): Value {
-  return { ...value, message: limitText(value.message, wording) }
-}
-
-function limitEvaluation(
-  { device, data, columns, ...result }: EvaluationResult,
-  wording: SiteWording,
-): EvaluationResult {
-  const notes = [...new Set(data?.notes.map((note) => limitText(note, wording)))]
-  return {
-    ...result,
-    columns: wording.sendsColumns ? columns : undefined,
-    device: device && limitMessage(device, wording),
-    data: data && { ...data, notes },
-  }
-}
-
-function limitServed({ details, failureMessage, ...model }: ServedModel, wording: SiteWording): ServedModel {
-  const personal = details?.personal && limitMessage(details.personal, wording)
-  return {
-    ...model,
-    failureMessage: limitText(failureMessage, wording),
-    details: details && { ...details, personal },
+/** Throws unless the campaign's topics cover the upload with these headers. */
+export function checkUpload(headers: object, { topics }: SiteWording): void {
+  for (const [name, topic] of Object.entries(UPLOAD)) {
+    const header = UPLOAD_HEADERS[name as keyof typeof UPLOAD]
+    if (header in headers && !(topic && topics.includes(topic)))
+      throw new Error(`the owner was not told that this campaign sends ${header}`)
   }
 }
 

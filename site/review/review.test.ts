@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { SiteAssignment } from '#federation/sites/documents.ts'
-import { ParticipationService } from '#federation/wire/generated/tributary.ts'
 import { readPolicy, toPolicy } from '../policy.ts'
 import { SiteAccount } from './account.ts'
 import { locateDataset } from './dataset.ts'
@@ -13,7 +12,6 @@ import { checkRules } from './rules.ts'
 import { getSitePaths } from '../state.ts'
 import { ROWS_SPEC, anAssignment } from '../testing/assignments.ts'
 import { AnsweredRounds } from '../work/rounds.ts'
-import { filterOutgoing } from '../link/filter.ts'
 
 const MASKED = {
   completion: { minUpdates: 3 },
@@ -149,19 +147,4 @@ it('a repeated survey gets the first answer, although the data has grown', async
     )
   await survey(20)
   expect(await survey(21)).toMatchObject({ kind: { value: { samples: 20 } } })
-})
-
-it.each([
-  [{}, {}, 'digest'],
-  [ROWS_SPEC, {}, undefined],
-  [{}, { csv: { skipLines: [1] } }, undefined],
-])('with %j and %j, the center gets of the column names: %s', (spec, data, columns) => {
-  const { sendsColumns } = readProposal(anAssignment(spec, { data }))
-  const result = { kind: { $case: 'evaluation', value: { columns: 'digest' } } }
-  const { message } = filterOutgoing(ParticipationService.participate.path, result, {
-    messages: 'Full',
-    hidden: [],
-    sendsColumns,
-  })
-  expect(message).toMatchObject({ kind: { value: { columns } } })
 })

@@ -4,8 +4,9 @@ import { digestValue } from '#federation/sites/documents.ts'
 import type { SiteCampaign } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
 import type { PreflightRequest } from '#federation/wire/reports/preflight.ts'
+import { describeTopics } from '../disclosure/topics.ts'
+import type { SiteWording } from '../disclosure/wording.ts'
 import type { SiteConnection } from '../link/endpoint.ts'
-import type { SiteWording } from '../link/filter.ts'
 import type { RegisteredTrainer, SitePolicy } from '../policy.ts'
 import type { LocalDataset } from '../review/dataset.ts'
 import type { ReviewFacts } from '../review/describe.ts'
@@ -47,15 +48,16 @@ export interface SiteWork extends SiteConnection {
 
 export function toWording({ messages }: SitePolicy, { root }: SitePaths, files?: LocalDataset): SiteWording {
   const ofData = files ? [files.path, files.dir, files.files ?? basename(files.path)] : []
-  return { messages, hidden: [root, ...ofData] }
+  return { messages, hidden: [root, ...ofData], topics: ['protocol'] }
 }
 
 /** Returns undefined while the hub has nothing to do for the site. */
 export function toTrainingJob(
-  { proposal, policy, dataset, files, trainer, model }: ReviewFacts,
+  facts: ReviewFacts,
   offer: SiteCampaign | undefined,
   paths: SitePaths,
 ): SiteJob | undefined {
+  const { proposal, policy, dataset, files, trainer, model } = facts
   if (!offer?.isParticipant) return undefined
   const graphs = model &&
     offer.graphs && {
@@ -65,6 +67,8 @@ export function toTrainingJob(
       source: digestValue([offer.model, offer.classes]),
     }
   if (model && !graphs && !proposal.activities.includes('Survey')) return undefined
+  // Another process serves.
+  const topics = [...describeTopics(facts).keys()].filter((topic) => topic !== 'serving')
   return {
     kind: 'train',
     proposal,
@@ -72,6 +76,6 @@ export function toTrainingJob(
     trainer,
     minCount: getOwnMinCount(dataset, proposal),
     graphs,
-    wording: { ...toWording(policy, paths, files), sendsColumns: proposal.sendsColumns },
+    wording: { ...toWording(policy, paths, files), topics },
   }
 }

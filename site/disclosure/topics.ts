@@ -1,0 +1,101 @@
+// What a campaign would send, in the owner's words. A topic without a text is not sent: fields.ts drops its fields.
+// Pure.
+import { createStrategy } from '#federation/aggregation/create-strategy.ts'
+import { parseStrategy } from '#federation/coordinator/plan/plan.ts'
+import { isPrivate } from '#federation/coordinator/plan/protection.ts'
+import type { ReviewFacts } from '../review/describe.ts'
+import type { Proposal } from '../review/proposal.ts'
+import { getMinCount, getOwnMinCount } from '../review/rules.ts'
+
+type Describe = (facts: ReviewFacts) => string | false | undefined
+
+const trains = ({ activities }: Proposal): boolean => activities.includes('Training')
+const isCounting = ({ activities }: Proposal): boolean => activities.includes('Statistics')
+/** With `privacy`, the pod itself withholds much; see edge-agent/trainer/privacy/disclosure.ts. */
+const isPlain = ({ plan }: Proposal): boolean => !isPrivate(plan)
+const when = (proposal: Proposal): string => (trains(proposal) ? 'each round' : 'once')
+const withNoise = ({ rows }: Proposal): string => (rows ? 'with noise' : 'without noise')
+
+const TOPICS = {
+  survey: ({ proposal }) =>
+    proposal.activities.includes('Survey') &&
+    `once, from ${getMinCount(proposal)} samples on: the count, mean and deviation of each column and of the label, and the count of each class`,
+  cells: ({ proposal }) =>
+    isCounting(proposal) &&
+    `once, for each column and group above: counts, missing values, mean, deviation, and histogram or category counts; cells below ${getMinCount(proposal)} rows are suppressed`,
+  update: describeUpdate,
+  training: describeTraining,
+  masking: ({ proposal: { protection } }) =>
+    protection.secureAggregation &&
+    `each round: keys and key shares for the masks${protection.guarantee ? '' : ', and the masked number of samples'}`,
+  metrics: describeMetrics,
+  sums: describeSums,
+  initial: ({ proposal }) =>
+    trains(proposal) && isPlain(proposal) && 'once: the same evaluation of the initial model',
+  trainer: ({ trainer, proposal }) =>
+    trainer && `${when(proposal)}: the trainer's warnings${isPlain(proposal) ? ' and training metrics' : ''}`,
+  counts: ({ proposal }) =>
+    isPlain(proposal) && `${when(proposal)}: the exact numbers of rows, samples and skipped rows`,
+  notes: ({ proposal, policy }) =>
+    isPlain(proposal) &&
+    `${when(proposal)}: ${policy.messages === 'Full' ? 'notes' : 'whether there are notes'} on the data`,
+  state: ({ proposal }) =>
+    !isCounting(proposal) && `${when(proposal)}: whether the samples have changed, and whether a GPU is used`,
+  columns: ({ proposal, trainer }) =>
+    proposal.sendsColumns && !trainer && 'with each result: a digest of the column names',
+  failure: ({ policy }) =>
+    `on a failure: its reason${policy.messages === 'Full' ? ' and message' : ', without details'}`,
+  protocol: () => "always: the site's release and state, and the round that it works on",
+  serving: ({ policy }) =>
+    policy.serve &&
+    'while the site serves: its versions, counts of bad predictions, a drift score, and the state of a battery',
+} satisfies Record<string, Describe>
+
+export type Topic = keyof typeof TOPICS
+
+/** Returns the text of each topic that the campaign sends. */
+export function describeTopics(facts: ReviewFacts): Map<Topic, string> {
+  const described = Object.entries(TOPICS).map(([topic, describe]) => [topic, describe(facts)] as const)
+  return new Map(described.flatMap(([topic, text]) => (text ? [[topic as Topic, text]] : [])))
+}
+
+function fromMinCount({ dataset, proposal }: ReviewFacts): string {
+  const minCount = getOwnMinCount(dataset, proposal)
+  return minCount === undefined ? '' : `, from ${minCount} samples on`
+}
+
+function describeUpdate(facts: ReviewFacts): string | false {
+  const { proposal, model } = facts
+  if (!trains(proposal)) return false
+  const controls = createStrategy(parseStrategy(proposal.plan.training)).sections.length > 0
+  const what = `the change of the ${model?.parameters} shared parameters${controls ? ", and of the strategy's control values" : ''}`
+  const mask = proposal.protection.secureAggregation ? 'masked' : 'unmasked'
+  return `each round${fromMinCount(facts)}: ${what}, ${mask} and ${withNoise(proposal)}`
+}
+
+function describeTraining({ proposal }: ReviewFacts): string | false {
+  if (!trains(proposal)) return false
+  if (!isPlain(proposal)) return 'each round: progress in tenths'
+  const { needsInitialLoss } = createStrategy(parseStrategy(proposal.plan.training))
+  return `with each update: the numbers of training samples and steps, the progress, and the mean loss ${needsInitialLoss ? 'before and ' : ''}during training`
+}
+
+function describeMetrics(facts: ReviewFacts): string | false {
+  const { proposal, trainer } = facts
+  if (isCounting(proposal)) return false
+  const start = `${when(proposal)}, on ${trains(proposal) ? 'the held-out' : 'all'} samples${fromMinCount(facts)}`
+  if (isPlain(proposal))
+    return `${start}: ${trainer ? "the trainer's loss, declared metrics" : 'loss, metrics'} and sample count`
+  const metric = proposal.protection.guarantee?.metric.name ?? 'loss and metrics to three digits'
+  return `${start}: ${metric}, unmasked and ${withNoise(proposal)}`
+}
+
+function describeSums({ proposal, dataset }: ReviewFacts): string | false {
+  if (isCounting(proposal) || !isPlain(proposal)) return false
+  const { minCount } = dataset.require
+  const parts =
+    minCount === undefined
+      ? "class counts, a confusion matrix or single samples' scores"
+      : `a confusion matrix whose classes have at least ${minCount} samples`
+  return `with the metrics, from ${getMinCount(proposal)} samples on: the sums behind them and the baselines, such as ${parts}`
+}
