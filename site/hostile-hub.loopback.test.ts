@@ -63,7 +63,7 @@ let training: ServerDuplexStream<ParticipantMessage, Assignment> | undefined
 let report: SiteReport | undefined
 let work: TrainAssignment
 let serial = 0
-let policy: object
+let policy: { serve: boolean; datasets: object }
 
 function put(bytes: Uint8Array): Blob {
   blobs.set(blobPath(computeDigest(bytes)), bytes)
@@ -94,9 +94,9 @@ function offer(assignment: SiteAssignment, changes: Partial<SiteCampaign> = {}):
   })
 }
 
-function ask(changes: Partial<TrainAssignment>) {
+function ask(changes: Partial<TrainAssignment>, $case: 'train' | 'evaluate' = 'evaluate') {
   replies.length = 0
-  training!.write({ kind: { $case: 'evaluate', value: { ...work, ...changes, deadlineUnixMs: ++serial } } })
+  training!.write({ kind: { $case, value: { ...work, ...changes, deadlineUnixMs: ++serial } } })
   return eventually('a reply', () => Promise.resolve(replies.find(({ $case }) => $case !== 'hello')?.value))
 }
 
@@ -215,6 +215,32 @@ it('asks about a denied campaign after an edit, even if the policy would accept 
   await site.reach('c1', 'Refused')
   offer(anAssignment({}, { rounds: 3 }))
   expect((await site.reach('c1', 'AwaitingApproval')).review?.[0]).toContain('3 rounds')
+})
+
+it('lets its owner approve one campaign alone, and shows what the data set has spent', async () => {
+  await site.setPolicy(policy)
+  offer(anAssignment(ROWS_SPEC, {}, 'first'), { graphs: undefined })
+  const { id, alone } = await site.reach('first', 'AwaitingApproval')
+  const pending = await site.command('pending')
+  expect(pending).toMatch(/epsilon 0 is spent .*, and (3|2\.9\d*) with this one.*\n.* adds up without limit/)
+  expect(pending).toMatch(new RegExp(`approve ${alone!.id} .*# this campaign alone`))
+  expect(await site.command('approve', alone!.id)).toContain('It applies to this campaign only')
+  expect((await site.reach('first', 'Accepted')).id).toBe(alone!.id)
+  expect(await site.command('status')).toMatch(/visits .*epsilon (3|2\.9\d*) is spent or reserved/)
+
+  offer(anAssignment(ROWS_SPEC, {}, 'second'), { graphs: undefined })
+  expect((await site.reach('second', 'AwaitingApproval')).id).toBe(id)
+})
+
+it('does not train on fewer samples than its minCount', async () => {
+  const visits = { path: join(folder, 'visits.csv'), require: { minCount: 20 } }
+  await site.setPolicy({ ...policy, approval: 'Automatic', datasets: { ...policy.datasets, visits } })
+  const columns = [{ name: 'age', validRange: { minimum: 0.98 } }]
+  training = undefined
+  offer(anAssignment({}, { data: { ...VISITS_DATA, columns } }, 'few'))
+  await eventually('the training process', () => Promise.resolve(training))
+  expect(await ask({ round: 1 }, 'train')).toMatchObject({ reason: 'DatasetTooSmall' })
+  expect(await ask({ round: 1 })).toMatchObject({ samples: 0, metrics: {} })
 })
 
 it('follows orders that it cannot store yet, and logs on after half a line', async () => {

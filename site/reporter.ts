@@ -19,7 +19,6 @@ import type { DatasetPolicy, SitePolicy } from './policy.ts'
 import { Refusal } from './refusal.ts'
 import type { JudgeContext, SiteVerdict } from './review/campaign.ts'
 import { describePlace, locateFiles } from './review/files.ts'
-import { roundEpsilon } from './review/rules.ts'
 import { type LocalStatus, type SiteIdentity, formatCampaignState } from './state.ts'
 import { toWording } from './work/jobs.ts'
 
@@ -121,7 +120,7 @@ export class SiteReporter {
         [...policy.datasets].map(([name, dataset]) => this.#describeDataset(name, dataset)),
       ),
       campaigns: campaigns.map(
-        ({ assignment: { namespace, name, uid }, state, message, crash, id, review, activity }) => ({
+        ({ assignment: { namespace, name, uid }, state, message, crash, id, review, alone, activity }) => ({
           uid,
           activity,
           name: `${namespace}/${name}`,
@@ -129,6 +128,7 @@ export class SiteReporter {
           message: message ?? crash,
           id,
           review,
+          alone,
         }),
       ),
     }
@@ -139,9 +139,6 @@ export class SiteReporter {
       ({ path }) => `is at ${describePlace(path, dataset)}`,
       (error: unknown) => `cannot be opened: ${getErrorMessage(error)}`,
     )
-    const { budget } = dataset
-    if (!budget) return `data set ${name} ${place}`
-    const epsilon = roundEpsilon(this.#context.account.getEpsilon(name, budget.delta))
-    return `data set ${name} ${place}; epsilon ${epsilon} of ${budget.epsilon} is spent or reserved`
+    return `data set ${name} ${place}; ${this.#context.account.describe(name, dataset)}`
   }
 }

@@ -72,6 +72,8 @@ export const LocalStatus = z.object({
       /** Both are absent if the policy alone refuses the campaign. */
       id: z.string().optional(),
       review: z.array(z.string()).optional(),
+      /** Set if `id` also covers later campaigns. A decision about this ID covers only this one. */
+      alone: z.object({ id: z.string(), review: z.array(z.string()) }).optional(),
     }),
   ),
 })

@@ -70,10 +70,11 @@ function listPending({ campaigns, connection }: LocalStatus, { stateFolder }: Si
   const pending = campaigns.filter(({ state }) => state === 'AwaitingApproval')
   if (pending.length === 0)
     return [`No campaign awaits approval. The site is ${connection}.`, ...campaigns.map(formatCampaignState)]
-  return pending.flatMap(({ id, review = [] }) => [
+  return pending.flatMap(({ id, review = [], alone }) => [
     ...review,
     '',
     `  tributary site approve ${id}${folder}`,
+    ...(alone ? [`  tributary site approve ${alone.id}${folder}  # this campaign alone`] : []),
     `  tributary site deny ${id} --reason TEXT${folder}`,
     '',
   ])
@@ -99,14 +100,15 @@ export async function decideCampaign(
 ): Promise<void> {
   const { paths, status } = await openSite(flags, dependencies)
   const earlier = DECISION_ID.test(id) ? await readDecision(paths, id).catch(() => undefined) : undefined
-  const review = (status.campaigns.find((each) => each.id === id) ?? earlier)?.review
+  const covered = status.campaigns
+    .flatMap((each) => [each, { ...each, ...each.alone }])
+    .filter((each) => each.id === id)
+  const review = (covered[0] ?? earlier)?.review
   if (!review)
     throw new Error(
       `no campaign has the ID ${id}; it may have changed or ended, so run tributary site pending again`,
     )
-  if (!isApproved)
-    for (const { uid } of status.campaigns.filter((each) => each.id === id))
-      await writeFileDurably(getDenialMark(paths, uid), '')
+  if (!isApproved) for (const { uid } of covered) await writeFileDurably(getDenialMark(paths, uid), '')
   await writeDecision(paths, id, {
     isApproved,
     reason,

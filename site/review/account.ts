@@ -66,6 +66,22 @@ export class SiteAccount {
     return entries.length === 0 ? 0 : epsilonOf(compose(entries.map(getCurve)), delta)
   }
 
+  /** States the data set's total, and what the campaign `added` would make of it. */
+  describe(name: string, { budget }: DatasetPolicy, added?: Proposal): string {
+    if (this.#damage) return 'what it has spent is unknown, because the account is damaged'
+    const deltas = [
+      ...this.#entries.filter(({ dataset }) => dataset === name),
+      added && toEntry(added),
+    ].flatMap((entry) => entry?.guarantee.delta ?? [])
+    const delta = budget?.delta ?? deltas.reduce((largest, each) => Math.max(largest, each), 0)
+    const getTotal = (proposal?: Proposal): number => roundEpsilon(this.getEpsilon(name, delta, proposal))
+    return [
+      `epsilon ${getTotal()}${budget ? ` of ${budget.epsilon}` : ''} is spent or reserved by campaigns with Rows`,
+      added?.rows ? `, and ${getTotal(added)} with this one` : '',
+      delta > 0 ? `, at delta ${delta}` : '',
+    ].join('')
+  }
+
   check(proposal: Proposal, { budget }: DatasetPolicy): void {
     if (!budget) return
     const epsilon = this.getEpsilon(proposal.dataset, budget.delta, proposal)

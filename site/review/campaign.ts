@@ -18,7 +18,7 @@ import { getDecisionId, readDecision, getDenialMark } from './decisions.ts'
 import { type ReviewFacts, describeCampaign } from './describe.ts'
 import { type ReviewContext, type ReviewedModel, reviewModel } from './model.ts'
 import { type Proposal, readProposal } from './proposal.ts'
-import { checkRules, roundEpsilon } from './rules.ts'
+import { checkRules } from './rules.ts'
 import type { LocalStatus } from '../state.ts'
 
 /** After a failure of the machine, such as a full disk. */
@@ -30,7 +30,10 @@ export interface JudgeContext extends ReviewContext {
   readonly now: () => number
 }
 
-export interface SiteVerdict extends Pick<LocalStatus['campaigns'][number], 'id' | 'review' | 'message'> {
+export interface SiteVerdict extends Pick<
+  LocalStatus['campaigns'][number],
+  'id' | 'review' | 'alone' | 'message'
+> {
   readonly state: SiteAnswer['state'] | 'Checking'
   /** Set if the campaign is accepted. */
   readonly facts?: ReviewFacts
@@ -97,14 +100,26 @@ export class CampaignJudge {
     const needsModel = !proposal.activities.includes('Statistics')
     const model = needsModel ? this.#getModel(proposal, offer) : undefined
     if (!offer || (needsModel && !model)) return { state: 'Checking' }
-    const { budget: limit } = dataset
-    const total = limit && roundEpsilon(account.getEpsilon(proposal.dataset, limit.delta, proposal))
-    const budget =
-      limit &&
-      `With this campaign, the data set is at epsilon ${total} of its budget of ${limit.epsilon}, at delta ${limit.delta}.`
+    const budget = account.describe(proposal.dataset, dataset, proposal)
     const facts = { proposal, policy, dataset, files, model, trainer, budget }
-    const id = getDecisionId(assignment, { model: model?.digest, dataset }, policy)
-    return { id, review: describeCampaign(facts), ...(await this.#decide(id, facts)) }
+    const question = await this.#ask(assignment, facts)
+    return { ...question, ...(await this.#decide(question.id, facts)) }
+  }
+
+  /** A decision about this campaign alone outranks one that also covers others. */
+  async #ask(
+    assignment: SiteAssignment,
+    facts: ReviewFacts,
+  ): Promise<Pick<SiteVerdict, 'review' | 'alone'> & { id: string }> {
+    const { policy, model, dataset } = facts
+    const toQuestion = (approval: SitePolicy['approval']) => ({
+      id: getDecisionId(assignment, { model: model?.digest, dataset }, { approval }),
+      review: describeCampaign({ ...facts, policy: { ...policy, approval } }),
+    })
+    const alone = toQuestion('EachCampaign')
+    if (policy.approval === 'EachCampaign' || (await readDecision(this.#context.paths, alone.id)))
+      return alone
+    return { ...toQuestion(policy.approval), alone }
   }
 
   async #decide(id: string, facts: ReviewFacts): Promise<SiteVerdict> {

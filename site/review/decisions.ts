@@ -26,7 +26,7 @@ export const DECISION_ID = /^[0-9a-f]{32}$/
 export function getDecisionId(
   { namespace, uid, terms }: SiteAssignment,
   local: { model: string | undefined; dataset: DatasetPolicy },
-  { approval }: SitePolicy,
+  { approval }: Pick<SitePolicy, 'approval'>,
 ): string {
   const { bytesPerSecond: _up, downloadBytesPerSecond: _down, ...covered } = terms as Terms
   const { path, files, labels, sqlite, sheet } = local.dataset

@@ -16,7 +16,8 @@ export interface ReviewFacts {
   readonly files: LocalDataset
   readonly model: ReviewedModel | undefined
   readonly trainer: RegisteredTrainer | undefined
-  readonly budget: string | undefined
+  /** What the data set has spent. */
+  readonly budget: string
 }
 
 type Lines = readonly (string | false | undefined)[]
@@ -37,11 +38,15 @@ export function describeCampaign(facts: ReviewFacts): string[] {
       : [],
     Settings: describeSettings(proposal),
     Sends: [...describeTopics(facts).values()],
-    Privacy: [...describePrivacy(proposal), budget],
+    Privacy: describePrivacy(proposal),
+    Spent: [
+      budget,
+      !dataset.budget && 'The data set has no budget, so what later campaigns reveal adds up without limit.',
+    ],
     Decision: [
       policy.approval === 'EachCampaign'
         ? 'It applies to this campaign only.'
-        : 'It also applies to later campaigns of this namespace with the same model and settings.',
+        : 'It also applies to any number of later campaigns of this namespace with the same model and settings.',
     ],
   }
   return Object.entries(sections).flatMap(([title, lines]) =>
