@@ -1,6 +1,7 @@
 // Computes a node's response to a Statistics task. Everything that it returns has passed the disclosure rules.
 import { sum, sumBy } from '#lib/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
+import { raiseFloor } from './held-floor.ts'
 import {
   type ColumnCounts,
   type RequestedColumn,
@@ -15,6 +16,8 @@ export interface ColumnSource {
   readonly rows: number
   /** NaN marks a missing value. A category is its index, and an undeclared one is the number of categories. */
   getColumn(name: string): Float32Array
+  /** For held values: the row in which each value of the column was read. */
+  getOrigins?(name: string): Uint32Array | undefined
 }
 
 /** @param profileFloor the DeviceProfile's minCellCount, which the request cannot lower */
@@ -27,7 +30,15 @@ export function countColumns(
   const members = listGroupRows(request, source, floor)
   const columns = request.columns.map((column) => {
     const values = source.getColumn(column.name)
-    return members.map((rows) => countColumn(column, selectRows(values, rows), floor))
+    const origins = source.getOrigins?.(column.name)
+    return members.map((rows) => {
+      const readingRows = origins && Uint32Array.from(rows, (row) => origins[row] ?? 0)
+      return countColumn(
+        column,
+        selectRows(values, rows),
+        raiseFloor(floor, { count: rows.length, readingRows }),
+      )
+    })
   })
   const groups = members.map((rows, group) =>
     rows.length === 0 ? undefined : columns.flatMap((byGroup) => byGroup[group] ?? []),

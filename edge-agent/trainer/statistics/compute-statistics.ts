@@ -18,7 +18,11 @@ export interface StatisticsResponse {
  * @param request a StatisticsRequest as JSON
  */
 export function computeStatistics(data: Dataset, request: string): StatisticsResponse {
-  const source = { rows: data.rows, getColumn: (name: string) => extractColumn(data, name) }
+  const source = {
+    rows: data.rows,
+    getColumn: (name: string) => extractColumn(data, name),
+    getOrigins: (name: string) => extractOrigins(data, name),
+  }
   const floor = data.minCellCount ?? DEFAULT_MIN_CELL_COUNT
   const statistics = countColumns(StatisticsRequest.parse(JSON.parse(request)), source, floor)
   return { samples: data.rows, statistics, data: toDataReport(data) }
@@ -31,4 +35,15 @@ function extractColumn({ path, rows, features, featureColumns }: Dataset, name: 
     throw new TrainingFailure('DatasetMismatch', `data set ${path}: ${problem}; name one element of an array`)
   }
   return new Float32Array(rows).map((_, row) => features[row * featureColumns.length + column] ?? NaN)
+}
+
+function extractOrigins(
+  { rows, featureRows, featureColumns }: Dataset,
+  name: string,
+): Uint32Array | undefined {
+  const column = featureColumns.indexOf(name)
+  return (
+    featureRows &&
+    new Uint32Array(rows).map((_, row) => featureRows[row * featureColumns.length + column] ?? 0)
+  )
 }
