@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest'
+
+import type { LabeledSource } from '#datasets/sample-set.ts'
+import type { TrainingManifest } from '#training/index.ts'
+import { toSource } from '#training/runtime/sample-source.ts'
+
+import { hasSamples, hasTrainingSamples } from './count-samples.ts'
+
+const toManifest = (label: object, others: object = {}) =>
+  ({
+    input: { shape: [1, 1] },
+    label: { shape: [1], type: 'int32', ...label },
+    loss: { type: 'SoftmaxCrossEntropy' },
+    ...others,
+  }) as TrainingManifest
+const PLAIN = toManifest({})
+const IGNORING = toManifest({ ignores: true })
+const WITHOUT_CLASS_0 = toManifest({}, { classWeights: [0, 1] })
+
+const toSamples = (labels: number[], others: Partial<LabeledSource> = {}): LabeledSource => ({
+  ...toSource({ x: new Float32Array(labels.length), y: Int32Array.from(labels), count: labels.length }),
+  ...others,
+})
+
+it.each([
+  ['three samples', toSamples([0, 1, 1]), PLAIN, true, true],
+  ['two samples', toSamples([0, 1]), PLAIN, false, false],
+  ['three labels that count', toSamples([-1, 0, 1, 1]), IGNORING, true, true],
+  ['two labels that count', toSamples([-1, -1, 1, 1]), IGNORING, false, false],
+  ['three masks that count', toSamples([-1, 0, 1, 1], { labels: undefined }), IGNORING, true, true],
+  ['two masks that count', toSamples([-1, -1, 1, 1], { labels: undefined }), IGNORING, false, false],
+  [
+    'two held readings',
+    toSamples([0, 0, 1, 1], { readingRows: Uint32Array.of(0, 0, 2, 2) }),
+    PLAIN,
+    false,
+    false,
+  ],
+  ['a class without weight', toSamples([0, 0, 1, 1]), WITHOUT_CLASS_0, true, false],
+  ['similar weights', toSamples([0, 0, 1, 1], { weights: Float32Array.of(1, 2, 1, 2) }), PLAIN, true, true],
+  ['one heavy row', toSamples([0, 0, 1, 1], { weights: Float32Array.of(1, 99, 1, 1) }), PLAIN, true, false],
+])('a minimum of 3 and %s', async (_, samples, manifest, evaluates, trains) => {
+  expect({
+    evaluates: await hasSamples(3, samples, manifest),
+    trains: await hasTrainingSamples(3, samples, manifest),
+  }).toEqual({ evaluates, trains })
+})
