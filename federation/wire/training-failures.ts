@@ -7,7 +7,8 @@ export const FAILURE_REASONS = {
     'The data set cannot be read on the node: the file is missing, too large or in an unknown format, a cell is not a finite number, or a sensor has no readings yet.',
   DatasetMismatch:
     "The data set does not fit the model: the number of feature or label columns differs, labels are outside the loss's range, or there are too few rows to hold some out.",
-  DatasetTooSmall: 'The node has fewer training samples than `privacy.guarantee.rows.minRows`.',
+  DatasetTooSmall:
+    "The node has fewer training samples than `privacy.guarantee.rows.minRows`, or than a site's `require.minCount`.",
   DatasetNotProtected:
     'A `Rows` guarantee cannot cover the data set: it grows, it changed during the campaign, its samples share rows, or the model would choose which rows count.',
   AssignmentRejected:

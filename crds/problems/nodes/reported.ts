@@ -136,8 +136,8 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     POD_LOG,
   ),
   DatasetTooSmall: warning(
-    'The node has fewer training samples than the Rows guarantee assumes.',
-    'Add data, or start a campaign with a lower spec.privacy.guarantee.rows.minRows. To change spec.privacy, create another FederatedRound.',
+    "The node has fewer training samples than the Rows guarantee or the site's policy requires.",
+    "Add data, talk to the site's owner, or start a campaign with a lower spec.privacy.guarantee.rows.minRows. To change spec.privacy, create another FederatedRound.",
   ),
   DatasetNotProtected: warning(
     "A Rows guarantee cannot cover the node's data set.",

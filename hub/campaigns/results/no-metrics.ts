@@ -17,13 +17,15 @@ export function explainMissingMetrics(
   const example =
     first && `${first.participant}: ${first.reason}: ${first.message.slice(0, MAX_QUOTED_LENGTH)}`
   const silent = hasTrainer ? [...round.evaluations.values()].filter(({ samples }) => samples > 0).length : 0
+  const isWithheld = [...round.evaluations.values()].some(({ isBelowFloor }) => isBelowFloor)
+  const tooFew = isWithheld ? ", or fewer than a task's survey.minSamples or a site's require.minCount" : ''
   const causes = [
     [failed.length, `failed to evaluate (${example})`],
     [
       silent,
       "reported no value for any metric: compare trainer.container.metrics with the dropped names in a trainer's log",
     ],
-    [round.evaluations.size - silent, hasTrainer ? NO_EVALUATION : 'had no held-out samples'],
+    [round.evaluations.size - silent, `${hasTrainer ? NO_EVALUATION : 'had no held-out samples'}${tooFew}`],
     [round.missingEvaluations().length, 'disconnected or missed the evaluation deadline'],
   ] as const
   const found = causes
