@@ -122,6 +122,7 @@ export const REPLIES: Rules<{ [Kind in Reply as Kind['$case']]: Kind['value'] }>
       runsTasks: plain,
       hasTrainer: plain,
       protection: plain,
+      retrains: plain,
       // These and `kept` concern edge controllers, which a site never has.
       kept: withheld,
       left: withheld,

@@ -66,7 +66,7 @@ function describeReading({ data: { featureColumns, labelColumns, ...others } }: 
   return [inputs, ...formatFields({ columns: featureColumns, 'label columns': labelColumns, ...others })]
 }
 
-function describeSettings({ plan }: Proposal): Lines {
+function describeSettings({ plan, retrains }: Proposal): Lines {
   const request = getStatisticsRequest(plan)
   if (request !== undefined) return formatFields(parseStatisticsRequest(request))
   const {
@@ -79,6 +79,7 @@ function describeSettings({ plan }: Proposal): Lines {
     : { ...texts, evaluation, trainer }
   const parsed = Object.entries(shown).map(([name, json]) => [name, json && tryParseJson(json)] as const)
   return [
+    retrains && 'a retraining: it also trains on every other block of the held-out tail, unless it has Rows',
     !plan.task &&
       formatFields({ ...local, holdoutSplit: local.holdoutSplit.split('_').at(-1)?.toLowerCase() }).join(
         ', ',
