@@ -59,8 +59,7 @@ export async function evaluateWithStatistics(
     ignores: manifest.label.ignores,
     isForecast: !!lastKnown,
   })
-  const minCount = request.minCount && raiseFloor(request.minCount, request.samples)
-  const accumulator = settings && new StatisticsAccumulator(target, settings, minCount)
+  const accumulator = settings && new StatisticsAccumulator(target, settings, raiseMinCount(request))
   const columns = (lastKnown?.length ?? 0) / count
   const onBatch: EvaluateRequest['onBatch'] = (batch) => {
     const { first, rows } = batch
@@ -84,4 +83,8 @@ function withRaisedFloor(
   samples: HeldSamples,
 ): EvaluationSettings | undefined {
   return settings && { ...settings, minimumSamples: raiseFloor(settings.minimumSamples, samples) }
+}
+
+function raiseMinCount({ minCount = 0, samples }: StatisticsRequest): number {
+  return raiseFloor(minCount, samples)
 }

@@ -18,18 +18,27 @@ function withoutSmallClasses(collector: Collector, { kind, size }: Target, minCo
   const sizes = { labels: new Map<number, number>(), predicted: new Map<number, number>() }
   // Each yes/no label has two classes of its own.
   const getOffset = (at: number): number => (kind === 'Labels' ? 2 * (at % size) : 0)
+  // A mask or a sequence counts once in each class that it contains.
+  const listClasses = (
+    values: Float64Array,
+    labels: Float64Array,
+    first: number,
+    end: number,
+  ): Set<number> => {
+    const found = new Set<number>()
+    for (let at = first; at < end; at++)
+      if (!Number.isNaN(labels[at])) found.add(getOffset(at) + (values[at] as number))
+    return found
+  }
   return {
     add(observed, rows) {
       collector.add(observed, rows)
-      const perRow = observed.labels.length / rows
+      const { labels } = observed
+      const perRow = labels.length / rows
       for (const side of ['labels', 'predicted'] as const)
-        for (let first = 0; first < observed.labels.length; first += perRow) {
-          // A mask or a sequence counts once in each class that it contains.
-          const found = new Set<number>()
-          for (let at = first; at < first + perRow; at++)
-            if (!Number.isNaN(observed.labels[at])) found.add(getOffset(at) + (observed[side][at] as number))
-          for (const index of found) increment(sizes[side], index)
-        }
+        for (let first = 0; first < labels.length; first += perRow)
+          for (const index of listClasses(observed[side], labels, first, first + perRow))
+            increment(sizes[side], index)
     },
     finish() {
       const all = [...sizes.labels.values(), ...sizes.predicted.values()]

@@ -43,7 +43,7 @@ function filterReply({ kind }: ParticipantMessage, wording: SiteWording): Outgoi
   return {
     kind: kind.$case,
     round: 'round' in kind.value ? kind.value.round : undefined,
-    message: ParticipantMessage.create({ kind: { $case: kind.$case, value } as typeof kind }),
+    message: ParticipantMessage.create({ kind: { $case: kind.$case, value } }),
   }
 }
 

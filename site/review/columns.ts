@@ -91,9 +91,11 @@ export function checkColumns(
   }
 }
 
-function listUses<Setting extends keyof Uses>(setting: Setting, settings: DatasetConfiguration): string[] {
+function listUses(setting: keyof Uses, settings: DatasetConfiguration): string[] {
   const value = settings[setting]
-  return value === undefined ? [] : USES[setting](value, settings).filter((name) => name !== undefined)
+  return value === undefined
+    ? []
+    : USES[setting](value as never, settings).filter((name) => name !== undefined)
 }
 
 /** Without names, the readers take all columns, or look for usual ones. */

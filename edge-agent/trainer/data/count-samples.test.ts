@@ -23,25 +23,44 @@ const toSamples = (labels: number[], others: Partial<LabeledSource> = {}): Label
 })
 
 it.each([
-  ['three samples', toSamples([0, 1, 1]), PLAIN, true, true],
-  ['two samples', toSamples([0, 1]), PLAIN, false, false],
-  ['three labels that count', toSamples([-1, 0, 1, 1]), IGNORING, true, true],
-  ['two labels that count', toSamples([-1, -1, 1, 1]), IGNORING, false, false],
-  ['three masks that count', toSamples([-1, 0, 1, 1], { labels: undefined }), IGNORING, true, true],
-  ['two masks that count', toSamples([-1, -1, 1, 1], { labels: undefined }), IGNORING, false, false],
+  ['three samples', toSamples([0, 1, 1]), PLAIN, { evaluates: true, trains: true }],
+  ['two samples', toSamples([0, 1]), PLAIN, { evaluates: false, trains: false }],
+  ['three labels that count', toSamples([-1, 0, 1, 1]), IGNORING, { evaluates: true, trains: true }],
+  ['two labels that count', toSamples([-1, -1, 1, 1]), IGNORING, { evaluates: false, trains: false }],
+  [
+    'three masks that count',
+    toSamples([-1, 0, 1, 1], { labels: undefined }),
+    IGNORING,
+    { evaluates: true, trains: true },
+  ],
+  [
+    'two masks that count',
+    toSamples([-1, -1, 1, 1], { labels: undefined }),
+    IGNORING,
+    { evaluates: false, trains: false },
+  ],
   [
     'two held readings',
     toSamples([0, 0, 1, 1], { readingRows: Uint32Array.of(0, 0, 2, 2) }),
     PLAIN,
-    false,
-    false,
+    { evaluates: false, trains: false },
   ],
-  ['a class without weight', toSamples([0, 0, 1, 1]), WITHOUT_CLASS_0, true, false],
-  ['similar weights', toSamples([0, 0, 1, 1], { weights: Float32Array.of(1, 2, 1, 2) }), PLAIN, true, true],
-  ['one heavy row', toSamples([0, 0, 1, 1], { weights: Float32Array.of(1, 99, 1, 1) }), PLAIN, true, false],
-])('a minimum of 3 and %s', async (_, samples, manifest, evaluates, trains) => {
+  ['a class without weight', toSamples([0, 0, 1, 1]), WITHOUT_CLASS_0, { evaluates: true, trains: false }],
+  [
+    'similar weights',
+    toSamples([0, 0, 1, 1], { weights: Float32Array.of(1, 2, 1, 2) }),
+    PLAIN,
+    { evaluates: true, trains: true },
+  ],
+  [
+    'one heavy row',
+    toSamples([0, 0, 1, 1], { weights: Float32Array.of(1, 99, 1, 1) }),
+    PLAIN,
+    { evaluates: true, trains: false },
+  ],
+])('a minimum of 3 and %s', async (_, samples, manifest, expected) => {
   expect({
     evaluates: await hasSamples(3, samples, manifest),
     trains: await hasTrainingSamples(3, samples, manifest),
-  }).toEqual({ evaluates, trains })
+  }).toEqual(expected)
 })
