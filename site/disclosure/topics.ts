@@ -3,7 +3,7 @@
 import { createStrategy } from '#federation/aggregation/create-strategy.ts'
 import { parseStrategy } from '#federation/coordinator/plan/plan.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
-import type { ReviewFacts } from '../review/describe.ts'
+import type { ReviewFacts } from '../review/facts.ts'
 import type { Proposal } from '../review/proposal.ts'
 import { getMinCount, getOwnMinCount } from '../review/rules.ts'
 

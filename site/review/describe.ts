@@ -2,23 +2,10 @@
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { tryParseJson } from '#lib/attempt.ts'
 import { describeTopics } from '../disclosure/topics.ts'
-import type { DatasetPolicy, RegisteredTrainer, SitePolicy } from '../policy.ts'
-import type { LocalDataset } from './dataset.ts'
+import type { ReviewFacts } from './facts.ts'
 import { describePlace } from './files.ts'
-import type { ReviewedModel } from './model.ts'
 import type { Proposal } from './proposal.ts'
 import { roundEpsilon } from './rules.ts'
-
-export interface ReviewFacts {
-  readonly proposal: Proposal
-  readonly policy: SitePolicy
-  readonly dataset: DatasetPolicy
-  readonly files: LocalDataset
-  readonly model: ReviewedModel | undefined
-  readonly trainer: RegisteredTrainer | undefined
-  /** What the data set has spent. */
-  readonly budget: string
-}
 
 type Lines = readonly (string | false | undefined)[]
 

@@ -1,7 +1,7 @@
 // What a site knows about a campaign when it has reviewed it.
 import type { SiteAssignment } from '#federation/sites/documents.ts'
 import { toPolicy } from '../policy.ts'
-import type { ReviewFacts } from '../review/describe.ts'
+import type { ReviewFacts } from '../review/facts.ts'
 import { readProposal } from '../review/proposal.ts'
 
 export function toFacts(assignment: SiteAssignment, visits: object = {}, others: object = {}): ReviewFacts {
