@@ -23,7 +23,7 @@ export const RELEASES = [FIRST_RELEASE, BEFORE_PRIVACY, WITH_PRIVACY, WITH_SITES
 export type Release = (typeof RELEASES)[number]
 
 /** `make test` runs the programs of this release only, and `make faults` runs those of the others. */
-export const LAST_RELEASE: Release = WITH_SITES
+export const LAST_RELEASE = RELEASES.at(-1) as Release
 
 export function isBefore(release: Release, other: Release): boolean {
   return RELEASES.indexOf(release) < RELEASES.indexOf(other)
