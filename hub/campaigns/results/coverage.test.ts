@@ -16,6 +16,21 @@ it.each([
 })
 
 it.each([
+  ['accuracy', {}, true],
+  ['macroF1', {}, false],
+  ['macroF1', { classes: { length: 0, indices: [], values: [] } }, true],
+  ['auc', { classes: { length: 0, indices: [], values: [] } }, false],
+])('for %s, a node with the statistics %j is covered: %s', (metric, values, expected) => {
+  const evaluation = {
+    participant: 'a',
+    samples: 5,
+    metrics: { accuracy: 1 },
+    statistics: { values, withheld: '' },
+  }
+  expect(isCovered(evaluation, metric)).toBe(expected)
+})
+
+it.each([
   ['some nodes were not asked', [2, 8], { loss: 1 }, { nodes: 2, eligible: 8 }],
   ['a node joined before a retry', [2, 2], { loss: 1 }, { nodes: 2, eligible: 3 }],
   ['all nodes are covered', [3, 3], { loss: 1 }, undefined],

@@ -35,7 +35,7 @@ export function summarizePrivately(
   const obstacle = explainUnmeasurable(plan)
   const release = obstacle === undefined ? combine(plan, evaluations, createKey) : NOTHING
   // Under a guarantee, a node's samples are a constant, so this count reveals only who responded.
-  const covered = evaluations.filter(isCovered).length
+  const covered = evaluations.filter((evaluation) => isCovered(evaluation)).length
   const summary = addCoverage({ evaluations: evaluations.length, ...release }, covered, round.attempt)
   if (Object.keys(summary.metrics).length > 0) return { summary }
   return { summary, noMetrics: obstacle ?? explainMissingMetrics(round, usesTrainer(plan)) }

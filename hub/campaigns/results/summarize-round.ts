@@ -122,11 +122,12 @@ async function summarize(
     readEvaluationSettings(plan.training.local.evaluation),
     getTrainer(plan)?.metrics,
   )
-  let covered = 0
+  const covered = { means: 0, best: 0 }
   await forEachStored(evaluations, (record, stored) => {
     const evaluation = select(record, stored)
     total.add(evaluation)
-    if (isCovered(evaluation)) covered += 1
+    if (isCovered(evaluation)) covered.means += 1
+    if (isCovered(evaluation, plan.bestBy)) covered.best += 1
   })
   const { metrics, details } = total.summarize()
   // JSON cannot store other numbers.
@@ -136,7 +137,7 @@ async function summarize(
     metrics: Object.fromEntries(finite),
     details: encodeDetails(details),
   }
-  return addCoverage(summary, covered, attempt)
+  return addCoverage(summary, (plan.bestBy ?? '') in summary.metrics ? covered.best : covered.means, attempt)
 }
 
 async function summarizeForm({ start, plan }: Campaign, round: Round): Promise<Pick<ResultsRecord, 'form'>> {
