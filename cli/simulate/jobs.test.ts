@@ -266,6 +266,18 @@ describe('simulated jobs', () => {
     expect(runs[0]?.final?.testStatus?.classes?.reduce((sum, { support }) => sum + support, 0)).toBe(15)
   })
 
+  it('completes an Evaluation task without the metrics of a node that has one row', async () => {
+    const files = { 'data/b/samples.csv': toCsv([{ p: 0, q: 0, label: 7731.5 }]) }
+    const rounds = { evaluate: { ...EVALUATION, completion: { minUpdates: 2 } } }
+    const { status } = (await simulateJob({ ...REGRESSION, rounds, files })).runs[0]!.round
+    expect(status).toMatchObject({
+      phase: 'Completed',
+      metricCoverage: '1/2',
+      evaluation: { samples: 120, withheld: { TooFewSamples: 1 } },
+    })
+    expect(status?.evaluation?.metrics['meanAbsoluteError']).toBeLessThan(10)
+  })
+
   it('runs Evaluation and Statistics tasks', async () => {
     const rounds = { evaluate: EVALUATION, count: STATISTICS }
     const { runs, output } = await simulateJob({ ...REGRESSION, rounds, files: REGRESSION_TEST })

@@ -105,7 +105,7 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     const accept = async (_id: string, body: string) => {
       const report = this.#parse(await Promise.resolve(body))
       const { trainerNotes, ...result } = toTrainerEvaluation(report, getSettings(job), job.evaluation)
-      const limited = limitReported({ ...result, samples: report.samples }, job)
+      const limited = limitReported({ ...result, samples: report.samples }, job.minCount)
       return { result: { ...limited, notes: result.notes }, notes: [...report.notes, ...trainerNotes] }
     }
     const { notes, ...result } = await this.#run(job, model, { accept }, signal)

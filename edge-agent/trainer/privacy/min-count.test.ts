@@ -30,5 +30,5 @@ it.each([
   [10, { ...REPORTED, statistics: { values: {}, withheld: 'NotSent', ratios } }],
   [11, WITHHELD_EVALUATION],
 ])("minCount %s limits a trainer's evaluation of 10 samples", (minCount, expected) => {
-  expect(limitReported(REPORTED, { holdoutFraction: 0.2, minCount })).toEqual(expected)
+  expect(limitReported(REPORTED, minCount)).toEqual(expected)
 })

@@ -1,6 +1,6 @@
 // Keeps losses, metrics and updates that come from too few samples on the node. A site's owner sets the minimum, and
 // an Evaluation task has its survey.minSamples. The built-in engine counts its samples before it computes anything.
-// A container trainer is held to the count that it reports.
+// A container trainer chooses what it counts, so only a site holds it to the number that it reports.
 import { withhold } from '#federation/metrics/accumulator.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
@@ -31,10 +31,12 @@ export function getEvaluationMinimum({ minCount = 0, holdoutFraction, evaluation
 export const WITHHELD_EVALUATION = { samples: 0, metrics: {}, statistics: withhold('TooFewSamples') }
 
 /** A site cannot tell how many samples are behind each part of a trainer's statistics, so it sends none. */
-export function limitReported(result: EvaluateJobResult, job: Minimums): EvaluateJobResult {
-  if (result.samples < getEvaluationMinimum(job)) return WITHHELD_EVALUATION
-  if (job.minCount === undefined || !result.statistics) return result
-  return { ...result, statistics: { ...result.statistics, ...withhold('NotSent') } }
+export function limitReported(result: EvaluateJobResult, minCount: number | undefined): EvaluateJobResult {
+  if (minCount === undefined) return result
+  if (result.samples < minCount) return WITHHELD_EVALUATION
+  return result.statistics
+    ? { ...result, statistics: { ...result.statistics, ...withhold('NotSent') } }
+    : result
 }
 
 export function tooFewSamplesError(minCount: number): TrainingFailure {

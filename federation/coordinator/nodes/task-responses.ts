@@ -33,14 +33,16 @@ export function validateResponse(plan: CheckedCampaignPlan, result: EvaluationRe
   if (trainer) return explainEmpty(result) ?? validateEvaluation(result, trainer)
   const request = findRequest(task)
   const hasMetrics = Object.keys(result.metrics).length > 0
-  if (!request) return hasMetrics ? validateEvaluation(result) : 'the evaluation has no metrics'
+  // A node that is too small has still responded, so it must not keep the task below its quorum.
+  const isWithheld = result.statistics?.withheld === 'TooFewSamples'
+  if (!request) return hasMetrics || isWithheld ? validateEvaluation(result) : 'the evaluation has no metrics'
   if (hasMetrics) return 'the response has metrics; a Statistics task expects none'
   return validateSamples(result) ?? validateColumnStatistics(request, result.statistics)
 }
 
 /** A container trainer may respond with only statistics. */
 function explainEmpty({ samples, metrics, statistics }: EvaluationResult): string | undefined {
-  if (samples === 0) return 'the trainer evaluated no samples'
+  if (samples === 0) return "the trainer evaluated no samples, or fewer than a site's minCount"
   if (Object.keys({ ...metrics, ...statistics?.values, ...statistics?.ratios?.values }).length > 0)
     return undefined
   return 'the trainer reported none of the metrics in trainer.container.metrics; its log names those that it reported'
