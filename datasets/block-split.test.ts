@@ -119,7 +119,16 @@ describe('a retraining', () => {
   })
 
   it('has long blocks in a large data set, so that few held-out rows have a trained neighbor', () => {
-    expect(listRuns(split(100_000).heldOut).slice(1, -1)).toEqual(new Array(8).fill(729))
+    expect(listRuns(split(100_000).heldOut).slice(1, -1)).toEqual(new Array(40).fill(243))
+  })
+
+  it.each([30, 90, 365])('trains on and holds out rows of the last day, after %i days', (days) => {
+    const count = 48 * days
+    for (const shift of range(9)) {
+      const spans = toSpans(range(count, 48 * shift).map((at) => START_MS + (at * HOUR_MS) / 2))
+      const { training, heldOut } = split(count, { spans })
+      expect(Math.min(training.at(-1)!, heldOut.at(-1)!)).toBeGreaterThanOrEqual(count - 48)
+    }
   })
 
   it.each([30, 60, 120, 400])('trains on and holds out every hour of the day, with %i days', (days) => {

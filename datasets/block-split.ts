@@ -4,8 +4,8 @@
 // Nodes store nothing between campaigns, yet a sample that was trained on must never be held out. Three rules ensure it:
 // - Only samples of the tail are held out, and the tail moves forward as rows are appended or expire.
 // - Blocks start at multiples of their length, which is two days times a power of 3, so they do not move with the data.
-// - The length grows with the data, because short blocks would score the near copies of training samples. A sample is
-//   therefore held out only if its block is odd at every length that a recent retraining may have used.
+// - The length grows with the data, up to a limit, because short blocks would score the near copies of training samples.
+//   A sample is therefore held out only if its block is odd at every length that a recent retraining may have used.
 import { countSkipped, type Skipped } from '#federation/wire/reports/skipped.ts'
 import { NO_BLOCKS } from '#federation/wire/reports/released-messages.ts'
 
@@ -37,6 +37,11 @@ const MAX_TAIL_BLOCKS = 24
 const MIN_TAIL_BLOCKS = 2
 /** A block is at least this many times as long as a sample, so that most windows fit into one. */
 const MIN_SAMPLE_LENGTHS = 3
+/** Blocks stop growing at 5 h 20 min, so that the last day has both kinds, however long the history is. */
+const MAX_BLOCK_DAYS = 0.2
+/** Rows that are hours apart need longer blocks than that. */
+const MAX_BLOCK_STEPS = 10
+const MAX_BLOCK_ROWS_WITHOUT_TIMES = 200
 /** The factor by which the data's duration may vary between retrainings, beyond its growth. */
 const DURATION_MARGIN = 1.3
 /** A pause counts as at most this share of the data's range, so that an outage does not stretch the blocks. */
@@ -68,7 +73,7 @@ export function splitInBlocks(tail: SplitIndices, count: number, settings: Block
   return { ...tail, training, heldOut, report: { skipped, notes } }
 }
 
-const TOO_FEW_SAMPLES = `${NO_BLOCKS}, so this retraining does not train on them; collect more rows, or use a shorter window`
+const TOO_FEW_SAMPLES = `${NO_BLOCKS}, so this retraining does not train on them, and may score some that an earlier one trained on; collect more rows, or use a shorter window`
 
 /** Samples that share a delayed label end with the last of them, so that no label is in two blocks. */
 function getSampleTimes(count: number, { spans, labelRows }: BlockSettings): SampleTimes {
@@ -93,18 +98,26 @@ function chooseLengths(
   // The samples with a reported label are the longer ones, and they may be a rare class.
   const reported = lengths.filter((_, sample) => !Number.isNaN(labelRows?.[sample] ?? NaN))
   const sampleLength = step + getMedian(reported.length > 0 ? reported : lengths)
-  const shortest = Math.max((fraction * duration) / MAX_TAIL_BLOCKS, MIN_SAMPLE_LENGTHS * sampleLength)
+  // The factors are those by which an earlier retraining's duration, and its time between samples, may have differed.
+  const getShortest = (ofDuration: number, ofStep: number): number => {
+    const limit = spans
+      ? Math.max(MAX_BLOCK_DAYS * day, MAX_BLOCK_STEPS * step * ofStep)
+      : MAX_BLOCK_ROWS_WITHOUT_TIMES
+    const grown = Math.min((fraction * duration * ofDuration) / MAX_TAIL_BLOCKS, limit)
+    return Math.max(grown, MIN_SAMPLE_LENGTHS * sampleLength * ofStep)
+  }
   const longest = (fraction * duration) / MIN_TAIL_BLOCKS
   // Once the data has grown by 1 / (1 - fraction), the tail has no sample that an earlier retraining has seen.
   const change = DURATION_MARGIN / (1 - fraction)
   const unit = spans ? UNIT_DAYS * day : 1
   const toPower = (length: number): number => Math.ceil(Math.log(length / unit) / Math.log(LENGTH_FACTOR))
   const recent: number[] = []
-  for (let power = toPower(shortest / change); power <= toPower(shortest * change); power++) {
+  const last = toPower(getShortest(change, DURATION_MARGIN))
+  for (let power = toPower(getShortest(1 / change, 1 / DURATION_MARGIN)); power <= last; power++) {
     const length = unit * LENGTH_FACTOR ** power
     if (length <= longest * change) recent.push(length)
   }
-  const own = unit * LENGTH_FACTOR ** toPower(shortest)
+  const own = unit * LENGTH_FACTOR ** toPower(getShortest(1, 1))
   return { own: own <= longest ? own : undefined, recent }
 }
 
