@@ -26,7 +26,7 @@ describe('up to nine outliers', () => {
     ['two different outliers', [...range(100), 4321.5, 3000], 10, true],
     ['nine outliers in 20 rows', [...range(11), ...repeat(4321.5, 9)], 10, true],
     ['ten equal values', [...range(100), ...repeat(4321.5, 10)], 10, false],
-    ['ten equal values, with a higher floor', [...range(100), ...repeat(4321.5, 10)], 11, true],
+    ['ten equal values, with a higher floor', [...range(100), ...repeat(4321.5, 10)], 11, false],
     ['two equal values, with a floor of 2', [...range(100), 4321.5, 4321.5], 2, false],
     ['far values that have little of the spread', [...range(5000).map((row) => row % 10), 99, 99], 10, false],
   ])('decides about %s', (_name, values, floor, expected) => {

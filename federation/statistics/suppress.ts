@@ -10,6 +10,8 @@ const DOMINANT_SHARE = 0.9
  * of 20 ordinary values often have most of the spread.
  */
 const OUTLIER_DISTANCE = 10
+/** More rows than this are a level of the column, such as a machine that is running. */
+const MAX_OUTLIERS = 9
 
 /**
  * Sets counts below `floor` to 0. The total is known, so the suppressed sum must not be below `floor` either: it is
@@ -43,7 +45,7 @@ export function getMedian(values: Float32Array): number {
 }
 
 /**
- * Whether only a few rows differ from the median, or one row dominates, or fewer than `floor` outliers do together.
+ * Whether only a few rows differ from the median, or one row dominates, or a few outliers do together.
  * @param squares each row's squared distance from the median
  * @param known the part of their sum that an observer can subtract
  */
@@ -56,7 +58,7 @@ export function isConcentrated(squares: Float64Array, floor: number, known = 0):
   }
   if (differing === 0) return false
   if (differing < Math.min(floor, squares.length - 1) || largest > DOMINANT_SHARE * total) return true
-  const most = Math.min(floor - 1, squares.length >> 1)
+  const most = Math.min(MAX_OUTLIERS, floor - 1, squares.length >> 1)
   const dominant = DOMINANT_SHARE * (total - known)
   // Most columns end here, without being sorted.
   return most * largest > dominant && sumOutliers(squares, most) > Math.max(0, dominant)
