@@ -4,6 +4,7 @@ import copy
 import json
 import os
 import pickle
+import pickletools
 import sys
 import types
 import weakref
@@ -326,9 +327,15 @@ def test_names_a_computed_key_nowhere(tributary: Tributary, run: Run, capsys: Ca
     assert "asks for a key, which was not sent" in line
 
 
-@pytest.mark.parametrize("dump", [yaml.dump, yaml.safe_dump, json.dumps, lambda c: type(pickle.loads(pickle.dumps(c)))])
+@pytest.mark.parametrize("dump", [yaml.dump, yaml.safe_dump, json.dumps, lambda c: (str(c.keys()), list(reversed(c.keys())))])
 def test_the_run_config_is_saved_like_a_dict(tributary: Tributary, run: Run, dump: Callable[[Any], Any]) -> None:
     assert ask(tributary, run, "run_config", lambda sent: dump(sent) == dump(dict(sent))) == [True]
+
+
+def test_a_checkpoint_with_the_run_config_needs_only_what_pytorch_allows(tributary: Tributary, run: Run) -> None:
+    [saved] = ask(tributary, run, "run_config", lambda sent: pickle.dumps(sent, protocol=2))
+    names = [argument for code, argument, _ in pickletools.genops(saved) if code.name == "GLOBAL"]
+    assert names == ["collections OrderedDict"]
 
 
 def test_an_app_with_omegaconf_gets_a_plain_run_config(
@@ -336,7 +343,7 @@ def test_an_app_with_omegaconf_gets_a_plain_run_config(
 ) -> None:
     monkeypatch.setitem(sys.modules, "omegaconf", types.ModuleType("omegaconf"))
     assert ask(tributary, run, "run_config", type) == [dict]
-    assert "OmegaConf needs a plain dict" in capsys.readouterr().err
+    assert "omegaconf needs a plain dict" in capsys.readouterr().err
 
 
 @pytest.mark.usefixtures("no_automatic_collection")

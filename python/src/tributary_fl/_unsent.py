@@ -7,14 +7,27 @@ from __future__ import annotations
 
 import sys
 import traceback
-from collections.abc import KeysView
+from collections import OrderedDict
+from collections.abc import Iterator, KeysView
 from copy import deepcopy
+from importlib import import_module
+from importlib.util import find_spec
 from typing import Any
 
 from ._process import log_once, warn, warnings
 
 CODE = "KeyNotSent"
-LIBRARIES = ("tributary_fl.", "flwr.", "nvflare.", "collections.abc")
+LIBRARIES = ("tributary_fl.", "flwr.", "nvflare.", "pydantic.", "collections.abc")
+# These reject a subclass of dict, and an app may import them at any time.
+STRICT_LIBRARIES = ("omegaconf", "ruamel")
+
+
+class WatchedKeys(KeysView[str]):
+    def __reversed__(self) -> Iterator[str]:
+        return reversed(list(self))
+
+    def __repr__(self) -> str:
+        return f"dict_keys({list(self)})"
 
 
 class WatchedDict(dict[str, Any]):
@@ -42,7 +55,7 @@ class WatchedDict(dict[str, Any]):
         return super().setdefault(key, default)
 
     def keys(self) -> Any:
-        return KeysView(self)
+        return WatchedKeys(self)
 
     def copy(self) -> Any:
         return type(self)(self)
@@ -53,8 +66,9 @@ class WatchedDict(dict[str, Any]):
         return type(self)(deepcopy(dict(self), memo))
 
     def __reduce__(self) -> Any:
-        # A checkpoint that holds the config must load without this package, and with PyTorch's `weights_only`.
-        return dict, (dict(self),)
+        # A checkpoint that holds the config must load without this package, and with PyTorch's `weights_only`,
+        # which allows OrderedDict but not a call of dict.
+        return OrderedDict, (), None, None, iter(self.items())
 
     def _report(self, key: object) -> None:
         stack = traceback.walk_stack(sys._getframe())
@@ -68,11 +82,17 @@ class WatchedDict(dict[str, Any]):
 
 
 def watch(config: dict[str, Any]) -> dict[str, Any]:
-    """Use this where the app expects a plain dict. OmegaConf and PyYAML reject subclasses of dict."""
-    if "omegaconf" in sys.modules:
-        log_once("OmegaConf needs a plain dict, so keys that are missing from the run config or meta get no warning")
+    """Use this where the app expects a plain dict."""
+    strict = [name for name in STRICT_LIBRARIES if _is_installed(name)]
+    if strict:
+        log_once(f"{strict[0]} needs a plain dict, so keys that are missing from the run config or meta get no warning")
         return config
-    yaml = sys.modules.get("yaml")
-    for dumper in (yaml.Dumper, yaml.SafeDumper) if yaml else ():
-        dumper.add_representer(WatchedDict, dumper.represent_dict)
+    yaml = import_module("yaml") if _is_installed("yaml") else None
+    for name in ("Dumper", "SafeDumper", "CDumper", "CSafeDumper"):
+        if dumper := getattr(yaml, name, None):
+            dumper.add_representer(WatchedDict, dumper.represent_dict)
     return WatchedDict(config)
+
+
+def _is_installed(package: str) -> bool:
+    return package in sys.modules or find_spec(package) is not None
