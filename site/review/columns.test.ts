@@ -32,6 +32,7 @@ async function read(rules: object, data: object) {
 it.each([
   [{ featureColumns: ['age', 'hiv'] }, 'not "hiv" (featureColumns)'],
   [{ featureColumns: ['AGE'] }, 'not "AGE"'],
+  [{ featureColumns: ['age.1'] }, 'not "age.1"'],
   [{ inputs: [{ name: 'x', columns: ['hiv'] }] }, 'not "hiv"'],
   [{ labelColumns: ['hiv'] }, 'not "hiv"'],
   [{ weightColumn: 'hiv' }, 'not "hiv"'],
@@ -57,7 +58,6 @@ it.each([
 })
 
 it.each([
-  { featureColumns: ['scan.0.1'] },
   { rename: { Alter: 'age' } },
   { columns: [{ name: '*', carryForwardSeconds: 60 }] },
   { labelColumns: ['hiv'], unlabeled: true },

@@ -69,8 +69,6 @@ const USES: Uses = {
 
 const MAX_NAMES = 5
 const LABEL_TABLES = new Set(['Table', 'LabelStudio', 'Parquet'])
-/** The name of an array also stands for its elements, such as pixels.0.1. */
-const ELEMENT = /(\.\d+)+$/
 
 export function checkColumns(
   dataset: string,
@@ -82,9 +80,7 @@ export function checkColumns(
   if (problem) throw new Refusal(`${limit}, so ${problem}`)
   const allowed = new Set(listed)
   for (const setting of Object.keys(USES) as (keyof Uses)[]) {
-    const others = listUses(setting, settings).filter(
-      (name) => !allowed.has(name) && !allowed.has(name.replace(ELEMENT, '')),
-    )
+    const others = listUses(setting, settings).filter((name) => !allowed.has(name))
     const quoted = [...new Set(others)].map((name) => JSON.stringify(name))
     if (quoted.length > 0)
       throw new Refusal(`${limit}, but not ${formatList(quoted, MAX_NAMES)} (${setting})`)

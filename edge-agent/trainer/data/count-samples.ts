@@ -11,30 +11,52 @@ export async function hasSamples(
   minimum: number,
   source: LabeledSource,
   manifest: TrainingManifest,
-  getWeight = getSampleWeight,
 ): Promise<boolean> {
   const { count, labels } = source
   let missing = raiseFloor(minimum, source)
-  if (!manifest.label.ignores && !manifest.classWeights) return count >= missing
+  if (!manifest.label.ignores) return count >= missing
   const { x, y } = newBatch(manifest, 1)
   for (let index = 0; index < count && missing > 0; index++) {
     // A source of masks does not hold its labels.
     if (!labels) await source.fill(Uint32Array.of(index), { x, y })
     const weight = labels
-      ? getWeight({ y: labels, count }, index, manifest)
-      : getWeight({ y, count: 1 }, 0, manifest)
+      ? getSampleWeight({ y: labels, count }, index, manifest)
+      : getSampleWeight({ y, count: 1 }, 0, manifest)
     if (weight > 0) missing -= 1
   }
   return missing <= 0
 }
 
-/** Training uses the exact sample weights, so a few heavy rows can decide it. Kish's effective size shows that. */
+/** Whether an output has some labels, but too few. Its own weights, and the errors of all outputs, would reveal them. */
+export function hasSparseOutput(
+  minimum: number,
+  source: LabeledSource,
+  { label }: TrainingManifest,
+): boolean {
+  const { count, labels } = source
+  // The positions of a sequence of classes share their weights.
+  if (!labels || !label.ignores || label.type === 'int32') return false
+  const counts = new Uint32Array(labels.length / count)
+  for (const [at, value] of labels.entries())
+    if (!Number.isNaN(value)) counts[at % counts.length] = (counts[at % counts.length] as number) + 1
+  const floor = raiseFloor(minimum, source)
+  return counts.some((each) => each > 0 && each < floor)
+}
+
+/** Weights of samples or classes can let a few rows decide an update. Kish's effective size shows that. */
 export async function hasTrainingSamples(
   minimum: number,
   source: LabeledSource,
   manifest: TrainingManifest,
 ): Promise<boolean> {
-  const { weights } = source
-  const effective = weights ? sum(weights) ** 2 / sumBy(weights, (weight) => weight ** 2) : Infinity
-  return Math.round(effective) >= minimum && (await hasSamples(minimum, source, manifest, getTrainingWeight))
+  const { count, labels: y, weights: own } = source
+  const weights = y
+    ? new Float64Array(count).map((_, row) => getTrainingWeight({ y, count, weights: own }, row, manifest))
+    : own
+  const effective = weights ? sum(weights) ** 2 / sumBy(weights, (weight) => weight ** 2) : count
+  return (
+    Math.round(effective) >= minimum &&
+    !hasSparseOutput(minimum, source, manifest) &&
+    (await hasSamples(minimum, source, manifest))
+  )
 }

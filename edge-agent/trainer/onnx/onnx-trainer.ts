@@ -13,7 +13,7 @@ import { FeatureCache, type FeatureCacheSettings } from '#training/runtime/featu
 import { newBatch } from '#training/runtime/samples.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
-import { hasSamples, hasTrainingSamples } from '../data/count-samples.ts'
+import { hasSamples, hasSparseOutput, hasTrainingSamples } from '../data/count-samples.ts'
 import { digestHeldOut } from '../data/held-out-digest.ts'
 import { redactGraphError } from '#lib/redact-errors.ts'
 import { writeUpdate } from '../outbox/write-update.ts'
@@ -106,7 +106,7 @@ export class OnnxTrainer {
     const { shared, device } = trainers
     const { manifest } = shared
     const about = { columns: samples.columns, device, ...(samples.grows && { isReread: true }) }
-    if (!(await hasSamples(getEvaluationMinimum(job), samples.heldOut, manifest)))
+    if (await isTooSmall(job, samples.heldOut, manifest))
       return { ...WITHHELD_EVALUATION, ...about, data: this.#updateReport() }
     const global = await this.#parameters.read(job.parameters, manifest.parameterCount)
     const state = await readState(job)
@@ -192,6 +192,15 @@ export class OnnxTrainer {
     await trainers?.shared.close()
     await trainers?.personal?.close()
   }
+}
+
+async function isTooSmall(
+  job: EvaluateJob,
+  heldOut: DividedSamples['heldOut'],
+  manifest: TrainingManifest,
+): Promise<boolean> {
+  if (!(await hasSamples(getEvaluationMinimum(job), heldOut, manifest))) return true
+  return job.minCount !== undefined && hasSparseOutput(job.minCount, heldOut, manifest)
 }
 
 /** A pod with `privacy` has no evaluation settings, whatever the hub asks for. */
