@@ -48,8 +48,8 @@ describe('tributary simulate', () => {
       /\ntest accuracy after round +average +noised +scaffold\n1( +[01]\.\d{3}){3}\n/,
     )
     const [header, ...rows] = readFileSync(join(folder, 'rounds.csv'), 'utf8').trim().split('\n')
-    expect(header).toBe(`${RELEASED_COLUMNS},metricError,notice`)
-    expect(rows.map((row) => /,\d+\.\d+,[^,]*no privacy guarantee$/.test(row))).toEqual(
+    expect(header).toBe(`${RELEASED_COLUMNS},metricError,notice,coveredNodes,eligibleNodes`)
+    expect(rows.map((row) => /,\d+\.\d+,[^,]*no privacy guarantee,4,6$/.test(row))).toEqual(
       [false, true, false].flatMap((has) => [has, has, has]),
     )
     expect(readFileSync(join(folder, 'rounds.svg'), 'utf8')).toMatch(/^<svg [^]*no privacy guarantee/)
