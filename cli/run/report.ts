@@ -123,5 +123,10 @@ function listAddresses(campaign: LocalCampaign, { folder, addresses }: RunContex
     ),
   )
   const programs = [...(addresses ?? [])].map(([program, line]) => `  ${program}: ${line}`)
-  return ['\nServing until Ctrl-C:', ...agents, ...programs]
+  const notes = folder.models.some(({ spec }) => spec.retraining)
+    ? [
+        'note: later retrainings are served and appear in the dashboard, but this run neither prints nor saves them',
+      ]
+    : []
+  return [...notes, '\nServing until Ctrl-C:', ...agents, ...programs]
 }

@@ -56,7 +56,7 @@ function describeChangedFolder(campaigns: readonly ComparedCampaign[]): string[]
   return differ(starts) ||
     scoredAlike.some((group) => differ(group.map(({ verdict }) => verdict?.overall.samples)))
     ? [
-        'The scores before training differ, so these runs had other data, other held-out samples or another model.',
+        'The scores before training differ, so these runs had other data, other nodes, other held-out samples or another model.',
       ]
     : []
 }
