@@ -138,7 +138,7 @@ function toAssignment({
   const notTraining = { rounds: undefined, training: undefined }
   const spec = {
     Training: {
-      evaluation: { metrics, holdoutFraction, split: weightColumn === 'heavy' ? 'Tail' : 'Random' },
+      evaluation: { metrics, holdoutFraction, split: weightColumn === 'heavy' || below ? 'Tail' : 'Random' },
     },
     Evaluation: { ...notTraining, evaluation: { metrics }, task: { type: task } },
     Statistics: { ...notTraining, modelRef: undefined, task: { type: task, statistics } },
@@ -217,7 +217,8 @@ function listReleases(campaign: Campaign, { update, result }: NonNullable<Awaite
   const classes = [Math.min(below, kept), kept - below].filter((size) => size > 0)
   const isTrained = typeof update === 'object'
   return Object.entries({
-    update: isTrained && Math.min(weightColumn === 'heavy' ? 1 : kept, update.samples),
+    update:
+      isTrained && Math.min(weightColumn === 'heavy' ? 1 : kept, update.samples, campaign.below ?? kept),
     metrics: Object.keys(result?.metrics ?? {}).length > 0 && Math.min(kept, result!.samples),
     sums: 'errors' in vectors && Math.min(kept, result!.samples),
     classes: 'classes' in vectors && campaign.task === 'Evaluation' && Math.min(...classes),

@@ -15,52 +15,34 @@ const toManifest = (label: object, others: object = {}) =>
   }) as TrainingManifest
 const PLAIN = toManifest({})
 const IGNORING = toManifest({ ignores: true })
-const WITHOUT_CLASS_0 = toManifest({}, { classWeights: [0, 1] })
+const WEIGHTLESS = toManifest({}, { classWeights: [0, 0] })
 
-const BALANCED = toManifest({}, { classWeights: [9, 1] })
+const YES_NO = toManifest({ type: 'float32' }, { loss: { type: 'BinaryCrossEntropy' } })
 
 const toSamples = (labels: number[], others: Partial<LabeledSource> = {}): LabeledSource => ({
   ...toSource({ x: new Float32Array(labels.length), y: Int32Array.from(labels), count: labels.length }),
   ...others,
 })
 
+const BOTH = { evaluates: true, trains: true }
+const NEITHER = { evaluates: false, trains: false }
+const ONLY_EVALUATION = { evaluates: true, trains: false }
+const SIX = [0, 0, 0, 1, 1, 1]
+
 it.each([
-  ['one row of a heavy class', toSamples([0, 1, 1, 1]), BALANCED, { evaluates: true, trains: false }],
-  ['three samples', toSamples([0, 1, 1]), PLAIN, { evaluates: true, trains: true }],
-  ['two samples', toSamples([0, 1]), PLAIN, { evaluates: false, trains: false }],
-  ['three labels that count', toSamples([-1, 0, 1, 1]), IGNORING, { evaluates: true, trains: true }],
-  ['two labels that count', toSamples([-1, -1, 1, 1]), IGNORING, { evaluates: false, trains: false }],
-  [
-    'three masks that count',
-    toSamples([-1, 0, 1, 1], { labels: undefined }),
-    IGNORING,
-    { evaluates: true, trains: true },
-  ],
-  [
-    'two masks that count',
-    toSamples([-1, -1, 1, 1], { labels: undefined }),
-    IGNORING,
-    { evaluates: false, trains: false },
-  ],
-  [
-    'two held readings',
-    toSamples([0, 0, 1, 1], { readingRows: Uint32Array.of(0, 0, 2, 2) }),
-    PLAIN,
-    { evaluates: false, trains: false },
-  ],
-  ['a class without weight', toSamples([0, 0, 1, 1]), WITHOUT_CLASS_0, { evaluates: true, trains: false }],
-  [
-    'similar weights',
-    toSamples([0, 0, 1, 1], { weights: Float32Array.of(1, 2, 1, 2) }),
-    PLAIN,
-    { evaluates: true, trains: true },
-  ],
-  [
-    'one heavy row',
-    toSamples([0, 0, 1, 1], { weights: Float32Array.of(1, 99, 1, 1) }),
-    PLAIN,
-    { evaluates: true, trains: false },
-  ],
+  ['three samples', toSamples([1, 1, 1]), PLAIN, BOTH],
+  ['two samples', toSamples([1, 1]), PLAIN, NEITHER],
+  ['three labels that count', toSamples([-1, 1, 1, 1]), IGNORING, BOTH],
+  ['two labels that count', toSamples([-1, -1, 1, 1]), IGNORING, NEITHER],
+  ['three masks that count', toSamples([-1, 0, 1, 1], { labels: undefined }), IGNORING, BOTH],
+  ['two masks that count', toSamples([-1, -1, 1, 1], { labels: undefined }), IGNORING, NEITHER],
+  ['two held readings', toSamples(SIX, { readingRows: Uint32Array.from(SIX) }), PLAIN, NEITHER],
+  ['a class of one row', toSamples([0, 1, 1, 1]), PLAIN, ONLY_EVALUATION],
+  ['one row with a yes', toSamples([0, 0, 0, 1]), YES_NO, ONLY_EVALUATION],
+  ['three rows with a yes', toSamples(SIX), YES_NO, BOTH],
+  ['classes without weight', toSamples(SIX), WEIGHTLESS, ONLY_EVALUATION],
+  ['similar weights', toSamples(SIX, { weights: Float32Array.of(1, 2, 1, 2, 1, 2) }), PLAIN, BOTH],
+  ['one heavy row', toSamples(SIX, { weights: Float32Array.of(1, 99, 1, 1, 1, 1) }), PLAIN, ONLY_EVALUATION],
 ])('a minimum of 3 and %s', async (_, samples, manifest, expected) => {
   expect({
     evaluates: await hasSamples(3, samples, manifest),

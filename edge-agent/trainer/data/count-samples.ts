@@ -1,5 +1,6 @@
 // Counts the samples that a loss or an update really comes from.
 import type { LabeledSource } from '#datasets/sample-set.ts'
+import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { raiseFloor } from '#federation/statistics/held-floor.ts'
 import { sum, sumBy } from '#lib/sum.ts'
 import type { TrainingManifest } from '#training/index.ts'
@@ -43,6 +44,23 @@ export function hasSparseOutput(
   return counts.some((each) => each > 0 && each < floor)
 }
 
+/** Whether a class has some samples, but too few. The change of that class's weights is about the sum of their inputs. */
+function hasSmallClass(minimum: number, source: LabeledSource, { label, loss }: TrainingManifest): boolean {
+  const { count, labels } = source
+  const isYesNo = loss.type === 'BinaryCrossEntropy'
+  if (!labels || (!isYesNo && label.type !== 'int32')) return false
+  const width = labels.length / count
+  const sizes = new Map<number, number>()
+  for (let first = 0; first < labels.length; first += width) {
+    const row = Array.from(labels.subarray(first, first + width))
+    // Each yes/no label has two classes of its own. A sequence counts once in each class that it contains.
+    const classes = isYesNo ? row.map((value, output) => 2 * output + Math.round(value)) : row
+    for (const index of new Set(classes)) if (index >= 0) increment(sizes, index)
+  }
+  const floor = raiseFloor(minimum, source)
+  return sizes.values().some((size) => size < floor)
+}
+
 /** Weights of samples or classes can let a few rows decide an update. Kish's effective size shows that. */
 export async function hasTrainingSamples(
   minimum: number,
@@ -54,9 +72,8 @@ export async function hasTrainingSamples(
     ? new Float64Array(count).map((_, row) => getTrainingWeight({ y, count, weights: own }, row, manifest))
     : own
   const effective = weights ? sum(weights) ** 2 / sumBy(weights, (weight) => weight ** 2) : count
-  return (
-    Math.round(effective) >= minimum &&
-    !hasSparseOutput(minimum, source, manifest) &&
-    (await hasSamples(minimum, source, manifest))
-  )
+  // It is NaN if all weights are 0.
+  if (!(Math.round(effective) >= minimum)) return false
+  if (hasSparseOutput(minimum, source, manifest) || hasSmallClass(minimum, source, manifest)) return false
+  return await hasSamples(minimum, source, manifest)
 }
