@@ -29,6 +29,8 @@ const DatasetPolicy = z.strictObject({
   columns: z.array(Name).min(1).optional(),
   sqlite: z.strictObject({ table: Name }).optional(),
   sheet: Name.optional(),
+  /** With this, `columns` lists tags. The two columns need not be listed, so no other setting can read them. */
+  longForm: z.strictObject({ tagColumn: Name, valueColumn: Name }).optional(),
   /** Nobody approves a preflight, so it must be listed. */
   allow: z.array(Activity).default(['Training', 'Survey', 'Statistics', 'Evaluation']),
   require: z
@@ -43,6 +45,15 @@ const DatasetPolicy = z.strictObject({
   budget: z.strictObject({ epsilon: z.number().gt(0), delta: z.number().gt(0).max(0.001) }).optional(),
 })
 export type DatasetPolicy = z.infer<typeof DatasetPolicy> & { path: string }
+
+/** The settings of the reader that the owner has chosen instead of the center. */
+export function getFixedSettings({
+  sqlite,
+  sheet,
+  longForm,
+}: DatasetPolicy): Record<string, string | object> {
+  return { ...(sqlite && { sqlite }), ...(sheet && { sheet }), ...(longForm && { longForm }) }
+}
 
 const RegisteredTrainer = z.strictObject({
   command: z.array(z.string().min(1)).min(1),

@@ -79,6 +79,7 @@ export class SiteAccount {
       `epsilon ${getTotal()}${budget ? ` of ${budget.epsilon}` : ''} is spent or reserved by campaigns with Rows`,
       added?.rows ? `, and ${getTotal(added)} with this one` : '',
       delta > 0 ? `, at delta ${delta}` : '',
+      '; other campaigns are not counted',
     ].join('')
   }
 

@@ -82,6 +82,18 @@ it('the reader infers a long form only from listed columns', async () => {
   expect([...(await read(wider, data)).features]).toEqual([40])
 })
 
+it("with the owner's long form, the list limits the tags", async () => {
+  await writeFile(join(dir, 'tags.csv'), 'day,tag,value\n2024-01-01,age,40\n2024-01-01,hiv,1\n')
+  const longForm = { tagColumn: 'tag', valueColumn: 'value' }
+  const rules = { ...LISTED, files: 'tags.csv', longForm }
+  const data = { time: { column: 'day' }, labelColumns: [], unlabeled: true }
+  for (const given of [{}, { longForm: { ...longForm, stepSeconds: 60 } }])
+    expect([...(await read(rules, { ...data, ...given })).features]).toEqual([40])
+  for (const name of ['hiv', 'tag', 'value'])
+    await expect(read(rules, { ...data, featureColumns: [name] })).rejects.toThrow(`not "${name}"`)
+  await expect(read(rules, { ...data, longForm: { tagColumn: 'day' } })).rejects.toThrow('sets longForm')
+})
+
 it("the owner's table is read, and the center cannot name another", async () => {
   using database = new DatabaseSync(join(dir, 'visits.db'))
   database.exec(

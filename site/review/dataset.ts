@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { type Terms, digestValue } from '#federation/sites/documents.ts'
-import type { DatasetPolicy } from '../policy.ts'
+import { type DatasetPolicy, getFixedSettings } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 import { checkColumns } from './columns.ts'
 import { type LocalFiles, locateFiles } from './files.ts'
@@ -60,24 +60,27 @@ export async function locateDataset(
   }
   // A registered trainer reads the files in its own way.
   const settings = trainer === undefined ? parseSettings(DatasetConfiguration, configuration) : undefined
-  if (settings && policy.columns) checkColumns(dataset, policy.columns, settings)
+  if (settings && policy.columns)
+    checkColumns(dataset, policy.columns, policy.longForm ? { ...settings, longForm: undefined } : settings)
   return { ...found, configuration: JSON.stringify(configuration) }
 }
 
 /** Returns the settings that the policy adds to the center's. */
-function limitReading(
-  { columns, sqlite, sheet }: DatasetPolicy,
-  { dataset, data, trainer }: Reading,
-): object {
-  if (trainer !== undefined && (columns ?? sqlite ?? sheet))
+function limitReading(policy: DatasetPolicy, { dataset, data, trainer }: Reading): object {
+  const { columns } = policy
+  const fixed = Object.entries(getFixedSettings(policy))
+  if (trainer !== undefined && (columns ?? fixed.length > 0))
     throw new Refusal(
       `the site's policy limits the columns, table or sheet of data set ${dataset}, so no trainer may read its files`,
     )
-  const fixed = Object.entries({ sqlite, sheet }).filter(([, value]) => value !== undefined)
-  for (const [field, value] of fixed)
-    if (digestValue(data[field] ?? value) !== digestValue(value))
-      throw new Refusal(
-        `the site's policy sets ${field} of data set ${dataset} to another value; omit it in the site's DeviceProfile`,
-      )
-  return { ...Object.fromEntries(fixed), ...(columns && { inferableColumns: columns }) }
+  const settings = fixed.map(([field, own]) => {
+    const given = data[field] ?? own
+    // The center may add to an object, such as the step of a long table.
+    const value = typeof own === 'object' ? { ...given, ...own } : own
+    if (digestValue(given) === digestValue(value)) return [field, value] as const
+    throw new Refusal(
+      `the site's policy sets ${field} of data set ${dataset} to another value; omit it in the site's DeviceProfile`,
+    )
+  })
+  return { ...Object.fromEntries(settings), ...(columns && { inferableColumns: columns }) }
 }

@@ -5,7 +5,7 @@ import { type SiteAssignment, type Terms, digestValue } from '#federation/sites/
 import { digestHex } from '#lib/digest.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { readRecord, writeRecord } from '#lib/files/records.ts'
-import type { DatasetPolicy, SitePolicy } from '../policy.ts'
+import { type DatasetPolicy, type SitePolicy, getFixedSettings } from '../policy.ts'
 import type { SitePaths } from '../state.ts'
 
 const SiteDecision = z.object({
@@ -29,9 +29,9 @@ export function getDecisionId(
   { approval }: Pick<SitePolicy, 'approval'>,
 ): string {
   const { bytesPerSecond: _up, downloadBytesPerSecond: _down, ...covered } = terms as Terms
-  const { path, files, labels, sqlite, sheet } = local.dataset
-  // Without a table or sheet, the ID must stay that of release 0.4.0.
-  const place = [path, files, labels, ...((sqlite ?? sheet) ? [sqlite, sheet] : [])]
+  const { path, files, labels } = local.dataset
+  // Without fixed settings, the ID must stay that of release 0.4.0.
+  const place = [path, files, labels, ...Object.entries(getFixedSettings(local.dataset))]
   const scope = approval === 'EachCampaign' ? uid : ''
   return digestHex(digestValue([namespace, scope, covered, local.model, ...place])).slice(0, 32)
 }

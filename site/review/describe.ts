@@ -1,5 +1,6 @@
 // Tells the owner what a campaign computes and what would leave the site. Pure.
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { tryParseJson } from '#lib/attempt.ts'
 import { describeTopics } from '../disclosure/topics.ts'
 import type { ReviewFacts } from './facts.ts'
@@ -53,7 +54,7 @@ function describeReading({ data: { featureColumns, labelColumns, ...others } }: 
   return [inputs, ...formatFields({ columns: featureColumns, 'label columns': labelColumns, ...others })]
 }
 
-function describeSettings({ plan, retrains }: Proposal): Lines {
+function describeSettings({ plan, retrains, rows }: Proposal): Lines {
   const request = getStatisticsRequest(plan)
   if (request !== undefined) return formatFields(parseStatisticsRequest(request))
   const {
@@ -66,7 +67,10 @@ function describeSettings({ plan, retrains }: Proposal): Lines {
     : { ...texts, evaluation, trainer }
   const parsed = Object.entries(shown).map(([name, json]) => [name, json && tryParseJson(json)] as const)
   return [
-    retrains && 'a retraining: it also trains on every other block of the held-out tail, unless it has Rows',
+    retrains &&
+      !rows &&
+      local.holdoutSplit === HoldoutSplit.TAIL &&
+      'a retraining: it also trains on every other block of the held-out tail',
     !plan.task &&
       formatFields({ ...local, holdoutSplit: local.holdoutSplit.split('_').at(-1)?.toLowerCase() }).join(
         ', ',

@@ -2,7 +2,7 @@
 import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { splitPath } from '#datasets/files/split-path.ts'
-import type { DatasetPolicy } from '../policy.ts'
+import { type DatasetPolicy, getFixedSettings } from '../policy.ts'
 
 export interface LocalFiles {
   /** The readers stay inside this directory. */
@@ -50,8 +50,8 @@ function includes(outer: string, inner: string): boolean {
   return new RegExp(`^${source.join('')}$`, 'su').test(`${text.join('/')}/`)
 }
 
-export function describePlace(path: string, { sqlite, sheet, columns }: DatasetPolicy): string {
-  const limits = Object.entries({ table: sqlite?.table, sheet, 'only the columns': columns })
+export function describePlace(path: string, policy: DatasetPolicy): string {
+  const limits = Object.entries({ ...getFixedSettings(policy), 'only the columns': policy.columns })
   return [path, ...limits.flatMap(([name, value]) => (value ? `${name} ${JSON.stringify(value)}` : []))].join(
     ', ',
   )
