@@ -327,7 +327,9 @@ def test_names_a_computed_key_nowhere(tributary: Tributary, run: Run, capsys: Ca
     assert "asks for a key, which was not sent" in line
 
 
-@pytest.mark.parametrize("dump", [yaml.dump, yaml.safe_dump, json.dumps, lambda c: (str(c.keys()), list(reversed(c.keys())))])
+@pytest.mark.parametrize(
+    "dump", [yaml.dump, yaml.safe_dump, json.dumps, lambda c: str(c.keys()), lambda c: [*reversed(c.keys())]]
+)
 def test_the_run_config_is_saved_like_a_dict(tributary: Tributary, run: Run, dump: Callable[[Any], Any]) -> None:
     assert ask(tributary, run, "run_config", lambda sent: dump(sent) == dump(dict(sent))) == [True]
 

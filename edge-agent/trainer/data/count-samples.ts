@@ -58,7 +58,7 @@ function hasSmallClass(minimum: number, source: LabeledSource, { label, loss }: 
     for (const index of new Set(classes)) if (index >= 0) increment(sizes, index)
   }
   const floor = raiseFloor(minimum, source)
-  return sizes.values().some((size) => size < floor)
+  return [...sizes.values()].some((size) => size < floor)
 }
 
 /** Weights of samples or classes can let a few rows decide an update. Kish's effective size shows that. */

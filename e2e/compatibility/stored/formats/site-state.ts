@@ -186,7 +186,7 @@ export const SITE_STATE_FORMATS: Formats = {
         identity: { name: 'clinic', secret: 'A'.repeat(43) },
         paths: await openState(load, folder),
         campaign: { uid: CAMPAIGN, name: 'study/risk' },
-        wording: { messages: 'ReasonOnly', hidden: [] },
+        wording: { messages: 'ReasonOnly', hidden: [], topics: ['protocol', 'update'] },
         getAuthorities: () => '',
         now: () => DAY_MS,
         environment: {},
