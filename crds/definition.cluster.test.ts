@@ -252,7 +252,9 @@ describe('the CRDs on an API server', () => {
         message: 'Two of three.',
       }
       await status('fr', 'waiting', { conditions: [{ ...condition, lastTransitionTime: now }] })
-      expect(await kubectl(['get', 'fr', 'waiting', '--output=wide'])).toMatch(/REASON\n.*WaitingForNodes/s)
+      expect(await kubectl(['get', 'fr', 'waiting', '--output=wide'])).toMatch(
+        /REASON +COVERAGE\n.*WaitingForNodes/s,
+      )
     })
 
     it('shows an EdgeModel and a DeviceProfile in one line each', async () => {
