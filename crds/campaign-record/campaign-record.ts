@@ -1,7 +1,7 @@
 // CampaignRecord: the lasting history of one campaign. Everything is in the spec, because a restore drops the status.
 // No field holds a node name or a free-text message.
 import * as z from 'zod'
-import { CoverageColumn } from '../common/coverage.ts'
+import { CoverageColumn } from '../common/coverage-fields.ts'
 import { ObjectName } from '../common/kubernetes.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
 import { GuaranteeStatus } from '../federated-round/privacy-status.ts'

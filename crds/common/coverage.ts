@@ -1,20 +1,7 @@
 // How many nodes a metric covers, and the one way to say so. The missing nodes may be those on which the model fails.
-import * as z from 'zod'
+// The dashboard's pages import this file, so it must not load zod, whose test for eval violates their security policy.
 
-export const Coverage = z
-  .object({
-    nodes: z.int().min(0).describe('Nodes that contributed samples to the metrics.'),
-    eligible: z.int().min(0).describe('Nodes that matched the campaign, also those that it did not ask.'),
-  })
-  .optional()
-  .describe('Set if the metrics do not cover all eligible nodes. Older hubs never set it.')
-export type Coverage = z.output<typeof Coverage>
-
-export const CoverageColumn = z
-  .string()
-  .max(32)
-  .optional()
-  .describe('COVERAGE column: nodes that METRIC covers, out of the eligible ones. Omitted if it covers all.')
+export type Coverage = { nodes: number; eligible: number } | undefined
 
 /** Returns fields to spread into an object that has no undefined values. */
 export const withCoverage = (coverage: Coverage): { coverage?: NonNullable<Coverage> } =>

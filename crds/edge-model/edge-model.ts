@@ -1,6 +1,6 @@
 // An EdgeModel names a model and says where it is served. It has a history of immutable, signed versions.
 import * as z from 'zod'
-import { Coverage, CoverageColumn } from '../common/coverage.ts'
+import { Coverage, CoverageColumn } from '../common/coverage-fields.ts'
 import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'
 import { Inputs, inputsRules } from './inputs.ts'

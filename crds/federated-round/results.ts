@@ -1,6 +1,6 @@
 // The parts of a FederatedRound's status that describe the quality of its model. All lists are bounded.
 import * as z from 'zod'
-import { Coverage } from '../common/coverage.ts'
+import { Coverage } from '../common/coverage-fields.ts'
 import { MetricError } from './privacy-status.ts'
 
 export const Metrics = z.record(z.string().max(63), z.number()).meta({ maxProperties: 64 })

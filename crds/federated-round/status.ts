@@ -1,6 +1,6 @@
 // The status of a FederatedRound. Lists of rounds and nodes are bounded; the CampaignRecord has the history.
 import * as z from 'zod'
-import { CoverageColumn } from '../common/coverage.ts'
+import { CoverageColumn } from '../common/coverage-fields.ts'
 import { CampaignDetails, ParticipantDetails } from '../problems/details.ts'
 import { DataStatus } from './data-status.ts'
 import { ObservedGeneration, withDetails } from '../common/kubernetes.ts'

@@ -1,6 +1,6 @@
 // The one summary of a finished round. Every status, record, curve and export derives from it; see rules.ts.
 import * as z from 'zod'
-import { Coverage } from '../common/coverage.ts'
+import { Coverage } from '../common/coverage-fields.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import { MetricError, RoundClipping } from '../federated-round/privacy-status.ts'
 import { Baseline, count, Metrics } from '../federated-round/results.ts'

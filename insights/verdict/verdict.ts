@@ -1,7 +1,7 @@
 // The facts that answer "did federating help?". The sentence and the table are made from them when they are shown.
 // A verdict holds no free text, so no error message can carry a cell or a file name into a record.
 import * as z from 'zod'
-import { Coverage } from '#crds/common/coverage.ts'
+import { Coverage } from '#crds/common/coverage-fields.ts'
 
 export const MAX_NODES_ALONE = 8
 /** A score on fewer of a node's samples could reveal one of their labels. */
