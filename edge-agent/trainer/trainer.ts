@@ -22,7 +22,6 @@ import { recoverLastUpdate } from './outbox/submit-update.ts'
 import { Outbox } from './outbox/outbox.ts'
 import { type ExecuteWork, Participant } from './participant/participant.ts'
 import { isPrivate } from './privacy/disclosure.ts'
-import { withMinCount } from './privacy/min-count.ts'
 import { PodPrivacy } from './privacy/pod-privacy.ts'
 import { type BuiltinOptions, createBuiltinEngine } from './thread/builtin-engine.ts'
 import { UnsettledUpdates } from './outbox/unsettled.ts'
@@ -79,7 +78,7 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   const uplink = await Uplink.open({ hub, connect, stateFile: memories.parent, log, random, now })
   reclaimCachesOnFullDisk(options.workFolder)
   const masker = await openMasker(options, { campaign, node, log, random, outbox, state, http: uplink })
-  const opened = withMinCount(await openEngine(options, journal), options.minCount)
+  const opened = await openEngine(options, journal)
   const engine = privacy?.guardEngine(opened) ?? opened
   const execute: ExecuteWork = async (work, key, signal) => {
     if (work.kind === 'train' && state instanceof HandoverState) await state.recordAssignment(work.value)
@@ -104,8 +103,8 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   }
   const recordUpdate = async () => await privacy?.recordUpdate(outbox)
   const callbacks = { notify, reportKept, onAccepted, hasSeenController, recordUpdate }
-  const retrains = splitsInBlocks(options)
-  const context: WorkContext = { ...shared, ...files, ...callbacks, ...engine, http: uplink, retrains }
+  const settings = { retrains: splitsInBlocks(options), minCount: options.minCount }
+  const context: WorkContext = { ...shared, ...files, ...callbacks, ...engine, ...settings, http: uplink }
   let isFinished = false
   try {
     const listener = createListener({ ...shared, participant, resender, hasSeenController }, options)

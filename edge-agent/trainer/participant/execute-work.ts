@@ -42,6 +42,8 @@ export interface WorkContext extends SendContext, DownloadContext, Engine {
   readonly recordUpdate?: () => Promise<void>
   /** See SplitOptions. */
   readonly retrains?: boolean | undefined
+  /** See GraphJob. A site refuses a survey or a Statistics task whose own minimum is lower. */
+  readonly minCount?: number | undefined
   /** Sends a best-effort message. */
   readonly notify: (message: ParticipantMessage) => void
 }
@@ -245,7 +247,7 @@ async function survey(
 }
 
 async function getCommonJobFields(
-  { state, node, retrains }: WorkContext,
+  { state, node, retrains, minCount }: WorkContext,
   { round, graphs, parameters, training }: Prepared,
 ) {
   return {
@@ -254,6 +256,7 @@ async function getCommonJobFields(
     learningRate: training.learningRate,
     ...getSplitSettings(training),
     retrains,
+    minCount,
     ...getContainerSettings(round, training, node),
     state: await state.vectors(),
   }

@@ -4,22 +4,7 @@
 import { withhold } from '#federation/metrics/accumulator.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
-import type { Engine, EvaluateJob, EvaluateJobResult, ModelFiles, Trainer } from '../jobs.ts'
-
-/** Gives every job the site's minimum. */
-export function withMinCount(engine: Engine, minCount: number | undefined): Engine {
-  if (minCount === undefined) return engine
-  const { trainer } = engine
-  const limited: Trainer<ModelFiles> = {
-    train: (job, onProgress, signal) => trainer.train({ ...job, minCount }, onProgress, signal),
-    evaluate: (job, signal) => trainer.evaluate({ ...job, minCount }, signal),
-    // A site refuses a survey or a Statistics task whose own minimum is lower.
-    survey: (job, signal) => trainer.survey(job, signal),
-    computeStatistics: (job, signal) => trainer.computeStatistics(job, signal),
-    close: () => trainer.close(),
-  }
-  return { ...engine, trainer: limited }
-}
+import type { EvaluateJob, EvaluateJobResult } from '../jobs.ts'
 
 type Minimums = Pick<EvaluateJob, 'minCount' | 'holdoutFraction' | 'evaluation'>
 
