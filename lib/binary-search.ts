@@ -1,5 +1,5 @@
 /** Returns the index of the first match, or the length if there is none. All items after a match must match too. */
-export function findFirst<Item>(items: readonly Item[], matches: (item: Item) => boolean): number {
+export function findFirst<Item>(items: ArrayLike<Item>, matches: (item: Item) => boolean): number {
   let [low, high] = [0, items.length]
   while (low < high) {
     const middle = (low + high) >>> 1
@@ -7,4 +7,8 @@ export function findFirst<Item>(items: readonly Item[], matches: (item: Item) =>
     else low = middle + 1
   }
   return low
+}
+
+export function includesSorted(sorted: ArrayLike<number>, value: number): boolean {
+  return sorted[findFirst(sorted, (each) => each >= value)] === value
 }

@@ -1,14 +1,9 @@
 // What a node remembers about its files between rounds and restarts: their index, which of them it has trained on, and
 // their decoded records. It holds hashes of names, not names. If the disk fails, the first two are kept in memory.
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { crc32 } from 'node:zlib'
-
-import * as z from 'zod'
 
 import type { RecordCache } from '#lib/cache/record-cache.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
+import { readArrayFile, toFloat64s, writeArrayFile } from '#lib/files/array-file.ts'
 
 import { FileIndex, IndexHeader } from './file-index.ts'
 
@@ -21,9 +16,6 @@ export interface StoreOptions {
 }
 
 const [INDEX_FILE, TRAINED_FILE] = ['files.index', 'trained.index']
-/** A file is a line of JSON, padded to a multiple of 8 bytes, and then little-endian arrays. */
-const Envelope = z.object({ formatVersion: z.literal(1), crc32: z.int(), header: z.unknown() })
-const LINE_FEED = 0x0a
 
 export class FileStore {
   readonly cache: RecordCache | undefined
@@ -73,40 +65,23 @@ export class FileStore {
 
   /** Returns the sorted hashes of the names and contents that were trained on. */
   async loadTrained(): Promise<Float64Array> {
-    if (this.#trained) return this.#trained
-    const { buffer, byteOffset, length } = (await this.#read(TRAINED_FILE))?.bytes ?? new Uint8Array()
-    return (this.#trained = new Float64Array(buffer, byteOffset, Math.floor(length / 8)))
+    return (this.#trained ??= toFloat64s((await this.#read(TRAINED_FILE))?.bytes))
   }
 
   async saveTrained(hashes: Float64Array): Promise<void> {
     if (hashes === this.#trained && !this.#unsaved.has(TRAINED_FILE)) return
     this.#trained = hashes
-    await this.#write(TRAINED_FILE, {}, new Uint8Array(hashes.buffer, hashes.byteOffset, hashes.byteLength))
+    await this.#write(TRAINED_FILE, {}, hashes)
   }
 
-  /** Treats a damaged file, or one in another format, as absent. */
-  async #read(name: string): Promise<{ header: unknown; bytes: Uint8Array } | undefined> {
-    if (this.#dir === undefined) return undefined
-    try {
-      const file = await readFile(join(this.#dir, name))
-      const start = file.indexOf(LINE_FEED) + 1
-      const envelope = Envelope.parse(JSON.parse(file.toString('utf8', 0, start)))
-      const bytes = file.subarray(start)
-      if (crc32(bytes) !== envelope.crc32) return undefined
-      return { header: envelope.header, bytes: bytes.byteOffset % 8 === 0 ? bytes : Uint8Array.from(bytes) }
-    } catch {
-      return undefined
-    }
+  async #read(name: string): ReturnType<typeof readArrayFile> {
+    return this.#dir === undefined ? undefined : await readArrayFile(join(this.#dir, name))
   }
 
-  async #write(name: string, header: object, bytes: Uint8Array): Promise<void> {
+  async #write(name: string, header: object, values: ArrayBufferView): Promise<void> {
     if (this.#dir === undefined) return
-    const path = join(this.#dir, name)
-    const line = JSON.stringify({ formatVersion: 1, crc32: crc32(bytes), header })
-    const padding = ' '.repeat(7 - (Buffer.byteLength(line) % 8))
-    const content = Buffer.concat([Buffer.from(`${line}${padding}\n`), bytes])
     try {
-      await retryOnFullDisk(() => writeDurably(path, content))
+      await writeArrayFile(join(this.#dir, name), header, values)
       this.#unsaved.delete(name)
     } catch {
       this.#unsaved.add(name)

@@ -1,6 +1,7 @@
 // Splits files by a hash of their names, so that adding or deleting files leaves the others where they were. Identical
 // copies stay together. A name or content that was trained on is never held out.
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import { includesSorted } from '#lib/binary-search.ts'
 
 import type { SplitIndices, SplitOptions } from '../sample-set.ts'
 import { countHeldOut } from '../split.ts'
@@ -52,7 +53,7 @@ export function splitByName(files: HashedFiles, split: SplitOptions, trained: Fl
     isTrained: new Uint8Array(leaders.length),
   }
   names.forEach((name, sample) => {
-    if (includes(trained, name) || includes(trained, contents[sample] as number))
+    if (includesSorted(trained, name) || includesSorted(trained, contents[sample] as number))
       groups.isTrained[getGroup(sample)] = 1
   })
   const isHeld =
@@ -130,21 +131,11 @@ export function addTrained(trained: Float64Array, files: HashedFiles, training: 
     current[2 * at] = files.names[sample] as number
     current[2 * at + 1] = files.contents[sample] as number
   })
-  if (current.every((hash) => includes(trained, hash))) return trained
+  if (current.every((hash) => includesSorted(trained, hash))) return trained
   if (trained.length === 0 || trained.length > current.length + MAX_DELETED_HASHES) return current.sort()
-  const added = current.filter((hash) => !includes(trained, hash))
+  const added = current.filter((hash) => !includesSorted(trained, hash))
   const all = new Float64Array(trained.length + added.length)
   all.set(trained)
   all.set(added, trained.length)
   return all.sort()
-}
-
-function includes(sorted: Float64Array, value: number): boolean {
-  let [low, high] = [0, sorted.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((sorted[middle] as number) < value) low = middle + 1
-    else high = middle
-  }
-  return sorted[low] === value
 }
