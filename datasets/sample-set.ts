@@ -5,6 +5,7 @@ import type { Skipped } from '#federation/wire/reports/skipped.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { type SampleSource, selectRows, selectSource } from '#training/runtime/sample-source.ts'
 
+import type { SampleIdentity } from './history.ts'
 import type { LastRows } from './read.ts'
 import type { LocalReport } from './table/notes.ts'
 import { pickRows } from './windows/select.ts'
@@ -57,6 +58,7 @@ export interface Division extends SplitIndices {
   readonly columns: string
   /** The number of training samples that the fraction leaves, whatever was drawn. Default: that of `training`. */
   readonly countForMinRows?: number
+  readonly identity?: SampleIdentity
 }
 
 export interface SurveyRequest {

@@ -13,6 +13,7 @@ import { splitTableIndependently } from './independent-split.ts'
 import { hasClassLabels, noteUnevenSplit } from './label-notes.ts'
 import type { Table } from './read.ts'
 import { assertNoRowsChosen, assertRowsProtectable } from './row-protection.ts'
+import { hashSamples } from './sample-hashes.ts'
 import type { Division, LabeledSource, SampleSet, SplitIndices, SplitOptions } from './sample-set.ts'
 import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from './split.ts'
 import { summarizeTable } from './survey.ts'
@@ -62,12 +63,20 @@ export function divideTable(
   checkAggregate(data, manifest)
   const source = toTableSource(data, manifest)
   const indices = splitTable(data, source, split)
+  let hashes: Float64Array | undefined
   const couldStratify = !grows && !(spans && areWindows(spans)) && hasClassLabels(manifest)
   const notes = couldStratify && !isShuffled(split.kind) ? noteUnevenSplit(source, indices) : []
   return {
     source,
     ...indices,
     columns: columnsDigest(data),
+    identity: {
+      count: data.rows,
+      getHashes: () => (hashes ??= hashSamples(data)),
+      spans,
+      groups: split.groups,
+      isDrawn: isShuffled(split.kind) || split.groups !== undefined,
+    },
     notes: [...notes, ...noteGroups(data, split, indices), ...noteHeldLabels(data, split, indices)],
   }
 }

@@ -13,6 +13,7 @@ export interface TrainFlags extends CommonFlags {
   dataFolder: string
   workFolder: string
   handoverFolder: string
+  historyFolder: string
   trainerFolder?: string
   protection?: string
 }
@@ -121,6 +122,11 @@ function addCampaignCommands(edge: Command, { train, preflight, prepare, aggrega
       '--handover-folder <path>',
       "directory from which the node's agent reads personal parameters",
       '/handover',
+    )
+    .option(
+      '--history-folder <path>',
+      "directory that records what the model's campaigns have trained on",
+      '/history',
     )
     .option(
       '--trainer-folder <path>',

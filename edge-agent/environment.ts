@@ -47,6 +47,11 @@ const LinkSettings = z.object({
 
 export const CampaignSettings = z.object({
   TRIBUTARY_CAMPAIGN: z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'expected the UID of a FederatedRound'),
+  /** The name of the directory that records what was trained on. A variable, so that older releases ignore it. */
+  TRIBUTARY_HISTORY: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/, 'expected 64 hexadecimal digits')
+    .optional(),
 })
 
 export const PrepareSettings = CampaignSettings.extend({

@@ -1,6 +1,6 @@
 import { sumBy } from './sum.ts'
 
-type NumberArray = Float32Array | Int32Array | Uint32Array
+type NumberArray = Float32Array | Float64Array | Int32Array | Uint32Array
 
 /** @param create allocates the result, which may be in shared memory */
 export function concat<Whole extends NumberArray>(

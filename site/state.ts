@@ -22,6 +22,7 @@ const FILES = {
   rounds: 'rounds',
   reviews: 'reviews',
   campaigns: 'campaigns',
+  history: 'history',
   agent: 'agent',
   exits: 'exits',
 }

@@ -24,7 +24,7 @@ import { assertNoRowsChosen, assertRowsProtectable, mayShareRows } from '../row-
 import { summarizeTable } from '../survey.ts'
 import { type LocalReport, toReportedNotes } from '../table/notes.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
-import { type FileSplit, type SplitFiles, splitFiles } from './split-files.ts'
+import { type FileSplit, type SplitFiles, splitFiles, toSpans } from './split-files.ts'
 import type { EncodedFiles, OnSkip } from './encoded-files.ts'
 import { UNSAVED_INDEX, listUsable, noteCacheProblem, noteCopies } from './file-report.ts'
 import { FileSource } from './file-source.ts'
@@ -163,8 +163,13 @@ export class FileSet implements SampleSet {
     this.#splitReport = indices.report
     await this.#store.pinIndex(this.#round)
     source.setHeldOut(indices.heldOut)
+    const identity = {
+      count: samples.length,
+      getHashes: () => hashed.contents,
+      spans: hashed.times && toSpans(hashed.times).map((seconds) => 1000 * seconds),
+    }
     // All nodes take the input's layout from the model, so there is nothing to compare.
-    return { ...indices, source, columns: computeDigest(Buffer.from('media')) }
+    return { ...indices, source, identity, columns: computeDigest(Buffer.from('media')) }
   }
 
   /** No file can be decoded before the model is compiled, so broken ones and copies are counted as samples. */

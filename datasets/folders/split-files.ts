@@ -45,6 +45,10 @@ function splitByTime(path: string, times: Float64Array, split: Split): SplitIndi
       'neighboring frames are nearly identical, so a random split would test on what was trained on'
     throw mismatchError({ path }, `${problem}; set evaluation.split of the FederatedRound to Tail`)
   }
-  const spans = new Float64Array(2 * times.length).map((_, at) => times[at >> 1] as number)
+  const spans = toSpans(times)
   return splitIndices({ count: times.length, labels: new Float32Array() }, { ...split, spans }, path)
+}
+
+export function toSpans(times: Float64Array): Float64Array {
+  return new Float64Array(2 * times.length).map((_, at) => times[at >> 1] as number)
 }

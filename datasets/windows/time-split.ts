@@ -28,3 +28,22 @@ export function splitAtTime(spans: Float64Array, newest: number, earliest = -Inf
 export function areWindows(spans: Float64Array): boolean {
   return spans.some((end, at) => at % 2 === 1 && end > (spans[at - 1] as number))
 }
+
+/** A pause counts as at most this share of the data's range, so that an outage does not stretch it. */
+const MAX_PAUSE_SHARE = 0.01
+
+/** Returns the usual time between samples, and the time that they cover without long pauses. */
+export function measureTimes(starts: Float64Array): { step: number; duration: number } {
+  const sorted = starts.toSorted()
+  const gaps = sorted.map((time, at) => time - (sorted[at - 1] ?? time)).filter((gap) => gap > 0)
+  const step = getMedian(gaps)
+  // The first and last tenth may come from a clock that was not set.
+  const tenth = Math.floor(sorted.length / 10)
+  const range = (sorted.at(-1 - tenth) as number) - (sorted[tenth] as number)
+  const maxPause = Math.max(step, MAX_PAUSE_SHARE * range)
+  return { step, duration: gaps.reduce((sum, gap) => sum + Math.min(gap, maxPause), 0) }
+}
+
+export function getMedian(values: Float64Array): number {
+  return values.toSorted()[values.length >> 1] ?? 0
+}

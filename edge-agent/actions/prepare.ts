@@ -24,5 +24,15 @@ async function prepareFolder(
   const { TRIBUTARY_CAMPAIGN: campaign, TRIBUTARY_DELETED_CAMPAIGNS: deleted = [] } = settings
   const keepDays = readNumber('--keep-days', flags.keepDays, 36_500)
   const { campaignsFolder } = flags
-  return await prepareCampaignDir({ campaignsFolder, campaign, deleted, owner, keepDays, now: now(), log })
+  const history = settings.TRIBUTARY_HISTORY
+  return await prepareCampaignDir({
+    campaignsFolder,
+    campaign,
+    history,
+    deleted,
+    owner,
+    keepDays,
+    now: now(),
+    log,
+  })
 }

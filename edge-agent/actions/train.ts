@@ -30,6 +30,7 @@ export async function train(flags: TrainFlags, context: Context): Promise<string
     downloadBytesPerSecond: settings.TRIBUTARY_DOWNLOAD_BYTES_PER_SECOND,
     dataFolder: flags.dataFolder,
     workFolder: flags.workFolder,
+    historyDir: settings.TRIBUTARY_HISTORY === undefined ? undefined : flags.historyFolder,
     trainerFolder: flags.trainerFolder ?? settings.TRIBUTARY_TRAINER,
     handover: modelUid === undefined ? undefined : { folder: flags.handoverFolder, modelUid, everyRound },
     retrains: settings.TRIBUTARY_RETRAINS === 'true',

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 
 import type { Logger } from 'pino'
 
+import { HISTORIES_DIR } from '#federation/history-dir.ts'
 import { removeLargeTree } from '#lib/files/remove.ts'
 
 import { getCacheDir } from './cache-dir.ts'
@@ -19,6 +20,8 @@ export interface PrepareOptions {
   readonly campaignsFolder: string
   /** UID of the FederatedRound, used as the directory name. */
   readonly campaign: string
+  /** The directory that records what the model was trained on, if the campaign has one. */
+  readonly history?: string | undefined
   /** The UID and GID that training runs as. */
   readonly owner: number
   /** UIDs of deleted campaigns, whose directories are removed. */
@@ -38,6 +41,8 @@ const SHARED_MODE = 0o770
 const DAY_MS = 86_400_000
 /** The leading dot keeps this name distinct from any campaign UID. */
 const CONTROLLERS = '.controllers'
+/** A yearly retraining must still find its record. */
+const KEEP_HISTORY_DAYS = 400
 const CAMPAIGN = /^[A-Za-z0-9-]{1,64}$/
 
 /** Returns the path of the campaign's directory. */
@@ -47,7 +52,14 @@ export async function prepareCampaignDir(options: PrepareOptions): Promise<strin
   // Edge controller directories never expire: they may hold updates that have not reached the hub yet.
   for (const zone of await listZoneDirs(options.campaignsFolder))
     await removeStaleDirs(zone, { ...options, keepDays: Infinity })
+  if (options.history !== undefined)
+    await prepareHistoryDir(join(options.campaignsFolder, HISTORIES_DIR), options.history, options)
   return folder
+}
+
+async function prepareHistoryDir(parentDir: string, name: string, options: PrepareOptions): Promise<void> {
+  await ensureOwnedDir(join(parentDir, name), options.owner)
+  await removeStaleDirs(parentDir, { ...options, campaign: name, keepDays: KEEP_HISTORY_DAYS })
 }
 
 /** Creates the directory if needed and makes `owner` its owner. Returns its path. */

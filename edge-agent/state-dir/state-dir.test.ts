@@ -127,6 +127,16 @@ describe('preparing a campaign directory', () => {
     expect((await readdir(campaignsFolder)).sort()).toEqual(['city_gateway', 'old'])
   })
 
+  it("keeps a model's record of trained samples for 400 days, and its own for ever", async () => {
+    const histories = await createDir('.history')
+    for (const [name, days] of Object.entries({ own: 500, recent: 399, old: 401 })) {
+      const time = new Date(Date.now() - days * DAY_MS)
+      await utimes(await createDir(`.history/${name}`), time, time)
+    }
+    await prepare({ history: 'own' })
+    expect((await readdir(histories)).sort()).toEqual(['own', 'recent'])
+  })
+
   it('rejects a symbolic link, even to a directory', async () => {
     const elsewhere = await mkdtemp(join(tmpdir(), 'elsewhere-'))
     await symlink(elsewhere, join(campaignsFolder, CAMPAIGN))

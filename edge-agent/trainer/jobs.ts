@@ -238,6 +238,8 @@ export interface ThreadSettings {
   readonly dataFolder: string
   /** Path of the persisted sample record. */
   readonly samplesFile: string
+  /** Where the model's campaigns record what they train on. Without it, nothing is recorded. */
+  readonly historyDir?: string | undefined
   /** Entry URL for the shard threads of data-parallel training. */
   readonly shardEntry?: string | undefined
 }

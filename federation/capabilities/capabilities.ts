@@ -240,7 +240,7 @@ export const CAPABILITIES = {
     operator: 'Its copies hold out all the newest rows, and keep that split.',
     hub: 'Newer pods train on them, but cannot confirm it, so the copy reports `OriginalSplitKept`.',
     controller: 'The same as for the hub.',
-    pod: 'A pod or site holds out all its newest rows, and the copy reports `OriginalSplitKept`.',
+    pod: 'A pod or site keeps the split of the original and records no trained rows, and the copy reports `OriginalSplitKept`.',
   },
 } satisfies Record<string, Row>
 

@@ -5,6 +5,7 @@ import { TOKEN_DIR } from '#operator/pods/edge-pod.ts'
 import { STATE_DIR } from '#operator/federated-round/edge-controllers/manifest.ts'
 import { WORK_DIR } from '#operator/federated-round/training-pod/training-pod.ts'
 import { HANDOVER_DIR } from '#operator/pods/handover.ts'
+import { HISTORY_DIR } from '#operator/federated-round/training-pod/history.ts'
 import { DATA_DIR } from '#operator/federated-round/training-pod/profile-config.ts'
 import { TRAINER_DIR, TRAINER_VOLUME } from '#operator/federated-round/training-pod/trainer-sidecar.ts'
 import type { Container, Pod, Volume } from '#operator/kube/resources.ts'
@@ -39,6 +40,7 @@ const FLAGS: Readonly<Record<string, (folder: string) => string>> = {
   [DATA_DIR]: (folder) => `--data-folder=${folder}`,
   [WORK_DIR]: (folder) => `--work-folder=${folder}`,
   [HANDOVER_DIR]: (folder) => `--handover-folder=${folder}`,
+  [HISTORY_DIR]: (folder) => `--history-folder=${folder}`,
   [STATE_DIR]: (folder) => `--state-folder=${folder}`,
   [TRAINER_DIR]: (folder) => `--trainer-folder=${folder}`,
   '/readings': (folder) => `--readings-folder=${folder}`,

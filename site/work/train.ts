@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { Context } from '#edge-agent/actions/context.ts'
 import { runTraining, type TrainOptions } from '#edge-agent/trainer/trainer.ts'
 import { withExclusiveDir } from '#edge-agent/state-dir/exclusive.ts'
+import { getHistoryName } from '#federation/history-dir.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { makeDirectory } from '#lib/files/records.ts'
 import type { ExecuteWork } from '#edge-agent/trainer/participant/participant.ts'
@@ -22,6 +23,8 @@ export async function trainAtSite(
   const workFolder = join(paths.campaigns, plan.uid)
   const folder = join(paths.agent, 'personal', plan.namespace, model, plan.uid)
   if (handover) await makeDirectory(folder)
+  const historyDir = join(paths.history, getHistoryName(plan.modelUid, job.proposal.dataset))
+  if (job.proposal.activities.includes('Training') && !job.trainer) await makeDirectory(historyDir)
   return await withExclusiveDir(workFolder, { ...options, now: context.now }, async () => {
     await using trainer = job.trainer && (await startRegisteredTrainer(job.trainer, job.files, context))
     const restartIfHung = (error: unknown): never => {
@@ -32,6 +35,7 @@ export async function trainAtSite(
       ...options,
       campaign: plan.uid,
       workFolder,
+      historyDir,
       protection,
       retrains: job.proposal.retrains,
       minCount: job.minCount,

@@ -11,6 +11,7 @@ import { getRowsOptions } from '#datasets/row-protection.ts'
 import { applySplit, type SampleSet, type SplitOptions, type SplitSources } from '#datasets/sample-set.ts'
 import { toSampleSet } from '#datasets/table-set.ts'
 import type { DataJob, GraphJob, SurveyJob } from '../jobs.ts'
+import type { HistoryStore } from './history-store.ts'
 import { type Extent, type SampleRecord, SampleRecords } from './sample-record.ts'
 
 export interface DividedSamples extends SplitSources {
@@ -43,13 +44,20 @@ export class CampaignSamples {
   readonly #readData: ReadData
   readonly #onRead: ((report: LocalReport) => void) | undefined
   readonly #records: SampleRecords
+  readonly #history: HistoryStore | undefined
   #cached: CachedSamples | undefined
   #surveyed: { readonly device: string | undefined; readonly data: SampleSet } | undefined
   /** The last report that was passed to `onRead`, as JSON. */
   #reported: string | undefined
 
   /** Persists the sample record in `file`. Without `file`, the record is kept only in memory. */
-  constructor(readData: ReadData, file?: string, onRead?: (report: LocalReport) => void) {
+  constructor(
+    readData: ReadData,
+    file?: string,
+    onRead?: (report: LocalReport) => void,
+    history?: HistoryStore,
+  ) {
+    this.#history = history
     this.#onRead = onRead
     this.#readData = readData
     this.#records = new SampleRecords(file)
@@ -78,8 +86,7 @@ export class CampaignSamples {
   /** Returns the report on the loaded samples with the trainer's `notes`, and passes it to `onRead` if it changed. */
   updateReport(notes: readonly string[] = []): DataReport {
     if (!this.#cached) throw new Error('unreachable: a report is requested only after a load')
-    const own = this.#cached.data.getReport()
-    const report = { ...own, notes: [...notes, ...own.notes].slice(0, MAX_NOTES) }
+    const report = this.#buildReport(this.#cached.data, notes)
     if (JSON.stringify(report) !== this.#reported) this.#send(report)
     return toSentReport(report)
   }
@@ -93,6 +100,11 @@ export class CampaignSamples {
     this.#surveyed = { device, data }
     await data.prepare?.({ signal })
     return await data.summarize(getSplitOptions(job), { minimum, columns, labels })
+  }
+
+  #buildReport(data: SampleSet, notes: readonly string[] = []): LocalReport {
+    const own = data.getReport()
+    return { ...own, notes: [...notes, ...(this.#history?.notes ?? []), ...own.notes].slice(0, MAX_NOTES) }
   }
 
   async #divide(
@@ -114,12 +126,13 @@ export class CampaignSamples {
     })
     const { source, columns, training, countForMinRows = training.length } = division
     const { grows } = data
-    return { ...applySplit(source, division), columns, border: division.border, countForMinRows, grows }
+    const split = (await this.#history?.apply(division, job.retrains === true)) ?? division
+    return { ...applySplit(source, split), columns, border: division.border, countForMinRows, grows }
   }
 
   /** Reports the read even if the data does not fit, because the skip counts may explain why. */
   async #endLoad(data: SampleSet, signal: AbortSignal | undefined): Promise<void> {
-    if (!signal?.aborted) this.#send(data.getReport())
+    if (!signal?.aborted) this.#send(this.#buildReport(data))
     if (!this.#cached) await data.close?.()
   }
 

@@ -14,6 +14,7 @@ import { newBatch } from '#training/runtime/samples.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
 import { hasSamples, hasSparseOutput, hasTrainingSamples } from '../data/count-samples.ts'
+import { HistoryStore } from '../data/history-store.ts'
 import { digestHeldOut } from '../data/held-out-digest.ts'
 import { redactGraphError } from '#lib/redact-errors.ts'
 import { writeUpdate } from '../outbox/write-update.ts'
@@ -46,6 +47,8 @@ export interface OnnxTrainerSettings extends LoadSettings {
   readonly readData: ReadData
   /** Where the sample record is persisted. Without this file, the record is kept only in memory. */
   readonly samplesFile?: string
+  /** See ThreadSettings. */
+  readonly historyDir?: string | undefined
   readonly onRead?: (report: LocalReport) => void
   /** Where the features of a frozen backbone are kept. Without it, every epoch runs the backbone. */
   readonly featureCache?: FeatureCacheSettings | undefined
@@ -63,7 +66,8 @@ export class OnnxTrainer {
 
   constructor(settings: OnnxTrainerSettings) {
     this.#settings = settings
-    this.#samples = new CampaignSamples(settings.readData, settings.samplesFile, settings.onRead)
+    const history = settings.historyDir === undefined ? undefined : new HistoryStore(settings.historyDir)
+    this.#samples = new CampaignSamples(settings.readData, settings.samplesFile, settings.onRead, history)
     this.#features = settings.featureCache && new FeatureCache(settings.featureCache)
   }
 

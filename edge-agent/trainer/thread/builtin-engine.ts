@@ -21,6 +21,8 @@ export interface BuiltinOptions {
   readonly dataset: string
   readonly dataFolder: string
   readonly workFolder: string
+  /** See ThreadSettings. */
+  readonly historyDir?: string | undefined
   /** A module that imports worker.ts. */
   readonly threadEntry: URL
   /** A module that imports the training runtime's shard worker. Needed only in a bundle. */
@@ -40,10 +42,10 @@ export function createBuiltinEngine(options: BuiltinOptions, journal: CrashJourn
 }
 
 function createThread(options: BuiltinOptions): TrainerThread {
-  const { dataset, dataFolder, dataLog: log = options.log } = options
+  const { dataset, dataFolder, historyDir, dataLog: log = options.log } = options
   const shardEntry = options.shardEntry?.href
   const samplesFile = join(options.workFolder, 'samples.json')
-  const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
+  const settings = { role: 'trainer', dataset, dataFolder, samplesFile, historyDir, shardEntry } as const
   return new TrainerThread(options.threadEntry, settings, {
     limits: chooseHeapLimits(dataset),
     onRead: createDataLog(log, options.log),

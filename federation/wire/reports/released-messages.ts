@@ -4,6 +4,7 @@
 export const UNEVEN_SPLIT = 'the held-out rows have classes that are much rarer in the training rows'
 export const GROUPS_DIVIDED = 'rows of one group (groupBy) are both trained on and held out'
 export const NO_BLOCKS = 'the newest samples are too few to divide into blocks'
+export const NO_RECORD = 'the node has no record of the samples that earlier campaigns trained on'
 /** The note has no round, so that the hub can count the nodes. */
 export const LOCAL_STATE_LOST =
   'the local state of earlier rounds was missing or corrupt on the node, so training continued without it'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { PROTECTIONS } from '#crds/testing/invalid-privacy.ts'
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
-import { NO_BLOCKS } from '#federation/wire/reports/released-messages.ts'
+import { NO_BLOCKS, NO_RECORD } from '#federation/wire/reports/released-messages.ts'
 import { aCampaign, aHubState, anObservation, aParticipant } from '#operator/testing/builders.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
 import { buildWarnings } from './warnings.ts'
@@ -25,7 +25,10 @@ it.each<Case>([
   { spec: Nodes },
   { spec: Rows, want: 'under a Rows guarantee' },
   { spec: { ...Rows, ...RANDOM }, b: OLDER },
-  { spec: RANDOM, want: 'the Random split can hold out rows that earlier versions trained on' },
+  { spec: RANDOM },
+  { spec: RANDOM, b: OLDER, want: 'hold out no row that an earlier version trained on' },
+  { spec: RANDOM, note: NO_RECORD, want: `node a: ${NO_RECORD}` },
+  { note: NO_RECORD },
   { b: OLDER, want: 'only hold out: b;' },
   { b: OLDER, spec: Nodes, want: 'only hold out: b;' },
   { b: { ...OLDER, connected: false } },

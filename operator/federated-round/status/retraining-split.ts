@@ -20,26 +20,26 @@ export function checkRetrainingSplit(observed: Observation): Problem | undefined
 
 function describeSettings(observed: Observation): string | undefined {
   const { evaluation, privacy } = observed.campaign.spec
-  const hasRows = privacy?.guarantee?.type === 'Rows'
-  if (evaluation.split === 'Tail')
-    return hasRows && needsBlocks(observed)
-      ? 'under a Rows guarantee, this retraining holds out all the newest rows and does not train on them; to train on them, set evaluation.split of the original to Random'
-      : undefined
   // Under Rows, a Random split draws each row by its own values.
-  return hasRows
-    ? undefined
-    : `if rows were added, the ${evaluation.split} split can hold out rows that earlier versions trained on, so the metrics may be too good; retrain a campaign whose evaluation.split is Tail`
+  return privacy?.guarantee?.type === 'Rows' && evaluation.split === 'Tail' && needsBlocks(observed)
+    ? 'under a Rows guarantee, this retraining holds out all the newest rows and does not train on them; to train on them, set evaluation.split of the original to Random'
+    : undefined
 }
 
 function describeOlderNodes(observed: Observation): string | undefined {
-  if (observed.campaign.spec.evaluation.split !== 'Tail' || !needsBlocks(observed)) return undefined
+  const { evaluation, privacy } = observed.campaign.spec
+  const isTail = evaluation.split === 'Tail'
+  if (privacy?.guarantee?.type === 'Rows' || (isTail && !needsBlocks(observed))) return undefined
   const older = getParticipantStates(observed).filter(({ connected, retrains }) => connected && !retrains)
   if (older.length === 0) return undefined
   const names = formatList(
     older.map(({ node }) => node),
     MAX_LISTED,
   )
-  return `these nodes have not confirmed that they train on their newest rows, which pods and sites of 0.4.0 and older only hold out: ${names}; upgrade the hub, the edge image and the sites`
+  const claim = isTail
+    ? 'train on their newest rows, which pods and sites of 0.4.0 and older only hold out'
+    : 'hold out no row that an earlier version trained on, as pods and sites of 0.4.0 and older can'
+  return `these nodes have not confirmed that they ${claim}: ${names}; upgrade the hub, the edge image and the sites`
 }
 
 /** Tail splits a directory by file name, so it trains on the newest files anyway. */

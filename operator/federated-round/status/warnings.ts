@@ -27,6 +27,7 @@ import {
   GROUPS_DIVIDED,
   LOCAL_STATE_LOST,
   NO_BLOCKS,
+  NO_RECORD,
   UNEVEN_SPLIT,
 } from '#federation/wire/reports/released-messages.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
@@ -100,7 +101,11 @@ function checkSplit(observed: Observation, data: FederatedRoundStatus['data']): 
     checkNote(data, UNEVEN_SPLIT, 'SortedByLabel') ??
     checkPrivateGroups(observed) ??
     checkNote(data, NO_BLOCKS, 'OriginalSplitKept') ??
-    checkRetrainingSplit(observed)
+    checkRetrainingSplit(observed) ??
+    // A new node has no record either, and Tail needs one only if rows were removed.
+    (observed.campaign.spec.evaluation.split === 'Tail'
+      ? undefined
+      : checkNote(data, NO_RECORD, 'OriginalSplitKept'))
   )
 }
 

@@ -42,6 +42,18 @@ it('tells only the pods of a retraining to split in blocks', () => {
   expect([isTold({ retrains: true }), isTold({})]).toEqual([true, false])
 })
 
+it('gives the campaigns of one model and data set one record of trained samples', () => {
+  const locate = (uid: string, modelUid: string, spec: object = {}) =>
+    buildTrainingPod(aCampaign(spec, { uid }), { ...POD, modelUid }, SETTINGS).spec?.volumes?.find(
+      ({ name }) => name === 'history',
+    )?.hostPath?.path
+  expect(locate('one', 'model')).toMatch(/^\/var\/lib\/tributary-campaigns\/\.history\/[0-9a-f]{64}$/)
+  expect(locate('other', 'model')).toBe(locate('one', 'model'))
+  expect([locate('one', 'other'), locate('one', 'model', { dataset: 'other' })]).not.toContain(
+    locate('one', 'model'),
+  )
+})
+
 it('sets HTTPS_PROXY only if a proxy is configured', () => {
   const getProxyEnv = (proxy?: string) => {
     const { spec } = buildTrainingPod(aCampaign(), POD, { ...SETTINGS, proxy })

@@ -27,6 +27,7 @@ import type {
 import type { Applied } from '#operator/kube/types.ts'
 import type { TrainingPod } from '../types.ts'
 import { withHandover } from '#operator/pods/handover.ts'
+import { withHistory } from './history.ts'
 import { DATA_DIR, DATA_VOLUME, getDataSource, buildProfileEnv } from './profile-config.ts'
 import { withTrainer } from './trainer-sidecar.ts'
 
@@ -73,7 +74,8 @@ export function buildTrainingPod(
     volumes: buildVolumes(campaign, getDataSource(pod, trainer !== undefined), settings),
   }
   const metadata = buildPodMetadata(campaign, pod.name, COMPONENTS.training)
-  const { replacedIn } = pod
+  const { replacedIn, modelUid } = pod
+  const target = { modelUid, agentFolder: settings.agentFolder, campaignsFolder: settings.campaignsFolder }
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -84,7 +86,7 @@ export function buildTrainingPod(
     },
     spec: trainer
       ? withTrainer(spec, trainer, pod.dataset)
-      : withHandover(spec, campaign, { modelUid: pod.modelUid, agentFolder: settings.agentFolder }),
+      : withHandover(withHistory(spec, campaign, target), campaign, target),
   }
 }
 

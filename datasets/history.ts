@@ -1,0 +1,148 @@
+// What the campaigns of one model have trained on, so that a retraining never holds it out. Pure.
+// A Tail split of dated samples is recorded as ranges of time, which stay small and survive a change of the window or
+// the step. All other samples are recorded by a hash of their inputs, which survives a change of their order.
+import { findFirst, includesSorted } from '#lib/binary-search.ts'
+import { concat } from '#lib/typed-arrays.ts'
+
+import type { SplitIndices } from './sample-set.ts'
+import { listIndices, pickRows } from './windows/select.ts'
+import { measureTimes } from './windows/time-split.ts'
+
+export interface History {
+  /** The start and end of disjoint ranges of time that were trained on, ascending. */
+  readonly ranges: Float64Array
+  /** Ascending. Each is a sample's even key, plus 1 if it was trained on rather than held out. */
+  readonly keys: Float64Array
+}
+
+/** How later campaigns recognize the samples of a split. */
+export interface SampleIdentity {
+  readonly count: number
+  /** Returns one hash per sample. */
+  readonly getHashes: () => Float64Array
+  /** Start and end of each sample, in milliseconds or in rows. */
+  readonly spans?: Float64Array | undefined
+  /** Whether added rows change the side of all others, as in a table's random split. */
+  readonly isDrawn?: boolean
+  /** Set for a Groups split. */
+  readonly groups?: Float64Array | undefined
+}
+
+type Sides = Pick<SplitIndices, 'training' | 'heldOut'>
+
+export const NO_HISTORY: History = { ranges: new Float64Array(), keys: new Float64Array() }
+
+const [NEW, HELD_OUT, TRAINED] = [0, 1, 2]
+/** Earlier times are row numbers, or count from the start of a recording, so new rows can have them again. */
+const FIRST_DATE_MS = Date.UTC(2000, 0)
+/** A range ends at a longer pause. Otherwise one row with a wrong clock could cover the whole future. */
+const MAX_PAUSE_STEPS = 10
+/** Bounds the record if samples come and go: it has at most this many entries besides those of the present samples. */
+const MAX_FORMER_ENTRIES = 1_000_000
+
+/** Returns the split without held-out samples that were trained on. A drawn split is drawn only for new samples. */
+export function applyHistory(history: History, split: Sides, samples: SampleIdentity): Sides {
+  if (split.heldOut.length === 0) return split
+  const states = findStates(history, samples)
+  if (samples.isDrawn) {
+    const drawn = states.slice()
+    for (const sample of split.heldOut) drawn[sample] ||= HELD_OUT
+    const training = listIndices(samples.count, (sample) => drawn[sample] !== HELD_OUT)
+    const heldOut = listIndices(samples.count, (sample) => drawn[sample] === HELD_OUT)
+    if (training.length > 0) return { training, heldOut }
+  }
+  return { training: split.training, heldOut: split.heldOut.filter((sample) => states[sample] !== TRAINED) }
+}
+
+function findStates(
+  { ranges, keys }: History,
+  { count, getHashes, spans, groups }: SampleIdentity,
+): Uint8Array {
+  const states = new Uint8Array(count)
+  if (keys.length > 0)
+    getHashes().forEach((hash, sample) => {
+      const key = toKey(hash)
+      const next = findFirst(keys, (each) => each > key)
+      states[sample] = keys[next] === key + 1 ? TRAINED : keys[next - 1] === key ? HELD_OUT : NEW
+    })
+  if (spans) {
+    // A window is known to the model if it shares a row with one that was trained on. Groups share no rows.
+    const windows = listIndices(
+      count,
+      (sample) => !groups && states[sample] === TRAINED && spans[2 * sample] !== spans[2 * sample + 1],
+    )
+    const trained = unite(ranges, pickRows(spans, count, windows))
+    for (let sample = 0; sample < count; sample++) {
+      const [start, end] = [spans[2 * sample] as number, spans[2 * sample + 1] as number]
+      const next = findFirst(trained, (time) => time >= start)
+      if (next % 2 === 1 || (trained[next] ?? Infinity) <= end) states[sample] = TRAINED
+    }
+  }
+  if (!groups) return states
+  const ofGroups = new Map<number, number>()
+  groups.forEach((id, sample) =>
+    ofGroups.set(id, Math.max(states[sample] as number, ofGroups.get(id) ?? NEW)),
+  )
+  return states.map((_, sample) => ofGroups.get(groups[sample] as number) as number)
+}
+
+/** Returns `history` itself if it already has all that the split trains on. */
+export function addToHistory(history: History, split: SplitIndices, samples: SampleIdentity): History {
+  const { spans, count } = samples
+  const limit = count + MAX_FORMER_ENTRIES
+  if (split.border !== undefined && spans && (spans[count] as number) >= FIRST_DATE_MS) {
+    const ranges = unite(history.ranges, listRuns(spans, split.training)).slice(-2 * limit)
+    return isEqual(ranges, history.ranges) ? history : { ...history, ranges }
+  }
+  const own = samples.getHashes().map(toKey)
+  for (const sample of split.training) own[sample] = (own[sample] as number) + 1
+  const all = dropRepeats((history.keys.length === 0 ? own : joinNumbers(history.keys, own)).sort())
+  if (all.length === history.keys.length) return history
+  if (all.length <= limit + count) return { ...history, keys: all }
+  const present = own.map(toKey).sort()
+  return { ...history, keys: all.filter((key) => includesSorted(present, toKey(key))) }
+}
+
+const toKey = (hash: number): number => 2 * Math.floor(hash / 2)
+
+/** Works in place, because `filter` would need several times the memory. */
+function dropRepeats(sorted: Float64Array): Float64Array {
+  let length = 0
+  for (const value of sorted) if (value !== sorted[length - 1]) sorted[length++] = value
+  return sorted.subarray(0, length)
+}
+
+export function joinNumbers(...parts: readonly Float64Array[]): Float64Array {
+  return concat(parts, (length) => new Float64Array(length))
+}
+
+function isEqual(one: Float64Array, other: Float64Array): boolean {
+  return one.length === other.length && one.every((value, at) => value === other[at])
+}
+
+/** Returns the ranges of time that consecutive training samples cover. The samples are in the order of their starts. */
+function listRuns(spans: Float64Array, training: Uint32Array): Float64Array {
+  const { step } = measureTimes(spans.filter((_, at) => at % 2 === 0))
+  const runs: number[] = []
+  training.forEach((sample, at) => {
+    const [start, end] = [spans[2 * sample] as number, spans[2 * sample + 1] as number]
+    const last = runs.at(-1) ?? -Infinity
+    const continues = training[at - 1] === sample - 1 && start - last <= MAX_PAUSE_STEPS * step
+    if (continues && start >= (runs.at(-2) as number)) runs[runs.length - 1] = Math.max(last, end)
+    else runs.push(start, end)
+  })
+  return Float64Array.from(runs)
+}
+
+/** Returns the disjoint, ascending ranges that cover both lists. */
+function unite(one: Float64Array, other: Float64Array): Float64Array {
+  const all = joinNumbers(one, other)
+  const starts = all.filter((_, at) => at % 2 === 0).sort()
+  const ends = all.filter((_, at) => at % 2 === 1).sort()
+  const united: number[] = []
+  starts.forEach((start, at) => {
+    if (start > (ends[at - 1] ?? -Infinity)) united.push(start, ends[at] as number)
+    else united[united.length - 1] = ends[at] as number
+  })
+  return Float64Array.from(united)
+}
