@@ -203,8 +203,9 @@ async function isTooSmall(
   heldOut: DividedSamples['heldOut'],
   manifest: TrainingManifest,
 ): Promise<boolean> {
-  if (!(await hasSamples(getEvaluationMinimum(job), heldOut, manifest))) return true
-  return job.minCount !== undefined && hasSparseOutput(job.minCount, heldOut, manifest)
+  const minimum = getEvaluationMinimum(job)
+  if (!(await hasSamples(minimum, heldOut, manifest))) return true
+  return minimum > 0 && hasSparseOutput(minimum, heldOut, manifest)
 }
 
 /** A pod with `privacy` has no evaluation settings, whatever the hub asks for. */
