@@ -166,6 +166,8 @@ const Fields = z.strictObject({
   labels: FolderLabels.optional(),
   /** With `labels`: the end of `path` that is below the data set's directory. Default: from the first wildcard. */
   files: RelativePath.optional(),
+  /** Set by a site: a second pattern like `path`, in the same directory. A file must match both. */
+  onlyFiles: z.string().optional(),
   /** The file holds a camera's frames. The table settings apply to the file with their labels. */
   frames: z.literal(true).optional(),
   /** As in the EdgeModel's inputs. The model's input shape supplies what they leave out. */

@@ -111,6 +111,7 @@ const settings = fc.record(
     keyof Omit<
       TableSettings,
       | 'labelColumns'
+      | 'onlyFiles'
       | 'partitionColumns'
       | 'groupNumbers'
       | 'extraKeys'

@@ -136,7 +136,7 @@ export class SiteReporter {
 
   async #describeDataset(name: string, dataset: DatasetPolicy): Promise<string> {
     const place = await locateFiles(dataset).then(
-      ({ path }) => `is at ${describePlace(path, dataset)}`,
+      (files) => `is at ${describePlace(files, dataset)}`,
       (error: unknown) => `cannot be opened: ${getErrorMessage(error)}`,
     )
     return `data set ${name} ${place}; ${this.#context.account.describe(name, dataset)}`

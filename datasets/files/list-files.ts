@@ -31,17 +31,21 @@ export interface DataFiles {
   readonly notes: readonly Note[]
 }
 
-/** Expands a glob path such as /data/counts-*.csv. Returns undefined if the path names a single file. */
-export async function listFiles(path: string): Promise<DataFiles | undefined> {
+/**
+ * Expands a glob path such as /data/counts-*.csv. Returns undefined if the path names a single file.
+ * @param onlyFiles a second glob path that the files must match too
+ */
+export async function listFiles(path: string, onlyFiles?: string): Promise<DataFiles | undefined> {
   const dir = await findBaseDirectory(path)
   const pattern = relative(dir, path).split(sep)
   if (!pattern.some((part) => /[*?]/.test(part)) && !isPartition(pattern.at(-2) ?? '')) return undefined
   const walk = await DirectoryWalk.run(dir, pattern)
+  const matches = onlyFiles === undefined ? walk.matches : await keepMatching(walk.matches, onlyFiles)
   const skipped: Skipped = {}
   countSkipped(skipped, 'auxiliaryFile', walk.auxiliary)
   const files = new Map<string, DataFile>()
-  for (const [index, { parts, path, isEmpty }] of walk.matches.toSorted(compareByName).entries()) {
-    const title = `file ${index + 1} of ${walk.matches.length} by name`
+  for (const [index, { parts, path, isEmpty }] of matches.toSorted(compareByName).entries()) {
+    const title = `file ${index + 1} of ${matches.length} by name`
     if (!walk.contains(path))
       throw new UnreadableError(
         `${title} is a symlink that points outside the directory; copy its target instead`,
@@ -53,6 +57,13 @@ export async function listFiles(path: string): Promise<DataFiles | undefined> {
   if (files.size === 0) throw new UnreadableError(describeNoFiles(walk))
   const notes = [...(walk.hasTableLog ? [TABLE_NOTE] : []), ...describeUnread(walk.unreadPartitions)]
   return { files: [...files.values()], skipped, notes }
+}
+
+async function keepMatching(matches: readonly Match[], glob: string): Promise<Match[]> {
+  const dir = await findBaseDirectory(glob)
+  const other = await DirectoryWalk.run(dir, relative(dir, glob).split(sep))
+  const paths = new Set(other.matches.map(({ path }) => path))
+  return matches.filter(({ path }) => paths.has(path))
 }
 
 /** Returns the base directory. A pod mounts hostPath at /data, so key=value directories are part of the pattern. */

@@ -26,7 +26,7 @@ export async function readFiles(
   settings: TableSettings,
   { limits, read, reasonOf }: { limits: Limits; read: ReadFile; reasonOf: (error: unknown) => string },
 ): Promise<Rows> {
-  const listed = await listFiles(path)
+  const listed = await listFiles(path, settings.onlyFiles)
   if (!listed) return limitRows(await read(path, settings, limits), settings)
   const groupNumbers = settings.groupNumbers ?? new GroupNumbers()
   const parts: Part[] = []

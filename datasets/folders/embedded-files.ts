@@ -29,8 +29,15 @@ const BY_PATH =
   'if the rows have only paths, set labels.type to Table, with this file and a fileColumn such as image.path'
 
 /** @param glob one file, or a directory with a pattern */
-export async function listEmbedded(glob: string, column: string | undefined, log: SkipLog): Promise<Files> {
-  const shards = (await listFiles(glob))?.files ?? [{ path: glob, name: basename(glob), title: 'the file' }]
+export async function listEmbedded(
+  glob: string,
+  column: string | undefined,
+  log: SkipLog,
+  onlyFiles?: string,
+): Promise<Files> {
+  const shards = (await listFiles(glob, onlyFiles))?.files ?? [
+    { path: glob, name: basename(glob), title: 'the file' },
+  ]
   /** Each file's page. */
   const parts: Part[] = []
   let empty = 0

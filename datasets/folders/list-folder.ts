@@ -44,8 +44,8 @@ const LAYOUTS: Readonly<Record<LayoutName, Layout>> = {
     hasColumns: true,
   },
   Parquet: {
-    list: async ({ configuration: { path, labels }, log }) =>
-      await (await import('./embedded-files.ts')).listEmbedded(path, labels?.fileColumn, log),
+    list: async ({ configuration: { path, labels, onlyFiles }, log }) =>
+      await (await import('./embedded-files.ts')).listEmbedded(path, labels?.fileColumn, log, onlyFiles),
     label: async (folder) => await (await import('./labels/parquet-labels.ts')).labelByColumns(folder),
     hasColumns: true,
   },
@@ -88,6 +88,7 @@ async function listOnDisk({
     log,
     signal,
     isExcluded,
+    onlyFiles: configuration.onlyFiles,
     isLastResort: matchUndeclared(configuration, pattern),
   })
 }

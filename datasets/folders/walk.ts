@@ -1,6 +1,7 @@
 // Lists the files that match a glob pattern, in byte order of their names. Entries may vanish at any time. Symlinks are
 // followed only within the root, because a pod cannot see the rest of the node, and each directory is read once.
 import { type Stats, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
+import { relative } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 
 import type { SkipReason } from '#federation/wire/reports/skipped.ts'
@@ -9,7 +10,7 @@ import { UnreadableError } from '../table/errors.ts'
 import { FileList, type RawPath, decodePath, isAbsent, toBytes, toRawPath } from './file-list.ts'
 import { hasMediaExtension, hasStrayExtension, isAuxiliary } from './file-names.ts'
 import { hashText } from './hash.ts'
-import { type SkipLog, noteCount, suggestReadAccess } from './skip-log.ts'
+import { SkipLog, noteCount, suggestReadAccess } from './skip-log.ts'
 
 export const MAX_FILES = 5_000_000
 const [MAX_DIRECTORIES, MAX_DEPTH] = [1_000_000, 32]
@@ -22,6 +23,8 @@ export interface WalkOptions {
   readonly signal?: AbortSignal | undefined
   /** Whether a file is not a sample and not worth counting, such as the label table. */
   readonly isExcluded?: (name: string) => boolean
+  /** The root and a second pattern that the files must match too. */
+  readonly onlyFiles?: string | undefined
   /** Whether a directory is read last, so that a symlink to it can give its files a better path. */
   readonly isLastResort?: ((path: string) => boolean) | undefined
   /** Throws instead of skipping an entry that cannot be read. */
@@ -39,7 +42,12 @@ interface Directory {
 
 /** Throws if the root cannot be read. */
 export async function walkFolder(root: string, pattern: string, options: WalkOptions): Promise<FileList> {
-  return await new Walk(root, pattern, options).run()
+  const { onlyFiles, signal, isExcluded } = options
+  if (onlyFiles === undefined) return await new Walk(root, pattern, options).run()
+  const other = await walkFolder(root, relative(root, onlyFiles), { log: new SkipLog(), signal })
+  const names = new Set(Array.from({ length: other.count }, (_, file) => other.getName(file)))
+  const isOutside = (name: string): boolean => !names.has(name) || isExcluded?.(name) === true
+  return await new Walk(root, pattern, { ...options, isExcluded: isOutside }).run()
 }
 
 class Walk {

@@ -67,6 +67,8 @@ export interface CsvSettings {
 }
 
 export interface TableSettings extends ModelColumns {
+  /** See DatasetConfiguration. */
+  readonly onlyFiles?: string | undefined
   readonly csv?: CsvSettings | undefined
   /** The table to read if the database has several. */
   readonly sqlite?: { readonly table: string } | undefined

@@ -52,10 +52,10 @@ async function checkAccess(settings: DatasetConfiguration): Promise<Found['acces
   const media =
     settings.labels &&
     settings.labels.type !== 'Parquet' &&
-    (await walkFolder(root, pattern, { log: new SkipLog(), isStrict: true }))
+    (await walkFolder(root, pattern, { log: new SkipLog(), isStrict: true, onlyFiles: settings.onlyFiles }))
   const paths = media
     ? Array.from({ length: media.count }, (_, index) => join(root, media.getName(index)))
-    : ((await listTables(settings.path))?.files ?? [settings]).map(({ path }) => path)
+    : ((await listTables(settings.path, settings.onlyFiles))?.files ?? [settings]).map(({ path }) => path)
   // A name that is not UTF-8 cannot be opened from its text.
   for (const path of paths) if (!path.includes('\uFFFD')) await access(path, constants.R_OK)
   return paths.length > 0 ? 'Readable' : 'Missing'

@@ -50,6 +50,7 @@ const USES: Uses = {
   maximumRows: none,
   minCellCount: none,
   missing: none,
+  onlyFiles: none,
   optionalColumns: none,
   optionalLabels: none,
   otherCategory: none,

@@ -15,7 +15,7 @@ export interface LocalDataset extends LocalFiles {
 
 type Reading = Pick<Terms, 'dataset' | 'data' | 'trainer'>
 
-const PATH_FIELDS = ['path', 'files', 'labelsFrom', 'collected', 'frames']
+const PATH_FIELDS = ['path', 'files', 'onlyFiles', 'labelsFrom', 'collected', 'frames']
 const Labels = z
   .looseObject({
     type: z.string(),
@@ -48,6 +48,10 @@ export async function locateDataset(
   const found = await locateFiles(policy).catch(() => {
     throw new Refusal(`the site cannot open its data set ${dataset}`)
   })
+  if (trainer !== undefined && found.onlyFiles !== undefined)
+    throw new Refusal(
+      `a trainer gets one pattern, but the site's policy has two for data set ${dataset}; its owner must set path to the directory, and name the files only in files`,
+    )
   const media = labels && {
     files: found.files,
     labels: { ...labels, ...(field && { [field]: policy.labels }) },
@@ -55,6 +59,7 @@ export async function locateDataset(
   const configuration = {
     ...data,
     path: found.path,
+    onlyFiles: found.onlyFiles,
     ...media,
     ...limitReading(policy, { dataset, data, trainer }),
   }

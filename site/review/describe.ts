@@ -17,7 +17,7 @@ export function describeCampaign(facts: ReviewFacts): string[] {
     Campaign: [
       `${namespace}/${name}: ${proposal.activities.join(' and ')}, at most ${proposal.rounds} ${proposal.rounds === 1 ? 'round' : 'rounds'}`,
     ],
-    'Data set': [`${proposal.dataset} at ${describePlace(files.path, dataset)}`],
+    'Data set': [`${proposal.dataset} at ${describePlace(files, dataset)}`],
     Reads: trainer
       ? [`whatever this command reads: ${JSON.stringify(trainer.command)}`]
       : describeReading(proposal),

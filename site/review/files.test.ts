@@ -1,8 +1,13 @@
-import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { locateFiles } from './files.ts'
+import { readDatasetConfiguration } from '#datasets/configuration.ts'
+import { readDataset } from '#datasets/dataset.ts'
+import { listFolder } from '#datasets/folders/list-folder.ts'
+import { toPolicy } from '../policy.ts'
+import { locateDataset } from './dataset.ts'
+import { describePlace, locateFiles } from './files.ts'
 
 const dir = await realpath(await mkdtemp(join(tmpdir(), 'tributary-files-')))
 await writeFile(join(dir, 'all.csv'), '')
@@ -31,9 +36,43 @@ it.each([
   ['all.csv', '*.parquet'],
   ['*.csv', 'consented.txt'],
   ['*.csv', 'old/consented.csv'],
-  ['*.csv', 'consented*'],
-  ['a?.csv', '*b.csv'],
-  ['*/*.csv', '**/a.csv'],
 ])('path %s with files %s reads nothing, and says why', async (path, files) => {
-  await expect(locateFiles({ path: join(dir, path), files })).rejects.toThrow('neither includes the other')
+  await expect(locateFiles({ path: join(dir, path), files })).rejects.toThrow('no file matches both')
+})
+
+async function locateOverlap(
+  path: string,
+  names: readonly string[],
+  data: Record<string, unknown>,
+  trainer?: string,
+) {
+  const root = await mkdtemp(join(dir, 'overlap-'))
+  await mkdir(join(root, 'day=1'))
+  for (const [index, name] of names.entries()) await writeFile(join(root, name), `x,y\n${index},1\n`)
+  const policy = toPolicy({ datasets: { own: { path: join(root, path), files: 'ok.*' } } }).datasets.get(
+    'own',
+  )!
+  const found = await locateDataset(policy, { dataset: 'own', data, trainer })
+  expect(describePlace(found, policy)).toBe(`${join(root, path)}, only the files "ok.*"`)
+  return readDatasetConfiguration(found.configuration, found.dir)
+}
+
+it.each(['', 'day=1/'])(
+  'reads the tables in "%s" that match both of two overlapping patterns',
+  async (below) => {
+    const names = ['ok.1.csv', 'other.csv', 'ok.txt', 'ok.csv'].map((name) => below + name)
+    const settings = await locateOverlap('*.csv', names, { featureColumns: ['x'], labelColumns: ['y'] })
+    expect([...(await readDataset(settings)).features]).toEqual([0, 3])
+  },
+)
+
+it('lists the images that match both of two overlapping patterns', async () => {
+  const data = { labels: { type: 'None' }, labelColumns: [], unlabeled: true, image: {} }
+  const files = await listFolder(await locateOverlap('*.jpg', ['ok.JPG', 'other.jpg', 'ok.png'], data))
+  expect([files.count, files.getName(0)]).toEqual([1, 'ok.JPG'])
+})
+
+it('refuses a trainer that would get only one of two patterns, and a second pattern from the center', async () => {
+  await expect(locateOverlap('*.csv', [], {}, 'own')).rejects.toThrow('a trainer gets one pattern')
+  await expect(locateOverlap('*.csv', [], { onlyFiles: '/*' })).rejects.toThrow('only the site chooses')
 })

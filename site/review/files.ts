@@ -10,6 +10,8 @@ export interface LocalFiles {
   /** The file, or the pattern of the files. */
   readonly path: string
   readonly files: string | undefined
+  /** See DatasetConfiguration. */
+  readonly onlyFiles?: string
 }
 
 export async function locateFiles({
@@ -17,22 +19,28 @@ export async function locateFiles({
   files,
 }: Pick<DatasetPolicy, 'path' | 'files'>): Promise<LocalFiles> {
   const { root, pattern } = splitPath({ path })
-  if (/[*?]/.test(pattern)) return inDirectory(await realpath(root), narrow(pattern, files))
+  if (WILDCARD.test(pattern)) return intersect(await realpath(root), pattern, files)
   const real = await realpath(path)
   if ((await stat(real)).isDirectory()) return inDirectory(real, files ?? '**/*')
-  // This throws unless `files` includes the file.
-  narrow(basename(path), files)
+  if (files !== undefined && !includes(files, basename(path))) throw noFilesError(basename(path), files)
   return { dir: dirname(real), path: real, files: undefined }
 }
 
+const WILDCARD = /[*?]/
+
 const inDirectory = (dir: string, files: string): LocalFiles => ({ dir, path: join(dir, files), files })
 
-/** The readers take one pattern, so one of the two must include the other. */
-function narrow(ofPath: string, files: string | undefined): string {
-  if (files === undefined || includes(files, ofPath)) return ofPath
-  if (includes(ofPath, files)) return files
-  throw new Error(
-    `files is ${files}, but path ends in ${ofPath}, and neither includes the other; set path to the directory, and name the files only in files`,
+/** Returns one pattern if it can, because a registered trainer takes only one. */
+function intersect(dir: string, ofPath: string, files: string | undefined): LocalFiles {
+  if (files === undefined || includes(files, ofPath)) return inDirectory(dir, ofPath)
+  if (includes(ofPath, files)) return inDirectory(dir, files)
+  if (!WILDCARD.test(files)) throw noFilesError(ofPath, files)
+  return { ...inDirectory(dir, ofPath), onlyFiles: join(dir, files) }
+}
+
+function noFilesError(ofPath: string, files: string): Error {
+  return new Error(
+    `files is ${files}, but path ends in ${ofPath}, so no file matches both; set path to the directory, and name the files only in files`,
   )
 }
 
@@ -50,8 +58,12 @@ function includes(outer: string, inner: string): boolean {
   return new RegExp(`^${source.join('')}$`, 'su').test(`${text.join('/')}/`)
 }
 
-export function describePlace(path: string, policy: DatasetPolicy): string {
-  const limits = Object.entries({ ...getFixedSettings(policy), 'only the columns': policy.columns })
+export function describePlace({ path, onlyFiles }: LocalFiles, policy: DatasetPolicy): string {
+  const limits = Object.entries({
+    'only the files': onlyFiles && policy.files,
+    ...getFixedSettings(policy),
+    'only the columns': policy.columns,
+  })
   return [path, ...limits.flatMap(([name, value]) => (value ? `${name} ${JSON.stringify(value)}` : []))].join(
     ', ',
   )
