@@ -48,7 +48,7 @@ export async function locateDataset(
   const found = await locateFiles(policy).catch(() => {
     throw new Refusal(`the site cannot open its data set ${dataset}`)
   })
-  if (trainer !== undefined && found.onlyFiles !== undefined)
+  if (trainer !== undefined && found.overlaps)
     throw new Refusal(
       `a trainer gets one pattern, but the site's policy has two for data set ${dataset}; its owner must set path to the directory, and name the files only in files`,
     )

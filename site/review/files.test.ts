@@ -1,9 +1,10 @@
 import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { readDatasetConfiguration } from '#datasets/configuration.ts'
 import { readDataset } from '#datasets/dataset.ts'
+import { listFiles } from '#datasets/files/list-files.ts'
 import { listFolder } from '#datasets/folders/list-folder.ts'
 import { toPolicy } from '../policy.ts'
 import { locateDataset } from './dataset.ts'
@@ -75,4 +76,18 @@ it('lists the images that match both of two overlapping patterns', async () => {
 it('refuses a trainer that would get only one of two patterns, and a second pattern from the center', async () => {
   await expect(locateOverlap('*.csv', [], {}, 'own')).rejects.toThrow('a trainer gets one pattern')
   await expect(locateOverlap('*.csv', [], { onlyFiles: '/*' })).rejects.toThrow('only the site chooses')
+})
+
+it.each([
+  ['*.csv', '2024*.csv', ['2023.csv', 'consent=no/2024.csv']],
+  ['*/*.csv', '_*/*.csv', ['a/y.csv', '_raw/y.csv']],
+  ['*public*.csv', '{public,secret}*.csv', ['a-public.csv', 'secret-1.csv']],
+])('does not let path %s be widened by files %s', async (path, files, names) => {
+  const root = await mkdtemp(join(dir, 'wider-'))
+  for (const name of names) {
+    await mkdir(dirname(join(root, name)), { recursive: true })
+    await writeFile(join(root, name), 'x\n1\n')
+  }
+  const found = await locateFiles({ path: join(root, path), files })
+  await expect(listFiles(found.path, found.onlyFiles)).rejects.toThrow('no non-empty file matches')
 })

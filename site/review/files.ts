@@ -12,6 +12,8 @@ export interface LocalFiles {
   readonly files: string | undefined
   /** See DatasetConfiguration. */
   readonly onlyFiles?: string
+  /** Set if neither `path` nor `onlyFiles` includes the other. */
+  readonly overlaps?: true
 }
 
 export async function locateFiles({
@@ -30,12 +32,14 @@ const WILDCARD = /[*?]/
 
 const inDirectory = (dir: string, files: string): LocalFiles => ({ dir, path: join(dir, files), files })
 
-/** Returns one pattern if it can, because a registered trainer takes only one. */
+/** The built-in readers get both patterns, because their wildcards differ in details, such as partitions. */
 function intersect(dir: string, ofPath: string, files: string | undefined): LocalFiles {
-  if (files === undefined || includes(files, ofPath)) return inDirectory(dir, ofPath)
-  if (includes(ofPath, files)) return inDirectory(dir, files)
+  if (files === undefined) return inDirectory(dir, ofPath)
+  const both = (own: string, other: string) => ({ ...inDirectory(dir, own), onlyFiles: join(dir, other) })
+  if (includes(files, ofPath)) return both(ofPath, files)
+  if (includes(ofPath, files)) return both(files, ofPath)
   if (!WILDCARD.test(files)) throw noFilesError(ofPath, files)
-  return { ...inDirectory(dir, ofPath), onlyFiles: join(dir, files) }
+  return { ...both(ofPath, files), overlaps: true }
 }
 
 function noFilesError(ofPath: string, files: string): Error {
@@ -58,9 +62,9 @@ function includes(outer: string, inner: string): boolean {
   return new RegExp(`^${source.join('')}$`, 'su').test(`${text.join('/')}/`)
 }
 
-export function describePlace({ path, onlyFiles }: LocalFiles, policy: DatasetPolicy): string {
+export function describePlace({ path, overlaps }: LocalFiles, policy: DatasetPolicy): string {
   const limits = Object.entries({
-    'only the files': onlyFiles && policy.files,
+    'only the files': overlaps && policy.files,
     ...getFixedSettings(policy),
     'only the columns': policy.columns,
   })
