@@ -34,14 +34,27 @@ export function hasSparseOutput(
   source: LabeledSource,
   { label }: TrainingManifest,
 ): boolean {
-  const { count, labels } = source
+  const { count, labels, weights } = source
   // The positions of a sequence of classes share their weights.
   if (!labels || !label.ignores || label.type === 'int32') return false
-  const counts = new Uint32Array(labels.length / count)
-  for (const [at, value] of labels.entries())
-    if (!Number.isNaN(value)) counts[at % counts.length] = (counts[at % counts.length] as number) + 1
+  const outputs = Array.from({ length: labels.length / count }, () => ({ size: 0, sum: 0, squares: 0 }))
+  let labeled = 0
+  for (let sample = 0; sample < count; sample++) {
+    const own = outputs.filter((_, output) => !Number.isNaN(labels[sample * outputs.length + output]))
+    const weight = weights?.[sample] ?? 1
+    if (own.length > 0) labeled += 1
+    for (const output of own) {
+      output.size += 1
+      output.sum += weight
+      output.squares += weight ** 2
+    }
+  }
   const floor = raiseFloor(minimum, source)
-  return counts.some((each) => each > 0 && each < floor)
+  // Weights are evened out among all labeled samples, which does not hide a heavy one among only some of them.
+  return outputs.some(
+    ({ size, sum: total, squares }) =>
+      size > 0 && (size < labeled ? Math.round(total ** 2 / squares) : size) < floor,
+  )
 }
 
 /** Whether a class has some samples, but too few. The change of that class's weights is about the sum of their inputs. */
