@@ -9,7 +9,7 @@ import { NO_BLOCKS } from '#federation/wire/reports/released-messages.ts'
 
 import type { SplitIndices } from './sample-set.ts'
 import { listIndices } from './windows/select.ts'
-import { getMedian, measureTimes } from './windows/time-split.ts'
+import { extendToLabels, getMedian, measureTimes } from './windows/time-split.ts'
 
 export interface BlockSettings {
   readonly fraction: number
@@ -62,16 +62,10 @@ export function splitInBlocks(tail: SplitIndices, count: number, settings: Block
 
 const TOO_FEW_SAMPLES = `${NO_BLOCKS}, so this retraining does not train on them; collect more rows, or use a shorter window`
 
-/** Samples that share a delayed label end with the last of them, so that no label is in two blocks. */
-function getSampleTimes(count: number, { spans, labelRows }: BlockSettings): SampleTimes {
+function getSampleTimes(count: number, { spans: own, labelRows }: BlockSettings): SampleTimes {
+  const spans = own && extendToLabels(own, labelRows)
   const starts = new Float64Array(count).map((_, sample) => spans?.[2 * sample] ?? sample)
-  const ends = new Float64Array(count).map((_, sample) => spans?.[2 * sample + 1] ?? sample)
-  const lastEnds = new Map<number, number>()
-  labelRows?.forEach((row, sample) => {
-    if (!Number.isNaN(row))
-      lastEnds.set(row, Math.max(ends[sample] as number, lastEnds.get(row) ?? -Infinity))
-  })
-  return { starts, ends: ends.map((end, sample) => lastEnds.get(labelRows?.[sample] ?? NaN) ?? end) }
+  return { starts, ends: starts.map((_, sample) => spans?.[2 * sample + 1] ?? sample) }
 }
 
 /** Returns NaN if the tail is too short for blocks. */

@@ -1,6 +1,6 @@
 // What the campaigns of one model have trained on, so that a retraining never holds it out. Pure.
 // A Tail split of dated samples is recorded as ranges of time, which stay small and survive a change of the window or
-// the step. All other samples are recorded by a hash of their inputs, which survives a change of their order.
+// the step. All other samples are recorded by a hash of their values, which survives a change of their order.
 import { findFirst, includesSorted } from '#lib/binary-search.ts'
 import { concat } from '#lib/typed-arrays.ts'
 
@@ -41,9 +41,13 @@ const MAX_PAUSE_STEPS = 10
 const MAX_FORMER_ENTRIES = 1_000_000
 
 /** Returns the split without held-out samples that were trained on. A drawn split is drawn only for new samples. */
-export function applyHistory(history: History, split: Sides, samples: SampleIdentity): Sides {
+export function applyHistory(history: History, split: SplitIndices, samples: SampleIdentity): Sides {
   if (split.heldOut.length === 0) return split
-  const states = findStates(history, samples)
+  // A restart will find the split's own ranges too, and one of them can reach a held-out sample through a shared label.
+  const states = findStates(
+    isDated(split, samples) ? addToHistory(history, split, samples) : history,
+    samples,
+  )
   if (samples.isDrawn) {
     const drawn = states.slice()
     for (const sample of split.heldOut) drawn[sample] ||= HELD_OUT
@@ -58,13 +62,13 @@ function findStates(
   { ranges, keys }: History,
   { count, getHashes, spans, groups }: SampleIdentity,
 ): Uint8Array {
+  const lookUp = (hash: number): number => {
+    const key = toKey(hash)
+    const next = findFirst(keys, (each) => each > key)
+    return keys[next] === key + 1 ? TRAINED : keys[next - 1] === key ? HELD_OUT : NEW
+  }
   const states = new Uint8Array(count)
-  if (keys.length > 0)
-    getHashes().forEach((hash, sample) => {
-      const key = toKey(hash)
-      const next = findFirst(keys, (each) => each > key)
-      states[sample] = keys[next] === key + 1 ? TRAINED : keys[next - 1] === key ? HELD_OUT : NEW
-    })
+  if (keys.length > 0) getHashes().forEach((hash, sample) => (states[sample] = lookUp(hash)))
   if (spans) {
     // A window is known to the model if it shares a row with one that was trained on. Groups share no rows.
     const windows = listIndices(
@@ -81,26 +85,35 @@ function findStates(
   if (!groups) return states
   const ofGroups = new Map<number, number>()
   groups.forEach((id, sample) =>
-    ofGroups.set(id, Math.max(states[sample] as number, ofGroups.get(id) ?? NEW)),
+    ofGroups.set(id, Math.max(states[sample] as number, ofGroups.get(id) ?? lookUp(id))),
   )
   return states.map((_, sample) => ofGroups.get(groups[sample] as number) as number)
 }
 
 /** Returns `history` itself if it already has all that the split trains on. */
 export function addToHistory(history: History, split: SplitIndices, samples: SampleIdentity): History {
-  const { spans, count } = samples
+  const { spans, count, groups } = samples
   const limit = count + MAX_FORMER_ENTRIES
-  if (split.border !== undefined && spans && (spans[count] as number) >= FIRST_DATE_MS) {
+  if (spans && isDated(split, samples)) {
     const ranges = unite(history.ranges, listRuns(spans, split.training)).slice(-2 * limit)
     return isEqual(ranges, history.ranges) ? history : { ...history, ranges }
   }
-  const own = samples.getHashes().map(toKey)
-  for (const sample of split.training) own[sample] = (own[sample] as number) + 1
+  const toKeys = (hashes: Float64Array): Float64Array => {
+    const keys = hashes.map(toKey)
+    for (const sample of split.training) keys[sample] = (keys[sample] as number) + 1
+    return keys
+  }
+  // A group stays known to the model after its rows have expired.
+  const own = groups ? joinNumbers(toKeys(samples.getHashes()), toKeys(groups)) : toKeys(samples.getHashes())
   const all = dropRepeats((history.keys.length === 0 ? own : joinNumbers(history.keys, own)).sort())
   if (all.length === history.keys.length) return history
   if (all.length <= limit + count) return { ...history, keys: all }
   const present = own.map(toKey).sort()
   return { ...history, keys: all.filter((key) => includesSorted(present, toKey(key))) }
+}
+
+function isDated({ border }: SplitIndices, { spans, count }: SampleIdentity): boolean {
+  return border !== undefined && (spans?.[count] ?? 0) >= FIRST_DATE_MS
 }
 
 const toKey = (hash: number): number => 2 * Math.floor(hash / 2)

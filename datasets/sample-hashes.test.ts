@@ -3,11 +3,16 @@ import { expect, it } from 'vitest'
 import { hashSamples } from './sample-hashes.ts'
 
 const hash = (features: Float32Array, width: number) =>
-  hashSamples({ rows: features.length / width, featureColumns: new Array<string>(width).fill('x'), features })
+  hashSamples({
+    rows: features.length / width,
+    featureColumns: new Array<string>(width).fill('x'),
+    features,
+    labels: new Float32Array(),
+  })
 
 it('gives these hashes, which nodes have stored', () => {
   expect([...hash(Float32Array.of(1, 2, 2, 1, 1, 2), 2)]).toEqual([
-    6456752122503085, 2139050421868736, 1532184808365613,
+    8188283499720236, 1658302001697931, 1452941703604038,
   ])
 })
 

@@ -1,24 +1,33 @@
-// Identifies the samples of a table by their inputs. Nodes store these hashes, so they must never change.
-// Labels are left out, because a row whose label was corrected is still known to the model.
+// Identifies the samples of a table by their time, inputs and labels. Nodes store these hashes, so they must never change.
 import { hashWords } from './folders/hash.ts'
+import type { Table } from './read.ts'
 import { copyInputs, type TableInputs } from './windows/inputs.ts'
 
-/** A repeated sample also hashes the one before it. Otherwise, a table with few distinct rows would have no new ones. */
-export function hashSamples(table: TableInputs): Float64Array {
-  const [values, index] = [new Float32Array(table.featureColumns.length), new Uint32Array(1)]
-  const [hashes, pair] = [new Float64Array(table.rows), new Float64Array(2)]
-  const [words, pairWords] = [new Uint32Array(values.buffer), new Uint32Array(pair.buffer)]
-  // Open addressing over `hashes`, in a third of the memory of a HashMap. A slot has a first occurrence's index plus 1.
-  const slots = new Uint32Array(Math.ceil(1.4 * table.rows) + 1)
-  for (let sample = 0; sample < hashes.length; sample++) {
+type Samples = TableInputs & Pick<Table, 'labels' | 'spans' | 'timeFormat'>
+
+/** Identical samples are interchangeable, so each also hashes how many came before it. */
+export function hashSamples(table: Samples): Float64Array {
+  const { rows, labels, spans, timeFormat } = table
+  const [inputs, width] = [table.featureColumns.length, labels.length / rows]
+  const words = new Uint32Array(2 + inputs + width)
+  const [time, values] = [new Float64Array(words.buffer, 0, 1), new Float32Array(words.buffer, 8)]
+  const [hashes, index] = [new Float64Array(rows), new Uint32Array(1)]
+  // Open addressing over `hashes`, which needs less memory than a HashMap. A slot has the first copy's index.
+  const firsts = new Uint32Array(Math.ceil(1.4 * rows) + 1)
+  const copies = new Uint32Array(firsts.length)
+  for (let sample = 0; sample < rows; sample++) {
     index[0] = sample
     copyInputs(table, index, values)
+    for (let at = 0; at < width; at++) values[inputs + at] = labels[sample * width + at] as number
+    // Without a time column, spans are row numbers, which change when rows are removed.
+    time[0] = timeFormat === undefined ? 0 : (spans?.[2 * sample] ?? 0)
     const own = hashWords(words)
-    let slot = (own >>> 0) % slots.length
-    while (slots[slot] && hashes[(slots[slot] as number) - 1] !== own) slot = (slot + 1) % slots.length
-    pair[1] = own
-    hashes[sample] = pair[0] = slots[slot] ? hashWords(pairWords) : own
-    slots[slot] ||= sample + 1
+    let slot = (own >>> 0) % firsts.length
+    while (copies[slot] && hashes[firsts[slot] as number] !== own) slot = (slot + 1) % firsts.length
+    const earlier = copies[slot] as number
+    if (earlier === 0) firsts[slot] = sample
+    copies[slot] = earlier + 1
+    hashes[sample] = earlier === 0 ? own : hashWords(Uint32Array.of(own, own / 2 ** 32, earlier))
   }
   return hashes
 }

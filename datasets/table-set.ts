@@ -18,7 +18,7 @@ import type { Division, LabeledSource, SampleSet, SplitIndices, SplitOptions } f
 import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from './split.ts'
 import { summarizeTable } from './survey.ts'
 import { withReport } from './table/report.ts'
-import { areWindows } from './windows/time-split.ts'
+import { areWindows, extendToLabels } from './windows/time-split.ts'
 
 /** Returns a SampleSet unchanged. */
 export function toSampleSet(read: Dataset | SampleSet): SampleSet {
@@ -73,7 +73,7 @@ export function divideTable(
     identity: {
       count: data.rows,
       getHashes: () => (hashes ??= hashSamples(data)),
-      spans,
+      spans: spans && extendToLabels(spans, data.labelRows),
       groups: split.groups,
       isDrawn: isShuffled(split.kind) || split.groups !== undefined,
     },

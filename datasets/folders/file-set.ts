@@ -24,6 +24,7 @@ import { assertNoRowsChosen, assertRowsProtectable, mayShareRows } from '../row-
 import { summarizeTable } from '../survey.ts'
 import { type LocalReport, toReportedNotes } from '../table/notes.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
+import { extendToLabels } from '../windows/time-split.ts'
 import { type FileSplit, type SplitFiles, splitFiles, toSpans } from './split-files.ts'
 import type { EncodedFiles, OnSkip } from './encoded-files.ts'
 import { UNSAVED_INDEX, listUsable, noteCacheProblem, noteCopies } from './file-report.ts'
@@ -166,7 +167,9 @@ export class FileSet implements SampleSet {
     const identity = {
       count: samples.length,
       getHashes: () => hashed.contents,
-      spans: hashed.times && toSpans(hashed.times).map((seconds) => 1000 * seconds),
+      spans:
+        hashed.times &&
+        extendToLabels(toSpans(hashed.times), hashed.labelRows).map((seconds) => 1000 * seconds),
     }
     // All nodes take the input's layout from the model, so there is nothing to compare.
     return { ...indices, source, identity, columns: computeDigest(Buffer.from('media')) }

@@ -47,3 +47,14 @@ export function measureTimes(starts: Float64Array): { step: number; duration: nu
 export function getMedian(values: Float64Array): number {
   return values.toSorted()[values.length >> 1] ?? 0
 }
+
+/** Lets the samples that share a delayed label end with the last of them, so that a label stays on one side. */
+export function extendToLabels(spans: Float64Array, labelRows: Float64Array | undefined): Float64Array {
+  if (!labelRows) return spans
+  const lastEnds = new Map<number, number>()
+  labelRows.forEach((row, sample) => {
+    if (!Number.isNaN(row))
+      lastEnds.set(row, Math.max(spans[2 * sample + 1] as number, lastEnds.get(row) ?? -Infinity))
+  })
+  return spans.map((time, at) => (at % 2 === 0 ? time : (lastEnds.get(labelRows[at >> 1] as number) ?? time)))
+}

@@ -17,6 +17,7 @@ import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
 import type { StateVector } from './outbox/client-state.ts'
 import type { EncodingSettings } from './outbox/encoding.ts'
+import type { HistoryPlace } from './data/history-store.ts'
 
 /** The files that every engine has. */
 export interface ModelFiles {
@@ -239,7 +240,7 @@ export interface ThreadSettings {
   /** Path of the persisted sample record. */
   readonly samplesFile: string
   /** Where the model's campaigns record what they train on. Without it, nothing is recorded. */
-  readonly historyDir?: string | undefined
+  readonly history?: HistoryPlace | undefined
   /** Entry URL for the shard threads of data-parallel training. */
   readonly shardEntry?: string | undefined
 }

@@ -19,12 +19,15 @@ import { HistoryStore } from './history-store.ts'
 const root = mkdtempSync(join(tmpdir(), 'tributary-history-'))
 afterAll(() => rmSync(root, { recursive: true }))
 
+let campaigns = 0
 const START_MS = 1.7e12
 const range = (count: number, first = 0) => Array.from({ length: count }, (_, at) => first + at)
 
 interface Campaign {
   /** Each row's only input is its number, unless `getValue` is given. */
   readonly rows: readonly number[]
+  /** Default: a new campaign. */
+  readonly uid?: string
   readonly retrains?: boolean
   readonly split?: HoldoutSplit
   readonly window?: number
@@ -53,13 +56,19 @@ async function run(dir: string, campaign: Campaign, historyDir = dir) {
   })
   const manifest = aManifest({ input: [window], label: [], classes: 2 })
   const read = () => readDataset(configuration)
-  const samples = new CampaignSamples(read, undefined, undefined, new HistoryStore(historyDir))
+  const samples = new CampaignSamples(
+    read,
+    undefined,
+    undefined,
+    new HistoryStore({ dir: historyDir, campaign: campaign.uid ?? `campaign-${(campaigns += 1)}` }),
+  )
   const job = { holdoutFraction: 0.2, holdoutSplit: split, campaignSeed: 1, retrains }
   const { training, heldOut } = await samples.load({ ...job, graphs: { manifest: 'm' } }, manifest)
   return {
     training: new Set((await readAll(training, window)).x),
     heldOut: new Set((await readAll(heldOut, window)).x),
     scored: heldOut.count,
+    scoredValues: [...(await readAll(heldOut, window)).x].sort(),
     notes: samples.updateReport().notes,
   }
 }
@@ -134,14 +143,10 @@ it('recognizes dated rows after the window has changed', async () => {
   const { training } = await run(dir, { rows, settings: TIMED, retrains: true })
   const { heldOut, notes } = await run(dir, { rows, settings: TIMED, retrains: true, window: 5 })
   expect(heldOut.intersection(training)).toEqual(new Set())
-  expect(notes).toEqual([expect.stringMatching(/trained on/)])
+  expect(notes).toEqual([expect.stringContaining('trained on')])
 })
 
 it.each<[string, (night: number) => Campaign]>([
-  [
-    'few distinct rows',
-    (night) => ({ rows: range(1000, 1000 * night), getValue: (row) => Math.floor(1e4 * Math.sin(row)) % 5 }),
-  ],
   [
     'times that begin anew',
     (night) => ({
@@ -170,18 +175,58 @@ it('records the samples of campaigns that run at once', async () => {
   for (const first of [0, 500])
     expect(await run(dir, { rows: range(400, first), retrains: true })).toMatchObject({
       scored: 0,
-      notes: [expect.stringContaining('scores none')],
+      notes: [expect.stringContaining('scores 0 samples instead of')],
     })
 })
 
 it('says if its record is missing, damaged or cannot be written, and still trains', async () => {
   const [dir, copy] = [createNode(), { rows: range(500), retrains: true }]
   const missing = expect.stringContaining(NO_RECORD) as string
-  expect((await run(dir, copy)).notes).toEqual([missing])
+  for (const _start of range(2)) expect((await run(dir, { ...copy, uid: 'first' })).notes).toEqual([missing])
   expect((await run(dir, copy)).notes).toEqual([])
   writeFileSync(join(dir, 'history.index'), 'damaged')
   expect((await run(dir, copy)).notes).toEqual([missing])
   rmSync(join(dir, 'history.index'))
   mkdirSync(join(dir, 'history.index'))
   expect((await run(dir, copy)).notes).toEqual([missing, expect.stringContaining('(EISDIR)')])
+})
+
+const getRepeated = (row: number) => Math.floor(1e4 * Math.sin(row)) % 40
+
+it('holds out the same values after repeated rows were reordered', async () => {
+  const [dir, table] = [createNode(), { split: HoldoutSplit.RANDOM, getValue: getRepeated }]
+  const original = await run(dir, { ...table, rows: range(1000) })
+  const copy = await run(dir, { ...table, rows: range(1000).reverse(), retrains: true })
+  expect(copy.scoredValues).toEqual(original.scoredValues)
+})
+
+it('scores the repeated rows that were appended', async () => {
+  const dir = createNode()
+  for (const night of range(4)) {
+    const copy = await run(dir, {
+      rows: range(1000 + 200 * night),
+      getValue: getRepeated,
+      retrains: night > 0,
+    })
+    expect(copy.scored).toBeGreaterThan(60)
+  }
+})
+
+it('scores only new rows after a random split that had no record', async () => {
+  const [dir, copy] = [createNode(), { split: HoldoutSplit.RANDOM, retrains: true }]
+  const first = { ...copy, rows: range(500), uid: 'first' }
+  expect(await run(dir, first)).toEqual(await run(dir, first))
+  const { heldOut, notes } = await run(dir, { ...copy, rows: range(700) })
+  expect(Math.min(...heldOut)).toBeGreaterThanOrEqual(500)
+  expect(notes).toEqual([expect.stringContaining(`scores ${heldOut.size} samples instead of 140`)])
+})
+
+it('never holds out a trained group, even after its rows have expired', async () => {
+  const [dir, groups] = [createNode(), { split: HoldoutSplit.RANDOM, settings: GROUPED }]
+  const toGroups = (rows: Set<number>) => new Set([...rows].map((row) => Math.floor(row / 7)))
+  const { training } = await run(dir, { ...groups, rows: range(210).filter((row) => row % 7 < 3) })
+  const later = range(420).filter((row) => row % 7 >= 3)
+  const { heldOut } = await run(dir, { ...groups, rows: later, retrains: true })
+  expect(heldOut.size).toBeGreaterThan(0)
+  expect(toGroups(heldOut).intersection(toGroups(training))).toEqual(new Set())
 })

@@ -42,7 +42,7 @@ function throttle(send: (progress: TrainerProgress) => void): (progress: Trainer
 
 const settings = workerData as Partial<ThreadSettings> | null
 if (parentPort && settings?.role === 'trainer') {
-  const { samplesFile, historyDir, shardEntry } = settings as ThreadSettings
+  const { samplesFile, history, shardEntry } = settings as ThreadSettings
   const port = parentPort
   const readData = createDataReader(settings as ThreadSettings, (progress) => {
     port.postMessage({ kind: 'decoding', progress } satisfies DecodeNotice)
@@ -59,7 +59,7 @@ if (parentPort && settings?.role === 'trainer') {
       readData,
       onRead,
       samplesFile,
-      historyDir,
+      history,
       featureCache,
       holdsOneGraph: true,
       gpuFolder: dirname(samplesFile),
