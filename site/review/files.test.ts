@@ -91,3 +91,8 @@ it.each([
   const found = await locateFiles({ path: join(root, path), files })
   await expect(listFiles(found.path, found.onlyFiles)).rejects.toThrow('no non-empty file matches')
 })
+
+it('takes files that end in ** for all subdirectories', async () => {
+  const found = await locateFiles({ path: join(dir, '*/*.csv'), files: '**' })
+  expect(found.onlyFiles).toBe(join(dir, '**/*'))
+})

@@ -36,7 +36,8 @@ const inDirectory = (dir: string, files: string): LocalFiles => ({ dir, path: jo
 function intersect(dir: string, ofPath: string, files: string | undefined): LocalFiles {
   if (files === undefined) return inDirectory(dir, ofPath)
   const both = (own: string, other: string) => ({ ...inDirectory(dir, own), onlyFiles: join(dir, other) })
-  if (includes(files, ofPath)) return both(ofPath, files)
+  // At the end of a pattern, the reader of tables takes `**` for `*`.
+  if (includes(files, ofPath)) return both(ofPath, files.replace(/(^|\/)\*\*$/, '$&/*'))
   if (includes(ofPath, files)) return both(files, ofPath)
   if (!WILDCARD.test(files)) throw noFilesError(ofPath, files)
   return { ...both(ofPath, files), overlaps: true }
