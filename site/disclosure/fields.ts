@@ -3,7 +3,7 @@
 import type * as wire from '#federation/wire/generated/tributary.ts'
 import type { UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
 import type { Topic } from './topics.ts'
-import { type SiteWording, limitText } from './wording.ts'
+import { type SiteWording, limitNote, limitText } from './wording.ts'
 
 type Scalar = string | number | boolean | Uint8Array
 /** A message is not plain, so its fields need their own rules. */
@@ -61,7 +61,7 @@ const evaluation = fields<wire.EvaluationResult>({
       rows: plain,
       samples: plain,
       skipped: plain,
-      notes: under('notes', (notes, wording) => [...new Set(notes.map((note) => limitText(note, wording)))]),
+      notes: under('notes', (notes, wording) => [...new Set(notes.map((note) => limitNote(note, wording)))]),
     }),
   ),
   columns: under('columns', plain),

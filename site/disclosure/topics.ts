@@ -38,7 +38,7 @@ const TOPICS = {
     isPlain(proposal) && `${when(proposal)}: the exact numbers of rows, samples and skipped rows`,
   notes: ({ proposal, policy }) =>
     isPlain(proposal) &&
-    `${when(proposal)}: ${policy.messages === 'Full' ? 'notes' : 'whether there are notes'} on the data`,
+    `${when(proposal)}: ${policy.messages === 'Full' ? 'notes' : 'whether there are notes'} on the data${proposal.retrains ? ', and whether it has too few rows or no record for this retraining' : ''}`,
   state: ({ proposal }) =>
     !isCounting(proposal) && `${when(proposal)}: whether the samples have changed, and whether a GPU is used`,
   columns: ({ proposal, trainer }) =>
