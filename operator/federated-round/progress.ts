@@ -50,7 +50,7 @@ export function findCompletion(observed: Observation, done: RoundState): Problem
   if (done.round < getRounds(spec)) return undefined
   const messages = {
     Training: `all ${getRounds(spec)} rounds are done`,
-    Evaluation: `${done.received} of ${done.wanted} nodes evaluated the model`,
+    Evaluation: `${done.received} of ${done.wanted} nodes ${done.noMetrics === undefined ? 'evaluated the model' : 'answered, but none sent a metric'}`,
     Statistics: `${done.received} of ${done.wanted} nodes sent statistics`,
   }
   return { reason: 'RoundsDone', message: messages[getTaskType(spec)] }
