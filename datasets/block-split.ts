@@ -60,7 +60,7 @@ export function splitInBlocks(tail: SplitIndices, count: number, settings: Block
   return { ...tail, training, heldOut, report: { skipped, notes } }
 }
 
-const TOO_FEW_SAMPLES = `${NO_BLOCKS}, so this retraining does not train on them; collect more rows, or use a shorter window`
+const TOO_FEW_SAMPLES = `${NO_BLOCKS}, so this retraining does not train on them; collect rows of more distinct times, or shorten the window if the model has one`
 
 function getSampleTimes(count: number, { spans: own, labelRows }: BlockSettings): SampleTimes {
   const spans = own && extendToLabels(own, labelRows)

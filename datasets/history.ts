@@ -24,6 +24,8 @@ export interface SampleIdentity {
   readonly spans?: Float64Array | undefined
   /** Whether added rows change the side of all others, as in a table's random split. */
   readonly isDrawn?: boolean
+  /** Whether samples keep their side without a record, as files do that are split by name. */
+  readonly keepsSides?: boolean
   /** Set for a Groups split. */
   readonly groups?: Float64Array | undefined
 }

@@ -167,6 +167,7 @@ export class FileSet implements SampleSet {
     const identity = {
       count: samples.length,
       getHashes: () => hashed.contents,
+      keepsSides: !hashed.times && split.kind === HoldoutSplit.TAIL,
       spans:
         hashed.times &&
         extendToLabels(toSpans(hashed.times), hashed.labelRows).map((seconds) => 1000 * seconds),

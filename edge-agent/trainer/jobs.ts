@@ -17,7 +17,6 @@ import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
 import type { StateVector } from './outbox/client-state.ts'
 import type { EncodingSettings } from './outbox/encoding.ts'
-import type { HistoryPlace } from './data/history-store.ts'
 
 /** The files that every engine has. */
 export interface ModelFiles {
@@ -240,7 +239,7 @@ export interface ThreadSettings {
   /** Path of the persisted sample record. */
   readonly samplesFile: string
   /** Where the model's campaigns record what they train on. Without it, nothing is recorded. */
-  readonly history?: HistoryPlace | undefined
+  readonly historyDir?: string | undefined
   /** Entry URL for the shard threads of data-parallel training. */
   readonly shardEntry?: string | undefined
 }

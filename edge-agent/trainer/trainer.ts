@@ -32,6 +32,7 @@ import { AcceptancesRecord, ParentRecord } from './state-files.ts'
 export interface TrainOptions extends BuiltinOptions {
   /** Every pod connects to the hub first, and falls back to the hub when an edge controller fails. */
   readonly hub: HubEndpoint
+  readonly campaign: string
   readonly node: string
   /** The directory that the pod shares with a container trainer. If absent, the built-in engine trains. */
   readonly trainerFolder?: string | undefined

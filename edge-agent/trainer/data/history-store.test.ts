@@ -19,15 +19,12 @@ import { HistoryStore } from './history-store.ts'
 const root = mkdtempSync(join(tmpdir(), 'tributary-history-'))
 afterAll(() => rmSync(root, { recursive: true }))
 
-let campaigns = 0
 const START_MS = 1.7e12
 const range = (count: number, first = 0) => Array.from({ length: count }, (_, at) => first + at)
 
 interface Campaign {
   /** Each row's only input is its number, unless `getValue` is given. */
   readonly rows: readonly number[]
-  /** Default: a new campaign. */
-  readonly uid?: string
   readonly retrains?: boolean
   readonly split?: HoldoutSplit
   readonly window?: number
@@ -56,12 +53,7 @@ async function run(dir: string, campaign: Campaign, historyDir = dir) {
   })
   const manifest = aManifest({ input: [window], label: [], classes: 2 })
   const read = () => readDataset(configuration)
-  const samples = new CampaignSamples(
-    read,
-    undefined,
-    undefined,
-    new HistoryStore({ dir: historyDir, campaign: campaign.uid ?? `campaign-${(campaigns += 1)}` }),
-  )
+  const samples = new CampaignSamples(read, undefined, undefined, new HistoryStore(historyDir))
   const job = { holdoutFraction: 0.2, holdoutSplit: split, campaignSeed: 1, retrains }
   const { training, heldOut } = await samples.load({ ...job, graphs: { manifest: 'm' } }, manifest)
   return {
@@ -143,7 +135,7 @@ it('recognizes dated rows after the window has changed', async () => {
   const { training } = await run(dir, { rows, settings: TIMED, retrains: true })
   const { heldOut, notes } = await run(dir, { rows, settings: TIMED, retrains: true, window: 5 })
   expect(heldOut.intersection(training)).toEqual(new Set())
-  expect(notes).toEqual([expect.stringContaining('trained on')])
+  expect(notes).toContainEqual(expect.stringContaining('samples instead of'))
 })
 
 it.each<[string, (night: number) => Campaign]>([
@@ -182,8 +174,7 @@ it('records the samples of campaigns that run at once', async () => {
 it('says if its record is missing, damaged or cannot be written, and still trains', async () => {
   const [dir, copy] = [createNode(), { rows: range(500), retrains: true }]
   const missing = expect.stringContaining(NO_RECORD) as string
-  for (const _start of range(2)) expect((await run(dir, { ...copy, uid: 'first' })).notes).toEqual([missing])
-  expect((await run(dir, copy)).notes).toEqual([])
+  expect((await run(dir, copy)).notes).toEqual([missing])
   writeFileSync(join(dir, 'history.index'), 'damaged')
   expect((await run(dir, copy)).notes).toEqual([missing])
   rmSync(join(dir, 'history.index'))
@@ -212,14 +203,21 @@ it('scores the repeated rows that were appended', async () => {
   }
 })
 
-it('scores only new rows after a random split that had no record', async () => {
-  const [dir, copy] = [createNode(), { split: HoldoutSplit.RANDOM, retrains: true }]
-  const first = { ...copy, rows: range(500), uid: 'first' }
-  expect(await run(dir, first)).toEqual(await run(dir, first))
-  const { heldOut, notes } = await run(dir, { ...copy, rows: range(700) })
-  expect(Math.min(...heldOut)).toBeGreaterThanOrEqual(500)
-  expect(notes).toEqual([expect.stringContaining(`scores ${heldOut.size} samples instead of 140`)])
-})
+it.each(Object.entries(LAYOUTS))(
+  'warns of a lost record until it can score only new rows: %s',
+  async (_name, layout) => {
+    const [dir, copy] = [createNode(), { ...layout, retrains: true }]
+    for (const count of [1000, 1000, 1007])
+      expect((await run(dir, { ...copy, rows: range(count) })).notes).toContainEqual(
+        expect.stringContaining(NO_RECORD),
+      )
+    const later = await run(dir, { ...copy, rows: range(1700) })
+    expect(Math.min(...later.heldOut)).toBeGreaterThanOrEqual(1000)
+    expect(later.scored).toBeGreaterThan(50)
+    expect(later.notes.join()).not.toContain(NO_RECORD)
+    expect(await run(dir, { ...copy, rows: range(1700) })).toEqual(later)
+  },
+)
 
 it('never holds out a trained group, even after its rows have expired', async () => {
   const [dir, groups] = [createNode(), { split: HoldoutSplit.RANDOM, settings: GROUPED }]

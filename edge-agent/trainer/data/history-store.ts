@@ -4,7 +4,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import * as z from 'zod'
 
-import { addToHistory, applyHistory, type History, joinNumbers, NO_HISTORY } from '#datasets/history.ts'
+import {
+  addToHistory,
+  applyHistory,
+  type History,
+  joinNumbers,
+  NO_HISTORY,
+  type SampleIdentity,
+} from '#datasets/history.ts'
 import type { Division, SplitIndices } from '#datasets/sample-set.ts'
 import { NO_RECORD } from '#federation/wire/reports/released-messages.ts'
 import { readArrayFile, toFloat64s, writeArrayFile } from '#lib/files/array-file.ts'
@@ -12,62 +19,62 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 
 import { DirectoryLock } from '../../state-dir/lock.ts'
 
-const FILE = 'history.index'
-const Header = z.object({
-  ranges: z.int().min(0),
-  /** The retraining that began the record, which therefore lacks the campaigns before it. */
-  begunBy: z.string().optional(),
-})
-type Stored = History & Pick<z.infer<typeof Header>, 'begunBy'>
-
+/** The second has all samples that the node had when a retraining found no record. Any of them may be trained. */
+const [TRAINED_FILE, DOUBTFUL_FILE] = ['history.index', 'doubtful.index']
+const Header = z.object({ ranges: z.int().min(0) })
 const [LOCK_ATTEMPTS, LOCK_PAUSE_MS] = [600, 100]
-
-const MISSING = `${NO_RECORD}, so if it took part in them, this retraining may score some of those samples`
+/** Doubtful samples are scored until the others are this share of the held-out ones, because a few would mislead too. */
+const MIN_CERTAIN_SHARE = 0.25
 /** A random draw among the new samples varies, so only a larger loss than this is noted. */
 const MIN_DRAWN_SHARE = 0.8
 
-export interface HistoryPlace {
-  readonly dir: string
-  /** The UID of the campaign that uses the record. */
-  readonly campaign: string
-}
+const DOUBT = `${NO_RECORD}, so if it took part in them, this retraining may score some of those samples; that ends when enough rows are new`
 
 export class HistoryStore {
   /** For the data report of the last split. */
-  notes: readonly string[] = []
+  notes: string[] = []
   readonly #dir: string
-  readonly #campaign: string
 
-  constructor({ dir, campaign }: HistoryPlace) {
+  constructor(dir: string) {
     this.#dir = dir
-    this.#campaign = campaign
   }
 
   /** Records the split before anything trains on it. A retraining's split first loses what was trained on. */
   async apply(division: Division, retrains: boolean): Promise<SplitIndices> {
     const { identity } = division
     if (!identity || division.training.length === 0) return division
+    this.notes = []
     // Campaigns of one model can run at once. A directory that cannot be locked cannot be written either.
     const lock = await this.#lock().catch(() => undefined)
     try {
-      const history: Stored = (await this.#read()) ?? {
-        ...NO_HISTORY,
-        ...(retrains && { begunBy: this.#campaign }),
-      }
-      const isMissing = history.begunBy === this.#campaign
-      // Without a record, nobody knows how earlier campaigns drew, so later ones must score only new samples.
-      const isUnknown = isMissing && identity.isDrawn === true
-      const split = { ...division, ...(retrains && !isUnknown && applyHistory(history, division, identity)) }
-      const trained = isUnknown ? { ...split, training: sequentialIndices(identity.count) } : split
-      const next = addToHistory(history, trained, identity)
-      this.notes = [
-        ...(isMissing && split.heldOut.length > 0 ? [MISSING] : describeLoss(division, split)),
-        ...(next === history ? [] : await this.#write({ ...history, ...next })),
-      ]
+      const history = await this.#read(TRAINED_FILE)
+      const split = retrains ? await this.#narrow(division, identity, history) : division
+      const next = addToHistory(history ?? NO_HISTORY, split, identity)
+      if (next !== history) await this.#write(TRAINED_FILE, next)
       return split
     } finally {
       lock?.release()
     }
+  }
+
+  async #narrow(
+    plain: SplitIndices,
+    identity: SampleIdentity,
+    history: History | undefined,
+  ): Promise<SplitIndices> {
+    let split = { ...plain, ...applyHistory(history ?? NO_HISTORY, plain, identity) }
+    let doubtful = await this.#read(DOUBTFUL_FILE)
+    if (!history && !identity.keepsSides) {
+      doubtful = addToHistory(NO_HISTORY, { ...plain, training: sequentialIndices(identity.count) }, identity)
+      await this.#write(DOUBTFUL_FILE, doubtful)
+    }
+    const certain = doubtful ? applyHistory(doubtful, split, identity) : split
+    if (certain.heldOut.length < MIN_CERTAIN_SHARE * split.heldOut.length) this.notes.push(DOUBT)
+    else split = { ...split, ...certain }
+    const [wanted, scored] = [plain.heldOut.length, split.heldOut.length]
+    if (scored < wanted * (identity.isDrawn ? MIN_DRAWN_SHARE : 1))
+      this.notes.push(describeLoss(scored, wanted))
+    return split
   }
 
   async #lock(): Promise<DirectoryLock | undefined> {
@@ -79,38 +86,26 @@ export class HistoryStore {
     return undefined
   }
 
-  async #read(): Promise<Stored | undefined> {
-    const stored = await readArrayFile(join(this.#dir, FILE))
+  async #read(name: string): Promise<History | undefined> {
+    const stored = await readArrayFile(join(this.#dir, name))
     const header = Header.safeParse(stored?.header).data
     if (!header) return undefined
     const values = toFloat64s(stored?.bytes)
-    return { ...header, ranges: values.subarray(0, header.ranges), keys: values.subarray(header.ranges) }
+    return { ranges: values.subarray(0, header.ranges), keys: values.subarray(header.ranges) }
   }
 
-  /** Returns a note if it fails, because training can go on. */
-  async #write({ ranges, keys, begunBy }: Stored): Promise<string[]> {
-    try {
-      await writeArrayFile(
-        join(this.#dir, FILE),
-        { ranges: ranges.length, begunBy },
-        ranges.length === 0 ? keys : joinNumbers(ranges, keys),
-      )
-      return []
-    } catch (error) {
-      return [
-        `the node cannot record which samples it trains on (${(error as NodeJS.ErrnoException).code ?? 'unknown error'}), so a later retraining may score them; check its disk`,
-      ]
-    }
+  /** A failure is only a note, because training can go on. */
+  async #write(name: string, { ranges, keys }: History): Promise<void> {
+    const values = ranges.length === 0 ? keys : joinNumbers(ranges, keys)
+    await writeArrayFile(join(this.#dir, name), { ranges: ranges.length }, values).catch((error: unknown) => {
+      const { code = 'unknown error' } = error as NodeJS.ErrnoException
+      const note = `the node cannot record which samples it trains on (${code}), so a later retraining may score them; check its disk`
+      if (!this.notes.includes(note)) this.notes.push(note)
+    })
   }
 }
 
-function describeLoss(
-  { heldOut: { length: wanted }, identity }: Division,
-  { heldOut: { length } }: SplitIndices,
-): string[] {
-  if (length >= wanted * (identity?.isDrawn ? MIN_DRAWN_SHARE : 1)) return []
-  const remedy = length > 0 ? '' : '; add rows, and give the data set a time column if its rows repeat'
-  return [
-    `this retraining scores ${length} samples instead of ${wanted}, because earlier campaigns may have trained on the others${remedy}`,
-  ]
+function describeLoss(scored: number, wanted: number): string {
+  const remedy = scored > 0 ? '' : '; add rows, and give the data set a time column if its rows repeat'
+  return `this retraining scores ${scored} samples instead of ${wanted}, because earlier campaigns may have trained on the others${remedy}`
 }

@@ -14,7 +14,7 @@ import { newBatch } from '#training/runtime/samples.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
 import { hasSamples, hasSparseOutput, hasTrainingSamples } from '../data/count-samples.ts'
-import { type HistoryPlace, HistoryStore } from '../data/history-store.ts'
+import { HistoryStore } from '../data/history-store.ts'
 import { digestHeldOut } from '../data/held-out-digest.ts'
 import { redactGraphError } from '#lib/redact-errors.ts'
 import { writeUpdate } from '../outbox/write-update.ts'
@@ -48,7 +48,7 @@ export interface OnnxTrainerSettings extends LoadSettings {
   /** Where the sample record is persisted. Without this file, the record is kept only in memory. */
   readonly samplesFile?: string
   /** See ThreadSettings. */
-  readonly history?: HistoryPlace | undefined
+  readonly historyDir?: string | undefined
   readonly onRead?: (report: LocalReport) => void
   /** Where the features of a frozen backbone are kept. Without it, every epoch runs the backbone. */
   readonly featureCache?: FeatureCacheSettings | undefined
@@ -66,7 +66,7 @@ export class OnnxTrainer {
 
   constructor(settings: OnnxTrainerSettings) {
     this.#settings = settings
-    const history = settings.history && new HistoryStore(settings.history)
+    const history = settings.historyDir === undefined ? undefined : new HistoryStore(settings.historyDir)
     this.#samples = new CampaignSamples(settings.readData, settings.samplesFile, settings.onRead, history)
     this.#features = settings.featureCache && new FeatureCache(settings.featureCache)
   }

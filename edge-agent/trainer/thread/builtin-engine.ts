@@ -15,7 +15,6 @@ import { JournaledTrainer } from './journaled-trainer.ts'
 import { TrainerThread } from './trainer-thread.ts'
 
 export interface BuiltinOptions {
-  readonly campaign: string
   /** The pod's UID, if known. */
   readonly pod?: string | undefined
   /** JSON; see DatasetConfiguration. */
@@ -43,11 +42,10 @@ export function createBuiltinEngine(options: BuiltinOptions, journal: CrashJourn
 }
 
 function createThread(options: BuiltinOptions): TrainerThread {
-  const { dataset, dataFolder, historyDir: dir, campaign, dataLog: log = options.log } = options
+  const { dataset, dataFolder, historyDir, dataLog: log = options.log } = options
   const shardEntry = options.shardEntry?.href
   const samplesFile = join(options.workFolder, 'samples.json')
-  const history = dir === undefined ? undefined : { dir, campaign }
-  const settings = { role: 'trainer', dataset, dataFolder, samplesFile, history, shardEntry } as const
+  const settings = { role: 'trainer', dataset, dataFolder, samplesFile, historyDir, shardEntry } as const
   return new TrainerThread(options.threadEntry, settings, {
     limits: chooseHeapLimits(dataset),
     onRead: createDataLog(log, options.log),

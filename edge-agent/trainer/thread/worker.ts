@@ -42,7 +42,7 @@ function throttle(send: (progress: TrainerProgress) => void): (progress: Trainer
 
 const settings = workerData as Partial<ThreadSettings> | null
 if (parentPort && settings?.role === 'trainer') {
-  const { samplesFile, history, shardEntry } = settings as ThreadSettings
+  const { samplesFile, historyDir, shardEntry } = settings as ThreadSettings
   const port = parentPort
   const readData = createDataReader(settings as ThreadSettings, (progress) => {
     port.postMessage({ kind: 'decoding', progress } satisfies DecodeNotice)
@@ -59,7 +59,7 @@ if (parentPort && settings?.role === 'trainer') {
       readData,
       onRead,
       samplesFile,
-      history,
+      historyDir,
       featureCache,
       holdsOneGraph: true,
       gpuFolder: dirname(samplesFile),

@@ -95,17 +95,17 @@ export function buildWarnings(
   )
 }
 
+/** A retraining's own problems come first, because its original already shows the others. */
 function checkSplit(observed: Observation, data: FederatedRoundStatus['data']): Warning {
+  // A new node has no record either, and has not trained on its tail.
+  const needsRecord = observed.campaign.spec.evaluation.split !== 'Tail'
   return (
-    checkNote(data, GROUPS_DIVIDED, 'GroupsDivided') ??
-    checkNote(data, UNEVEN_SPLIT, 'SortedByLabel') ??
-    checkPrivateGroups(observed) ??
     checkNote(data, NO_BLOCKS, 'OriginalSplitKept') ??
     checkRetrainingSplit(observed) ??
-    // A new node has no record either, and Tail needs one only if rows were removed.
-    (observed.campaign.spec.evaluation.split === 'Tail'
-      ? undefined
-      : checkNote(data, NO_RECORD, 'OriginalSplitKept'))
+    (needsRecord ? checkNote(data, NO_RECORD, 'OriginalSplitKept') : undefined) ??
+    checkNote(data, GROUPS_DIVIDED, 'GroupsDivided') ??
+    checkNote(data, UNEVEN_SPLIT, 'SortedByLabel') ??
+    checkPrivateGroups(observed)
   )
 }
 
