@@ -4,7 +4,7 @@
 import { findFirst, includesSorted } from '#lib/binary-search.ts'
 import { concat } from '#lib/typed-arrays.ts'
 
-import type { SplitIndices } from './sample-set.ts'
+import type { SampleIdentity, SplitIndices } from './sample-set.ts'
 import { listIndices, pickRows } from './windows/select.ts'
 import { measureTimes } from './windows/time-split.ts'
 
@@ -13,21 +13,6 @@ export interface History {
   readonly ranges: Float64Array
   /** Ascending. Each is a sample's even key, plus 1 if it was trained on rather than held out. */
   readonly keys: Float64Array
-}
-
-/** How later campaigns recognize the samples of a split. */
-export interface SampleIdentity {
-  readonly count: number
-  /** Returns one hash per sample. */
-  readonly getHashes: () => Float64Array
-  /** Start and end of each sample, in milliseconds or in rows. */
-  readonly spans?: Float64Array | undefined
-  /** Whether added rows change the side of all others, as in a table's random split. */
-  readonly isDrawn?: boolean
-  /** Whether samples keep their side without a record, as files do that are split by name. */
-  readonly keepsSides?: boolean
-  /** Set for a Groups split. */
-  readonly groups?: Float64Array | undefined
 }
 
 type Sides = Pick<SplitIndices, 'training' | 'heldOut'>

@@ -1,5 +1,4 @@
 // Identifies the samples of a table by their time, inputs and labels. Nodes store these hashes, so they must never change.
-import { hashWords } from './folders/hash.ts'
 import type { Table } from './read.ts'
 import { copyInputs, type TableInputs } from './windows/inputs.ts'
 
@@ -30,4 +29,17 @@ export function hashSamples(table: Samples): Float64Array {
     hashes[sample] = earlier === 0 ? own : hashWords(Uint32Array.of(own, own / 2 ** 32, earlier))
   }
   return hashes
+}
+
+/** Returns an integer below 2^53. It follows cyrb53, which is in the public domain, but takes whole words. */
+function hashWords(words: Uint32Array): number {
+  let [low, high] = [0xdeadbeef, 0x41c6ce57]
+  for (const word of words) {
+    // Multiplying moves differences only upward, and round numbers differ only in their highest bits.
+    low = Math.imul(low ^ (low >>> 15) ^ word, 2654435761)
+    high = Math.imul(high ^ (high >>> 13) ^ word ^ (word >>> 16), 1597334677)
+  }
+  low = Math.imul(low ^ (low >>> 16), 2246822507) ^ Math.imul(high ^ (high >>> 13), 3266489909)
+  high = Math.imul(high ^ (high >>> 16), 2246822507) ^ Math.imul(low ^ (low >>> 13), 3266489909)
+  return 2 ** 32 * (high & 0x1fffff) + (low >>> 0)
 }

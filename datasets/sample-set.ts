@@ -5,7 +5,6 @@ import type { Skipped } from '#federation/wire/reports/skipped.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { type SampleSource, selectRows, selectSource } from '#training/runtime/sample-source.ts'
 
-import type { SampleIdentity } from './history.ts'
 import type { LastRows } from './read.ts'
 import type { LocalReport } from './table/notes.ts'
 import { pickRows } from './windows/select.ts'
@@ -50,6 +49,21 @@ export interface LabeledSource extends SampleSource {
   readonly lastKnown?: Float32Array | undefined
   /** See HeldValues. */
   readonly readingRows?: Uint32Array | undefined
+}
+
+/** How later campaigns recognize the samples of a split. See history.ts. */
+export interface SampleIdentity {
+  readonly count: number
+  /** Returns one hash per sample. */
+  readonly getHashes: () => Float64Array
+  /** Start and end of each sample, in milliseconds or in rows. */
+  readonly spans?: Float64Array | undefined
+  /** Whether added rows change the side of all others, as in a table's random split. */
+  readonly isDrawn?: boolean
+  /** Whether samples keep their side without a record, as files do that are split by name. */
+  readonly keepsSides?: boolean
+  /** Set for a Groups split. */
+  readonly groups?: Float64Array | undefined
 }
 
 export interface Division extends SplitIndices {

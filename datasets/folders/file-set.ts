@@ -24,8 +24,7 @@ import { assertNoRowsChosen, assertRowsProtectable, mayShareRows } from '../row-
 import { summarizeTable } from '../survey.ts'
 import { type LocalReport, toReportedNotes } from '../table/notes.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
-import { extendToLabels } from '../windows/time-split.ts'
-import { type FileSplit, type SplitFiles, splitFiles, toSpans } from './split-files.ts'
+import { type FileSplit, type SplitFiles, identifyFiles, splitFiles } from './split-files.ts'
 import type { EncodedFiles, OnSkip } from './encoded-files.ts'
 import { UNSAVED_INDEX, listUsable, noteCacheProblem, noteCopies } from './file-report.ts'
 import { FileSource } from './file-source.ts'
@@ -164,14 +163,7 @@ export class FileSet implements SampleSet {
     this.#splitReport = indices.report
     await this.#store.pinIndex(this.#round)
     source.setHeldOut(indices.heldOut)
-    const identity = {
-      count: samples.length,
-      getHashes: () => hashed.contents,
-      keepsSides: !hashed.times && split.kind === HoldoutSplit.TAIL,
-      spans:
-        hashed.times &&
-        extendToLabels(toSpans(hashed.times), hashed.labelRows).map((seconds) => 1000 * seconds),
-    }
+    const identity = identifyFiles(hashed, split)
     // All nodes take the input's layout from the model, so there is nothing to compare.
     return { ...indices, source, identity, columns: computeDigest(Buffer.from('media')) }
   }

@@ -1,4 +1,4 @@
-// Hashes of names and rows, and a map keyed by them. A folder may have a million files, so nothing here allocates per entry.
+// Hashes of names, and a map keyed by them. A folder may have a million files, so nothing here allocates per entry.
 
 /** Exclusive upper bound of all hashes. */
 export const HASH_RANGE = 2 ** 53
@@ -11,23 +11,6 @@ export function hashText(text: string, seed = 0): number {
     low = Math.imul(low ^ code, 2654435761)
     high = Math.imul(high ^ code, 1597334677)
   }
-  return finish(low, high)
-}
-
-/** It must never change, because nodes store these hashes. */
-export function hashWords(words: Uint32Array): number {
-  let [low, high] = [0xdeadbeef, 0x41c6ce57]
-  for (let at = 0; at < words.length; at++) {
-    const word = words[at] as number
-    // Multiplying moves differences only upward, and round numbers differ only in their highest bits.
-    low = Math.imul(low ^ (low >>> 15) ^ word, 2654435761)
-    high = Math.imul(high ^ (high >>> 13) ^ word ^ (word >>> 16), 1597334677)
-  }
-  return finish(low, high)
-}
-
-function finish(first: number, second: number): number {
-  let [low, high] = [first, second]
   low = Math.imul(low ^ (low >>> 16), 2246822507) ^ Math.imul(high ^ (high >>> 13), 3266489909)
   high = Math.imul(high ^ (high >>> 16), 2246822507) ^ Math.imul(low ^ (low >>> 13), 3266489909)
   return 2 ** 32 * (high & 0x1fffff) + (low >>> 0)

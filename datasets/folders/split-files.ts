@@ -2,10 +2,11 @@
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import { splitFilesIndependently } from '../independent-split.ts'
-import type { Division, SplitIndices, SplitOptions } from '../sample-set.ts'
+import type { Division, SampleIdentity, SplitIndices, SplitOptions } from '../sample-set.ts'
 import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from '../split.ts'
 import { isOneClassEach } from '../stratified.ts'
 import { listIndices } from '../windows/select.ts'
+import { extendToLabels } from '../windows/time-split.ts'
 import { type HashedFiles, splitByName } from './name-split.ts'
 import { mismatchError } from '../dataset-failure.ts'
 
@@ -49,6 +50,18 @@ function splitByTime(path: string, times: Float64Array, split: Split): SplitIndi
   return splitIndices({ count: times.length, labels: new Float32Array() }, { ...split, spans }, path)
 }
 
-export function toSpans(times: Float64Array): Float64Array {
+export function identifyFiles(
+  { contents, times, labelRows }: SplitFiles,
+  { kind }: SplitOptions,
+): SampleIdentity {
+  return {
+    count: contents.length,
+    getHashes: () => contents,
+    keepsSides: !times && kind === HoldoutSplit.TAIL,
+    spans: times && extendToLabels(toSpans(times), labelRows).map((seconds) => 1000 * seconds),
+  }
+}
+
+function toSpans(times: Float64Array): Float64Array {
   return new Float64Array(2 * times.length).map((_, at) => times[at >> 1] as number)
 }

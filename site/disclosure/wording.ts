@@ -1,5 +1,5 @@
 // What a process of a site may tell the center, and how much its texts may say. Pure.
-import { NO_BLOCKS, NO_RECORD } from '#federation/wire/reports/released-messages.ts'
+import { findSplitProblem } from '#federation/wire/reports/released-messages.ts'
 import type { SitePolicy } from '../policy.ts'
 import type { Topic } from './topics.ts'
 
@@ -20,10 +20,8 @@ export function limitText(text: string, { messages, hidden }: SiteWording): stri
     .reduce((rest, path) => rest.replaceAll(path, '…'), text)
 }
 
-/** These phrases are reasons without details. The center needs them to warn of a retraining's metric. */
-const REASONS = [NO_BLOCKS, NO_RECORD]
-
+/** The fixed phrase of a split's problem is a reason without details. The center needs it to warn of a retraining's metric. */
 export function limitNote(note: string, wording: SiteWording): string {
-  const reason = wording.messages === 'ReasonOnly' && REASONS.find((phrase) => note.startsWith(phrase))
-  return reason || limitText(note, wording)
+  const reason = wording.messages === 'ReasonOnly' ? findSplitProblem(note) : undefined
+  return reason ?? limitText(note, wording)
 }

@@ -45,13 +45,7 @@ export async function locateDataset(
     throw new Refusal(
       `labels of type ${labels.type} need datasets.${dataset}.labels in the site's policy, which names their ${field}`,
     )
-  const found = await locateFiles(policy).catch(() => {
-    throw new Refusal(`the site cannot open its data set ${dataset}`)
-  })
-  if (trainer !== undefined && found.overlaps)
-    throw new Refusal(
-      `a trainer gets one pattern, but the site's policy has two for data set ${dataset}; its owner must set path to the directory, and name the files only in files`,
-    )
+  const found = await openFiles(policy, { dataset, data, trainer })
   const media = labels && {
     files: found.files,
     labels: { ...labels, ...(field && { [field]: policy.labels }) },
@@ -68,6 +62,16 @@ export async function locateDataset(
   if (settings && policy.columns)
     checkColumns(dataset, policy.columns, policy.longForm ? { ...settings, longForm: undefined } : settings)
   return { ...found, configuration: JSON.stringify(configuration) }
+}
+
+async function openFiles(policy: DatasetPolicy, { dataset, trainer }: Reading): Promise<LocalFiles> {
+  const found = await locateFiles(policy).catch(() => {
+    throw new Refusal(`the site cannot open its data set ${dataset}`)
+  })
+  if (trainer === undefined || !found.overlaps) return found
+  throw new Refusal(
+    `a trainer gets one pattern, but the site's policy has two for data set ${dataset}; its owner must set path to the directory, and name the files only in files`,
+  )
 }
 
 /** Returns the settings that the policy adds to the center's. */

@@ -4,15 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import * as z from 'zod'
 
-import {
-  addToHistory,
-  applyHistory,
-  type History,
-  joinNumbers,
-  NO_HISTORY,
-  type SampleIdentity,
-} from '#datasets/history.ts'
-import type { Division, SplitIndices } from '#datasets/sample-set.ts'
+import { addToHistory, applyHistory, type History, joinNumbers, NO_HISTORY } from '#datasets/history.ts'
+import type { Division, SampleIdentity, SplitIndices } from '#datasets/sample-set.ts'
 import { NO_RECORD } from '#federation/wire/reports/released-messages.ts'
 import { readArrayFile, toFloat64s, writeArrayFile } from '#lib/files/array-file.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'

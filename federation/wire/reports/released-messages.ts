@@ -19,3 +19,8 @@ export function findNote<T extends { message: string }>(
 }
 
 export const explainsNoStatistics = (note: string): boolean => note.includes(NO_STATISTICS)
+
+/** Returns the phrase of a note that makes a retraining report `OriginalSplitKept`. */
+export function findSplitProblem(note: string): string | undefined {
+  return [NO_BLOCKS, NO_RECORD].find((phrase) => note.startsWith(phrase))
+}
