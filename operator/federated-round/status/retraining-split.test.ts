@@ -28,6 +28,7 @@ it.each<Case>([
   { spec: RANDOM },
   { spec: RANDOM, b: OLDER, want: 'hold out no row that an earlier version trained on' },
   { spec: RANDOM, note: NO_RECORD, want: `node a: ${NO_RECORD}` },
+  { spec: RANDOM, note: NO_RECORD, campaign: WARNED, want: NO_RECORD },
   { note: NO_RECORD },
   { b: OLDER, want: 'only hold out: b;' },
   { b: OLDER, spec: Nodes, want: 'only hold out: b;' },

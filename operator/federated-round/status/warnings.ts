@@ -101,8 +101,8 @@ function checkSplit(observed: Observation, data: FederatedRoundStatus['data']): 
   const needsRecord = observed.campaign.spec.evaluation.split !== 'Tail'
   return (
     checkNote(data, NO_BLOCKS, 'OriginalSplitKept') ??
-    checkRetrainingSplit(observed) ??
     (needsRecord ? checkNote(data, NO_RECORD, 'OriginalSplitKept') : undefined) ??
+    checkRetrainingSplit(observed) ??
     checkNote(data, GROUPS_DIVIDED, 'GroupsDivided') ??
     checkNote(data, UNEVEN_SPLIT, 'SortedByLabel') ??
     checkPrivateGroups(observed)
