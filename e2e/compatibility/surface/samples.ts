@@ -67,7 +67,17 @@ function arbitraryValue(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
   if (schema.type === 'boolean') return fc.boolean()
   if (schema.type === 'array') return arbitraryArray(schema, hints)
   if (schema.type === 'object') return arbitraryObject(schema, hints)
-  // A parent's rules only see values that pass the field's own validation.
+  const key = JSON.stringify([{ ...schema, description: '' }, hints.texts, hints.numbers, hints.patterns])
+  const values = scalarArbitraries.get(key) ?? arbitraryValidScalar(schema, hints)
+  scalarArbitraries.set(key, values)
+  return values
+}
+
+/** By schema and hints. Most rules and releases share their fields. */
+const scalarArbitraries = new Map<string, fc.Arbitrary<unknown>>()
+
+/** A parent's rules only see values that pass the field's own validation. */
+function arbitraryValidScalar(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
   const candidates = fc.sample(arbitraryScalar(schema, hints), { seed: SEED, numRuns: SAMPLES })
   const invalid = new Set([...new Set(candidates)].filter((value) => !isValid(schema, value)))
   const valid = candidates.filter((value) => !invalid.has(value))
