@@ -9,6 +9,8 @@ const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g
 const UID = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g
 /** In the name of a pod or a CampaignRecord. */
 const NAME_HASH = /digits-([0-9a-f]{12}|[0-9a-f]{8})/g
+/** The name of a model's record of trained samples is a hash of its UID. */
+const HISTORY = /(?<=\.history\/|"value":")[0-9a-f]{64}/g
 
 export function applyMask(text: string, { namespace, lane }: Mask): string {
   return text
@@ -16,5 +18,6 @@ export function applyMask(text: string, { namespace, lane }: Mask): string {
     .replaceAll(`-${lane}`, '')
     .replaceAll(TIME, '<time>')
     .replaceAll(UID, '<uid>')
+    .replaceAll(HISTORY, '<history>')
     .replaceAll(NAME_HASH, 'digits-<hash>')
 }
