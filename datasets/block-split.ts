@@ -4,12 +4,13 @@
 // Blocks start at multiples of their length, which is two days times a power of 3, so that they rarely move with the
 // data, and few held-out samples are ones that history.ts must remove. The length grows with the data, up to a limit,
 // because short blocks would score the near copies of training samples.
+import { getMedian } from '#federation/statistics/suppress.ts'
 import { countSkipped, type Skipped } from '#federation/wire/reports/skipped.ts'
 import { NO_BLOCKS } from '#federation/wire/reports/released-messages.ts'
 
 import type { SplitIndices } from './sample-set.ts'
 import { listIndices } from './windows/select.ts'
-import { extendToLabels, getMedian, measureTimes } from './windows/time-split.ts'
+import { extendToLabels, measureTimes } from './windows/time-split.ts'
 
 export interface BlockSettings {
   readonly fraction: number

@@ -1,5 +1,6 @@
 // Splits time-ordered samples at one instant, the border. Training samples end before the border. Held-out samples
 // start at or after it. Samples that span it are dropped to prevent leakage.
+import { getMedian } from '#federation/statistics/suppress.ts'
 
 export interface TimeSplit {
   readonly border: number
@@ -42,10 +43,6 @@ export function measureTimes(starts: Float64Array): { step: number; duration: nu
   const range = (sorted.at(-1 - tenth) as number) - (sorted[tenth] as number)
   const maxPause = Math.max(step, MAX_PAUSE_SHARE * range)
   return { step, duration: gaps.reduce((sum, gap) => sum + Math.min(gap, maxPause), 0) }
-}
-
-export function getMedian(values: Float64Array): number {
-  return values.toSorted()[values.length >> 1] ?? 0
 }
 
 /** Lets the samples that share a delayed label end with the last of them, so that a label stays on one side. */

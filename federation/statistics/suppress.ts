@@ -40,7 +40,7 @@ export function isRevealing(values: Float32Array, floor: number, known: Iterable
   return isConcentrated(squares, floor, knownSquares)
 }
 
-export function getMedian(values: Float32Array): number {
+export function getMedian(values: Float32Array | Float64Array): number {
   return values.toSorted()[values.length >> 1] ?? 0
 }
 
