@@ -1,7 +1,7 @@
 // Makes the sentence and the table of a verdict, for the terminal, the dashboard and the report. Pure.
 import { appendCoverage, type Coverage } from '#crds/common/coverage.ts'
-import { formatWithError } from '#crds/common/with-error.ts'
 import { formatList } from '#lib/text/shorten.ts'
+import { formatDifference, formatResult, formatScore, SAMPLES } from './format.ts'
 import type { Difference, NodeScores, NotCompared, ShownVerdict } from './verdict.ts'
 
 /** Unknown: there are too few samples for an interval. */
@@ -59,13 +59,7 @@ const SKIPPED: Readonly<Record<NonNullable<NodeScores['skipped']>, string>> = {
   Failed: 'training alone failed',
 }
 
-const SAMPLES = {
-  TestSet: 'the test set',
-  HeldOut: "the nodes' held-out samples",
-  Nodes: "the nodes' samples",
-}
 const EFFECTS = { Helped: 'helped', Hurt: 'hurt', Noise: 'noise', Unknown: 'too few' }
-const PERCENTAGES = ['accuracy', 'balancedAccuracy']
 const MAX_NAMES = 3
 
 export const formatBaselineType = (type: string): string =>
@@ -213,32 +207,4 @@ function listSampleNotes({ weights, withheldNodes, scoredOn, overall }: ShownVer
     withheldNodes !== undefined &&
       `The baseline, and any metric that needs statistics, leaves out ${withheldNodes} of the nodes, which sent none.`,
   ]
-}
-
-function formatResult(verdict: ShownVerdict, value: number | undefined): string {
-  const { metricError } = verdict
-  return value === undefined || metricError === undefined
-    ? formatScore(verdict, value)
-    : formatWithError(value, metricError)
-}
-
-function formatScore(verdict: ShownVerdict, value: number | undefined): string {
-  if (value === undefined) return ''
-  return `${formatValue(verdict, value)}${PERCENTAGES.includes(verdict.metric) ? ' %' : ''}`
-}
-
-function formatDifference(verdict: ShownVerdict, difference: Difference | undefined): string {
-  if (!difference) return ''
-  const { value, margin } = difference
-  const format = (size: number): string => formatValue(verdict, size, verdict.overall.overAlone?.margin)
-  return `${value < 0 ? '-' : '+'}${format(Math.abs(value))}${margin === undefined ? '' : ` ± ${format(margin)}`}`
-}
-
-/** A column lines up: its decimals give the federated score three digits, or four if `margin` would have only one. */
-function formatValue({ metric, overall }: ShownVerdict, value: number, margin = Infinity): string {
-  if (PERCENTAGES.includes(metric)) return (100 * value).toFixed(1)
-  const size = Math.abs(overall.federated ?? 0) || 1
-  const usual = 2 - Math.floor(Math.log10(size))
-  const decimals = Math.max(0, margin < 10 ** (1 - usual) ? usual + 1 : usual)
-  return decimals > 6 || Math.abs(value) >= 1e7 ? value.toExponential(1) : value.toFixed(decimals)
 }
