@@ -111,6 +111,23 @@ describe('a comparison', () => {
     ])
   })
 
+  it("has the confusion matrix of the status, or else that of the record's best round", () => {
+    const confusion = [{ label: 'a', predicted: [5] }]
+    const evaluation = { round: 3, metrics: { loss: 1 }, evaluations: 3, nodes: 3, samples: 5, confusion }
+    const kept = record(campaign(), rounds(3))
+    kept.spec.best = { round: 2, metricName: 'loss', metrics: { loss: 1 }, confusion }
+    const sources = [
+      { campaign: campaign({ evaluation }), record: kept },
+      { record: kept },
+      { campaign: campaign() },
+    ]
+    expect(compareCampaigns(sources).campaigns.map((each) => each.confusion)).toEqual([
+      { round: 3, rows: confusion },
+      { round: 2, rows: confusion },
+      undefined,
+    ])
+  })
+
   it('warns if fewer nodes evaluated the last round', () => {
     const logged = [...rounds(2), { ...round(3), evaluations: 1 }]
     expect(compareCampaigns([recorded(campaign(), logged)]).notes).toEqual([

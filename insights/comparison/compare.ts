@@ -63,7 +63,14 @@ function describeCampaign(
     bytes: curve.points.findLast(({ totalBytes }) => totalBytes !== undefined)?.totalBytes,
     curve,
     verdict: source.verdict ?? summarizeCampaign(source),
+    confusion: findConfusion(source),
   }
+}
+
+/** The same matrix as on the campaign's page. A record keeps only that of the best round. */
+function findConfusion({ campaign, record }: CampaignSource): ComparedCampaign['confusion'] {
+  const found = campaign?.status?.evaluation ?? record?.spec.best
+  return found?.confusion && { round: found.round, coverage: found.coverage, rows: found.confusion }
 }
 
 function describeState(

@@ -1,4 +1,5 @@
 // A comparison of campaigns, as plain JSON. Lists named `values` are in the order of `campaigns`.
+import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import type { Curve } from '../curve.ts'
 import type { Verdict } from '../verdict/verdict.ts'
 
@@ -34,6 +35,10 @@ export interface ComparedCampaign {
   baseline?: { type: string; metrics: Record<string, number> } | undefined
   /** Absent until a round has been evaluated. */
   verdict?: Verdict | undefined
+  /** The confusion matrix that the nodes measured, and its round. */
+  confusion?:
+    | (Pick<EvaluationStatus, 'round' | 'coverage'> & { rows: NonNullable<EvaluationStatus['confusion']> })
+    | undefined
 }
 
 export interface MetricSummary {
