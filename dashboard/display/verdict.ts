@@ -39,21 +39,21 @@ export interface VerdictView {
 
 export function createVerdictView(verdict: Verdict): VerdictView {
   const { sentence, caption, columns, rows, notes } = describeVerdict(verdict)
-  const { nodes, overall, notCompared } = verdict
-  const lines = [...nodes, overall]
+  const { nodes } = verdict.seeds ?? verdict
+  const lines = rows.map((row) => row.scores)
   const shown = COLUMNS.flatMap((key) => columns.filter((column) => column.key === key))
   const scores = listScoreLabels(verdict).flatMap(([kind, label, note]) => {
     const value = rows.at(-1)?.cells[kind]
     return value ? { kind, label, value, note } : []
   })
   return {
-    title: notCompared ? 'Result' : 'Did federating help?',
+    title: verdict.notCompared ? 'Result' : 'Did federating help?',
     sentence,
     caption: scores.length > 0 ? caption : '',
     scores,
     header: shown.map(({ title }) => capitalize(title)),
     rows: (nodes.length > 0 ? rows : []).map(({ cells, effect }, index) => ({
-      name: index === nodes.length ? 'Overall' : cells.node,
+      name: index === nodes.length ? capitalize(cells.node) : cells.node,
       cells: shown.map(({ key }) => cells[key]),
       badge: nodes[index]?.skipped ? BADGES.Skipped : effect && BADGES[effect],
       shapes: plotScores(lines[index] ?? {}, lines, verdict.better),
