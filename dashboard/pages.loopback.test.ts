@@ -22,6 +22,7 @@ import { createFolderSource } from './server/sources/folder.ts'
 import { DashboardClient } from './server/testing/client.ts'
 import { createLiveCampaign } from './testing/campaigns.ts'
 import { LONG_NAME, MARKUP, NAMESPACE } from './testing/common.ts'
+import { EXPLANATION } from './testing/explanation.ts'
 import { place, type SampleFleet, startSampleFleet } from './testing/fleet.ts'
 
 const MODEL = { namespace: NAMESPACE, name: 'traffic' }
@@ -239,7 +240,7 @@ describe('kept runs', () => {
   beforeAll(async () => {
     const nodes = [...VERDICT.nodes, { name: MARKUP, skipped: 'Failed' as const }]
     await saveRun(folder, keptRun([2, 900, 4e6]))
-    await saveRun(folder, keptRun([2, 1, 0], { verdict: { ...VERDICT, nodes } }))
+    await saveRun(folder, keptRun([2, 1, 0], { verdict: { ...VERDICT, nodes, explanation: EXPLANATION } }))
     runs = await readRuns(folder)
   })
 
@@ -255,8 +256,30 @@ describe('kept runs', () => {
     )
     expect([...new Set(places)].sort((a, b) => a - b)).toEqual(places)
     expect(await readText(first)).toContain(`east (never trained in the campaign); ${MARKUP}`)
+    await expectExplanation(tab.page)
     expect(await tab.page.locator('#injected, img').count()).toBe(0)
     await expectAccessible(tab)
+  }
+
+  async function expectExplanation(page: Page): Promise<void> {
+    const inputs = rows(page, 'Inputs')
+    expect(await inputs.count()).toBe(10)
+    expect(await readText(inputs.first())).toContain('refund 40.0 ± 0.4')
+    expect(await readText(inputs.nth(1))).toContain(`${MARKUP.slice(0, 29)}…`)
+    expect(await inputs.nth(1).locator('th').getAttribute('title')).toBe(MARKUP)
+    const measureBar = async (row: number) => (await inputs.nth(row).locator('rect').boundingBox())!.width
+    expect((await measureBar(0)) / (await measureBar(1))).toBeCloseTo(4)
+    expect(await rows(page, 'Further inputs').count()).toBe(0)
+    await page.getByText('Show 3 more').click()
+    expect(await rows(page, 'Further inputs').count()).toBe(3)
+    await page.getByRole('img', { name: 'Precision by recall, from 100% at 0% to 40% at 100%.' }).waitFor()
+    await page.getByRole('img', { name: 'Observed share by predicted probability, from 5% at 10%' }).waitFor()
+    await page.getByText('Show values').first().click()
+    expect(await readText(rows(page, 'Precision and recall by threshold').nth(1))).toBe('50% 75% 80%')
+    const text = await readText(page.getByRole('main'))
+    expect(text).toContain(`Class "${MARKUP}", on the nodes' held-out samples.`)
+    expect(text).toContain('Confusion matrix On the test set.')
+    expect(await readText(rows(page, 'Confusion matrix').last())).toBe(`${MARKUP} 120 360`)
   }
 
   async function expectScales(page: Page): Promise<void> {
@@ -486,5 +509,6 @@ describe('the HTML file of a comparison', () => {
       'learningRate 0.05 0.02 0.01',
     )
     expect(await tab.page.getByRole('img').count()).toBe(0)
+    expect(await tab.page.getByRole('table', { name: 'Confusion matrix' }).count()).toBeGreaterThan(0)
   })
 })

@@ -10,6 +10,7 @@ import { type ComparisonRow, type ComparisonTable, createComparisonTables } from
 import { X_AXES } from '../display/curves.ts'
 import { pluralize } from '../display/format.ts'
 import { escape } from './escape.ts'
+import { renderExplanation } from './explanation.ts'
 import { STYLE } from './style.ts'
 import { renderVerdict } from './verdict.ts'
 
@@ -18,11 +19,14 @@ export async function renderComparisonHtml(
   assetDirectory = ASSET_DIRECTORY,
 ): Promise<string> {
   const verdicts = comparison.campaigns.map(renderVerdict).join('')
+  const explanations = comparison.campaigns.map(renderExplanation).join('')
+  // The details of several campaigns would push their comparison far down.
+  const [early, late] = comparison.campaigns.length > 1 ? ['', explanations] : [explanations, '']
   const script = await readAssets(
     assetDirectory,
     comparison.metrics.length > 0 ? ['charts.js', 'report.js'] : [],
   )
-  const style = STYLE + (await readAssets(assetDirectory, verdicts ? ['verdict.css'] : []))
+  const style = STYLE + (await readAssets(assetDirectory, verdicts || explanations ? ['verdict.css'] : []))
   const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}; base-uri 'none'; form-action 'none'`
   const title = `Comparison of ${pluralize(comparison.campaigns.length, 'campaign')}`
   return `<!doctype html>
@@ -37,12 +41,12 @@ export async function renderComparisonHtml(
 <body>
 <main>
 <h1>${title}</h1>
-${verdicts}
+${verdicts}${early}
 ${script && renderCurves(comparison)}
 ${renderNotes(comparison)}
 ${createComparisonTables(comparison)
   .map((table) => renderTable(table, comparison))
-  .join('\n')}
+  .join('\n')}${late}
 </main>
 <script type="application/json" id="data">${JSON.stringify(comparison).replaceAll('<', '\\u003c')}</script>
 <script>${script}</script>

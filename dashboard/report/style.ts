@@ -8,9 +8,10 @@ function listVariables(scheme: Scheme): string {
 }
 
 export const STYLE = `
-:root { ${listVariables('light')} --page: #f5f7fa; --text: #182130; --best: #0a6b47; --bad: #b42318; --busy-tint: #e8effe; }
+:root { ${listVariables('light')} --page: #f5f7fa; --text: #182130; --best: #0a6b47; --bad: #b42318; --busy-tint: #e8effe;
+  --raised: #f7f9fb; --busy-fill: #3b76f0; --warn-fill: #e99a16; }
 @media screen and (prefers-color-scheme: dark) {
-  :root { ${listVariables('dark')} --page: #0e131b; --text: #e5e9f0; --best: #63d9a6; --bad: #ff9c94; --busy-tint: #182a4a; }
+  :root { ${listVariables('dark')} --page: #0e131b; --text: #e5e9f0; --best: #63d9a6; --bad: #ff9c94; --busy-tint: #182a4a; --raised: #1b2330; }
 }
 ${PALETTES.light.series.map((_, index) => `.series-${index} { color: var(--series-${index}); }`).join('\n')}
 body { margin: 0; background: var(--page); color: var(--text); overflow-wrap: anywhere;
@@ -40,6 +41,8 @@ dd { margin: 0; }
 .stat-value { font-size: 24px; font-weight: 600; }
 .verdict-table tr > * { width: auto; white-space: nowrap; }
 .verdict-table th > div { white-space: normal; }
+.columns { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 340px), 1fr)); column-gap: 16px; }
+:where(.matrix) tr > :nth-child(n) { width: auto; text-align: center; white-space: nowrap; }
 [data-numeric] { text-align: right; }
 summary { padding: 4px 0; cursor: pointer; }
 @media print { section { break-inside: avoid; } th > div, td > div { width: auto; } }

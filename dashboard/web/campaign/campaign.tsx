@@ -15,6 +15,7 @@ import { Banner, Page, PageHeader } from '../shell/page.tsx'
 import { Curves, Traffic } from './curves.tsx'
 import { Data, Remarks } from './data.tsx'
 import { EvaluationCards } from './evaluation.tsx'
+import { ExplanationCards } from './explanation.tsx'
 import { Nodes } from './nodes.tsx'
 import { Clipping, Privacy } from './privacy.tsx'
 import { Statistics } from './statistics.tsx'
@@ -35,6 +36,7 @@ function Content({ page }: { page: CampaignPage }): ReactNode {
       <Header page={page} />
       <Circumstances page={page} />
       {page.verdict && <VerdictCard verdict={page.verdict} />}
+      <ExplanationCards page={page} />
       <Totals page={page} />
       <Findings findings={page.findings} about={{ ...row.ref, kind: 'FederatedRound' }} />
       <Privacy page={page} />

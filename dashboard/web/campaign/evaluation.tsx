@@ -1,5 +1,5 @@
 // The details of one evaluated round: its metrics, their spread over the nodes, and the confusion matrix.
-import type { CSSProperties, ReactNode } from 'react'
+import type { ReactNode } from 'react'
 import { formatCoverage } from '#crds/common/coverage.ts'
 import type { CampaignPage } from '#dashboard/api.ts'
 import { readMetric } from '#dashboard/display/curves.ts'
@@ -11,9 +11,10 @@ import {
   pluralize,
   toWords,
 } from '#dashboard/display/format.ts'
-import { sum } from '#lib/sum.ts'
-import { type Column, DataTable, Scroller } from '../components/data-table.tsx'
+import { createMatrix, MATRIX_LEGEND } from '#dashboard/display/matrix.ts'
+import { type Column, DataTable } from '../components/data-table.tsx'
 import { Card, Columns, Disclosure, EmptyCard, Lines, Notes } from '../components/layout.tsx'
+import { toReact } from '../components/markup.ts'
 import { describeCounts } from '../components/reasons.tsx'
 import { type Evaluation, findEvaluation } from './results.ts'
 
@@ -118,55 +119,9 @@ function Classes({ evaluation: { confusion, classes = [] }, round }: Props): Rea
     )
   }
   return (
-    <Card title="Confusion matrix" description={`${round}Rows are labels, and columns are predictions.`}>
-      <Matrix rows={confusion} />
+    <Card title="Confusion matrix" description={round + MATRIX_LEGEND}>
+      {toReact(createMatrix(confusion))}
       {classes.length > 0 && <Disclosure title="Precision and recall">{table}</Disclosure>}
     </Card>
-  )
-}
-
-/** With more classes, columns are numbered instead of named. */
-const MAX_NAMED_COLUMNS = 6
-
-function Matrix({ rows }: { rows: NonNullable<Evaluation['confusion']> }): ReactNode {
-  const isDense = rows.length > MAX_NAMED_COLUMNS
-  const isNumbered = isDense && rows.some(({ label }) => label.length > 3)
-  return (
-    <Scroller label="Confusion matrix">
-      <table className={isDense ? 'matrix dense' : 'matrix'} aria-label="Confusion matrix">
-        <thead>
-          <tr>
-            <td />
-            {rows.map(({ label }, index) => (
-              <th key={index} scope="col" title={label} aria-label={`Predicted ${label}`}>
-                {isNumbered ? index + 1 : label}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map(({ label, predicted }, index) => {
-            const total = sum(predicted)
-            return (
-              <tr key={index}>
-                <th scope="row" title={label}>
-                  {isNumbered ? `${index + 1}. ${label}` : label}
-                </th>
-                {predicted.map((count, column) => (
-                  <td
-                    key={column}
-                    data-tone={column === index ? 'busy' : 'warn'}
-                    title={`${formatShare(count / total)} of ${label}`}
-                    style={{ '--share': count / Math.max(total, 1) } as CSSProperties}
-                  >
-                    {formatCount(count)}
-                  </td>
-                ))}
-              </tr>
-            )
-          })}
-        </tbody>
-      </table>
-    </Scroller>
   )
 }

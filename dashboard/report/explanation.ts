@@ -1,0 +1,37 @@
+// Renders what a campaign's model uses and where it errs, with the markup of the campaign page.
+import { formatCoverage } from '#crds/common/coverage.ts'
+import type { ComparedCampaign } from '#insights/comparison/comparison.ts'
+import {
+  createInputsFigure,
+  createMatrixFigure,
+  type Figure,
+  listErrorFigures,
+} from '../display/explanation.ts'
+import type { Markup } from '../display/markup.ts'
+import { escape } from './escape.ts'
+
+export function renderExplanation({ label, verdict, confusion }: ComparedCampaign): string {
+  const inputs = verdict && createInputsFigure(verdict)
+  const errors = verdict ? listErrorFigures(verdict, confusion !== undefined) : []
+  if (confusion) {
+    const nodes = confusion.coverage ? formatCoverage(confusion.coverage) : 'the nodes'
+    errors.push(createMatrixFigure(confusion.rows, `Round ${confusion.round}, on the samples of ${nodes}.`))
+  }
+  const render = ({ title, description, content, notes = [] }: Figure): string => `<section>
+<h2>${escape(label)}: ${title}</h2><p>${escape(description)}</p>
+${content.map(toHtml).join('\n')}
+${notes.map((note) => `<p>${escape(note)}</p>`).join('\n')}
+</section>`
+  return (
+    (inputs ? render(inputs) : '') +
+    (errors.length > 0 ? `<div class="columns">${errors.map(render).join('')}</div>` : '')
+  )
+}
+
+function toHtml(markup: Markup): string {
+  if (typeof markup === 'string') return escape(markup)
+  const attributes = Object.entries(markup.attributes).map(
+    ([name, value]) => ` ${name === 'className' ? 'class' : name}="${escape(String(value))}"`,
+  )
+  return `<${markup.tag}${attributes.join('')}>${markup.children.map(toHtml).join('')}</${markup.tag}>`
+}
