@@ -19,24 +19,25 @@ export class ProgressBar implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#draw('')
+    this.show('')
   }
 
-  update(label: string, done: number, total: number): void {
+  update(label: string, done: number, total: number, format = formatMiB): void {
     const bar = '='.repeat(Math.floor((WIDTH * done) / total)).padEnd(WIDTH)
     const percent = String(Math.floor((100 * done) / total)).padStart(3)
-    this.#draw(`${label} [${bar}] ${percent}%  ${formatMiB(done)} of ${formatMiB(total)}`)
+    this.show(`${label} [${bar}] ${percent}%  ${format(done)} of ${format(total)}`)
   }
 
   /** Prints a line above the bar. */
   note(message: string): void {
     const line = this.#line
-    this.#draw('')
+    this.show('')
     this.#output.write(`${message}\n`)
-    this.#draw(line)
+    this.show(line)
   }
 
-  #draw(line: string): void {
+  /** Replaces the line. */
+  show(line: string): void {
     const { isTTY, columns = 0 } = this.#output
     if (!isTTY || line === this.#line) return
     this.#line = line

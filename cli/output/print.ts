@@ -1,13 +1,18 @@
 import { sanitize } from '#insights/sanitize.ts'
 
 /** Writes to the standard output. A reader that has closed the pipe, such as `head`, is not an error. */
-export function print(text: string): Promise<void> {
-  const { promise, resolve, reject } = Promise.withResolvers<undefined>()
+export async function print(text: string): Promise<void> {
+  await tryPrint(text)
+}
+
+/** Like `print`, but resolves to false if the pipe is closed, so that the caller can stop. */
+export function tryPrint(text: string): Promise<boolean> {
+  const { promise, resolve, reject } = Promise.withResolvers<boolean>()
   const finish = (error?: NodeJS.ErrnoException | null): void => {
     // After a failed write, the stream still emits the error.
     if (!error) process.stdout.off('error', finish)
     if (error && error.code !== 'EPIPE') reject(new Error(`cannot write the output: ${error.message}`))
-    else resolve(undefined)
+    else resolve(!error)
   }
   process.stdout.once('error', finish).write(text, finish)
   return promise
