@@ -117,6 +117,7 @@ const settings = fc.record(
       | 'partitionColumns'
       | 'groupNumbers'
       | 'extraKeys'
+      | 'keepsBadRows'
       | 'partitionValues'
       | 'toRows'
       | 'onColumns'

@@ -2,6 +2,7 @@
 // which bad rows are skipped and counted, identically for every format.
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
+import { BadRows } from './bad-rows.ts'
 import type { ParsedCell } from './parse-cell.ts'
 import { type CellFormat, type ColumnRole, readCell, lacksValue } from './columns.ts'
 import { DecimalMarks } from './decimal-marks.ts'
@@ -39,12 +40,15 @@ interface CheckResult {
   readonly notes?: readonly Note[]
   readonly skipped?: Skipped
   readonly skippedAt?: readonly string[]
+  readonly badRows?: BadRows
 }
 
 export class CellReader {
   readonly form: CellFormat
   readonly marks = new DecimalMarks()
   readonly precision = new PrecisionCheck()
+  /** Only with `keepsBadRows`. */
+  readonly badRows: BadRows | undefined
   readonly #problems: Problems
   readonly #unit: Unit
   readonly #areFeaturesNamed: boolean
@@ -54,7 +58,8 @@ export class CellReader {
   #exempt = 0
   #classNote: Note | undefined
 
-  constructor({ csv, missing, featureColumns, time }: TableSettings, unit: Unit) {
+  constructor({ csv, missing, featureColumns, time, keepsBadRows }: TableSettings, unit: Unit) {
+    this.badRows = keepsBadRows ? new BadRows() : undefined
     this.#timeColumns = [time?.column, time?.timeOfDayColumn]
     this.form = { decimal: csv?.decimal, missing: new DeclaredMissing(missing) }
     this.#problems = new Problems(unit)
@@ -73,6 +78,12 @@ export class CellReader {
   /** Records a fatal problem with a cell. `place` is the line or row number. */
   addCellError(cell: string, role: ColumnRole, place: number): void {
     this.addError(this.#diagnose(cell, role), place, role)
+  }
+
+  /** Lists the row of a cell that `read` rejected in `badRows`. */
+  keepBadCell(cell: string, role: ColumnRole, row: number): void {
+    const what = role.classes ? 'is not one of its categories' : this.#diagnose(cell, role).what
+    this.badRows?.addCell(row, role, cell, what)
   }
 
   /** Records a fatal problem. Call endLine after a line's last problem. */
@@ -130,6 +141,7 @@ export class CellReader {
     this.#problems.check(rows, this.#exempt, this.#skipped)
     return {
       ...toNotesField(notes),
+      ...(this.badRows && { badRows: this.badRows }),
       ...(this.hasSkipped && { skipped: this.#skipped, skippedAt: this.#problems.describe() }),
     }
   }

@@ -82,6 +82,11 @@ export interface TableSettings extends ModelColumns {
   readonly sheet?: string | undefined
   /** Additional strings and numbers that mark a missing value. */
   readonly missing?: readonly (string | number)[] | undefined
+  /**
+   * For local commands that answer every row. A row that would be skipped, or would make the file invalid, then stays
+   * in the table and is listed in `badRows`. Its invalid values are NaN. Comments and totals are still not rows.
+   */
+  readonly keepsBadRows?: boolean | undefined
   /** Whether the files may still be written to (`reread: EachRound`). */
   readonly grows?: boolean | undefined
   /** Rows after this row number are ignored. To reproduce an earlier read, pass that read's `lastRow`. */

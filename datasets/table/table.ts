@@ -1,6 +1,7 @@
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
 
 import type { Arrays } from './arrays.ts'
+import type { BadRows } from './bad-rows.ts'
 import type { Note } from './notes.ts'
 import type { RowKeys } from './row-keys.ts'
 import type { DetectedFormat } from './detected-format.ts'
@@ -21,6 +22,10 @@ export interface Rows extends Parts, RowKeys {
   /** Absent unless a manifest names a whole array. */
   readonly arrays?: Arrays
   readonly skipped?: Skipped
+  /** Only with `keepsBadRows`, and only valid for a single file. */
+  readonly badRows?: BadRows
+  /** If a caller numbers the rows here, the numbers show which of them `dropRows` has left. */
+  readonly numbers?: Uint32Array
   /** Number of lists that were cut to the size of their padding. */
   readonly cutLists?: number
   /** Locations and reasons of the first skipped rows. Contains file names, so it must stay on the node. */

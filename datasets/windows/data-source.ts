@@ -101,9 +101,14 @@ export class DataSource {
     )
   }
 
+  /** Reads one file that has a column for each quantity. */
+  protected async readWide(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
+    return await readRows(path, settings, limits)
+  }
+
   async #readFile(path: string, settings: SourceSettings, limits: Limits): Promise<Rows> {
     const { longForm, labelColumns } = settings
-    if (!longForm) return await readRows(path, settings, limits)
+    if (!longForm) return await this.readWide(path, settings, limits)
     const cells = new LongCells(settings, longForm)
     // Labels may be tags or separate columns.
     const own = (await this.hasColumns([longForm.tagColumn, ...labelColumns])) ? labelColumns : []

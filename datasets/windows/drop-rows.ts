@@ -18,7 +18,7 @@ export function dropRows(table: Rows, dropped: Uint8Array, reason: SkipReason): 
     }
     return values.subarray(0, to) as T
   }
-  const { features, labels, times, groups } = table
+  const { features, labels, times, groups, numbers } = table
   return {
     ...withReport(table, { skipped: { [reason]: count } }),
     rows,
@@ -26,5 +26,6 @@ export function dropRows(table: Rows, dropped: Uint8Array, reason: SkipReason): 
     labels: compact(labels),
     ...(times && { times: compact(times) }),
     ...(groups && { groups: compact(groups) }),
+    ...(numbers && { numbers: compact(numbers) }),
   }
 }

@@ -167,7 +167,7 @@ function checkWindow(
   )
 }
 
-function toWindowSpec({ window, ahead = 0, steps = 1, stepSeconds }: SampleSettings): WindowSpec {
+export function toWindowSpec({ window, ahead = 0, steps = 1, stepSeconds }: SampleSettings): WindowSpec {
   // A time step that has no row is a gap. No sample spans a gap.
   const { rows = 1, everySeconds, maximumGapSeconds = stepSeconds } = window ?? {}
   return {

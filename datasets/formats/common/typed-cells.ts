@@ -39,6 +39,7 @@ interface InvalidCell {
 export class TypedCells {
   readonly #cells: CellReader
   readonly #skipped: SkippedRows
+  readonly #toRow: (place: number) => number
   /** Each of these invalid cells makes the file invalid, unless another cell causes its row to be skipped. */
   readonly #pending: InvalidCell[] = []
   /** Sensor readings may have missing values; sample building handles them later. */
@@ -48,7 +49,14 @@ export class TypedCells {
   /** Pads the lists of labels. */
   readonly #ignoredLabel: number | undefined
 
-  constructor(settings: TableSettings, unit: Unit, skipped: SkippedRows) {
+  /** @param toRow finds a line's or row's index in the table if no row is skipped */
+  constructor(
+    settings: TableSettings,
+    unit: Unit,
+    skipped: SkippedRows,
+    toRow = (place: number) => place - 1,
+  ) {
+    this.#toRow = toRow
     this.#skipped = skipped
     const [ignored] = settings.ignoredLabels ?? []
     this.#ignoredLabel = ignored !== undefined && settings.labelClasses ? IGNORED_CLASS : ignored
@@ -108,6 +116,11 @@ export class TypedCells {
     this.#cells.skipBrokenLine(diagnosis, place)
   }
 
+  /** Call it before the line is added as a row. */
+  keepBrokenLine({ what }: Diagnosis, place: number): void {
+    this.#cells.badRows?.addLine(this.#toRow(place), what)
+  }
+
   /** Reports invalid cells, except in skipped rows. Call it after reading the rows' labels and keys. */
   reportInvalidCells(): void {
     if (this.#pending.length === 0) return
@@ -151,7 +164,12 @@ export class TypedCells {
       if (role.isLabel && text !== '') this.#unknownLabels += 1
       return
     }
-    if (this.#skipped.has(place)) return
+    if (this.#cells.badRows) this.#cells.keepBadCell(text ?? '[…]', role, this.#toRow(place))
+    else if (!this.#skipped.has(place)) this.#skipOrFail(cell, role, place)
+  }
+
+  #skipOrFail(cell: unknown, role: ColumnRole, place: number): void {
+    const text = toText(cell)
     const diagnosis = cell === PAST_END ? SHORT_LIST : undefined
     if (text !== undefined && this.#cells.skipRow(text, role, place, diagnosis)) this.#skipped.add(place)
     else if (this.#pending.push({ cell, role, place }) === MAX_PENDING) this.reportInvalidCells()

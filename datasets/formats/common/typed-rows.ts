@@ -24,7 +24,7 @@ export class TypedRows {
     settings: TableSettings,
     { unit, ...limits }: Limits & { readonly unit: Unit },
   ) {
-    this.cells = new TypedCells(settings, unit, this.#skipped)
+    this.cells = new TypedCells(settings, unit, this.#skipped, () => this.#matrix.rows)
     this.#layout = new TypedLayout(columns, settings, limits)
     const { features, labels, keys } = this.#layout.roles
     this.#inputs = [...features, ...keys.filter(({ key }) => settings.extraKeys?.includes(key))]

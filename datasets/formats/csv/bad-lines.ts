@@ -15,7 +15,10 @@ import type { TableSettings } from '../../table/settings.ts'
 import type { Line } from './line-joiner.ts'
 import { NO_NUMBERS, type Diagnosis } from '../../table/diagnosis.ts'
 
-const QUOTE: Diagnosis = { what: 'has a double quote that does not enclose a whole cell', remedies: [] }
+export const QUOTE: Diagnosis = {
+  what: 'has a double quote that does not enclose a whole cell',
+  remedies: [],
+}
 const SPLIT_FILE = 'split the file into one file per part'
 const OTHER_HEADERS = {
   reordered: { what: 'lists the columns in a different order than the header', remedies: [SPLIT_FILE] },
@@ -41,6 +44,19 @@ export class BadLines {
     this.#header = header
     this.#cells = cells
     this.#skipped = skipped
+  }
+
+  /** Whether `handle` would count the line as a lost row, or reject the file because of its cells. */
+  isBadRow(line: SplitLine, layout: Layout): boolean {
+    const names = compareWithHeader(line, layout, this.#header, this.#settings.rename)
+    const reason = this.#findHarmlessReason(line, layout, names === 'same')
+    return reason ? reason === 'brokenLine' : !names
+  }
+
+  /** Returns undefined if only some cells are at fault. */
+  describeDamage(line: SplitLine, { columns: { length } }: Layout): string | undefined {
+    if (line.afterZeros) return 'is damaged by zero bytes'
+    return line.cells.length === length ? undefined : this.#diagnoseLength(line, length).what
   }
 
   handleUnsplit({ text, line, isUnterminated, afterZeros }: Line): void {

@@ -121,14 +121,15 @@ function createMissingLabelTest({
   return (values, first) => labelColumns.some((_, place) => numbers.includes(values[first + place] ?? NaN))
 }
 
-/** Returns undefined if a column has more than one role, which the scanner cannot handle. */
+/** Returns undefined if a column has more than one role, unless the others only collect its text. */
 function planDestinations(
   columns: number,
   { features, labels, keys }: Roles,
   settings: TableSettings,
   nextRow: () => number,
 ): Destination[] | undefined {
-  const taken = [...features, ...labels, ...keys].map(({ column }) => column)
+  const ownKeys = keys.filter(({ key }) => !settings.keepsBadRows || !settings.extraKeys?.includes(key))
+  const taken = [...features, ...labels, ...ownKeys].map(({ column }) => column)
   if (new Set(taken).size < taken.length) return undefined
   const destinations = Array.from({ length: columns }, (): Destination => ({ part: 'nowhere', place: 0 }))
   for (const [part, roles] of [
@@ -140,8 +141,11 @@ function planDestinations(
       const classes = listKnownCells(role, settings)
       destinations[column] = { part, place, classes, isOptional, hasRules: rules !== undefined }
     }
-  for (const { column, key } of keys)
-    destinations[column] = { part: 'nowhere', place: 0, consume: (text) => key.put(nextRow(), text) }
+  for (const { column, key } of keys) {
+    const { consume: before, ...destination } = destinations[column] ?? { part: 'nowhere', place: 0 }
+    const consume = (text: string): boolean => before?.(text) !== false && key.put(nextRow(), text)
+    destinations[column] = { ...destination, consume }
+  }
   return destinations
 }
 

@@ -3,7 +3,7 @@ import type { Note } from '#datasets/table/notes.ts'
 import { type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { RowKeyReader } from '../../table/row-keys.ts'
-import { BadLines } from './bad-lines.ts'
+import { BadLines, QUOTE } from './bad-lines.ts'
 import { type Delimiter, type ParsedCell, isBlank, splitCells } from '../../table/parse-cell.ts'
 import { CellReader, type PointMeaning } from '../../table/cell-reader.ts'
 import type { ColumnRole } from '../../table/columns.ts'
@@ -130,6 +130,8 @@ export class CsvRowReader {
     const cells = splitCells(text, this.#header.delimiter)
     if (isUnterminated && this.#settings.grows && !isComment(text))
       countSkipped(this.#context.skipped, 'unterminatedLine')
+    else if (this.#cells.badRows && (cells ? isEmptyRow(cells) : !isComment(text)))
+      this.#keepBrokenLine(line, cells ? 'has no values' : QUOTE.what, cells ?? text.split(this.delimiter))
     else if (!cells) this.#bad.handleUnsplit(line)
     else if (isEmptyRow(cells) || isGroupAnnotation(text)) countSkipped(this.#context.skipped, 'comment')
     else this.#processCells(line, cells)
@@ -161,6 +163,7 @@ export class CsvRowReader {
       ],
       rows: matrix.rows,
       ...(checked.skippedAt && { skippedAt: checked.skippedAt }),
+      ...(checked.badRows && { badRows: checked.badRows }),
       skipped: sumSkipped([skipped, checked.skipped, { totals: this.#totals.count }]),
       detected: [
         { format: 'CSV', delimiter, decimal, ...(!this.#settings.csv?.header && { headerLine: line }) },
@@ -182,7 +185,7 @@ export class CsvRowReader {
       this.#layout = this.#createLayout(cells, this.#layout?.firstLine ?? given.line)
     const layout = this.#layout
     trimCells(cells, layout)
-    const mayGrow = given.isUnterminated === true && !this.#settings.independentRows
+    const mayGrow = given.isUnterminated === true && !this.#settings.independentRows && !this.#cells.badRows
     const line = { ...given, cells, wrong: this.#findInvalid(cells, mayGrow) }
     const isRow = this.#isRow(line, layout)
     const isValue = (column: number): boolean =>
@@ -191,7 +194,29 @@ export class CsvRowReader {
     if (isRow) {
       this.#totals.release()
       this.#add(line)
-    } else this.#bad.handle(line, layout)
+    } else if (this.#cells.badRows && this.#bad.isBadRow(line, layout)) this.#keepBadRow(line, layout)
+    else this.#bad.handle(line, layout)
+  }
+
+  #keepBadRow(line: SplitLine, layout: Layout): void {
+    const damage = this.#bad.describeDamage(line, layout)
+    if (damage !== undefined) {
+      this.#keepBrokenLine(line, damage, line.cells)
+      return
+    }
+    this.#totals.release()
+    for (const role of line.wrong)
+      this.#cells.keepBadCell(line.cells[role.column] ?? '', role, layout.matrix.rows)
+    this.#add(line)
+  }
+
+  /** Only the keys are read, because shifted numbers must not decide the file's decimal mark. */
+  #keepBrokenLine(line: Line, what: string, cells: readonly string[]): void {
+    const { matrix, keys } = (this.#layout ??= this.#createLayout([], line.line))
+    this.#totals.release()
+    this.#cells.badRows?.addLine(matrix.rows, what)
+    this.#add({ text: line.text, line: line.line, isUnterminated: false, cells: [], wrong: [] })
+    for (const { key, column } of keys) key.put(matrix.rows - 1, cells[column] ?? '')
   }
 
   /** Runs in time proportional to the line's cells, regardless of the header's width. */
@@ -274,8 +299,10 @@ export class CsvRowReader {
   /** @param line line number of row `first` */
   #findMissing(target: MatrixBlock, first: number, line: number): void {
     const { numbers } = this.#cells.form.missing
-    for (const { role, row } of resolveMissingValues(target, this.#layout as Layout, { numbers, first }))
-      this.#cells.addError(DECLARED_MISSING, line + row - first, role)
+    const layout = this.#layout as Layout
+    for (const { role, row } of resolveMissingValues(target, layout, { numbers, first }))
+      if (this.#cells.badRows) this.#cells.keepBadCell('', role, layout.matrix.rows - target.row + row)
+      else this.#cells.addError(DECLARED_MISSING, line + row - first, role)
   }
 
   /** Checks a sample of the scanned rows, which is enough because precision loss affects a whole column. */

@@ -38,8 +38,8 @@ export function resolveMissingValues(
     for (const at of numbers.flatMap((number) => [...findAll(number, values)])) {
       const role = own[at % own.length]
       if (!role || role.classes) continue
-      if (role.isOptional) values[at] = toMissing(role)
-      else wrong.push({ role, row: first + Math.floor(at / own.length) })
+      values[at] = toMissing(role)
+      if (!role.isOptional) wrong.push({ role, row: first + Math.floor(at / own.length) })
     }
   }
   return wrong

@@ -19,6 +19,8 @@ export const ANY_USE = 0b1111
 export const OTHER_MARK = 2
 /** Up to nine digits fit an int32. */
 const SHORT = 10
+/** No number is this short, so a numeric column whose text is consumed too is never parsed inline. */
+const NEVER_INLINE = 1
 
 export class RowScanner {
   readonly #config: ScannerConfig
@@ -40,7 +42,10 @@ export class RowScanner {
   constructor(config: ScannerConfig) {
     this.#config = config
     const { columns } = config
-    this.#short = Int32Array.from(columns, ({ part, classes }) => (part === 'nowhere' || classes ? 0 : SHORT))
+    this.#short = Int32Array.from(columns, ({ part, classes, consume }) => {
+      if (part === 'nowhere' || classes) return 0
+      return consume ? NEVER_INLINE : SHORT
+    })
     this.#classes = columns.map(({ classes }) => classes && new Map([...classes].map(toByteKey)))
     this.#starts = new Int32Array(columns.length)
     this.#strides = new Int32Array(columns.length)
@@ -146,8 +151,11 @@ export class RowScanner {
     const first = this.#at
     const isQuoted = this.#bytes[first] === QUOTE
     if (isQuoted) this.#at += 1
-    const value =
-      this.#short[column] === SHORT ? this.#scanNumber(isQuoted) : this.#scanText(isQuoted, column)
+    if (this.#short[column] === NEVER_INLINE) {
+      if (Number.isNaN(this.#scanText(isQuoted, column))) return NaN
+      this.#at = first + Number(isQuoted)
+    }
+    const value = this.#short[column] === 0 ? this.#scanText(isQuoted, column) : this.#scanNumber(isQuoted)
     if (!isQuoted) return Number.isNaN(value) ? this.#scanMissing(first, column) : value
     if (this.#bytes[this.#at] !== QUOTE) return NaN
     this.#at += 1
@@ -174,7 +182,7 @@ export class RowScanner {
     while (!isTextEnd(bytes[at] as number, end)) at += 1
     this.#at = at
     const { consume } = this.#config.columns[column] ?? {}
-    if (consume) return consumeKey(bytes.toString('utf8', start, at), consume)
+    if (consume && Number.isNaN(consumeKey(bytes.toString('utf8', start, at), consume))) return NaN
     const classes = this.#classes[column]
     return classes ? (classes.get(bytes.toString('latin1', start, at).trim()) ?? NaN) : 0
   }

@@ -28,6 +28,8 @@ const LONG_INTEGER = /[:,[]\s*-?\d{16}/
 /** Minimum number of trailing status messages that triggers a note. */
 const MIN_LAST_MESSAGES = 10
 
+/** Stands for a line that is not an object, if bad rows are kept. */
+const BROKEN = {}
 const OTHER_SPELLING: Diagnosis = {
   what: 'spells the fields differently from the first lines',
   remedies: ['split the file into one file per part'],
@@ -139,6 +141,8 @@ export class JsonLinesReader {
   #processLine(line: string, cutReason?: SkipReason): void {
     if (line.includes('\0')) this.#processDamaged(line)
     else if (this.#processObject(line)) return
+    else if (this.#settings.keepsBadRows)
+      this.#push({ object: BROKEN, number: this.#lineCount, share: undefined })
     else if (cutReason) countSkipped(this.#skipped, cutReason)
     else this.#skipBroken(this.#lineCount)
   }
@@ -174,11 +178,12 @@ export class JsonLinesReader {
   }
 
   #getReviver(json: string): Reviver | undefined {
-    return this.#settings.groupBy && LONG_INTEGER.test(json) ? keepLongIntegers : undefined
+    const { groupBy, keepsBadRows } = this.#settings
+    return (groupBy ?? keepsBadRows) && LONG_INTEGER.test(json) ? keepLongIntegers : undefined
   }
 
   #inferColumns(): Table {
-    if (this.#firstLines.length === 0) throw this.#noObjectsError()
+    if (this.#firstLines.every(({ object }) => object === BROKEN)) throw this.#noObjectsError()
     const known = findColumns(
       this.#firstLines.map(({ object }) => object),
       this.#settings,
@@ -217,7 +222,8 @@ export class JsonLinesReader {
       // As in a sensor's message, null is a bad reading, and an absent field is no reading.
       return cell === null && table.prepared.has(column) ? 'null' : cell
     }
-    if (!rows.hasValues(getStored)) {
+    if (object === BROKEN) rows.cells.keepBrokenLine(NO_OBJECT, number)
+    if (!this.#settings.keepsBadRows && !rows.hasValues(getStored)) {
       this.#skipMessage(object, number, table)
       return
     }
