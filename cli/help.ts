@@ -66,6 +66,10 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Topic>>>> = {
     ),
     push: topic('upload a file as the next version', 'push churn model.onnx'),
     pull: topic('download and verify a version', 'pull churn --version 4 --out churn.onnx'),
+    predict: topic(
+      'apply a model file to a table, images or audio',
+      'predict trained/churn.onnx new.csv --keep id --out scored.csv',
+    ),
     serve: topic('serve a model without Kubernetes', 'serve trained/churn.onnx --unsigned'),
   },
   'Take part from outside the cluster:': {

@@ -15,6 +15,7 @@ import { createModelCommand } from './model/command.ts'
 import { createNewCommand } from './new/command.ts'
 import { createNodeCommand } from './node/command.ts'
 import { createPlanCommand } from './plan/command.ts'
+import { createPredictCommand } from './predict/command.ts'
 import { createPreflightCommand } from './preflight/command.ts'
 import { createPullCommand } from './pull/command.ts'
 import { createPushCommand } from './push/command.ts'
@@ -55,6 +56,7 @@ export function createProgram(dependencies: Dependencies): Command {
     createPullCommand(),
     createVersionsCommand(),
     createExportCommand(dependencies),
+    createPredictCommand(),
     createServeCommand(dependencies),
     createJoinCommand(dependencies),
     createSiteCommand(dependencies),

@@ -1,0 +1,129 @@
+// Turns a model's outputs into the columns of the CSV file. The agent's code chooses the class.
+import {
+  findClassOutput,
+  findMaskOutput,
+  PREDICT,
+  selectOutputs,
+} from '#edge-agent/server/http/class-names.ts'
+import { toJsonElements } from '#edge-agent/server/http/json-tensors.ts'
+import type { ModelDescription, TensorValue } from '#edge-agent/server/runtime/messages.ts'
+import { sanitize } from '#insights/sanitize.ts'
+import { sum } from '#lib/sum.ts'
+import { ANOMALY_SCORE } from '#training/data/data-description.ts'
+import { areProbabilities } from '#training/data/output-kind.ts'
+
+const POWERS = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`))
+const PLAIN = /^\w[\w .:/-]*$/
+const NEGATIVE = /^-(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:e[-+]?\d+)?$/i
+
+export interface Columns {
+  readonly names: readonly string[]
+  /** Returns each sample's cells, joined. Throws if an output is not finite. */
+  format(outputs: readonly TensorValue[], samples: number): string[]
+}
+
+/** @param first the outputs of the first batch, which show the shapes, and whether scores are probabilities */
+export function describeColumns(
+  first: readonly TensorValue[],
+  samples: number,
+  model: ModelDescription,
+): Columns {
+  const { data = {} } = model
+  const { classes = [], steps = 1, anomaly, holds, threshold } = data
+  if (findMaskOutput(first, data))
+    throw new Error(
+      'the model predicts a class for each pixel, which does not fit a CSV file; use tributary serve',
+    )
+  const scores = findClassOutput(first, data)
+  if (anomaly && anomaly.threshold === undefined)
+    return describeValues(scores ? [scores] : first, samples, steps)
+  if (!scores) return describeValues(first, samples, steps)
+  const width = scores.shape[1] ?? 1
+  const isScaled =
+    width === 1
+      ? threshold !== 0
+      : areProbabilities(Float64Array.from(scores.data as Float32Array), width, holds)
+  const names = ['prediction', ...(anomaly ? [ANOMALY_SCORE] : classes.map((name) => `probability_${name}`))]
+  const texts = new Map(classes.map((name) => [name, formatText(name)]))
+  return {
+    names:
+      steps > 1
+        ? Array.from({ length: steps }, (_, step) => names.map((name) => `${name}_${step + 1}`)).flat()
+        : names,
+    format(outputs, count) {
+      const output = findClassOutput(outputs, data) as TensorValue
+      const values = toJsonElements(output) as number[]
+      // Without the model's outputs, one that is named predict cannot take the place of the class names.
+      const [predicted] = selectOutputs(outputs, [PREDICT], { ...model, outputs: [] }) as [TensorValue]
+      const cells = (predicted.data as string[]).map((name, at) => {
+        const row = values.slice(at * width, (at + 1) * width)
+        let line = texts.get(name) ?? name
+        for (const value of anomaly ? row : toProbabilities(row, isScaled)) line += `,${formatNumber(value)}`
+        return line
+      })
+      return steps === 1
+        ? cells
+        : Array.from({ length: count }, (_, at) => cells.slice(at * steps, (at + 1) * steps).join())
+    },
+  }
+}
+
+function describeValues(first: readonly TensorValue[], samples: number, steps: number): Columns {
+  const names = first.flatMap(({ name, data }) => {
+    const length = data.length / samples
+    const isNamed = first.length > 1 || name === ANOMALY_SCORE
+    const stem = isNamed ? name : steps > 1 ? 'forecast' : 'prediction'
+    if (!Number.isInteger(length))
+      throw new Error(`the model's output ${name} has no row for each sample; use tributary serve`)
+    return length === 1 ? [stem] : Array.from({ length }, (_, at) => `${stem}_${at + 1}`)
+  })
+  const formatValue = (value: unknown): string =>
+    typeof value === 'number' ? formatNumber(value) : formatText(String(value))
+  return {
+    names,
+    format(outputs, count) {
+      const used = outputs.filter(({ name }) => first.some((output) => output.name === name))
+      const parts = used.map((output) => ({
+        width: output.data.length / count,
+        cells: toJsonElements(output).map(formatValue),
+      }))
+      return Array.from({ length: count }, (_, at) =>
+        parts.map(({ width, cells }) => cells.slice(at * width, (at + 1) * width).join()).join(),
+      )
+    },
+  }
+}
+
+/** A single score is that of the second class. */
+function toProbabilities(scores: readonly number[], isScaled: boolean): readonly number[] {
+  const [only = 0] = scores
+  if (isScaled) return scores.length === 1 ? [Math.fround(1 - only), only] : scores
+  const logits = scores.length === 1 ? [0, only] : scores
+  const highest = Math.max(...logits)
+  const powers = logits.map((logit) => Math.exp(logit - highest))
+  const total = sum(powers)
+  return powers.map((power) => Math.fround(power / total))
+}
+
+/** A float32 value gets only the digits that identify it: 0.1, not 0.10000000149011612. */
+export function formatNumber(value: number): string {
+  if (Math.fround(value) !== value || Number.isInteger(value)) return String(value)
+  const magnitude = Math.floor(Math.log10(Math.abs(value)))
+  // Arithmetic is several times faster than toPrecision, but powers of ten are exact only up to 1e22.
+  for (let digits = 7; digits <= 9; digits++) {
+    const scale = POWERS[digits - 1 - magnitude]
+    const rounded = scale ? Math.round(value * scale) / scale : Number(value.toPrecision(digits))
+    if (Math.fround(rounded) === value) return String(rounded)
+  }
+  return String(value)
+}
+
+/**
+ * A leading apostrophe makes a spreadsheet read a cell as text. Where the list separator is a semicolon, a spreadsheet
+ * splits there even inside these quotes, so what follows a semicolon gets one too.
+ */
+export function formatText(cell: string): string {
+  if (PLAIN.test(cell)) return cell
+  const text = NEGATIVE.test(cell) ? cell : sanitize(cell).replaceAll(/(^|;)(?=[\s"]*[-=+@－＝＋＠])/g, "$1'")
+  return /[",;]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+}

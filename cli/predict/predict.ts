@@ -1,0 +1,156 @@
+// Runs `tributary predict`. Each sample gets exactly one row, in order, with either a prediction or a reason.
+import { stat } from 'node:fs/promises'
+import { NO_THRESHOLD } from '#edge-agent/server/http/class-names.ts'
+import { findMediaInput } from '#edge-agent/server/media/media-input.ts'
+import { Session } from '#edge-agent/server/runtime/session.ts'
+import { sanitize } from '#insights/sanitize.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import { withFileErrors } from '#lib/files/bounded.ts'
+import { product, sumBy } from '#lib/sum.ts'
+import { formatClauses } from '#lib/text/shorten.ts'
+import { ProgressBar } from '../cluster/progress-bar.ts'
+import { readModelBytes } from '../model/read-model.ts'
+import { ignoreClosedPipe, printNote, tryPrint } from '../output/print.ts'
+import { type Columns, describeColumns, formatText } from './columns.ts'
+import type { PredictFlags } from './command.ts'
+import { withOutput, type Write } from './output.ts'
+import type { Samples } from './samples.ts'
+import { resolveSettings } from './settings.ts'
+import { readTableSamples } from './table.ts'
+
+/** Larger batches are no faster, and a model's working memory grows with them. */
+const BATCH_VALUES = 2 ** 15
+
+export async function predict(
+  modelFile: string,
+  path: string,
+  { keep = [], folder, out }: PredictFlags,
+): Promise<void> {
+  ignoreClosedPipe()
+  const isDirectory = (await withFileErrors(path, 'read', () => stat(path))).isDirectory()
+  const session = await loadSession(modelFile)
+  const model = session.description
+  const source = { path, isDirectory, keep: [...new Set(keep)], folder }
+  const settings = await resolveSettings(source, model)
+  const media = findMediaInput(model)
+  const samples = await withOutput(out, [modelFile, path], async (write) => {
+    using bar = new ProgressBar()
+    bar.show(`reading ${sanitize(path)}`)
+    const read = media
+      ? await (await import('./files.ts')).readFileSamples(source, settings, model, media)
+      : await readTableSamples(source, settings, model)
+    if (read.count === 0) throw new Error(`${path}: it has no rows`)
+    return (await new Predictor(session, read).writeAll(write, bar, path)) ? read : undefined
+  })
+  if (!samples) return
+  if (model.data?.anomaly && model.data.anomaly.threshold === undefined) printNote(NO_THRESHOLD)
+  for (const note of samples.listNotes()) printNote(note)
+  const { count, reasons, noun } = samples
+  const lacking = reasons.size > 0 ? `; no prediction for ${reasons.size}: ${countReasons(samples)}` : ''
+  process.stderr.write(
+    `${sanitize(`Predicted ${count - reasons.size} of ${count} ${noun}s${out === undefined ? '' : ` into ${out}`}${lacking}`)}\n`,
+  )
+}
+
+async function loadSession(file: string): Promise<Session> {
+  try {
+    return await Session.load(await readModelBytes(file))
+  } catch (error) {
+    throw new Error(`${file} cannot be used as the model: ${getErrorMessage(error)}`, { cause: error })
+  }
+}
+
+function countReasons({ reasons }: Samples): string {
+  const counts = new Map<string, number>()
+  for (const reason of reasons.values()) counts.set(reason, (counts.get(reason) ?? 0) + 1)
+  const sorted = [...counts].sort(([, one], [, other]) => other - one)
+  return formatClauses(
+    sorted.map(([reason, count]) => `${reason} (${count})`),
+    5,
+  )
+}
+
+class Predictor {
+  readonly #session: Session
+  readonly #samples: Samples
+  /** -1 if the model takes batches of any size. */
+  readonly #fixedSize: number
+  #columns: Columns | undefined
+
+  constructor(session: Session, samples: Samples) {
+    this.#session = session
+    this.#samples = samples
+    this.#fixedSize = session.description.inputs[0]?.shape[0] ?? -1
+  }
+
+  /** Returns false if the output was closed. */
+  async writeAll(write: Write, bar: ProgressBar, path: string): Promise<boolean> {
+    const { count, reasons, noun } = this.#samples
+    const values = sumBy(this.#session.description.inputs, ({ shape }) => product(shape.slice(1)))
+    const size = this.#fixedSize > 0 ? this.#fixedSize : Math.ceil(BATCH_VALUES / Math.abs(values))
+    for (let first = 0, written = 0; first < count; first += size) {
+      const end = Math.min(count, first + size)
+      const batch = new Uint32Array(end - first)
+        .map((_, at) => first + at)
+        .filter((sample) => !reasons.has(sample))
+      const cells = await this.#predict(batch)
+      // Only the first prediction shows the columns, and a file without any leaves no output.
+      if (written === 0 && cells.length === 0) continue
+      const text = this.#formatRows(written, end, cells.values())
+      written = end
+      // The bar would mix with rows that go to the same terminal.
+      if (write === tryPrint && process.stdout.isTTY) bar.show('')
+      else bar.update('predicting', end, count, (number) => `${number} ${noun}s`)
+      if (!(await write(text))) return false
+    }
+    if (reasons.size < count) return true
+    throw new Error(`${path}: no ${noun} has a prediction: ${countReasons(this.#samples)}`)
+  }
+
+  #formatRows(first: number, end: number, cells: Iterator<string, undefined>): string {
+    const { kept, reasons } = this.#samples
+    const [names, texts] = [this.#columns?.names ?? [], [...kept.values()]]
+    let text = first === 0 ? `${[...kept.keys(), ...names, 'reason'].map(formatText).join()}\n` : ''
+    for (let sample = first; sample < end; sample++) {
+      for (const column of texts) text += `${formatText(column[sample] ?? '')},`
+      const reason = reasons.get(sample)
+      text +=
+        reason === undefined
+          ? `${cells.next().value},\n`
+          : `${','.repeat(names.length)}${formatText(reason)}\n`
+    }
+    return text
+  }
+
+  /** Returns the cells of the samples that have a prediction. Halves a batch that fails, to find those at fault. */
+  async #predict(batch: Uint32Array): Promise<string[]> {
+    const { length } = batch
+    if (length === 0) return []
+    const filled = new Uint32Array(Math.max(length, this.#fixedSize)).map(
+      (_, at) => batch[at % length] as number,
+    )
+    let outputs
+    try {
+      outputs = await this.#session.run(await this.#samples.encode(filled), [])
+    } catch (error) {
+      return await this.#divide(batch, error)
+    }
+    this.#columns ??= describeColumns(outputs, filled.length, this.#session.description)
+    try {
+      return this.#columns.format(outputs, filled.length).slice(0, length)
+    } catch {
+      return await this.#divide(batch, 'the output of the model is not finite')
+    }
+  }
+
+  async #divide(batch: Uint32Array, error: unknown): Promise<string[]> {
+    const half = batch.length >> 1
+    if (half > 0)
+      return [
+        ...(await this.#predict(batch.subarray(0, half))),
+        ...(await this.#predict(batch.subarray(half))),
+      ]
+    this.#samples.reasons.set(batch[0] as number, getErrorMessage(error))
+    return []
+  }
+}

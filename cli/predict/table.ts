@@ -1,0 +1,161 @@
+// Gives each row or step of a table a sample. With a window, that is the window which ends at the row.
+import type { DatasetConfiguration as Settings } from '#datasets/configuration.ts'
+import { DatasetFailure, findAbsentColumn } from '#datasets/dataset-failure.ts'
+import { measureFeatures } from '#datasets/read.ts'
+import { toArrayNames } from '#datasets/table/arrays.ts'
+import { quote } from '#datasets/table/diagnosis.ts'
+import { describeError, getPlaces } from '#datasets/table/errors.ts'
+import { getNoteTexts } from '#datasets/table/notes.ts'
+import type { Rows } from '#datasets/table/table.ts'
+import { type RowOrder, sortRows } from '#datasets/windows/row-order.ts'
+import { toWindowSpec } from '#datasets/windows/samples.ts'
+import { pickRows } from '#datasets/windows/select.ts'
+import { readSeries } from '#datasets/windows/series.ts'
+import { cutWindows, type WindowSpec } from '#datasets/windows/windows.ts'
+import type { ModelDescription } from '#edge-agent/server/runtime/messages.ts'
+import { formatCounts } from '#federation/wire/reports/data-report.ts'
+import { includesSorted } from '#lib/binary-search.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import { formatValueName, listWindowValues } from '#training/data/windows.ts'
+import { createEncoder, type Samples } from './samples.ts'
+import type { Source } from './settings.ts'
+import { type TracedRows, TracedSource } from './traced-source.ts'
+
+const NO_SAMPLE = 2 ** 32 - 1
+const AS_ONE_SERIES =
+  'the rows are taken as one series in file order; to use a time column and groups, add --folder'
+
+export async function readTableSamples(
+  source: Source,
+  settings: Settings,
+  { inputs }: ModelDescription,
+): Promise<Samples> {
+  const { path } = source
+  const rows = await readTracedRows(source, settings)
+  const { trace, steps, featureColumns } = rows
+  const window = settings.window ?? { rows: 1, order: 'RowsFirst' }
+  const [count, reasons] = steps ? [rows.rows, new Map<number, string>()] : [trace.count, trace.reasons]
+  const filled = checkValues(rows, settings, reasons)
+  const { features, starts } = cutSamples(rows, { count, reasons }, settings)
+  const names = listWindowValues(featureColumns, window).map(({ column, before }) =>
+    settings.window ? formatValueName(column, before) : column,
+  )
+  const table = {
+    path,
+    rows: count,
+    features,
+    starts,
+    window,
+    featureColumns: names,
+    ...measureFeatures(rows, settings),
+  }
+  const skipped = formatCounts(rows.skipped ?? {})
+  const [firstBad] = steps ? trace.reasons.values() : []
+  const notes = [
+    ...getNoteTexts(rows.notes),
+    ...(skipped ? [`not used: ${skipped}`] : []),
+    ...(firstBad ? [`rows with unusable values: ${trace.reasons.size}; in the first, ${firstBad}`] : []),
+    ...(window.rows > 1 && !settings.time && !settings.groupBy ? [AS_ONE_SERIES] : []),
+    ...(settings.featureColumns
+      ? []
+      : [`the model names no columns, so it gets these in file order: ${formatList(featureColumns, 10)}`]),
+    ...(filled.length > 0 ? [`the model filled in missing values: ${formatList(filled, 10)}`] : []),
+  ]
+  const kept = steps ? describeSteps(rows, steps) : trace.kept
+  return {
+    count,
+    noun: steps ? 'step' : 'row',
+    kept,
+    reasons,
+    encode: createEncoder(table, inputs),
+    listNotes: () => notes,
+  }
+}
+
+async function readTracedRows({ path, keep, folder }: Source, settings: Settings): Promise<TracedRows> {
+  const { labelColumns, weightColumn, ...others } = settings
+  const unusedColumns = labelColumns.concat(weightColumn ?? [])
+  const source = new TracedSource(settings.path, settings, keep)
+  try {
+    const { rows } = await readSeries(source, { ...others, labelColumns: [], unusedColumns })
+    return rows as TracedRows
+  } catch (error) {
+    if (error instanceof RangeError) throw error
+    const problem = describeError(error)
+    const hint = findAbsentColumn(
+      new DatasetFailure('DatasetMismatch', path, problem, getPlaces(error)),
+    )?.hint
+    const remedy =
+      hint === undefined || folder !== undefined
+        ? ''
+        : "; if the campaign's data set renames or reshapes columns, add --folder"
+    throw new Error(`${path}: ${problem}${hint ?? ''}${remedy}`, { cause: error })
+  }
+}
+
+/** Adds a reason for each row that lacks a required value. Returns how many values the model fills in, by column. */
+function checkValues(
+  rows: Rows,
+  { optionalColumns, padding }: Settings,
+  reasons: Map<number, string>,
+): string[] {
+  const { features, numbers } = rows
+  const names = toArrayNames(rows.featureColumns, rows.arrays)
+  const optional = new Set(optionalColumns)
+  const [filled, width] = [new Map<string, number>(), names.length]
+  for (let at = 0; at < features.length; at++) {
+    if (!Number.isNaN(features[at])) continue
+    const [name = '', row] = [names[at % width], Math.floor(at / width)]
+    const number = numbers?.[row] ?? row
+    if (reasons.has(number) || padding?.[name]) continue
+    if (optional.has(name)) filled.set(name, (filled.get(name) ?? 0) + 1)
+    else reasons.set(number, `column ${quote(name)} is missing`)
+  }
+  return [...filled].map(([name, count]) => `${count} of ${quote(name)}`)
+}
+
+/** Returns the rows in the order of their series, and where each sample starts. Adds a reason for the others. */
+function cutSamples(rows: Rows, { count, reasons }: Pick<Samples, 'count' | 'reasons'>, settings: Settings) {
+  const { numbers, features } = rows
+  // Training may thin its windows and needs a label after each, but every row can have a prediction.
+  const form = { ...toWindowSpec(settings), ahead: 0, every: undefined }
+  const order = form.rows > 1 ? sortRows(rows.rows, rows) : undefined
+  const getNumber = (row: number): number => numbers?.[row] ?? row
+  const starts = new Uint32Array(count).fill(NO_SAMPLE)
+  for (let at = 0; at < rows.rows; at++)
+    starts[getNumber(order?.rows[at] ?? at)] = Math.max(0, at + 1 - form.rows)
+  if (order) checkWindows({ ...order, rows: order.rows.map(getNumber) }, form, reasons)
+  for (let number = starts.indexOf(NO_SAMPLE); number >= 0; number = starts.indexOf(NO_SAMPLE, number + 1))
+    if (!reasons.has(number)) reasons.set(number, 'it repeats another row, or its local time is ambiguous')
+  return { starts, features: order ? pickRows(features, rows.rows, order.rows) : features }
+}
+
+function checkWindows({ rows, times, ends }: RowOrder, form: WindowSpec, reasons: Map<number, string>): void {
+  let first = 0
+  for (const end of ends) {
+    const whole = cutWindows(times.subarray(first, end), form)
+    for (let at = first, lastBad = -Infinity; at < end; at++) {
+      const [number, start] = [rows[at] as number, at + 1 - form.rows]
+      if (reasons.has(number)) lastBad = at
+      else if (start < first) reasons.set(number, `fewer than the ${form.rows} rows of a window end here`)
+      else if (!includesSorted(whole, start - first))
+        reasons.set(number, 'its window spans a gap or a repeated time')
+      else if (lastBad >= start) reasons.set(number, 'an earlier row of its window is unusable')
+    }
+    first = end
+  }
+}
+
+function describeSteps(
+  { times, groups }: Rows,
+  { time, groupBy = [], groupNumbers }: NonNullable<TracedRows['steps']>,
+) {
+  const cells = groupNumbers.listGroupCells(groupBy)
+  return new Map([
+    [time?.column ?? 'time', Array.from(times ?? [], (ms) => new Date(ms).toJSON())],
+    ...groupBy.map((name, at): [string, string[]] => [
+      name,
+      Array.from(groups ?? [], (group) => cells[group]?.[at] ?? ''),
+    ]),
+  ])
+}

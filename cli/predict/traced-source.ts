@@ -1,0 +1,106 @@
+// Reads a table as a node does, but remembers every row of the files: its kept cells, and why it cannot be used.
+import { combinesRows } from '#datasets/table/column-rules.ts'
+import { describeError } from '#datasets/table/errors.ts'
+import { KeyColumn } from '#datasets/table/key-column.ts'
+import type { Limits, TableSettings } from '#datasets/table/settings.ts'
+import type { Rows } from '#datasets/table/table.ts'
+import { DataSource, type RawTable, type SourceSettings } from '#datasets/windows/data-source.ts'
+import { dropRows } from '#datasets/windows/drop-rows.ts'
+import { findFirst } from '#lib/binary-search.ts'
+
+/** Its `count` rows are numbered across all files. */
+interface Trace {
+  count: number
+  readonly kept: Map<string, string[]>
+  readonly reasons: Map<number, string>
+  readonly strays: number[]
+}
+
+/** A data set may be read several times with other guesses, so each table carries its own trace. */
+export interface TracedRows extends Rows {
+  readonly trace: Trace
+  /** Set if the rows are combined into steps, which no longer correspond to those of the files. */
+  readonly steps: RawTable['settings'] | undefined
+}
+
+class TextColumn extends KeyColumn {
+  override readonly nonScalar = ''
+  readonly texts: string[] = []
+
+  constructor(name: string) {
+    super(
+      name,
+      () => 0,
+      () => ({ what: 'is not a single value', remedies: [] }),
+    )
+  }
+
+  override put(row: number, cell: string): boolean {
+    this.texts[row] = cell.trim()
+    return true
+  }
+}
+
+export class TracedSource extends DataSource {
+  readonly #keep: readonly string[]
+  #trace: Trace
+
+  constructor(path: string, limits: Limits, keep: readonly string[]) {
+    super(path, limits, describeError)
+    this.#keep = keep
+    this.#trace = this.#createTrace()
+  }
+
+  override async read(given: SourceSettings): Promise<RawTable> {
+    const hasSteps = given.longForm !== undefined || combinesRows(given)
+    if (hasSteps && this.#keep.length > 0)
+      throw new RangeError(
+        "--keep: the rows are combined into steps, and the output has each step's time and group; remove the flag",
+      )
+    const trace = (this.#trace = this.#createTrace())
+    const raw = await super.read(given)
+    const numbers = new Uint32Array(trace.count).map((_, row) => row)
+    const table: TracedRows = {
+      ...raw.table,
+      trace,
+      steps: hasSteps ? raw.settings : undefined,
+      ...(!hasSteps && { numbers }),
+    }
+    // In a series of mere file order, a broken line must stay, so that no window spans it.
+    if (trace.strays.length === 0 || !(given.time ?? given.groupBy ?? given.where)) return { ...raw, table }
+    const dropped = new Uint8Array(table.rows)
+    for (const row of trace.strays) dropped[row] = 1
+    const strays = Uint32Array.from(trace.strays).sort()
+    const clockChanges = raw.clockChanges
+      .filter(({ row }) => dropped[row] === 0)
+      .map(({ row, shift }) => ({ row: row - findFirst(strays, (stray) => stray > row), shift }))
+    // The trace has their reasons, so they do not count as skipped.
+    return {
+      ...raw,
+      clockChanges,
+      table: { ...dropRows(table, dropped, 'brokenLine'), skipped: table.skipped ?? {} },
+    }
+  }
+
+  protected override async readWide(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
+    const { kept, reasons, strays, count } = this.#trace
+    const extraKeys = this.#keep.map((name) => new TextColumn(name))
+    const table = await super.readWide(path, { ...settings, extraKeys, keepsBadRows: true }, limits)
+    for (const { name, texts } of extraKeys) {
+      const [all, constant] = [kept.get(name) as string[], settings.partitionValues?.get(name)]
+      for (let row = 0; row < table.rows; row++) all.push(constant ?? texts[row] ?? '')
+    }
+    for (const [row, { problem, isStray }] of table.badRows ?? []) {
+      // A directory such as site=other can filter all rows after they were read.
+      if (row >= table.rows) continue
+      reasons.set(count + row, problem)
+      if (isStray) strays.push(count + row)
+    }
+    this.#trace.count += table.rows
+    return table
+  }
+
+  #createTrace(): Trace {
+    return { count: 0, kept: new Map(this.#keep.map((name) => [name, []])), reasons: new Map(), strays: [] }
+  }
+}
