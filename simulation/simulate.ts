@@ -61,7 +61,7 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
       const { name } = round.metadata
       const directory = join(scratch.path, name)
       const own = { round, directory, ...getModelAndBytes(prepared, round), ...(await pools.acquire(round)) }
-      const merges = new MergeLog()
+      const merges = new MergeLog(join(directory, 'hub'))
       const onRound = (finished: FinishedRound): void => options.onRound(name, finished)
       const outcome = await simulateCampaign({
         ...shared,

@@ -1,5 +1,6 @@
 // Formats a verdict for a terminal or a pipe.
 import { sanitize } from '#insights/sanitize.ts'
+import { describeInputs } from '#insights/verdict/describe-inputs.ts'
 import { describeVerdict } from '#insights/verdict/describe.ts'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import { padColumns } from '#lib/text/columns.ts'
@@ -7,27 +8,44 @@ import { truncateMiddle } from '#lib/text/shorten.ts'
 import { wrap } from './findings.ts'
 
 const MIN_NAME_LENGTH = 8
+const MAX_INPUTS = 5
+const MAX_INPUT_NAME_LENGTH = 40
 
-/** `campaign` is set if there are several. The table has its caption and notes, and is empty if nothing was scored. */
+/** `campaign` is set if there are several. The table has its caption, and is empty if nothing was scored. */
 export function formatVerdict(
   verdict: ShownVerdict,
   campaign: string | undefined,
   width: number,
-): Record<'sentence' | 'table', string[]> {
-  const { sentence, caption, columns, rows, notes } = describeVerdict(verdict)
+): { sentence: string[]; table: string[]; details: string[][] } {
+  const { sentence, caption, columns, rows, nextStep = [], notes } = describeVerdict(verdict)
   const wrapAll = (texts: readonly string[]): string[] => texts.flatMap((text) => wrap(sanitize(text), width))
   const lines = rows.map(({ cells }) => columns.map(({ key }) => sanitize(cells[key])))
   const table = fitTable([columns.map(({ title }) => title), ...lines], width)
   return {
     sentence: wrapAll([campaign === undefined ? sentence : `${campaign}: ${sentence}`]),
-    table: columns.length > 1 ? [...wrapAll([`${caption}:`]), ...table, ...wrapAll(notes)] : [],
+    table: columns.length > 1 ? [...wrapAll([`${caption}:`]), ...table] : [],
+    details:
+      columns.length > 1 ? [nextStep, listInputs(verdict), notes].flat().map((text) => wrapAll([text])) : [],
   }
+}
+
+/** The first inputs show a leak. The dashboard and the report list the others. */
+function listInputs(verdict: ShownVerdict): string[] {
+  const inputs = describeInputs(verdict)
+  if (!inputs || inputs.rows.length === 0) return inputs?.notes ?? []
+  const shown = inputs.rows
+    .slice(0, MAX_INPUTS)
+    .map(({ name, value }) => `${truncateMiddle(name, MAX_INPUT_NAME_LENGTH)} ${value}`)
+  const others = (verdict.explanation?.inputs?.total ?? 0) - shown.length
+  return [
+    `${inputs.caption}: ${shown.join(', ')}${others > 0 ? `, and ${others} more in the dashboard` : ''}.`,
+  ]
 }
 
 /** For output that shows everything. */
 export function formatVerdictSection(verdict: ShownVerdict, campaign: string, width: number): string {
-  const { sentence, table } = formatVerdict(verdict, undefined, width)
-  return [`\nVerdict of ${campaign}:`, ...sentence, ...table].join('\n')
+  const { sentence, table, details } = formatVerdict(verdict, undefined, width)
+  return [`\nVerdict of ${campaign}:`, ...sentence, ...table, ...details.flat()].join('\n')
 }
 
 /** Narrows the gaps, and then shortens the names. */

@@ -104,6 +104,44 @@ describe('the sentence', () => {
   })
 })
 
+describe('beside a test set', () => {
+  const atHome = (name: string, own: Scores): NodeScores => ({ ...node(name, 0.6), own })
+  const onTestSet = (...nodes: NodeScores[]) =>
+    verdict(scores(0.6, 0.03), { scoredOn: 'TestSet', remedy: 'Ditto', nodes })
+  const facts = onTestSet(
+    atHome('north', scores(0.97, 0.04)),
+    atHome('south', scores(0.95, undefined)),
+    atHome('west', {}),
+  )
+
+  it('judges each node on its own samples, and names the setting to try', () => {
+    const { sentence, rows, nextStep, notes } = describeVerdict(facts)
+    expect(sentence).toBe(
+      'Federating helped on the test set (accuracy is 90.0 % federated and 60.0 % alone), but hurt north and may have hurt south.',
+    )
+    expect(rows.map(({ cells }) => [cells.node, cells.alone, cells.effect].join('|'))).toEqual([
+      'north|97.0 %|hurt',
+      'south|95.0 %|too few',
+      'west||',
+      'test set|60.0 %|helped',
+    ])
+    expect(nextStep).toMatch(/^Next: for north, south, set personalization: { type: Ditto/)
+    expect(describeVerdict({ ...facts, isPersonal: true }).nextStep).toContain(
+      'lower personalization.ditto.lambda',
+    )
+    expect(notes.slice(1)).toEqual([
+      'On the test set, alone is the mean of north 60.0 %, south 60.0 %, west 60.0 %.',
+      'The held-out samples of west are too few or too alike for a score.',
+    ])
+  })
+
+  it('says so if a stored verdict has only scores on the test set', () => {
+    const { rows, nextStep, notes } = describeVerdict(onTestSet(node('north', 0.6)))
+    expect([rows.map(({ cells }) => cells.node), nextStep]).toEqual([['north', 'overall'], undefined])
+    expect(notes).toContainEqual(expect.stringMatching(/^All rows are on the test set/))
+  })
+})
+
 describe('the table', () => {
   it('has a row for each node and one overall, and names the nodes that are left out', () => {
     const nodes = [node('north', 0.7), { name: 'south', skipped: 'NeverTrained' as const }]
@@ -121,7 +159,7 @@ describe('the table', () => {
       'north|200|50.0 %|48.0 %|70.0 %|90.0 %|+20.0 ± 4.0|helped',
       'south|||||||',
       'overall|200|50.0 %|48.0 %|88.0 %|90.0 %|+2.0 ± 3.0|noise',
-      'Baseline: most frequent class in training. Noise: within the paired 95 % interval (±). Another training.seed can change the result by more.',
+      'Baseline: most frequent class in training. Noise: within the paired 95 % interval (±). The seed can change more; simulate --seeds shows that.',
       'Each node is scored only on its own data; a test set also shows other cases.',
       'Nodes left out of overall: south (never trained in the campaign); 5 more (at most 2 train alone).',
     ])

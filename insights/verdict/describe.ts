@@ -1,8 +1,8 @@
 // Makes the sentence and the table of a verdict, for the terminal, the dashboard and the report. Pure.
 import { appendCoverage, type Coverage } from '#crds/common/coverage.ts'
 import { formatList } from '#lib/text/shorten.ts'
-import { formatDifference, formatResult, formatScore, SAMPLES } from './format.ts'
-import type { Difference, NodeScores, NotCompared, ShownVerdict } from './verdict.ts'
+import { formatDifference, formatResult, formatScore, formatValue, SAMPLES } from './format.ts'
+import type { Difference, NodeScores, NotCompared, Scores, ShownVerdict } from './verdict.ts'
 
 /** Unknown: there are too few samples for an interval. */
 export type Effect = 'Helped' | 'Hurt' | 'Noise' | 'Unknown'
@@ -16,7 +16,13 @@ export interface VerdictText {
   /** Columns without any value are omitted. The first holds names, and the others are best aligned right. */
   readonly columns: readonly { readonly key: ColumnKey; readonly title: string }[]
   /** The nodes, then the overall scores. A cell without a value is empty. */
-  readonly rows: readonly { readonly cells: Record<ColumnKey, string>; readonly effect: Effect | undefined }[]
+  readonly rows: readonly {
+    readonly cells: Record<ColumnKey, string>
+    readonly effect: Effect | undefined
+    readonly scores: Scores
+  }[]
+  /** Set if a node may be better off alone. */
+  readonly nextStep: string | undefined
   /** How to read the table, and what it leaves out. */
   readonly notes: readonly string[]
 }
@@ -48,7 +54,7 @@ const NOT_COMPARED: Readonly<Record<NotCompared, string>> = {
   NoTraining: 'the campaign only evaluates, so nothing was federated',
   ContainerTrainer: 'with a container trainer, no node trains alone for comparison',
   NoSamples: 'the nodes hold out too few samples for a comparison with training alone',
-  Personal: 'personal models are not compared with training alone',
+  Personal: 'these personal models were not compared with training alone',
   Private: 'under privacy, a comparison with training alone is kept only if there is a test set',
   Failed: 'the comparison with training alone failed',
 }
@@ -62,6 +68,18 @@ const SKIPPED: Readonly<Record<NonNullable<NodeScores['skipped']>, string>> = {
 const EFFECTS = { Helped: 'helped', Hurt: 'hurt', Noise: 'noise', Unknown: 'too few' }
 const MAX_NAMES = 3
 
+/** By the verdict's remedy: the setting that turns it on, and the one that strengthens it. */
+const REMEDIES = {
+  Ditto: [
+    'set personalization: { type: Ditto, ditto: { lambda: 0.1 }, serve: Personalized }',
+    'lower personalization.ditto.lambda',
+  ],
+  LocalParameters: [
+    'set personalization.type to LocalParameters, with serve: Personalized,',
+    'list more parameters in personalization.localParameters.names',
+  ],
+}
+
 export const formatBaselineType = (type: string): string =>
   Object.hasOwn(BASELINES, type) ? (BASELINES[type] ?? type) : type
 
@@ -73,23 +91,36 @@ export function describeBaseline({ baselineType = '', notCompared }: ShownVerdic
   )
 }
 
-export function describeVerdict(verdict: ShownVerdict): VerdictText {
-  const { metric, better, scoredOn, overall, nodes, notCompared } = verdict
+export function describeVerdict(stored: ShownVerdict): VerdictText {
+  const { overall, nodes } = stored.seeds ?? stored
+  const verdict = { ...stored, overall, nodes }
+  const { metric, better, scoredOn, notCompared, seeds } = verdict
   const direction = better ? ` (${better.toLowerCase()} is better)` : ''
-  const rows = [...nodes, { ...overall, name: 'overall' }].map((line) => {
-    const effect = findEffect(line.overAlone, verdict)
-    return { cells: formatCells(verdict, line, effect), effect }
+  const last = { ...overall, name: hasOwnScores(verdict) ? 'test set' : 'overall' }
+  const rows = [...listNodeRows(verdict), last].map((scores) => {
+    const effect = findEffect(scores.overAlone, verdict)
+    return { cells: formatCells(verdict, scores, effect), effect, scores }
   })
+  const samples = (hasOwnScores(verdict) ? "each node's held-out samples and on " : '') + SAMPLES[scoredOn]
+  const mean = seeds ? `, as the mean of ${seeds.count} seeds` : ''
   return {
     sentence: `${notCompared ? describeResult(verdict, notCompared) : describeComparison(verdict)}.`,
-    caption: `${verdict.weights ? 'weighted ' : ''}${metric}${direction} on ${SAMPLES[scoredOn]}`,
+    caption: `${verdict.weights ? 'weighted ' : ''}${metric}${direction} on ${samples}${mean}`,
     columns: COLUMNS.filter((key) => rows.some(({ cells }) => cells[key] !== '')).map((key) => ({
       key,
       title: key === 'federated' && notCompared === 'NoTraining' ? 'model' : key,
     })),
     rows,
+    nextStep: describeRemedy(verdict),
     notes: listNotes(verdict),
   }
+}
+
+const hasOwnScores = ({ nodes }: ShownVerdict): boolean => nodes.some(({ own }) => own)
+
+/** A specialized node would seem to gain on a test set, whose other cases it never meets. */
+function listNodeRows(verdict: ShownVerdict): NodeScores[] {
+  return hasOwnScores(verdict) ? verdict.nodes.map(({ name, own }) => ({ name, ...own })) : verdict.nodes
 }
 
 function findEffect(difference: Difference | undefined, { better }: ShownVerdict): Effect | undefined {
@@ -146,15 +177,33 @@ function countCompared({ scoredOn, nodes, omittedNodes = 0 }: ShownVerdict): Cov
 /** The scores come before the exceptions, so that nobody takes them for those of a named node. */
 function describeEffect(verdict: ShownVerdict, scores: string): string {
   const effect = findEffect(verdict.overall.overAlone, verdict) ?? 'Unknown'
-  if (effect === 'Unknown')
-    return `there are too few independent samples to tell whether federating helped: ${scores}`
-  const exceptions = (['Helped', 'Hurt'] as const).flatMap((other) => {
-    const nodes = verdict.nodes.filter(({ overAlone }) => findEffect(overAlone, verdict) === other)
-    const names = nodes.map(({ name }) => name)
-    return other === effect || names.length === 0 ? [] : [`${EFFECTS[other]} ${formatList(names, MAX_NAMES)}`]
-  })
-  const overall = effect === 'Noise' ? 'made no clear difference' : EFFECTS[effect]
-  return `federating ${overall}${exceptions.length > 0 ? ` overall (${scores}), but ${exceptions.join(' and ')}` : `: ${scores}`}`
+  const overall = {
+    Helped: 'federating helped',
+    Hurt: 'federating hurt',
+    Noise: 'federating made no clear difference',
+    Unknown: 'there are too few independent samples to tell whether federating helped',
+  }[effect]
+  const { helped, hurt, doubtful } = sortNodes(verdict)
+  const named = { helped: effect === 'Helped' ? [] : helped, hurt, 'may have hurt': doubtful }
+  const exceptions = Object.entries(named).flatMap(([verb, names]) =>
+    names.length > 0 ? `${verb} ${formatList(names, MAX_NAMES)}` : [],
+  )
+  if (exceptions.length === 0) return `${overall}: ${scores}`
+  const conjunction = effect === 'Hurt' && helped.length === 0 ? 'and' : 'but'
+  const subject = effect === 'Unknown' ? 'it ' : ''
+  const scope = hasOwnScores(verdict) ? 'on the test set' : 'overall'
+  return `${overall} ${scope} (${scores}), ${conjunction} ${subject}${exceptions.join(' and ')}`
+}
+
+/** Doubtful nodes are worse off, but have too few samples for an interval. Small sites often are both. */
+function sortNodes(verdict: ShownVerdict): Record<'helped' | 'hurt' | 'doubtful', string[]> {
+  const rows = listNodeRows(verdict)
+  const list = (effect: Effect, from = rows): string[] =>
+    from.filter(({ overAlone }) => findEffect(overAlone, verdict) === effect).map(({ name }) => name)
+  const worse = rows.filter(
+    ({ overAlone }) => overAlone && findEffect({ ...overAlone, margin: 0 }, verdict) === 'Hurt',
+  )
+  return { helped: list('Helped'), hurt: list('Hurt'), doubtful: list('Unknown', worse) }
 }
 
 function formatCells(verdict: ShownVerdict, line: NodeScores, effect: Effect | undefined) {
@@ -177,7 +226,9 @@ function listNotes(verdict: ShownVerdict): string[] {
       ? overall.overAlone && 'This metric has no baseline.'
       : `Baseline: ${describeBaseline(verdict)}.`,
     overall.overAlone?.margin !== undefined &&
-      'Noise: within the paired 95 % interval (±). Another training.seed can change the result by more.',
+      (verdict.seeds
+        ? 'Noise: within the paired 95 % interval (±), which covers the samples and the seed.'
+        : 'Noise: within the paired 95 % interval (±). The seed can change more; simulate --seeds shows that.'),
   ]
   const skipped = Object.entries(SKIPPED).flatMap(([reason, text]) => {
     const names = nodes.filter((node) => node.skipped === reason).map(({ name }) => name)
@@ -189,12 +240,15 @@ function listNotes(verdict: ShownVerdict): string[] {
   ]
   return [
     legend.filter(Boolean).join(' '),
+    ...listSeedNotes(verdict),
+    ...listTestSetNotes(verdict),
     ...listSampleNotes(verdict),
-    verdict.isPersonal && "Federated is each node's personal model.",
+    verdict.isPersonal &&
+      "Federated is each node's personal model. Only agents serve it, with personalization.serve: Personalized.",
     verdict.isReconstruction && 'To compare how well anomalies are found, mark some in a test set.',
     verdict.hasGrown && 'The data grew during the campaign, and the nodes alone trained on all of it.',
     leftOut.length > 0 && `Nodes left out of overall: ${leftOut.join('; ')}.`,
-    !verdict.isStorable && 'Privacy does not protect these scores, so they are not stored.',
+    !verdict.isStorable && 'Privacy does not protect scores on held-out samples, so they are not stored.',
   ].filter((note): note is string => typeof note === 'string' && note !== '')
 }
 
@@ -206,5 +260,40 @@ function listSampleNotes({ weights, withheldNodes, scoredOn, overall }: ShownVer
     weights === 'Rough' && 'The scores may be far off, because a few samples have most of the weight.',
     withheldNodes !== undefined &&
       `The baseline, and any metric that needs statistics, leaves out ${withheldNodes} of the nodes, which sent none.`,
+  ]
+}
+
+function describeRemedy(verdict: ShownVerdict): string | undefined {
+  const { remedy, isPersonal } = verdict
+  const { hurt, doubtful } = sortNodes(verdict)
+  const names = [...hurt, ...doubtful]
+  if (!remedy || names.length === 0) return undefined
+  return `Next: for ${formatList(names, MAX_NAMES)}, ${REMEDIES[remedy][isPersonal ? 1 : 0]} in the FederatedRound.`
+}
+
+function listSeedNotes(verdict: ShownVerdict): (string | false)[] {
+  if (!verdict.seeds) return []
+  const { spread, failed } = verdict.seeds
+  const parts = (['federated', 'alone'] as const).flatMap((key) =>
+    spread[key] === undefined ? [] : `${formatValue(verdict, spread[key], spread[key])} ${key}`,
+  )
+  return [
+    parts.length > 0 && `The standard deviation between the seeds is ${parts.join(' and ')}.`,
+    failed > 0 && `The means leave out ${failed} more of the seeds, which gave no comparable result.`,
+  ]
+}
+
+function listTestSetNotes(verdict: ShownVerdict): (string | false)[] {
+  const { nodes, scoredOn } = verdict
+  if (scoredOn !== 'TestSet' || nodes.length === 0) return []
+  if (!hasOwnScores(verdict))
+    return ["All rows are on the test set, so they do not show the effect on a node's own data."]
+  const compared = nodes.filter(({ skipped }) => !skipped)
+  const alone = compared.map(({ name, alone }) => `${name} ${formatScore(verdict, alone)}`)
+  const unscored = compared.filter(({ own }) => !own?.overAlone).map(({ name }) => name)
+  return [
+    `On the test set, alone is the mean of ${alone.join(', ')}.`,
+    unscored.length > 0 &&
+      `The held-out samples of ${formatList(unscored, MAX_NAMES)} are too few or too alike for a score.`,
   ]
 }

@@ -59,7 +59,14 @@ export function summarizeCampaign(
 
 /** Replaces scores that `privacy` protects with those that the campaign has released. */
 export function toStorable(verdict: ShownVerdict, source: CampaignSource): Verdict | undefined {
-  return verdict.isStorable ? { ...verdict, isStorable: true } : summarizeCampaign(source, 'Private')
+  if (verdict.isStorable) return { ...verdict, isStorable: true }
+  if (verdict.scoredOn !== 'TestSet') return summarizeCampaign(source, 'Private')
+  const { seeds } = verdict
+  return { ...dropOwnScores(verdict), ...(seeds && { seeds: dropOwnScores(seeds) }), isStorable: true }
+}
+
+function dropOwnScores<Table extends Pick<Verdict, 'nodes'>>(table: Table): Table {
+  return { ...table, nodes: table.nodes.map(({ own: _own, ...onTestSet }) => onTestSet) }
 }
 
 function describeTask(

@@ -2,6 +2,7 @@
 // A verdict holds no free text, so no error message can carry a cell or a file name into a record.
 import * as z from 'zod'
 import { Coverage } from '#crds/common/coverage-fields.ts'
+import { Explanation } from './explanation.ts'
 
 export const MAX_NODES_ALONE = 8
 /** A score on fewer of a node's samples could reveal one of their labels. */
@@ -34,8 +35,22 @@ const NodeScores = Scores.extend({
   name: z.string().max(253),
   /** Why the node has no score alone. It is then not part of the overall scores. */
   skipped: z.enum(['NeverTrained', 'NoSamples', 'Failed']).optional(),
+  /** If the other scores are on the test set: those on the node's held-out samples. Empty if it has too few. */
+  own: Scores.optional(),
 })
 export type NodeScores = z.output<typeof NodeScores>
+
+/** The means of a campaign that was repeated with several seeds. Their intervals also cover the seed. */
+const Seeds = z.object({
+  count,
+  /** Further seeds, which gave no comparable result. */
+  failed: count,
+  overall: Scores,
+  nodes: z.array(NodeScores).max(MAX_NODES_ALONE),
+  /** The standard deviations of the overall scores between the seeds. */
+  spread: Scores.pick({ alone: true, federated: true }),
+})
+export type Seeds = z.output<typeof Seeds>
 
 export const Verdict = z.object({
   formatVersion: z.literal(1),
@@ -66,6 +81,10 @@ export const Verdict = z.object({
   nodes: z.array(NodeScores).max(MAX_NODES_ALONE),
   /** Further nodes of the campaign, which did not train alone. */
   omittedNodes: count.optional(),
+  /** What to try for a node that is hurt: one of the types of personalization, or more of the one in use. */
+  remedy: z.enum(['Ditto', 'LocalParameters']).optional(),
+  seeds: Seeds.optional(),
+  explanation: Explanation.optional(),
   /** Why there is no verdict on federating. `nodes` is then empty, or has only skipped nodes. */
   notCompared: z
     .enum([

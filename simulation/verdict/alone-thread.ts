@@ -4,14 +4,16 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { getErrorMessage } from '#lib/errors.ts'
 import { markScratch } from '#lib/files/scratch.ts'
 import { serveRequests } from '#lib/worker-requests.ts'
-import { type AloneJob, type AloneResult, type AloneSettings, AloneTrainer } from './alone-trainer.ts'
+import { type AloneJob, type AloneReply, type AloneSettings, AloneTrainer } from './alone-trainer.ts'
+import type { ImportanceJob } from './importance.ts'
 
 const settings = workerData as (AloneSettings & { readonly role?: string }) | null
 if (parentPort && settings?.role === 'alone') {
   markScratch(settings.caches.dir)
   const trainer = new AloneTrainer(settings)
-  serveRequests<AloneJob, AloneResult>(parentPort, {
-    handle: (job, signal) => trainer.run(job, signal),
+  serveRequests<AloneJob | ImportanceJob, AloneReply>(parentPort, {
+    handle: (job, signal) =>
+      job.kind === 'alone' ? trainer.run(job, signal) : trainer.measureImportance(job, signal),
     toFailure: (error) => ({ message: getErrorMessage(error) }),
   })
 }

@@ -9,16 +9,21 @@ import { readManifestFile } from '#edge-agent/trainer/onnx/load-trainers.ts'
 import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
 import { type EvaluationSettings, isBetter } from '#federation/metrics/settings.ts'
 import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/summarize.ts'
+import type { Inputs } from '#insights/verdict/explanation.ts'
 import type { Verdict } from '#insights/verdict/verdict.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { RecordCache } from '#lib/cache/record-cache.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { computeClassWeights } from '#training/compiler/class-weights.ts'
 import { type CompiledModel, LocalTrainer, type SampleSource, TrainingDiverged } from '#training/index.ts'
+import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
 import { elementCount } from '#training/manifest.ts'
 import { FeatureCache } from '#training/runtime/features/feature-cache.ts'
 import { compileCampaign } from '../compile.ts'
 import type { TestSet } from '../test-set.ts'
+import { collectEvidence, type Evidence } from './evidence.ts'
+import { type ImportanceJob, measureImportance } from './importance.ts'
+import { type PersonalSettings, rebuildPersonalModel } from './personal-model.ts'
 import {
   evaluateBlocks,
   evaluateSamples,
@@ -37,6 +42,7 @@ export interface AloneSettings extends NodeSettings {
   readonly files: { readonly model: string; readonly manifest: string; readonly parameters: string }
   readonly evaluation: EvaluationSettings
   readonly test: TestSet | undefined
+  readonly personal: PersonalSettings | undefined
   /** For decoded files and the features of a frozen backbone. */
   readonly caches: { readonly dir: string; readonly maximumBytes: number }
 }
@@ -46,32 +52,50 @@ export interface AloneJob {
   readonly node: string
   readonly data: NodeData
   readonly rounds: readonly { readonly round: number; readonly learningRate: number }[]
+  /** The samples on which the federated model may be explained. The test set comes first. */
+  readonly explains: readonly Scored['scoredOn'][]
 }
 
-export interface AloneResult {
-  readonly kind: 'trained'
+/** The evaluations of a node's models on one set of samples. */
+export interface Scored {
   readonly scoredOn: 'TestSet' | 'HeldOut'
   readonly samples: number
   readonly arePeriods: boolean
-  readonly ratesAnomalies: boolean
   readonly weights?: Verdict['weights']
   /** One evaluation for each block. `unweighted` counts the samples of each class. */
   readonly blocks: Readonly<Record<'start' | 'alone' | 'federated' | 'unweighted', readonly NodeEvaluation[]>>
+}
+
+export interface AloneResult extends Scored {
+  readonly kind: 'trained'
+  readonly ratesAnomalies: boolean
+  /** Beside a test set: the scores on the node's held-out samples, unless they lack the test set's marks. */
+  readonly own: Scored | undefined
   /** Describes the labels of the training samples, for the baseline. */
   readonly training: NodeEvaluation
+  /** The training samples, counted once for each epoch. */
+  readonly trained: number
   /** All metrics of the node's own model. */
   readonly metrics: Readonly<Record<string, number>>
+  readonly explained: Evidence | undefined
   readonly warnings: readonly string[]
 }
 
+export type AloneReply = AloneResult | { readonly kind: 'measured'; readonly inputs: Inputs | undefined }
+
 interface Shared {
   readonly model: Uint8Array
+  readonly description: DataDescription | undefined
   readonly compiled: CompiledModel
   readonly start: Float32Array
-  readonly federated: Float32Array
+  /** In the order of the campaign's graphs. */
+  readonly global: Float32Array
   readonly test: ScoredSamples | undefined
   readonly warnings: readonly string[]
 }
+
+type Models = Record<'start' | 'alone' | 'federated', Float32Array>
+type Others = Omit<Scored['blocks'], 'alone'>
 
 export class AloneTrainer {
   readonly #settings: AloneSettings
@@ -80,7 +104,7 @@ export class AloneTrainer {
   readonly #featureCache: FeatureCache
   #shared: Promise<Shared> | undefined
   /** A test set gives the same results for every node. */
-  #onTestSet: Omit<AloneResult['blocks'], 'alone'> | undefined
+  #onTestSet: Others | undefined
 
   constructor(settings: AloneSettings) {
     const { dir, maximumBytes } = settings.caches
@@ -92,36 +116,69 @@ export class AloneTrainer {
   }
 
   async run(job: AloneJob, signal: AbortSignal): Promise<AloneResult> {
-    const { evaluation: settings } = this.#settings
+    const { evaluation: settings, personal } = this.#settings
     const shared = await (this.#shared ??= this.#prepare(signal))
     const { compiled, start, test } = shared
     const reading = { manifest: compiled.manifest, cache: this.#cache, signal }
     await using samples = await openNodeSamples(job.data, this.#settings, reading)
-    const options = { kernels: loadKernels().kernels, featureCache: this.#featureCache }
-    const trainer = await LocalTrainer.load(await this.#compileFor(samples.training, shared), options)
-    try {
-      const evaluator = { trainer, settings, signal }
-      const { parameters, warnings } = await this.#train(job, samples, start, evaluator)
-      const scored = test ?? samples.heldOut
-      const others = this.#onTestSet ?? (await evaluateShared(scored, shared, evaluator))
-      if (test) this.#onTestSet = others
-      const alone = await evaluateBlocks(scored, parameters, evaluator)
-      const usual = scored.anomalies ? [await evaluateSamples(scored.source, parameters, evaluator)] : alone
-      return {
-        kind: 'trained',
-        scoredOn: test ? 'TestSet' : 'HeldOut',
-        samples: scored.source.count,
-        arePeriods: scored.arePeriods,
-        ratesAnomalies: scored.anomalies !== undefined,
-        weights: scored.source.weights && (scored.hasRoughWeights ? 'Rough' : 'Used'),
-        blocks: { ...others, alone },
-        training: await evaluateSamples(samples.training, start, evaluator),
-        metrics: summarizeEvaluations(usual, settings).metrics,
-        warnings: [...shared.warnings, ...warnings],
-      }
-    } finally {
-      await trainer.close()
+    const federated = await this.#getFederated(job, samples.training, shared, signal)
+    await using evaluator = await this.#load(await this.#compileFor(samples.training, shared), signal)
+    const { parameters: alone, warnings } = await this.#train(job, samples, start, evaluator)
+    const models = { start, alone, federated }
+    const onTestSet = test && (await evaluateModels(test, models, evaluator, this.#onTestSet))
+    if (!personal) this.#onTestSet = onTestSet?.blocks
+    const own = test?.anomalies ? undefined : await evaluateModels(samples.heldOut, models, evaluator)
+    const scored = onTestSet ? { ...onTestSet, scoredOn: 'TestSet' as const } : (own as Scored)
+    const usual = test?.anomalies
+      ? [await evaluateSamples(test.source, alone, evaluator)]
+      : scored.blocks.alone
+    const explained =
+      test && job.explains.includes('TestSet') ? test : job.explains.includes('HeldOut') && samples.heldOut
+    return {
+      kind: 'trained',
+      ...scored,
+      own: test && own,
+      ratesAnomalies: test?.anomalies !== undefined,
+      training: await evaluateSamples(samples.training, start, evaluator),
+      trained: job.rounds.length * this.#spec.training.epochs * samples.training.count,
+      metrics: summarizeEvaluations(usual, settings).metrics,
+      explained: explained ? await collectEvidence(explained, federated, shared, evaluator) : undefined,
+      warnings: [...shared.warnings, ...warnings],
     }
+  }
+
+  async measureImportance(job: ImportanceJob, signal: AbortSignal): Promise<AloneReply> {
+    const { compiled } = await (this.#shared ??= this.#prepare(signal))
+    await using evaluator = await this.#load(compiled, signal)
+    return { kind: 'measured', inputs: await measureImportance(job, evaluator) }
+  }
+
+  async #load(compiled: CompiledModel, signal: AbortSignal): Promise<Evaluator & AsyncDisposable> {
+    const options = { kernels: loadKernels().kernels, featureCache: this.#featureCache }
+    const trainer = await LocalTrainer.load(compiled, options)
+    return {
+      trainer,
+      signal,
+      settings: this.#settings.evaluation,
+      [Symbol.asyncDispose]: () => trainer.close(),
+    }
+  }
+
+  async #getFederated(
+    { node, rounds }: AloneJob,
+    samples: SampleSource,
+    { global, compiled }: Shared,
+    signal: AbortSignal,
+  ): Promise<Float32Array> {
+    const { personal, files } = this.#settings
+    const { epochs, seed } = this.#spec.training
+    const seeded = rounds.map((each) => ({ ...each, seed: roundSeed(seed, each.round, node) }))
+    const replay = { rounds: seeded, samples, epochs, global, signal, featureCache: this.#featureCache }
+    return await reorder(
+      personal ? await rebuildPersonalModel(personal, replay) : global,
+      files.manifest,
+      compiled,
+    )
   }
 
   async #prepare(signal: AbortSignal): Promise<Shared> {
@@ -129,7 +186,8 @@ export class AloneTrainer {
     const model = await readFile(files.model)
     const compiled = await compileCampaign(this.#spec, model)
     const start = toFloats(compiled.initialParameters)
-    const shared = { model, compiled, start, federated: await readFederated(files, compiled), warnings: [] }
+    const global = toFloats(await readFile(files.parameters))
+    const shared = { model, description: descriptionIn(model), compiled, start, global, warnings: [] }
     try {
       const reading = { manifest: compiled.manifest, cache: this.#cache, signal }
       return { ...shared, test: test && (await openTestSet(test, reading)) }
@@ -180,21 +238,43 @@ export class AloneTrainer {
   }
 }
 
-async function evaluateShared(scored: ScoredSamples, { start, federated }: Shared, evaluator: Evaluator) {
+/** @param known the results that do not depend on the node, if they have been computed */
+async function evaluateModels(
+  scored: ScoredSamples,
+  models: Models,
+  evaluator: Evaluator,
+  known?: Others,
+): Promise<Scored> {
   const { weights, ...source } = scored.source
-  const blocks = await evaluateBlocks(scored, federated, evaluator)
-  const unweighted = weights ? await evaluateBlocks({ ...scored, source }, federated, evaluator) : blocks
-  return { start: await evaluateBlocks(scored, start, evaluator), federated: blocks, unweighted }
+  const evaluate = (model: keyof Models, samples = scored) =>
+    evaluateBlocks(samples, models[model], evaluator)
+  const federated = known?.federated ?? (await evaluate('federated'))
+  return {
+    scoredOn: 'HeldOut',
+    samples: source.count,
+    arePeriods: scored.arePeriods,
+    weights: weights && (scored.hasRoughWeights ? 'Rough' : 'Used'),
+    blocks: {
+      federated,
+      unweighted:
+        known?.unweighted ?? (weights ? await evaluate('federated', { ...scored, source }) : federated),
+      start: known?.start ?? (await evaluate('start')),
+      alone: await evaluate('alone'),
+    },
+  }
 }
 
 const toFloats = (bytes: Uint8Array): Float32Array => new Float32Array(new Uint8Array(bytes).buffer)
 
 /** Copies by name, because graphs for DP-SGD or personalization may order the parameters differently. */
-async function readFederated(files: AloneSettings['files'], compiled: CompiledModel): Promise<Float32Array> {
-  const values = toFloats(await readFile(files.parameters))
+async function reorder(
+  values: Float32Array,
+  manifest: string,
+  compiled: CompiledModel,
+): Promise<Float32Array> {
   const offsets = new Map(compiled.manifest.parameters.map(({ name, offset }) => [name, offset]))
   const parameters = toFloats(compiled.initialParameters)
-  for (const { name, offset, shape } of (await readManifestFile(files.manifest)).parameters) {
+  for (const { name, offset, shape } of (await readManifestFile(manifest)).parameters) {
     if (!offsets.has(name)) throw new Error(`the model for training alone has no parameter ${name}`)
     parameters.set(values.subarray(offset, offset + elementCount(shape)), offsets.get(name))
   }

@@ -13,7 +13,7 @@ export interface Estimate {
 const MIN_BLOCKS = 3
 const MIN_SAMPLES = 20
 /** The 97.5 % quantiles of Student's t distribution, for 1 to 19 degrees of freedom. */
-const T_QUANTILES = [
+export const T_QUANTILES = [
   12.7062, 4.3027, 3.1824, 2.7764, 2.5706, 2.4469, 2.3646, 2.306, 2.2622, 2.2281, 2.201, 2.1788, 2.1604,
   2.1448, 2.1314, 2.1199, 2.1098, 2.1009, 2.093,
 ]

@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { expect, it } from 'vitest'
+import { toStorable } from '#insights/verdict/from-campaign.ts'
 import { type ShownVerdict, Verdict } from '#insights/verdict/verdict.ts'
+import { sum } from '#lib/sum.ts'
 import type { RunResult } from '../engine/engine.ts'
 import { prepareSimulation } from '../prepare.ts'
 import { simulate } from '../simulate.ts'
@@ -35,12 +37,11 @@ const aggregation = { clipping: { type: 'Fixed', fixed: { maximumNorm: 0.05 } } 
 const privacy = { guarantee: { type: 'Nodes', epsilon: 8, delta: 1e-5, maxRounds: 3 } }
 
 it('scores the rows that the nodes held out, and says what it cannot compare', async () => {
-  const { best, noised, personal } = await judge({
+  const { best, noised } = await judge({
     data: { a: 100, b: 60, tiny: 8, broken: 1 },
     rounds: {
       best: { evaluation, publish: 'BestRound', participants: { profiles: ['gateway'] } },
       noised: { aggregation, privacy },
-      personal: { personalization: { type: 'Ditto', ditto: { lambda: 0.1 } } },
     },
   })
   const { evaluation: result, initial } = best?.run.round.status ?? {}
@@ -56,7 +57,49 @@ it('scores the rows that the nodes held out, and says what it cannot compare', a
     ['broken', 'NeverTrained'],
   ])
   expect(noised?.verdict).toMatchObject({ isStorable: false, scoredOn: 'HeldOut' })
-  expect(personal?.verdict).toMatchObject({ notCompared: 'Personal', nodes: [] })
+  expect(noised?.verdict?.explanation).toBeUndefined()
+})
+
+it("scores each node on its own rows beside a test set, and rebuilds the campaign's personal models", async () => {
+  const own = { evaluation: { ...evaluation, metrics: ['loss'] }, participants: { profiles: ['gateway'] } }
+  const until = { metric: 'auc', patience: 5 }
+  const local = { type: 'LocalParameters', localParameters: { names: ['b*'] } }
+  const all = await judge({
+    data: { a: 100, b: 60, tiny: 8 },
+    test: 200,
+    inputs: [{ columns: [{ name: 'c' }, { name: 'a' }, { name: 'b' }] }],
+    rounds: {
+      global: own,
+      ditto: { ...own, until, personalization: { type: 'Ditto', ditto: { lambda: 0.1 } } },
+      local: { ...own, personalization: local, aggregation: { strategy: { type: 'Scaffold' } } },
+    },
+  })
+  const { global: plain, ...personal } = all
+  const { nodes, overall, explanation } = Verdict.parse(plain?.verdict)
+  expect([overall.samples, ...nodes.map(({ own }) => own?.samples)]).toEqual([200, 50, 30, undefined])
+  expect(explanation?.inputs).toMatchObject({ samples: 200, shuffles: 5, total: 3 })
+  const [first, second] = explanation?.inputs?.ranked ?? []
+  // The label is the sign of column a.
+  expect(first?.name).toBe('a')
+  expect(first?.importance).toBeGreaterThan(5 * (second?.importance ?? NaN))
+  expect(explanation?.twoClasses?.precisionRecall.at(-1)?.recall).toBe(1)
+  expect(explanation?.confusion).toBeUndefined()
+  for (const { verdict } of Object.values(personal)) expect(verdict).toMatchObject({ isPersonal: true })
+  for (const { run, verdict } of Object.values(all)) {
+    const spread = run.round.status?.evaluation?.spread?.find(({ metric }) => metric === verdict?.metric)
+    for (const { node, value } of [spread!.best, spread!.worst])
+      expect(verdict?.nodes.find(({ name }) => name === node)?.own?.federated).toBeCloseTo(value, 5)
+  }
+})
+
+it('explains the model of a single node, which has nothing to compare', async () => {
+  const rounds = {
+    one: { evaluation, participants: { profiles: ['gateway'] }, completion: { minUpdates: 1 } },
+  }
+  const { one } = await judge({ data: { a: 100 }, test: 200, rounds })
+  const { notCompared, scoredOn, explanation } = Verdict.parse(one?.verdict)
+  expect([notCompared, scoredOn, explanation?.inputs?.samples]).toEqual(['OneNode', 'HeldOut', 50])
+  expect(explanation?.inputs?.ranked[0]?.name).toBe('input 1')
 })
 
 it('repeats only the rounds that a node trained in, for at most eight nodes', async () => {
@@ -74,7 +117,11 @@ it('repeats only the rounds that a node trained in, for at most eight nodes', as
   const alone = sampled?.verdict?.nodes.flatMap((node) => node.alone ?? []) ?? []
   expect(alone).toHaveLength(2)
   expect(alone).toContainEqual(expect.closeTo(sampled?.run.rounds[0]?.test?.['auc'] ?? NaN, 6))
-  const { overall, nodes, omittedNodes, scoredOn } = Verdict.parse(all?.verdict)
+  expect(Verdict.safeParse(all?.verdict).success).toBe(false)
+  const stored = Verdict.parse(toStorable(all!.verdict!, { campaign: all!.run.round }))
+  const { overall, nodes, omittedNodes, scoredOn, explanation } = stored
+  expect([all?.verdict?.nodes[0]?.own?.samples, nodes.some(({ own }) => own)]).toEqual([8, false])
+  expect(sum(explanation?.confusion?.flatMap(({ predicted }) => predicted) ?? [])).toBe(200)
   expect([scoredOn, nodes.length, omittedNodes, overall.samples]).toEqual(['TestSet', 8, 2, 200])
   expect(overall.federated).toBeCloseTo(all?.run.final?.test?.['accuracy'] ?? NaN, 6)
   expect(overall.alone).toBeCloseTo(nodes.reduce((sum, node) => sum + (node.alone ?? NaN), 0) / 8, 9)

@@ -1,9 +1,11 @@
 // Answers whether federating helped in a completed campaign, for `run` and `simulate`.
 import { getRowsOptions } from '#datasets/row-protection.ts'
+import { resolveGraphFiles } from '#edge-agent/trainer/participant/graph-files.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { findFinishedRound, findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
+import { toCompiledGraphs } from '#federation/wire/graphs.ts'
 import { summarizeCampaign } from '#insights/verdict/from-campaign.ts'
 import {
   MAX_NODES_ALONE,
@@ -12,14 +14,16 @@ import {
   type ShownVerdict,
 } from '#insights/verdict/verdict.ts'
 import { isBuiltinSpec, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
-import type { LoggedCampaign } from '#local/merge-log.ts'
+import { formatBytes } from '#lib/text/bytes.ts'
+import { type LoggedCampaign, MAX_START_BYTES } from '#local/merge-log.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { spreadIndices } from '../fleet/listed-files.ts'
 import type { TestSet } from '../test-set.ts'
 import type { AloneJob, AloneResult, AloneSettings } from './alone-trainer.ts'
 import type { NodeData } from './scored-samples.ts'
+import { explainModel } from './explain.ts'
 import { compareScores, hasTooFewSamples } from './scores.ts'
-import { type ThreadOptions, trainAlone } from './train-alone.ts'
+import { startAloneThreads, type ThreadOptions } from './train-alone.ts'
 
 export interface CompletedCampaign {
   readonly round: FederatedRoundResource
@@ -47,34 +51,74 @@ export interface JudgeOptions extends ThreadOptions {
   readonly skipAlone?: boolean | undefined
   /** Whether nodes train alone for their scores on the test set, even if those cannot be compared with the campaign's. */
   readonly wantsTestScores?: boolean
+  readonly skipExplanation?: boolean
 }
 
 /** Rejects only if aborted: the campaign has completed, so a failure here is a warning. */
 export async function judgeCampaign(completed: CompletedCampaign, options: JudgeOptions): Promise<Judgment> {
-  const { round, merges, test } = completed
+  const { round, merges } = completed
   const { spec } = round
-  const obstacle = options.skipAlone ? 'Skipped' : findObstacle(completed)
-  const isWanted = !obstacle || (!options.skipAlone && options.wantsTestScores && test?.table)
-  if (!isWanted || !merges || !isTrainingSpec(spec) || !isBuiltinSpec(spec))
-    return { verdict: withoutComparison(round, obstacle ?? 'Failed'), alone: new Map(), warnings: [] }
-  const settings = getSettings(completed, merges)
-  const alone = await trainAlone(listJobs(completed, merges), settings, options)
-  const warnings = [...alone].flatMap(([node, result]) =>
-    typeof result === 'string' ? `${node} could not train alone: ${result}` : result.warnings,
-  )
-  const isTooSmall = [...alone.values()].every(hasTooFewSamples)
-  const verdict = obstacle ? undefined : buildVerdict(completed, alone, settings)
+  const { obstacle, why = [] } = options.skipAlone
+    ? { obstacle: 'Skipped' as const }
+    : findObstacle(completed)
+  const work = planWork(completed, obstacle, options)
+  if (!work || !merges || !isTrainingSpec(spec) || !isBuiltinSpec(spec))
+    return { verdict: withoutComparison(round, obstacle ?? 'Failed'), alone: new Map(), warnings: why }
+  const settings = getSettings(completed, merges, options.entry)
+  await using threads = await startAloneThreads(listJobs(completed, merges, work), settings, options)
+  const alone = await threads.train()
+  const verdict = obstacle ? withoutComparison(round, obstacle) : buildVerdict(completed, alone, settings)
+  const { explanation, warnings } = await explainModel(alone, { spec, metric: verdict?.metric }, threads)
+  options.signal.throwIfAborted()
   return {
-    verdict: verdict ?? withoutComparison(round, obstacle ?? (isTooSmall ? 'NoSamples' : 'Failed')),
+    verdict: verdict && { ...verdict, explanation },
     alone,
-    warnings: [...new Set(warnings)],
+    warnings: [...why, ...listWarnings(alone), ...warnings],
   }
 }
 
-function findObstacle({ round: { spec }, merges }: CompletedCampaign): NotCompared | undefined {
-  if (merges?.rounds.size === 1) return 'OneNode'
-  // A pod deletes its personal parameters when the campaign ends, and the shared ones are not what the node serves.
-  return spec.personalization && 'Personal'
+interface Work extends Pick<AloneJob, 'explains'> {
+  readonly trains: boolean
+}
+
+/** A single node has no comparison, but its model is explained, on the held-out samples of its result. */
+function planWork(
+  { round: { spec }, test }: CompletedCampaign,
+  obstacle: NotCompared | undefined,
+  { wantsTestScores, skipExplanation }: JudgeOptions,
+): Work | undefined {
+  if (obstacle === 'Skipped') return undefined
+  const mayUse = { TestSet: !obstacle, HeldOut: !spec.privacy && !(obstacle && spec.personalization) }
+  const explains = (['TestSet', 'HeldOut'] as const).filter((samples) => mayUse[samples] && !skipExplanation)
+  const trains = !obstacle || Boolean(wantsTestScores && test?.table)
+  return trains || explains.length > 0 ? { trains, explains } : undefined
+}
+
+function listWarnings(alone: Judgment['alone']): Set<string> {
+  return new Set(
+    [...alone].flatMap(([node, result]) =>
+      typeof result === 'string' ? `${node} could not train alone: ${result}` : result.warnings,
+    ),
+  )
+}
+
+function findObstacle({ round: { spec }, merges }: CompletedCampaign): {
+  obstacle?: NotCompared
+  why?: string[]
+} {
+  if (merges?.rounds.size === 1) return { obstacle: 'OneNode' }
+  if (!spec.personalization || canRebuild(spec, merges)) return {}
+  const cause = merges?.starts
+    ? 'their training had secret noise'
+    : `the global models of all rounds need more than ${formatBytes(MAX_START_BYTES)} of memory`
+  return {
+    obstacle: 'Personal',
+    why: [`the personal models cannot be rebuilt for the verdict, because ${cause}`],
+  }
+}
+
+function canRebuild(spec: FederatedRoundResource['spec'], merges: LoggedCampaign | undefined): boolean {
+  return merges?.starts !== undefined && spec.privacy?.guarantee?.type !== 'Rows'
 }
 
 function withoutComparison(
@@ -88,11 +132,14 @@ function withoutComparison(
 
 function getSettings(
   { round: { spec, status }, hubDir, test }: CompletedCampaign,
-  { campaign, learningRates }: LoggedCampaign,
+  merges: LoggedCampaign,
+  entry: URL,
 ): Omit<AloneSettings, 'caches'> {
+  const { campaign, learningRates, starts } = merges
   const { start, plan } = campaign
   const lastFinite = findNewestResults(campaign)?.divergence?.lastFinite?.round
-  const result = findFinishedRound(campaign, status?.publishedRound ?? lastFinite ?? learningRates.size)
+  const lastRound = status?.publishedRound ?? lastFinite ?? learningRates.size
+  const result = findFinishedRound(campaign, lastRound)
   const blobs = new BlobStore(hubDir)
   const { holdoutFraction: fraction, holdoutSplit: kind, seed, evaluation } = plan.training.local
   const settings = readEvaluationSettings(evaluation)
@@ -100,6 +147,15 @@ function getSettings(
   return {
     spec,
     test,
+    personal:
+      start && starts && canRebuild(spec, merges)
+        ? {
+            graphs: resolveGraphFiles(toCompiledGraphs(start.graphs), ({ digest }) => blobs.path(digest)),
+            starts,
+            lastRound,
+            shardEntry: entry.href,
+          }
+        : undefined,
     files: {
       model: blobs.path(start?.model?.digest ?? start?.baseDigest ?? ''),
       manifest: blobs.path(start?.graphs.manifest.digest ?? ''),
@@ -113,7 +169,11 @@ function getSettings(
 }
 
 /** Of many nodes, takes some at even intervals by name, so that neither results nor the first group decide. */
-function listJobs({ getData }: CompletedCampaign, { rounds, learningRates }: LoggedCampaign): AloneJob[] {
+function listJobs(
+  { getData }: CompletedCampaign,
+  { rounds, learningRates }: LoggedCampaign,
+  { trains, explains }: Work,
+): AloneJob[] {
   const trained = [...rounds.keys()].sort()
   return Array.from(spreadIndices(trained.length, MAX_NODES_ALONE), (index) => {
     const node = trained[index] ?? ''
@@ -121,17 +181,19 @@ function listJobs({ getData }: CompletedCampaign, { rounds, learningRates }: Log
       round,
       learningRate: learningRates.get(round) ?? 0,
     }))
-    return { kind: 'alone', node, data: getData(node), rounds: own }
+    return { kind: 'alone', node, data: getData(node), rounds: trains ? own : [], explains }
   })
 }
 
 function buildVerdict(
-  { round: { spec }, nodes: all, merges, hasGrown, isAutoencoder }: CompletedCampaign,
+  { round, nodes: all, merges, hasGrown, isAutoencoder }: CompletedCampaign,
   alone: Judgment['alone'],
   { evaluation }: Pick<AloneSettings, 'evaluation'>,
 ): ShownVerdict | undefined {
+  const { spec } = round
   const comparison = compareScores(alone, spec, evaluation)
-  if (!comparison) return undefined
+  if (!comparison)
+    return withoutComparison(round, [...alone.values()].every(hasTooFewSamples) ? 'NoSamples' : 'Failed')
   const nodes: NodeScores[] = [
     ...comparison.nodes,
     ...all
@@ -140,11 +202,17 @@ function buildVerdict(
   ].slice(0, MAX_NODES_ALONE)
   return {
     formatVersion: 1,
-    isStorable: !spec.privacy || comparison.scoredOn === 'TestSet',
+    isStorable: !spec.privacy || (comparison.scoredOn === 'TestSet' && !nodes.some(({ own }) => own)),
     ...comparison,
     nodes,
+    ...(spec.personalization && { isPersonal: true }),
+    remedy: spec.personalization?.type ?? (allowsDitto(spec) ? 'Ditto' : 'LocalParameters'),
     ...(all.length > nodes.length && { omittedNodes: all.length - nodes.length }),
     ...(isAutoencoder && comparison.metric !== 'auc' && { isReconstruction: true }),
     ...(hasGrown && { hasGrown }),
   }
+}
+
+function allowsDitto({ privacy, training }: FederatedRoundResource['spec']): boolean {
+  return privacy?.guarantee?.type !== 'Rows' && !training?.adapters
 }

@@ -32,6 +32,8 @@ export interface ScoredSamples extends Blocks {
   /** For an autoencoder: 1 for each anomaly, 0 for each normal sample. */
   readonly anomalies?: Float32Array | undefined
   readonly hasRoughWeights?: boolean | undefined
+  /** Absent for images and audio. */
+  readonly table?: Pick<Table, 'featureSizes'> | undefined
 }
 
 export interface NodeSamples extends AsyncDisposable {
@@ -75,6 +77,7 @@ export async function openNodeSamples(
     heldOut: {
       source: { ...heldOut, resident: undefined, weights },
       hasRoughWeights: heldOut.weights && weights && isRough(heldOut.weights, weights),
+      table: 'divide' in read ? undefined : read,
       ...divideIntoBlocks(heldOut.count, dependence),
     },
     [Symbol.asyncDispose]: async () => await set.close?.(),
@@ -100,7 +103,12 @@ export async function openTestSet(
   const { source, anomalies } = await openTestSamples(table, manifest, marks, store)
   const dependence = 'folders' in table ? {} : findDependence(table, sequentialIndices(source.count))
   const hasBothKinds = anomalies?.includes(0) && anomalies.includes(1)
-  return { source, ...(hasBothKinds && { anomalies }), ...divideIntoBlocks(source.count, dependence) }
+  return {
+    source,
+    ...(hasBothKinds && { anomalies }),
+    ...(!('folders' in table) && { table }),
+    ...divideIntoBlocks(source.count, dependence),
+  }
 }
 
 function findDependence({ rows, groups, spans, splitsGroups }: Table, samples: Uint32Array): Dependence {

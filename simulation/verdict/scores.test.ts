@@ -27,7 +27,15 @@ function toResult(
   alone = federated,
 ): AloneResult {
   const blocks = { start: [], alone, federated, unweighted: federated }
-  const plain = { arePeriods: false, ratesAnomalies: false, metrics: {}, warnings: [] }
+  const plain = {
+    arePeriods: false,
+    ratesAnomalies: false,
+    metrics: {},
+    warnings: [],
+    trained: 0,
+    own: undefined,
+    explained: undefined,
+  }
   return { kind: 'trained', scoredOn: 'TestSet', samples, training, blocks, ...plain }
 }
 

@@ -10,7 +10,7 @@ import { readWeighted } from '#federation/metrics/weights.ts'
 import { chooseMetric } from '#insights/verdict/from-campaign.ts'
 import { MIN_HELD_OUT, type NodeScores, type Scores, type Verdict } from '#insights/verdict/verdict.ts'
 import { sumBy } from '#lib/sum.ts'
-import type { AloneResult } from './alone-trainer.ts'
+import type { AloneResult, Scored } from './alone-trainer.ts'
 import { joinBlocks } from './blocks.ts'
 import {
   averageEstimates,
@@ -43,7 +43,11 @@ export function compareScores(
   // An autoencoder trains without marks, and every constant has the same auc.
   const training = first.ratesAnomalies ? all : results.map((result) => result.training)
   const findBaseline = fitBaseline(training, metric)
-  const score = (nodes: readonly AloneResult[]) => scoreNodes(nodes, metric, findBaseline)
+  const scoring = { metric, findBaseline, isPersonal: spec.personalization !== undefined }
+  const score = (nodes: readonly Scored[]) => scoreNodes(nodes, scoring)
+  const own = compared.flatMap((result) => (result.own && isComplete(result.own) ? result.own : []))
+  // Under privacy, the flag is stored without the held-out scores, so it must not describe their samples.
+  const weighted = [...compared, ...(spec.privacy ? [] : own)]
   const overall = score(compared)
   if (!overall.overAlone) return undefined
   const baselineType = first.ratesAnomalies ? 'Chance' : findBaseline(all).type
@@ -52,24 +56,26 @@ export function compareScores(
     better: findDirection(metric),
     scoredOn: first.scoredOn,
     baselineType: overall.baseline === undefined ? undefined : baselineType,
-    weights: (['Rough', 'Used'] as const).find((kind) => compared.some(({ weights }) => weights === kind)),
+    weights: (['Rough', 'Used'] as const).find((kind) => weighted.some(({ weights }) => weights === kind)),
     overall,
     nodes: [...alone].map(([name, result]): NodeScores => {
-      if (typeof result !== 'string' && isComplete(result)) return { name, ...score([result]) }
-      return { name, skipped: hasTooFewSamples(result) ? 'NoSamples' : 'Failed' }
+      if (typeof result === 'string' || !isComplete(result))
+        return { name, skipped: hasTooFewSamples(result) ? 'NoSamples' : 'Failed' }
+      const atHome = result.own && own.includes(result.own) ? score([result.own]) : {}
+      return { name, ...score([result]), ...(own.length > 0 && { own: atHome }) }
     }),
   }
 }
 
-export function hasTooFewSamples(result: AloneResult | string): boolean {
+export function hasTooFewSamples(result: Scored | string): boolean {
   return typeof result !== 'string' && result.scoredOn === 'HeldOut' && result.samples < MIN_HELD_OUT
 }
 
-function isComplete(result: AloneResult): boolean {
+export function isComplete(result: Scored): boolean {
   return !hasTooFewSamples(result) && result.blocks.alone.length > 0 && result.blocks.federated.length > 0
 }
 
-function pool(evaluations: Evaluations): Group | undefined {
+export function pool(evaluations: Evaluations): Group | undefined {
   const all = evaluations.map(({ statistics }) => readWeighted(statistics?.values ?? {}).vectors)
   const [target] = all.flatMap((vectors) => decodeTarget(vectors) ?? [])
   const group = target && new Group(target)
@@ -89,15 +95,17 @@ function fitBaseline(training: Evaluations, name: string) {
   }
 }
 
+interface Scoring {
+  readonly metric: string
+  readonly findBaseline: ReturnType<typeof fitBaseline>
+  readonly isPersonal: boolean
+}
+
 /** Held-out samples are pooled, each with its own node's model. On a test set, the nodes' scores are averaged. */
-function scoreNodes(
-  nodes: readonly AloneResult[],
-  metric: string,
-  findBaseline: ReturnType<typeof fitBaseline>,
-): Scores {
+function scoreNodes(nodes: readonly Scored[], { metric, findBaseline, isPersonal }: Scoring): Scores {
   const isTestSet = nodes[0]?.scoredOn === 'TestSet'
   const pooled = isTestSet ? nodes.slice(0, 1) : nodes
-  const list = (column: keyof AloneResult['blocks'], from = pooled): NodeEvaluation[][] => {
+  const list = (column: keyof Scored['blocks'], from = pooled): NodeEvaluation[][] => {
     const blocks = from.map((node) => node.blocks[column])
     return blocks.some(({ length }) => length === 0) ? [] : joinBlocks(blocks, from[0]?.arePeriods ?? false)
   }
@@ -106,8 +114,10 @@ function scoreNodes(
   const estimate = (blocks: readonly Evaluations[], getScore = score): Estimate =>
     toEstimate(listSubsets(blocks).map((subset) => getScore(subset.flat())))
   const groups = isTestSet ? nodes.map((node) => [node]) : [nodes]
-  const alone = averageEstimates(groups.map((group) => estimate(list('alone', group))))
-  const federated = estimate(list('federated'))
+  const average = (column: 'alone' | 'federated') =>
+    averageEstimates(groups.map((group) => estimate(list(column, group))))
+  const alone = average('alone')
+  const federated = isPersonal ? average('federated') : estimate(list('federated'))
   const baseline = estimate(list('federated'), (scored) => findBaseline(scored).value)
   const samples = sumBy(pooled, (node) => node.samples)
   const sampling = describeSampling(list('unweighted').flat(), metric, samples)

@@ -1,0 +1,39 @@
+// Collects, while a node's samples are open, what explains the federated model on them.
+import { describeTarget } from '#federation/metrics/evaluate.ts'
+import type { NodeEvaluation } from '#federation/metrics/summarize.ts'
+import { MIN_HELD_OUT } from '#insights/verdict/verdict.ts'
+import type { DataDescription } from '#training/data/data-description.ts'
+import { getScoring } from '#training/manifest.ts'
+import { type Draw, drawSamples } from './importance.ts'
+import { listInputGroups } from './input-groups.ts'
+import { evaluateSamples, type Evaluator, type ScoredSamples } from './scored-samples.ts'
+
+export interface Evidence {
+  readonly isTestSet: boolean
+  readonly classes: readonly string[] | undefined
+  /** Has the confusion matrix, and for two classes the histograms of the scores. */
+  readonly ranking: NodeEvaluation | undefined
+  /** Only for a table. */
+  readonly draw: Draw | undefined
+}
+
+export async function collectEvidence(
+  scored: ScoredSamples,
+  parameters: Float32Array,
+  { test, description }: { test: ScoredSamples | undefined; description: DataDescription | undefined },
+  evaluator: Evaluator,
+): Promise<Evidence | undefined> {
+  const { source, table } = scored
+  if (source.count < MIN_HELD_OUT) return undefined
+  const { manifest } = evaluator.trainer
+  const { kind, size, isMask } = describeTarget(getScoring(manifest), { isForecast: !!source.lastKnown })
+  const settings = { metrics: size === 2 ? ['accuracy', 'auc'] : ['accuracy'], minimumSamples: 0 }
+  const isRanked = kind === 'Classes' && !isMask && (size === 2 || scored === test)
+  const groups = table && listInputGroups(description, manifest, table.featureSizes)
+  return {
+    isTestSet: scored === test,
+    classes: description?.classes,
+    ranking: isRanked ? await evaluateSamples(source, parameters, { ...evaluator, settings }) : undefined,
+    draw: groups && { ...(await drawSamples(scored, manifest)), parameters, groups },
+  }
+}

@@ -1,0 +1,65 @@
+// Collects what the federated model uses and where it errs, on the samples of the verdict's overall row.
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { describeClasses } from '#federation/metrics/details.ts'
+import type { Group } from '#federation/metrics/group.ts'
+import { type Explanation, MAX_NAME_LENGTH } from '#insights/verdict/explanation.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import { sumBy } from '#lib/sum.ts'
+import type { AloneResult } from './alone-trainer.ts'
+import { isComplete, pool } from './scores.ts'
+import type { AloneThreads } from './train-alone.ts'
+import { describeTwoClasses } from './two-classes.ts'
+
+export async function explainModel(
+  alone: ReadonlyMap<string, AloneResult | string>,
+  { spec, metric }: { spec: FederatedRoundSpec; metric: string | undefined },
+  threads: AloneThreads,
+): Promise<{ explanation?: Explanation; warnings: string[] }> {
+  const results = [...alone.values()].filter((result) => typeof result !== 'string').filter(isComplete)
+  const all = results.flatMap(({ explained }) => explained ?? [])
+  const [first] = all
+  if (!first || !metric) return { warnings: [] }
+  // A test set is the same for all nodes, but each personal model predicts it in its own way.
+  const parts = first.isTestSet && !spec.personalization ? [first] : all
+  const copies = first.isTestSet ? parts.length : 1
+  const classes = pool(parts.flatMap(({ ranking }) => ranking ?? []))
+  const samples = sumBy(parts, ({ ranking }) => ranking?.samples ?? 0) / copies
+  const { confusion, ...curves } = explainClasses(classes, samples, first.classes)
+  const explanation = { ...curves, ...(spec.privacy && copies === 1 && { confusion }) }
+  const draws = parts.flatMap(({ draw }) => draw ?? [])
+  if (draws.length === 0) return { explanation, warnings: [] }
+  const trained = sumBy(results, (each) => each.trained)
+  const inputs = await threads
+    .measureImportance({ kind: 'importance', draws, metric, trained })
+    .catch(getErrorMessage)
+  if (typeof inputs !== 'object') {
+    const reason = inputs ?? `${metric} is undefined on the shuffled samples`
+    return { explanation, warnings: [`the importance of the inputs is unknown: ${reason}`] }
+  }
+  return {
+    explanation: { ...explanation, inputs: { ...inputs, samples: Math.round(inputs.samples / copies) } },
+    warnings: [],
+  }
+}
+
+function explainClasses(
+  group: Group | undefined,
+  samples: number,
+  names: readonly string[] = [],
+): Explanation {
+  if (!group) return {}
+  const getName = (index: number): string => (names[index] ?? String(index)).slice(0, MAX_NAME_LENGTH)
+  const pooled = group.model.finish()
+  const { size } = pooled.target
+  const [scores] = size === 2 ? (pooled.scores ?? []) : []
+  const curves = scores && describeTwoClasses(scores, samples)
+  const { confusion } = describeClasses(pooled, group.confusion, group.meanWeight)
+  const rows = Array.from({ length: confusion.length / size }, (_, row) => ({
+    label: getName(row),
+    predicted: confusion.slice(row * size, (row + 1) * size),
+  }))
+  return {
+    ...(curves && { twoClasses: { positive: getName(1), ...curves } }),
+    ...(rows.length > 0 && { confusion: rows }),
+  }
+}

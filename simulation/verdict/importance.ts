@@ -1,0 +1,143 @@
+// Measures permutation importance: how much worse the metric gets if one column is shuffled among the scored samples.
+// The work is limited by counts and not by time, so that the same run gives the same list.
+import { findDirection } from '#federation/metrics/settings.ts'
+import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
+import { type Inputs, MAX_LISTED_INPUTS, MAX_NAME_LENGTH } from '#insights/verdict/explanation.ts'
+import { sum, sumBy } from '#lib/sum.ts'
+import { elementCount, type TrainingManifest } from '#training/manifest.ts'
+import { Random } from '#training/random.ts'
+import { selectRows, toSource } from '#training/runtime/sample-source.ts'
+import { newBatch, type Samples, sequentialIndices } from '#training/runtime/samples.ts'
+import type { InputGroup } from './input-groups.ts'
+import { evaluateBlocks, type Evaluator, type ScoredSamples } from './scored-samples.ts'
+
+/** As in scikit-learn. A spread needs two. */
+const SHUFFLES = [5, 2]
+/** Fewer samples would save nothing, because they fill one batch. */
+const MIN_SAMPLES = 200
+/** Limits the memory of one node's draw. */
+const MAX_DRAWN_VALUES = 2 ** 22
+/** The shuffles evaluate at most this many samples for each one that the nodes trained on alone. */
+const SHARE_OF_TRAINING = 0.25
+/** A run of any length affords this much, which takes a fraction of the program's start. */
+const FREE = { samples: 60_000, values: 2e7, multiplications: 2e9 }
+const SEED = 1
+
+/** Scored samples in random order, with the model that predicts them. */
+export interface Draw extends Samples {
+  /** The number of samples that they were drawn from. */
+  readonly total: number
+  readonly anomalies: Float32Array | undefined
+  readonly parameters: Float32Array
+  readonly groups: readonly InputGroup[]
+}
+
+export interface ImportanceJob {
+  readonly kind: 'importance'
+  readonly draws: readonly Draw[]
+  readonly metric: string
+  /** The samples that the nodes trained on, counted once for each epoch. */
+  readonly trained: number
+}
+
+export async function drawSamples(
+  { source, anomalies }: ScoredSamples,
+  manifest: TrainingManifest,
+): Promise<Omit<Draw, 'parameters' | 'groups'>> {
+  const { count: total, weights } = source
+  const most = Math.ceil(MAX_DRAWN_VALUES / elementCount(manifest.input.shape.slice(1)))
+  const order = shuffle(total, new Random(SEED)).slice(0, most)
+  const { x, y } = newBatch(manifest, order.length)
+  await source.fill(order, { x, y })
+  const pick = (values: Float32Array | undefined) => values && selectRows(values, total, order).slice()
+  return { x, y, total, count: order.length, weights: pick(weights), anomalies: pick(anomalies) }
+}
+
+/** Returns undefined if the metric is undefined on the samples. Values move between nodes, as in their pooled rows. */
+export async function measureImportance(job: ImportanceJob, base: Evaluator): Promise<Inputs | undefined> {
+  const { metric, draws } = job
+  const groups = draws[0]?.groups ?? []
+  const plan = planShuffles(job, base.trainer.manifest)
+  if (!plan) return { samples: 0, shuffles: 0, ranked: [], total: groups.length }
+  const evaluator = { ...base, settings: { metrics: [metric], minimumSamples: 0 } }
+  const pool = poolDraws(draws, plan.share)
+  const score = async (): Promise<number> => {
+    const all = []
+    for (const { scored, parameters } of pool.parts)
+      all.push(await evaluateBlocks(scored, parameters, evaluator))
+    if (all.some(({ length }) => length === 0)) return NaN
+    return summarizeEvaluations(all.flat(), evaluator.settings).metrics[metric] ?? NaN
+  }
+  const [intact, sign] = [await score(), findDirection(metric) === 'Higher' ? 1 : -1]
+  const random = new Random(SEED)
+  const orders = Array.from({ length: plan.shuffles }, () => shuffle(pool.count, random))
+  const ranked: Inputs['ranked'] = []
+  for (const { name, places } of groups) {
+    const losses: number[] = []
+    for (const order of orders) {
+      pool.move(places, order)
+      losses.push(sign * (intact - (await score())))
+    }
+    pool.move(places, sequentialIndices(pool.count))
+    const importance = sum(losses) / losses.length
+    if (!Number.isFinite(importance)) return undefined
+    const spread = Math.sqrt(sumBy(losses, (loss) => (loss - importance) ** 2) / losses.length)
+    ranked.push({ name: name.slice(0, MAX_NAME_LENGTH), importance, spread })
+  }
+  ranked.sort((a, b) => b.importance - a.importance)
+  const { shuffles } = plan
+  return { samples: pool.count, shuffles, ranked: ranked.slice(0, MAX_LISTED_INPUTS), total: groups.length }
+}
+
+/** `share` is the same for all nodes, so that each keeps its weight. Returns undefined if the inputs are too many. */
+function planShuffles(
+  { draws, trained }: ImportanceJob,
+  { input, parameterCount }: TrainingManifest,
+): { shuffles: number; share: number } | undefined {
+  const width = elementCount(input.shape.slice(1))
+  const free = Math.min(FREE.samples, FREE.values / width, FREE.multiplications / parameterCount)
+  const perInput = Math.max(free, SHARE_OF_TRAINING * trained) / (draws[0]?.groups.length ?? 1)
+  const total = sumBy(draws, (draw) => draw.total)
+  const shuffles = SHUFFLES.find((count) => perInput / count >= Math.min(total, MIN_SAMPLES))
+  if (!shuffles) return undefined
+  return {
+    shuffles,
+    share: Math.min(perInput / shuffles / total, ...draws.map((each) => each.count / each.total)),
+  }
+}
+
+/** Copies a share of each draw into one matrix, which all parts view. */
+function poolDraws(draws: readonly Draw[], share: number) {
+  const counts = draws.map(({ total, count }) => Math.min(count, Math.ceil(share * total)))
+  const width = (draws[0]?.x.length ?? 0) / (draws[0]?.count ?? 1)
+  const values = new Float32Array(sum(counts) * width)
+  let end = 0
+  const parts = draws.map(({ x, y, weights, anomalies, count: drawn, parameters }, at) => {
+    const count = counts[at] ?? 0
+    const [own, rows] = [values.subarray(end, (end += count * width)), sequentialIndices(count)]
+    own.set(selectRows(x, drawn, rows))
+    const source = toSource({
+      x: own,
+      y: selectRows(y, drawn, rows),
+      count,
+      weights: weights?.slice(0, count),
+    })
+    return {
+      parameters,
+      scored: { source, anomalies: anomalies?.slice(0, count), blocks: [rows], arePeriods: false },
+    }
+  })
+  const original = values.slice()
+  /** Gives each sample the values at `places` of the sample that `order` names. */
+  const move = (places: readonly number[], order: Uint32Array): void => {
+    for (const [row, from] of order.entries())
+      for (const place of places) values[row * width + place] = original[from * width + place] as number
+  }
+  return { parts, move, count: sum(counts) }
+}
+
+function shuffle(count: number, random: Random): Uint32Array {
+  const order = sequentialIndices(count)
+  random.shuffle(order)
+  return order
+}
