@@ -25,7 +25,8 @@ async function runCommand(): Promise<void> {
   await createProgram(dependencies).parseAsync()
 }
 
-const roles = { ...EDGE_ROLES, ...STANDALONE_ROLES, ...HUB_ROLES, ...SIMULATION_ROLES }
+const seed = async () => import('./simulate/seed-thread.ts')
+const roles = { ...EDGE_ROLES, ...STANDALONE_ROLES, ...HUB_ROLES, ...SIMULATION_ROLES, seed }
 
 await runOwnRole({ ...roles, ...getSiteRoles(dependencies) }, async () => {
   const [command, ...args] = process.argv.slice(2)

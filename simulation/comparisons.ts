@@ -9,8 +9,8 @@ type Round = Manifest<FederatedRoundSpec>
 /** The name of the campaign without the guarantee, by the name of the one with it. */
 export type Comparisons = ReadonlyMap<string, string>
 
-/** Leaves room for the suffix in a name of 63 characters. */
-const MAX_PREFIX_LENGTH = 52
+/** Leaves room for a number in a name of 63 characters. */
+const MAX_NAME_LENGTH = 58
 
 /** Campaigns that differ only in their guarantee share one comparison, which may be a campaign of the folder. */
 export function addComparisons(
@@ -24,7 +24,11 @@ export function addComparisons(
     const known = rounds.find(
       (each) => each.metadata.namespace === namespace && isDeepStrictEqual(each.spec, spec),
     )
-    const plain = known ?? { ...round, metadata: { ...round.metadata, name: chooseName(name, rounds) }, spec }
+    const plain = known ?? {
+      ...round,
+      metadata: { ...round.metadata, name: chooseName(name, '-plain', rounds) },
+      spec,
+    }
     if (!known) rounds.push(plain)
     comparisons.set(name, plain.metadata.name)
   }
@@ -37,8 +41,9 @@ function removeGuarantee({ privacy, ...spec }: FederatedRoundSpec): FederatedRou
   return privacy?.guarantee?.type === 'Nodes' ? { ...spec, aggregation: unclipped } : spec
 }
 
-function chooseName(original: string, rounds: readonly Round[]): string {
-  const prefix = `${original.slice(0, MAX_PREFIX_LENGTH).replace(/[-.]+$/, '')}-plain`
+/** Returns a name that none of `rounds` has. */
+export function chooseName(original: string, suffix: string, rounds: readonly Round[]): string {
+  const prefix = original.slice(0, MAX_NAME_LENGTH - suffix.length).replace(/[-.]+$/, '') + suffix
   for (let count = 1; ; count++) {
     const name = count === 1 ? prefix : `${prefix}-${count}`
     if (!rounds.some(({ metadata }) => metadata.name === name)) return name

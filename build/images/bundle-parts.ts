@@ -10,8 +10,8 @@ import { checkoutFolder } from '../common/paths.ts'
  */
 const PARTS: readonly (readonly string[])[] = [
   ['cli/check/check.ts'],
-  // These two have most of their code in common.
-  ['cli/run/process.ts', 'cli/simulate/simulate.ts'],
+  // These have most of their code in common.
+  ['cli/run/process.ts', 'cli/simulate/simulate.ts', 'cli/simulate/seed-thread.ts'],
   ['edge-agent/program.ts'],
   ['edge-agent/server/runtime/delta-process.ts'],
   ['edge-agent/server/runtime/smoke-test-process.ts', 'edge-agent/server/runtime/worker.ts'],

@@ -1,8 +1,16 @@
-import { Command } from 'commander'
+import { Command, InvalidArgumentError } from 'commander'
 import { addDashboardOptions } from '../dashboard/options.ts'
 import { SKIP_ALONE } from '../run/command.ts'
 import type { SimulateFlags } from './simulate.ts'
 import type { Dependencies } from '../dependencies.ts'
+
+/** More seeds hardly narrow the interval, which also covers the samples. */
+const MAX_SEEDS = 20
+
+function parseSeeds(text: string): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= MAX_SEEDS) return Number(text)
+  throw new InvalidArgumentError(`Expected an integer from 1 to ${MAX_SEEDS}.`)
+}
 
 export function createSimulateCommand({ entry, environment, now }: Omit<Dependencies, 'random'>): Command {
   const command = new Command('simulate')
@@ -15,6 +23,11 @@ export function createSimulateCommand({ entry, environment, now }: Omit<Dependen
     .option(
       '--out <folder>',
       "save each FederatedRound's final model, status and test set metrics to this directory",
+    )
+    .option(
+      '--seeds <count>',
+      'repeat each campaign with this many seeds, and give the mean and the spread',
+      parseSeeds,
     )
     .option('--skip-alone', SKIP_ALONE)
   return addDashboardOptions(command).action(async (folder: string, flags: SimulateFlags) => {

@@ -14,24 +14,28 @@ export function createSimulationKeeper(
   { folder, campaign: { rounds } }: SimulationInput,
   startMs: number,
   signal: AbortSignal,
-): { keeper: RunKeeper; onEnd: (observation: Observation) => void } {
-  const ended: EndedCampaign[] = []
-  const listCampaigns = () => Promise.resolve(ended)
+): { keeper: RunKeeper; onEnd: (observation: Observation) => void; repeats: EndedCampaign[] } {
+  const [ended, repeats]: [EndedCampaign[], EndedCampaign[]] = [[], []]
+  // The folder's own campaigns come last, because `compare` shows the last ones.
+  const listCampaigns = () => Promise.resolve([...repeats, ...ended])
   return {
     keeper: new RunKeeper({ folder, command: 'simulate', signal, listCampaigns }),
-    onEnd: ({ campaign, record, now }) => {
-      const { name } = campaign.metadata
-      if (!rounds.some(({ metadata }) => metadata.name === name)) {
-        printNote(`${name} is not kept with the run, because privacy does not protect its figures`)
-        return
-      }
-      const spec = record?.spec ?? buildRecord(campaign, { nowMs: now(), rounds: [] })
-      ended.push({
-        campaign,
-        notice: getNotice({ round: campaign }),
-        record: placeInRealTime(spec, randomUUID(), startMs),
-        findings: diagnose({ now: now(), campaigns: [campaign], models: [], profiles: [], isLocal: true }),
-      })
+    repeats,
+    onEnd: (observation) => {
+      const { name } = observation.campaign.metadata
+      if (rounds.some(({ metadata }) => metadata.name === name))
+        ended.push(toEndedCampaign(observation, startMs))
+      else printNote(`${name} is not kept with the run, because privacy does not protect its figures`)
     },
+  }
+}
+
+export function toEndedCampaign({ campaign, record, now }: Observation, startMs: number): EndedCampaign {
+  const spec = record?.spec ?? buildRecord(campaign, { nowMs: now(), rounds: [] })
+  return {
+    campaign,
+    notice: getNotice({ round: campaign }),
+    record: placeInRealTime(spec, randomUUID(), startMs),
+    findings: diagnose({ now: now(), campaigns: [campaign], models: [], profiles: [], isLocal: true }),
   }
 }

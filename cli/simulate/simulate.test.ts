@@ -5,6 +5,7 @@ import { appendFileSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileS
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { sum } from '#lib/sum.ts'
 import { readRuns } from '#local/runs/store.ts'
 import { writeTestFolder } from '#simulation/testing/folder.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
@@ -90,6 +91,27 @@ describe('tributary simulate', () => {
     expect([...readFigures('.tributary/runs/1/campaigns.json').intersection(exact)]).toEqual([])
   })
 
+  it('repeats a campaign with --seeds, and keeps all of them in one run', async () => {
+    const wear = { evaluation: { split: 'Random', metrics: ['auc'], holdoutFraction: 0.5 }, rounds: 1 }
+    writeTestFolder(folder, { rounds: { wear }, data: { a: 60, b: 60 }, test: 50 })
+    start('--seeds=3')
+    expect(await tool?.ended, tool?.errors).toBe(0)
+    expect(tool?.output).toMatch(/as the mean of 3\sseeds:\n[^]*\nNo model was saved.* --out /)
+    const { sources } = await readRuns(folder)
+    const seeds = sources.map(({ record }) => [
+      record?.spec.campaign.name,
+      record?.spec.campaign.spec.training?.seed,
+    ])
+    expect(seeds.toSorted()).toEqual([
+      ['wear', 5],
+      ['wear-seed-6', 6],
+      ['wear-seed-7', 7],
+    ])
+    const scores = sources.map(({ verdict }) => verdict?.nodes[0]?.own?.federated ?? NaN)
+    expect(new Set(scores).size).toBeGreaterThan(1)
+    expect(sources.at(-1)?.verdict?.seeds?.nodes[0]?.own?.federated).toBeCloseTo(sum(scores) / 3, 9)
+  })
+
   it('exits with 1 when a campaign fails, and ends its output with the reason', async () => {
     const completion = { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 }
     writeTestFolder(folder, {
@@ -148,7 +170,7 @@ describe('tributary simulate', () => {
       data: { a: 9, b: 9, c: 9 },
       fleet: FLEET,
     })
-    const { ended } = start()
+    const { ended } = start('--seeds=2')
     await expect.poll(() => tool?.output).toContain('endless')
     tool?.kill('SIGINT')
     expect(await ended).toBe(130)

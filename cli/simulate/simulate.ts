@@ -2,8 +2,10 @@ import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
+import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { Dashboard } from '#dashboard/server/http/server.ts'
 import { describeQuantizedForm, extractTflite } from '#federation/artifact/tflite-form.ts'
+import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { withFileErrors, FileError } from '#lib/files/bounded.ts'
@@ -22,6 +24,7 @@ import { formatPrivacy } from '#simulation/report/privacy.ts'
 import { formatResultsCsv } from '#simulation/report/report.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import { simulate, type SimulationOptions } from '#simulation/simulate.ts'
+import { addSeeds } from '#simulation/verdict/seeds.ts'
 import { keepOpen, openDashboard } from '../dashboard/open.ts'
 import type { DashboardFlags } from '../dashboard/options.ts'
 import { formatFailure } from '../output/failure.ts'
@@ -32,6 +35,7 @@ import { formatVerdictSection } from '../output/verdict.ts'
 import type { RunKeeper } from '../run/keeper.ts'
 import { explainFailedStarts } from './explain-start.ts'
 import { createSimulationKeeper } from './keeper.ts'
+import { listRepeats, type Repeat, type RepeatResult, startRepeats } from './seeds.ts'
 import { formatSummary } from './summary.ts'
 
 export interface SimulateFlags extends DashboardFlags {
@@ -39,6 +43,7 @@ export interface SimulateFlags extends DashboardFlags {
   readonly plot?: string
   readonly out?: string
   readonly skipAlone?: boolean
+  readonly seeds?: number
 }
 
 interface Options extends SimulateFlags, Pick<Downloader, 'environment' | 'now'> {
@@ -60,20 +65,16 @@ export async function simulateFolder(folder: string, options: Options): Promise<
     const own = await prepare(folder, options, stop.signal)
     const prepared = addComparisons(own)
     if (options.out !== undefined) await validateOutDir(options.out)
+    const repeats = listRepeats(own, options.seeds)
     print(formatIntro(prepared))
     await using dashboard = await openDashboard(options, print)
-    const { keeper, onEnd } = createSimulationKeeper(own, options.now(), stop.signal)
-    await using _kept = keeper
+    const kept = createSimulationKeeper(own, options.now(), stop.signal)
+    await using keeper = kept.keeper
     const onObservation = dashboard && (await showSimulation(dashboard, prepared, keeper))
-    const sections: string[] = []
-    const onVerdict: OnVerdict = ({ metadata }, verdict) => {
-      keeper.setVerdict(metadata, verdict)
-      sections.push(formatVerdictSection(verdict, metadata.name, getOutputWidth()))
-    }
-    const hooks = { onObservation, onEnd, signal: stop.signal }
-    const runs = await simulateWithProgress(prepared, options, hooks, onVerdict)
-    for (const line of await explainFailedStarts(prepared, runs, options.now())) print(line)
-    const status = await reportResults(runs, prepared.comparisons, sections, options)
+    const hooks = { onObservation, onEnd: kept.onEnd, signal: stop.signal }
+    const outcome = await simulateSeeds(prepared, repeats, { ...options, kept }, hooks)
+    for (const line of await explainFailedStarts(prepared, outcome.runs, options.now())) print(line)
+    const status = await reportResults(outcome, prepared.comparisons, options)
     await keeper.keep()
     if (!dashboard) return status
     await keepOpen(dashboard, stop.signal, print)
@@ -100,19 +101,86 @@ async function prepare(
 }
 
 type OnVerdict = NonNullable<SimulationOptions['judge']>['onVerdict']
+type Hooks = Pick<SimulationOptions, 'onObservation' | 'onEnd' | 'signal'>
+
+interface Outcome {
+  /** With the manifests' own seeds. */
+  readonly runs: readonly RunResult[]
+  readonly repeated: readonly RepeatResult[]
+  /** By campaign. */
+  readonly verdicts: ReadonlyMap<string, ShownVerdict>
+}
+
+async function simulateSeeds(
+  prepared: SimulationInput,
+  repeats: readonly Repeat[],
+  { kept, ...options }: Options & { kept: ReturnType<typeof createSimulationKeeper> },
+  hooks: Hooks,
+): Promise<Outcome> {
+  const { keeper } = kept
+  const cores = Math.min(MAX_THREADS, availableParallelism())
+  const lanes = Math.min(cores, repeats.length + 1)
+  const threads = Math.min(Math.ceil(cores / lanes), prepared.campaign.nodes.length)
+  const { entry, skipAlone, now } = options
+  const onResult = ({ ended, verdict }: RepeatResult): void => {
+    if (ended) kept.repeats.push(ended)
+    if (ended && verdict) keeper.setVerdict(ended.campaign.metadata, verdict)
+    replaceLine(`further seeds: ${kept.repeats.length}/${repeats.length}`)
+  }
+  const settings = { entry: entry.href, threads, skipAlone, startMs: now(), signal: hooks.signal }
+  await using others = startRepeats(repeats, { ...settings, lanes, onResult })
+  const verdicts = new Map<string, ShownVerdict>()
+  const onVerdict: OnVerdict = ({ metadata }, verdict) => {
+    keeper.setVerdict(metadata, verdict)
+    verdicts.set(metadata.name, verdict)
+  }
+  const warned = new Set<string>()
+  const onWarning = (warning: string): void => {
+    replaceLine('')
+    print(`warning: ${warning}`)
+    warned.add(warning)
+  }
+  const runs = await simulateWithProgress(
+    prepared,
+    { ...options, threads },
+    { ...hooks, onWarning },
+    onVerdict,
+  )
+  const repeated = await others.finish().finally(() => replaceLine(''))
+  for (const { name, warnings } of repeated)
+    for (const warning of warnings) if (!warned.has(warning)) print(`warning: ${name}: ${warning}`)
+  for (const { round, name } of runs) {
+    const [first, further] = [verdicts.get(name), repeated.filter(({ original }) => original === name)]
+    if (first && further.length > 0)
+      onVerdict(
+        round,
+        addSeeds(
+          first,
+          further.map(({ verdict }) => verdict),
+        ),
+      )
+  }
+  return { runs, repeated, verdicts }
+}
 
 /** Returns the exit status. */
 async function reportResults(
-  runs: readonly RunResult[],
+  { runs, repeated, verdicts }: Outcome,
   comparisons: Comparisons,
-  verdicts: readonly string[],
   flags: SimulateFlags,
 ): Promise<number> {
-  for (const line of [...formatSummary(runs), ...formatPrivacy(runs, comparisons), ...verdicts]) print(line)
+  if (repeated.length > 0)
+    print('\nOnly the verdicts cover all seeds. The other results and the files are those of the first.')
+  for (const line of [...formatSummary(runs), ...formatPrivacy(runs, comparisons)]) print(line)
+  for (const [name, verdict] of verdicts) print(formatVerdictSection(verdict, name, getOutputWidth()))
   await writeFiles(runs, flags)
   const failed = runs.filter(({ round }) => round.status?.phase !== 'Completed')
-  for (const { round, events, endedMs } of failed) print(formatFailure(round, events, endedMs))
-  return failed.length === 0 ? 0 : 1
+  const failures = [
+    ...failed.map(({ round, events, endedMs }) => formatFailure(round, events, endedMs)),
+    ...repeated.flatMap(({ failure }) => failure ?? []),
+  ]
+  for (const failure of failures) print(failure)
+  return failures.length === 0 ? 0 : 1
 }
 
 async function showSimulation(
@@ -129,7 +197,11 @@ async function showSimulation(
 async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: SimulateFlags): Promise<void> {
   if (csv !== undefined) await withFileErrors(csv, 'write', () => writeFile(csv, formatResultsCsv(runs)))
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, renderPlot(runs)))
-  if (out === undefined) return
+  if (out === undefined) {
+    if (runs.some(({ round, final }) => final && isTrainingSpec(round.spec)))
+      print('\nNo model was saved. To save it for `tributary predict`, add --out DIRECTORY.')
+    return
+  }
   const files = new Map<string, string | Uint8Array>()
   for (const run of runs) {
     const { name, round, final } = run
@@ -153,15 +225,10 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
 
 async function simulateWithProgress(
   prepared: SimulationInput,
-  { entry, out, skipAlone }: Options,
-  hooks: Pick<SimulationOptions, 'onObservation' | 'onEnd' | 'signal'>,
+  { entry, out, skipAlone, threads }: Options & { threads: number },
+  hooks: Hooks & Pick<SimulationOptions, 'onWarning'>,
   onVerdict: OnVerdict,
 ): Promise<RunResult[]> {
-  const { isTTY } = process.stderr
-  const replaceLine = (text: string): void => {
-    if (isTTY) process.stderr.write(`\r\u001B[K${text}`)
-  }
-  const threads = Math.min(MAX_THREADS, availableParallelism(), prepared.campaign.nodes.length)
   // The hub's errors matter only if they end the simulation, whose message then refers to this log.
   let lastError = ''
   const log = pino({ level: 'error' }, { write: (line) => (lastError = line) })
@@ -173,11 +240,7 @@ async function simulateWithProgress(
       log,
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
       ...hooks,
-      onWarning: (warning) => {
-        replaceLine('')
-        print(`warning: ${warning}`)
-      },
-      judge: { entry, skipAlone, onVerdict, onProgress: replaceLine },
+      judge: { entry, threads, skipAlone, onVerdict, onProgress: replaceLine },
       buildsModel: out !== undefined,
     })
   } catch (error) {
@@ -204,4 +267,8 @@ function formatIntro({ campaign: { nodes, rounds, budgets, ignored, warnings } }
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`)
+}
+
+function replaceLine(text: string): void {
+  if (process.stderr.isTTY) process.stderr.write(`\r\u001B[K${text}`)
 }
