@@ -57,11 +57,14 @@ it('omits a curve without points', () => {
   expect(render({ twoClasses: { ...EXPLANATION.twoClasses, precisionRecall: [], calibration: [] } })).toBe('')
 })
 
-it("prefers the campaign's own matrix, and says how many nodes it covers", () => {
-  const rows = [{ label: 'a', predicted: [0] }]
+it("prefers the campaign's own matrix, and says how many samples and nodes it covers", () => {
+  const rows = [
+    { label: 'a', predicted: [0, 0] },
+    { label: 'b', predicted: [1, 4] },
+  ]
   const html = render(EXPLANATION, { round: 7, coverage: { nodes: 2, eligible: 3 }, rows })
   expect(findAll(html, /Confusion matrix<\/h2><p>(.*?)\./g)).toEqual([
-    'Round 7, on the samples of 2 of 3 eligible nodes',
+    'Round 7, on 5 samples of 2 of 3 eligible nodes',
   ])
   expect(html).not.toContain('NaN')
 })

@@ -1,12 +1,14 @@
 // Renders what a campaign's model uses and where it errs, with the markup of the campaign page.
 import { formatCoverage } from '#crds/common/coverage.ts'
 import type { ComparedCampaign } from '#insights/comparison/comparison.ts'
+import { sum } from '#lib/sum.ts'
 import {
   createInputsFigure,
   createMatrixFigure,
   type Figure,
   listErrorFigures,
 } from '../display/explanation.ts'
+import { pluralize } from '../display/format.ts'
 import type { Markup } from '../display/markup.ts'
 import { escape } from './escape.ts'
 
@@ -14,8 +16,10 @@ export function renderExplanation({ label, verdict, confusion }: ComparedCampaig
   const inputs = verdict && createInputsFigure(verdict)
   const errors = verdict ? listErrorFigures(verdict, confusion !== undefined) : []
   if (confusion) {
+    // Nodes with few samples send no matrix, so the count may be below that of the verdict.
+    const samples = pluralize(sum(confusion.rows.flatMap(({ predicted }) => predicted)), 'sample')
     const nodes = confusion.coverage ? formatCoverage(confusion.coverage) : 'the nodes'
-    errors.push(createMatrixFigure(confusion.rows, `Round ${confusion.round}, on the samples of ${nodes}.`))
+    errors.push(createMatrixFigure(confusion.rows, `Round ${confusion.round}, on ${samples} of ${nodes}.`))
   }
   const render = ({ title, description, content, notes = [] }: Figure): string => `<section>
 <h2>${escape(label)}: ${title}</h2><p>${escape(description)}</p>
