@@ -36,10 +36,10 @@ function Content({ page }: { page: CampaignPage }): ReactNode {
       <Header page={page} />
       <Circumstances page={page} />
       {page.verdict && <VerdictCard verdict={page.verdict} />}
-      <ExplanationCards page={page} />
       <Totals page={page} />
       <Findings findings={page.findings} about={{ ...row.ref, kind: 'FederatedRound' }} />
       <Privacy page={page} />
+      <ExplanationCards page={page} />
       {row.task === 'Training' && <Curves page={page} />}
       {row.task === 'Statistics' ? <Statistics page={page} /> : <EvaluationCards page={page} />}
       {row.task === 'Training' && <Traffic page={page} />}
