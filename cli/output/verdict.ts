@@ -37,9 +37,7 @@ function listInputs(verdict: ShownVerdict): string[] {
     .slice(0, MAX_INPUTS)
     .map(({ name, value }) => `${truncateMiddle(name, MAX_INPUT_NAME_LENGTH)} ${value}`)
   const others = (verdict.explanation?.inputs?.total ?? 0) - shown.length
-  return [
-    `${inputs.caption}: ${shown.join(', ')}${others > 0 ? `, and ${others} more in the dashboard` : ''}.`,
-  ]
+  return [`${inputs.caption}: ${shown.join(', ')}${others > 0 ? `, and ${others} more` : ''}.`]
 }
 
 /** For output that shows everything. */

@@ -38,7 +38,7 @@ export interface VerdictView {
 }
 
 export function createVerdictView(verdict: Verdict): VerdictView {
-  const { sentence, caption, columns, rows, notes } = describeVerdict(verdict)
+  const { sentence, caption, columns, rows, nextStep = [], notes } = describeVerdict(verdict)
   const { nodes } = verdict.seeds ?? verdict
   const lines = rows.map((row) => row.scores)
   const shown = COLUMNS.flatMap((key) => columns.filter((column) => column.key === key))
@@ -58,7 +58,7 @@ export function createVerdictView(verdict: Verdict): VerdictView {
       badge: nodes[index]?.skipped ? BADGES.Skipped : effect && BADGES[effect],
       shapes: plotScores(lines[index] ?? {}, lines, verdict.better),
     })),
-    notes,
+    notes: [nextStep, notes].flat(),
   }
 }
 

@@ -188,11 +188,11 @@ function describeEffect(verdict: ShownVerdict, scores: string): string {
   const exceptions = Object.entries(named).flatMap(([verb, names]) =>
     names.length > 0 ? `${verb} ${formatList(names, MAX_NAMES)}` : [],
   )
-  if (exceptions.length === 0) return `${overall}: ${scores}`
+  const scope = hasOwnScores(verdict) ? ' on the test set' : ''
+  if (exceptions.length === 0) return `${overall}${scope}: ${scores}`
   const conjunction = effect === 'Hurt' && helped.length === 0 ? 'and' : 'but'
   const subject = effect === 'Unknown' ? 'it ' : ''
-  const scope = hasOwnScores(verdict) ? 'on the test set' : 'overall'
-  return `${overall} ${scope} (${scores}), ${conjunction} ${subject}${exceptions.join(' and ')}`
+  return `${overall}${scope || ' overall'} (${scores}), ${conjunction} ${subject}${exceptions.join(' and ')}`
 }
 
 /** Doubtful nodes are worse off, but have too few samples for an interval. Small sites often are both. */

@@ -38,7 +38,9 @@ it("widens the interval by the seeds' t interval, and leaves the first seed's ow
   expect(nodes[0]?.own).toEqual(overall)
   expect(describeVerdict(first).sentence).toMatch(/^Federating helped/)
   const { sentence, caption, notes } = describeVerdict(all)
-  expect(sentence).toBe('Federating made no clear difference: accuracy is 85.0 % federated and 80.0 % alone.')
+  expect(sentence).toBe(
+    'Federating made no clear difference on the test set: accuracy is 85.0 % federated and 80.0 % alone.',
+  )
   expect(caption).toMatch(/as the mean of 3 seeds$/)
   expect(notes).toContain('The standard deviation between the seeds is 5.0 federated and 0.0 alone.')
   expect(notes).toContainEqual(expect.stringMatching(/leave out 2 more/))
