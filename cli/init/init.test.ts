@@ -116,6 +116,12 @@ it('links the data, and writes a folder that every node can train on', async () 
     `${folder}: classification of churned (No, Yes)`,
     '  nodes   north (60), south (60)',
   ])
+  expect(lines.slice(-4)).toEqual([
+    expect.stringContaining(`: tributary predict '${folder}/trained/my-churn.onnx' FILE`),
+    expect.stringContaining(`: tributary run '${folder}' --serve`),
+    expect.stringMatching(/^Next, /),
+    `  tributary simulate '${folder}' --out '${folder}/trained'`,
+  ])
   const links = ['data/north/samples.csv', 'data/south/samples.csv', 'test.csv']
   expect(links.map((link) => realpathSync(join(folder, link)))).toEqual([...data, test])
   const { rounds, models } = (await readFolderManifests(folder)).found

@@ -52,7 +52,7 @@ export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise
     writeEditorSchema(folder)
     return { ...proposal, warnings }
   })
-  return summarize(folder, final, flags).map(sanitize)
+  return [...summarize(folder, final, flags), ...listNextSteps(folder, name)].map(sanitize)
 }
 
 function describeCampaign(name: string, proposal: Proposal): { path: string; content: string }[] {
@@ -121,6 +121,18 @@ function summarize(folder: string, proposal: Proposal, flags: InitFlags): string
     `  model   ${flags.model ?? 'built in'}`,
     ...notes.map((text) => `note: ${text}`),
     ...warnings.map((text) => `warning: ${text}`),
-    `The comments in ${join(folder, MANIFESTS_DIR)} explain each guess. Next: tributary run ${formatCommand([folder, '--out', join(folder, 'trained')])}`,
+    `The comments in ${join(folder, MANIFESTS_DIR)} explain each guess.`,
+  ]
+}
+
+/** The last line is the command to run now, so that it can be pasted. */
+function listNextSteps(folder: string, name: string): string[] {
+  const out = join(folder, 'trained')
+  const format = (...words: string[]): string => formatCommand(['tributary', ...words])
+  return [
+    `Once it is trained, apply the model to a file with: ${format('predict', join(out, `${name}.onnx`), 'FILE')}`,
+    `To rehearse with the programs of a cluster, and to serve the model: ${format('run', folder, '--serve')}`,
+    'Next, train the model and see whether federating helps:',
+    `  ${format('simulate', folder, '--out', out)}`,
   ]
 }
