@@ -4,7 +4,7 @@ import { diagnose, findingsFor } from '#insights/diagnosis/diagnose.ts'
 import type { Finding } from '#insights/finding.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
-import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { isOfCampaign, type PodLog } from './data-reports.ts'
 import type { EndedCampaign } from './keeper.ts'
 import type { LocalCampaign } from './local-campaign.ts'
@@ -24,8 +24,8 @@ export async function listEndedCampaigns(
 ): Promise<EndedCampaign[]> {
   const { caches } = local
   const campaigns = caches.campaigns.list().map((each) => withRejections(each, logs))
-  const [models, profiles] = [caches.models.list(), caches.profiles.list()]
-  const all = diagnose({ now, campaigns, models, profiles, isLocal: true })
+  const models = caches.models.list().map((model) => (local.hasStartedAgents ? model : omitAgents(model)))
+  const all = diagnose({ now, campaigns, models, profiles: caches.profiles.list(), isLocal: true })
   const ended = campaigns.map(async (campaign) => {
     const { namespace = '', name } = campaign.metadata
     const model = campaign.spec.modelRef?.name ?? ''
@@ -42,6 +42,12 @@ export async function listEndedCampaigns(
     }
   })
   return await Promise.all(ended)
+}
+
+/** Agents that the run has not started are no problem of the model. */
+function omitAgents(model: EdgeModelResource): EdgeModelResource {
+  const conditions = model.status?.conditions?.filter(({ type }) => type !== 'RolledOut' && type !== 'Ready')
+  return { ...model, status: { ...model.status, agents: undefined, conditions } }
 }
 
 /** Adds the nodes whose data error has not reached the status. Only its reason may leave a node's log. */

@@ -1,17 +1,14 @@
 // Starts a local campaign. The hub and operator run in this process; training pods, agents and collectors are child processes.
 import { mkdir } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { Registry } from 'prom-client'
-import { buildAgentPod } from '#local/agent-pod.ts'
+import { LocalAgents, needsAgentsEarly } from '#local/agents.ts'
 import { listLiveSensors } from '#local/collectors/connections.ts'
 import { runDaemonSets, type CollectorOptions } from '#local/collectors/daemon-sets.ts'
 import { startControlPlane, type ControlPlane, type ControlPlaneOptions } from '#local/control-plane.ts'
 import { linkDatasets } from '#local/device-data.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
-import { DATA_DIR } from '#local/folder/manifests.ts'
-import { isServedBy } from '#local/folder/nodes.ts'
-import { findFreePorts } from '#local/free-ports.ts'
 import { MergeLog } from '#local/merge-log.ts'
 import { getDiskDir, LocalNodes } from '#local/pods/nodes.ts'
 import { LocalTrainers, type LocalTrainersOptions, type TrainerRecord } from '#local/pods/trainers.ts'
@@ -19,7 +16,7 @@ import { toDataProfile } from '#operator/runtime/views.ts'
 import type { Fetch } from '#federation/storage/http/client.ts'
 import type { Clock } from '#lib/clock.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
-import { configMaps, nodes, pods, type Node } from '#operator/kube/resources.ts'
+import { configMaps, nodes } from '#operator/kube/resources.ts'
 import type { Random } from '#operator/kube/types.ts'
 import {
   deviceProfiles,
@@ -50,6 +47,8 @@ export interface LocalCampaign extends Pick<
 > {
   /** Base URL of the agent of each node that serves a model and is not stopped, by node name. */
   readonly agents: ReadonlyMap<string, string>
+  /** False while the agents wait for a campaign to complete. */
+  readonly hasStartedAgents: boolean
   /** For each device, the data set paths that match no file. */
   readonly missing: ReadonlyMap<string, readonly string[]>
   /** Public key (PEM) that verifies published models. */
@@ -75,6 +74,8 @@ interface Extras {
   readonly trainers?: LocalTrainersOptions | undefined
   /** Without it, no collector starts. */
   readonly live?: LiveSetup | undefined
+  /** Start the agents only when a campaign has completed, unless the folder needs them earlier. */
+  readonly defersAgents?: boolean | undefined
 }
 
 /** `root` is a new directory for the campaign's state. */
@@ -82,14 +83,14 @@ export async function startLocalCampaign(
   folder: CampaignFolder,
   root: string,
   runtime: LocalRuntime,
-  { trainers: trainerOptions, live }: Extras = {},
+  { trainers: trainerOptions, live, defersAgents = false }: Extras = {},
 ): Promise<LocalCampaign> {
   const devices = join(root, 'devices')
   const missing = await linkAllDatasets(folder, devices, live)
   await live?.afterLinking()
   const { clock, random, log, entry, program, environment } = runtime
   const shared = { clock, random, log }
-  const merges = new MergeLog()
+  const merges = new MergeLog(join(root, 'hub'))
   const plane = await startControlPlane({
     ...shared,
     compilerEntry: entry,
@@ -112,6 +113,7 @@ export async function startLocalCampaign(
     environment,
     trainers,
   })
+  const agents = new LocalAgents(folder, plane, live?.collectorNodes)
   let stopDaemonSets: (() => Promise<void>) | undefined
   const stop = async (): Promise<void> => {
     // Stop the controllers first, or they would recreate the pods.
@@ -122,7 +124,11 @@ export async function startLocalCampaign(
     await plane.stopHub()
   }
   try {
-    const agentPorts = await createNodes(folder, plane, { now: clock.now(), live })
+    await createNodes(folder, client, clock.now())
+    // Collectors query the agents from the start.
+    if (defersAgents && !live && !needsAgentsEarly(folder)) agents.startAfterCampaign(log)
+    else await agents.start()
+    const agentPorts = agents.ports
     stopDaemonSets = live && runDaemonSets({ ...live.collectors, client, caches, agentPorts, log })
     await applyManifests(folder, client, live)
     return {
@@ -138,7 +144,10 @@ export async function startLocalCampaign(
       signingPublicKey: plane.agents.signingPublicKey,
       listTrainers: () => trainers?.records ?? [],
       get agents() {
-        return listAgents(folder, agentPorts, power)
+        return agents.listAddresses((node) => !power.isOff(node))
+      },
+      get hasStartedAgents() {
+        return agents.ports.size > 0
       },
     }
   } catch (error) {
@@ -146,22 +155,6 @@ export async function startLocalCampaign(
     throw error
   }
 }
-
-function listAgents(
-  folder: CampaignFolder,
-  ports: ReadonlyMap<string, number>,
-  power: LocalNodes,
-): Map<string, string> {
-  const names = folder.nodes.filter((node) => isServing(folder, node)).map(({ metadata }) => metadata.name)
-  return new Map(
-    names
-      .filter((name) => !power.isOff(name))
-      .map((name) => [name, `http://127.0.0.1:${ports.get(name) ?? 0}`]),
-  )
-}
-
-const isServing = ({ models }: CampaignFolder, node: Node): boolean =>
-  models.some((model) => isServedBy(model, node))
 
 async function linkAllDatasets(
   { nodes: all, data, profiles }: CampaignFolder,
@@ -197,27 +190,10 @@ function listCollectedPaths(
   )
 }
 
-/** Returns each agent's port. Agents come before the models, because an EdgeModel without agents emits a warning. */
-async function createNodes(
-  folder: CampaignFolder,
-  { client, agents: settings }: ControlPlane,
-  { now, live }: { now: number; live: LiveSetup | undefined },
-): Promise<Map<string, number>> {
+async function createNodes(folder: CampaignFolder, client: KubeClient, now: number): Promise<void> {
   const lastTransitionTime = formatTimestamp(now)
   const status = { conditions: [{ type: 'Ready', status: 'True' as const, lastTransitionTime }] }
   for (const node of folder.nodes) await client.create(nodes, { ...node, status })
-  // Only agents report the charge.
-  const needsCharge = folder.rounds.some(({ spec }) => spec.participants.minCharge !== undefined)
-  const withAgent = folder.nodes.filter(
-    (node) => needsCharge || isServing(folder, node) || live?.collectorNodes.has(node.metadata.name),
-  )
-  const free = await findFreePorts(withAgent.length)
-  const ports = new Map(withAgent.map(({ metadata }, index) => [metadata.name, free[index] ?? 0]))
-  for (const [node, port] of ports) {
-    const powerSupplyDir = resolve(folder.path, DATA_DIR, node, 'power_supply')
-    await client.create(pods, buildAgentPod({ node, port, powerSupplyDir }, settings))
-  }
-  return ports
 }
 
 async function applyManifests(

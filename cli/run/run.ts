@@ -1,6 +1,7 @@
 // `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
 import { join } from 'node:path'
 import type { Dashboard } from '#dashboard/server/http/server.ts'
+import { markScratch } from '#lib/files/scratch.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { readCampaignFolder, type CampaignFolder } from '#local/folder/campaign-folder.ts'
@@ -57,7 +58,14 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
   for (const line of failures) print(line)
   await using dashboard = await openDashboard(options, print)
   const trainers = await prepareTrainers(folder, { out, print, environment: machine.userEnvironment })
-  const campaign = await startLocalCampaign(folder, options.root, machine, { trainers, live: live?.setup })
+  // The state is removed on exit, so the hub need not make it survive a crash.
+  using _scratch = markScratch(join(options.root, 'hub'))
+  const campaign = await startLocalCampaign(folder, options.root, machine, {
+    trainers,
+    live: live?.setup,
+    // The dashboard would show the agents as missing.
+    defersAgents: !dashboard,
+  })
   try {
     await using _switches = followNodeSwitches(campaign, folder, options)
     using _hopeless = endHopelessWaits(campaign, folder, print)
