@@ -9,6 +9,18 @@ describe('canonical JSON', () => {
     expect(equalValues({ a: 1, b: undefined }, { a: 1 })).toBe(true)
     expect(equalValues([1, 2], [2, 1])).toBe(false)
   })
+
+  it('compares any two values as their sorted JSON does', () => {
+    const leaves = [undefined, null, NaN, 0, -0, '', '0', new Date(0), new Date(0).toJSON(), [], {}]
+    const values = [
+      ...leaves,
+      ...leaves.flatMap((a) => [[a], [a, a], { a }, { constructor: a }, { b: 1, a }]),
+    ]
+    const wrong = values.flatMap((a) =>
+      values.filter((b) => equalValues(a, b) !== (toSortedJson(a) === toSortedJson(b))).map((b) => [a, b]),
+    )
+    expect(wrong).toEqual([])
+  })
 })
 
 describe('findDifference', () => {

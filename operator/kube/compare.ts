@@ -3,10 +3,20 @@
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { toSortedJson } from '#lib/sorted-json.ts'
 
-/** Compares as JSON, ignoring key order and undefined fields. */
+/** Compares as JSON, ignoring key order and undefined fields. A status is large, so this stops at a difference. */
 export function equalValues(a: unknown, b: unknown): boolean {
-  return toSortedJson(a) === toSortedJson(b)
+  if (a === b) return true
+  if (Array.isArray(a) && Array.isArray(b))
+    return a.length === b.length && a.every((item, index) => equalValues(item ?? null, b[index] ?? null))
+  if (!isPlain(a) || !isPlain(b)) return toSortedJson(a) === toSortedJson(b)
+  return (
+    Object.keys(a).every((key) => equalValues(a[key], Object.hasOwn(b, key) ? b[key] : undefined)) &&
+    Object.keys(b).every((key) => Object.hasOwn(a, key) || b[key] === undefined)
+  )
 }
+
+const isPlain = (value: unknown): value is Record<string, unknown> =>
+  isRecord(value) && Object.getPrototypeOf(value) === Object.prototype
 
 /** Returns the path of the first desired field that differs. Extra fields and extra named list items are OK. */
 export function findDifference(desired: unknown, observed: unknown, path = ''): string | undefined {
