@@ -84,6 +84,8 @@ export const TrainSettings = HubSettings.extend(CampaignSettings.shape)
     TRIBUTARY_RETRAINS: z.enum(['true', 'false'], 'expected true or false').optional(),
     /** With secure aggregation: verifies the certificates of the other members. */
     TRIBUTARY_OPERATOR_KEY: Key.optional(),
+    /** Set by a local run, whose work folders need not survive a crash of the machine. */
+    TRIBUTARY_WORK_IS_SCRATCH: z.literal('true', 'expected true').optional(),
   })
 export type TrainSettings = z.infer<typeof TrainSettings>
 

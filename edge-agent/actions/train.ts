@@ -1,6 +1,7 @@
 // The command of a training pod.
 import { mkdir } from 'node:fs/promises'
 
+import { markScratch } from '#lib/files/scratch.ts'
 import { raiseOomScore } from '#lib/process/oom-score.ts'
 
 import type { TrainFlags } from '../commands.ts'
@@ -16,6 +17,7 @@ export async function train(flags: TrainFlags, context: Context): Promise<string
   const { signal } = context.shutdown
   raiseOomScore()
   const settings = readSettings(TrainSettings, context.environment)
+  using _scratch = settings.TRIBUTARY_WORK_IS_SCRATCH && markScratch(flags.workFolder)
   await mkdir(flags.workFolder, { recursive: true })
   await checkPrepared(flags.workFolder)
   const modelUid = settings.TRIBUTARY_HANDOVER_MODEL

@@ -33,6 +33,7 @@ describe('buildPodCommand', () => {
     ])
     expect(command.tokenFile).toBe('/run/a/pods/1/token/token')
     expect(command.environment).toMatchObject({
+      TRIBUTARY_WORK_IS_SCRATCH: 'true',
       TRIBUTARY_NODE_NAME: 'a',
       TRIBUTARY_POD_UID: 'uid-1',
       TRIBUTARY_DATASET: '{"labelColumns":["label"],"path":"/run/a/disk/srv/digits/samples.csv"}',

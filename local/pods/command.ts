@@ -72,6 +72,7 @@ export function buildPodCommand(pod: Pod, location: PodLocation): Command {
       ...buildEnvironment(container, pod, location, args[0] === 'collect' ? [] : mounts),
       // All edge controllers share one address, so a fixed port would fit only one of them.
       ...(args[0] === 'aggregate' && { TRIBUTARY_PORT: '0' }),
+      ...(args[0] === 'train' && { TRIBUTARY_WORK_IS_SCRATCH: 'true' }),
     },
     folders: mounts.map(({ folder }) => folder),
     tokenFile: token && join(token.folder, 'token'),
