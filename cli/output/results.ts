@@ -18,7 +18,7 @@ import { alignColumns } from './table.ts'
 type Campaign = Pick<FederatedRoundResource, 'metadata' | 'spec' | 'status'>
 
 /** `test` is the evaluation of the same round on a test set. Returns no lines if there is nothing to show. */
-export function formatResults(campaign: Campaign, test?: EvaluationStatus): string[] {
+export function formatResults(campaign: Campaign, test?: EvaluationStatus, omitsClasses = false): string[] {
   const { status = {}, metadata } = campaign
   if (status.statistics)
     return [
@@ -29,7 +29,7 @@ export function formatResults(campaign: Campaign, test?: EvaluationStatus): stri
   const { evaluation } = status
   const body = [
     ...formatMetrics(campaign, test),
-    ...(evaluation ? formatClasses(evaluation, 'class') : []),
+    ...(evaluation && !omitsClasses ? formatClasses(evaluation, 'class') : []),
     ...(test ? formatClasses(test, 'class, test set') : []),
     ...formatFacts(campaign),
     ...formatUpdateMetrics(status),

@@ -39,7 +39,7 @@ function start(device: string, environment = {}, spec = {}): { run: ProcessGroup
 
 async function waitForFinalStatus({ run, folder }: ReturnType<typeof start>): Promise<FederatedRoundStatus> {
   expect(await run.ended, run.output + run.errors).toBe(0)
-  expect(run.output).toContain('  a: version 2, ')
+  expect(run.output).toMatch(/\n {2}a(, b)?: version 2, /)
   const objects = parseAllDocuments(readFileSync(join(folder, 'kept/objects.yaml'), 'utf8'))
   const found = objects.find((object) => object.get('kind') === 'FederatedRound')
   return (found!.toJS() as { status: FederatedRoundStatus }).status

@@ -40,18 +40,21 @@ export async function printAgentResults(
   )
   let allServeLatest = true
   const evaluations = new Map<string, EvaluationStatus>()
+  const devicesByResult = new Map<string, string[]>()
   for await (const { device, version, text, evaluation, problem } of queryAgents(agents, model, test)) {
     // Ctrl-C has also stopped the agents, which is no fault of theirs.
     signal.throwIfAborted()
     const isLatest = `v${version}` === latest
     const stale = `error: ${device} serves version ${version} of ${model.metadata.name}, not the latest`
     if (!isLatest) output.screen?.print(stale)
-    const unscored =
-      problem === undefined ? [] : [`warning: an agent was not scored on the test set: ${problem}`]
-    printDetail(output, `  ${device}: version ${version}, ${text}`, unscored)
+    if (problem !== undefined)
+      output.screen?.warnings.add(`warning: an agent was not scored on the test set: ${problem}`)
+    const result = `version ${version}, ${text}`
+    devicesByResult.set(result, [...(devicesByResult.get(result) ?? []), device])
     if (evaluation) evaluations.set(device, evaluation)
     allServeLatest &&= isLatest
   }
+  for (const [result, devices] of devicesByResult) printDetail(output, `  ${devices.join(', ')}: ${result}`)
   const { lines, warnings } = formatDetails(evaluations)
   for (const line of lines) printDetail(output, `  ${line}`)
   for (const warning of warnings) printDetail(output, `  ${warning}`, [warning])

@@ -38,7 +38,7 @@ export async function formatTestScores(
       trained.push(`  ${node}: failed: ${rejection.reason}: ${rejection.detail}`)
     else skipped.push(`  ${node}: skipped: ${problem ?? 'it never trained in the campaign'}`)
   }
-  const subject = folder.rounds.length > 1 ? `Baseline of ${campaign.metadata.name}` : 'Baseline'
+  const subject = folder.rounds.length > 1 ? `Alone in ${campaign.metadata.name}` : 'Alone'
   const unit = 'folders' in test.table ? 'files' : 'rows'
   return [
     `\n${subject}, each device training only on its own ${unit}, scored on the same test ${unit}:`,

@@ -38,8 +38,13 @@ export function formatEnding({ failure = [], verdicts, facts, warnings }: Ending
   )
   const hiddenNodes =
     add(nodes.slice(0, MAX_FAILED_NODES).map(wrapText)) + nodes.slice(MAX_FAILED_NODES).length
-  const hiddenTables = add([all.flatMap(({ sentence, table }) => [...sentence, ...table, ''])])
-  if (hiddenTables > 0) add(all.map(({ sentence }) => sentence))
+  const forms = listForms(all)
+  const room = MAX_LINES - lines.length - facts.flatMap(wrapText).length
+  // Warnings displace a verdict's details, but not its table.
+  const needed = warnings.flatMap(wrapText).length
+  const form = forms.find(({ length }, index) => length < room - (index < forms.length - 1 ? needed : 0))
+  const hiddenTables = Number(form !== forms[0])
+  add(form ? [form] : all.map(({ sentence }) => sentence))
   const hiddenFacts = add(facts.map(wrapText))
   const count = add(warnings.map(wrapText))
   if (hiddenNodes + hiddenTables + hiddenFacts + count === 0) return lines
@@ -47,17 +52,31 @@ export function formatEnding({ failure = [], verdicts, facts, warnings }: Ending
   return [...lines, `${subject} not shown; --verbose prints everything.`]
 }
 
+/** The tables with all their details, and then with fewer and fewer. */
+function listForms(verdicts: readonly ReturnType<typeof formatVerdict>[]): string[][] {
+  const most = Math.max(0, ...verdicts.map(({ details }) => details.length))
+  return Array.from({ length: most + 1 }, (_, dropped) =>
+    verdicts.flatMap(({ sentence, table, details }) => [
+      ...sentence,
+      ...table,
+      ...details.slice(0, most - dropped).flat(),
+      '',
+    ]),
+  )
+}
+
 /** Also breaks a long path, so that the lines can be counted. */
 function wrapHard(text: string, width: number): string[] {
   return wrap(text, width).flatMap((line) => line.match(new RegExp(`.{1,${width}}`, 'gu')) ?? [])
 }
 
+/** A command has its own line, so that the line can be pasted. */
 export function formatNextStep(state: 'Failed' | 'Serving' | 'Kept' | 'NotKept', folder: string): string {
   const run = (...words: string[]): string => sanitize(formatCommand(['tributary', ...words, folder]))
   return {
-    Failed: `Next: fix the cause above, then: ${run('check', '--strict')}`,
+    Failed: `Next, fix the cause above, then run:\n  ${run('check', '--strict')}`,
     Serving: 'Next: send requests (docs/guides/predictions.md), or stop with Ctrl-C.',
-    Kept: `Next: see the curves with: ${run('dashboard', '--folder')}`,
-    NotKept: `Next: get predictions with: ${run('run', '--serve')}`,
+    Kept: `Next, see the curves with:\n  ${run('dashboard', '--folder')}`,
+    NotKept: `Next, get predictions with:\n  ${run('run', '--serve')}`,
   }[state]
 }

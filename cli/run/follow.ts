@@ -4,7 +4,7 @@ import { ProgressPrinter } from '../output/progress.ts'
 import { type LocalCampaign } from './local-campaign.ts'
 import { MetricHistory } from './metric-history.ts'
 import { describeTimeouts, waitForOutcome, type Outcome } from './outcome.ts'
-import { ProgressLine } from './progress-line.ts'
+import { omitStartingPods, ProgressLine } from './progress-line.ts'
 import { getLatestVersion, saveResults } from './results.ts'
 import { cannotStart, createCrashLoopReporter, formatTrainerFailures } from './trainer-failures.ts'
 import { createWaitReporter } from './waits.ts'
@@ -41,7 +41,7 @@ export async function followCampaigns(
         for (const round of caches.campaigns.list(
           ({ spec, status }) => !spec.suspend && status?.phase !== 'Suspended',
         )) {
-          progress.show(round)
+          progress.show(screen ? round : { ...round, status: omitStartingPods(round.status) })
           showWait(round)
           showCrashLoops(round, campaign.listTrainers())
         }
@@ -64,7 +64,7 @@ async function saveInterrupted(campaign: LocalCampaign, { root, out }: RunContex
     .list()
     .some((model) => getLatestVersion(campaign.caches, model) > 1)
   if (out === undefined || !hasVersion)
-    return '\nInterrupted. Nothing was saved; a local run always starts over.'
+    return `\nInterrupted. Nothing was saved${hasVersion ? ' without --out' : ''}; a local run always starts over.`
   // After a signal, nothing else would print the error.
   const lines = await saveResults(campaign, { root, out, isCompleted: false }).catch((error: unknown) => [
     getErrorMessage(error),

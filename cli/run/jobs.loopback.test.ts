@@ -80,10 +80,12 @@ describe('tributary run', () => {
       },
       '--skip-alone',
     )
-    expect(Number(/ a: version 2, meanAbsoluteError ([\d.e-]+)/.exec(output)?.[1]), output).toBeLessThan(0.05)
+    expect(Number(/ a, b: version 2, meanAbsoluteError ([\d.e-]+)/.exec(output)?.[1]), output).toBeLessThan(
+      0.05,
+    )
   })
 
-  it('scores a model with a fixed batch size, and exits with 0 although baselines fail', async () => {
+  it('scores a model with a fixed batch size, and exits with 0 although nodes fail alone', async () => {
     const output = await runJob(
       {
         ...RARE_CLASS,
@@ -98,7 +100,8 @@ describe('tributary run', () => {
       '--plot=plot.svg',
     )
     const scores = 'accuracy 95.0 %, balancedAccuracy 50.0 %, macroF1 0.487\n'
-    expect(output).toContain(`\n  c: version 2, ${scores}  most frequent class: ${scores}`)
+    expect(output).toContain(`\n  a, b, c: version 2, ${scores}  most frequent class: ${scores}`)
+    expect(output.match(/^ {2}class +labels /gm)).toHaveLength(1)
     expect(output).toContain('\n  warning: the model finds no test sample of class fraud (0 of 1)\n')
     expect(output).toMatch(
       /same test rows:\n {2}b: skipped: .+\n {2}a: accuracy 95.+\n {2}c: failed: DatasetMismatch: /,
@@ -118,16 +121,16 @@ describe('tributary run', () => {
       },
       '--skip-alone',
     )
-    expect(output).toMatch(/on 5100 test rows .*\n {2}a: version 2, meanAbsoluteError .*, r2 1\.000\n/)
+    expect(output).toMatch(/on 5100 test rows .*\n {2}a, b: version 2, meanAbsoluteError .*, r2 1\.000\n/)
   })
 
   it("rates an autoencoder's served anomaly scores", async () => {
     const output = await runJob(ANOMALIES)
     expect(output).toMatch(
-      /\nauc \(higher is better\) on the test set:\n[^]*\noverall +\d+ +0\.50+ [^]*Baseline: chance/,
+      /\nauc \(higher is better\) on .*the test set:\n[^]*\n(overall|test set) +\d+ +0\.50+ [^]*Baseline: chance/,
     )
     expect(output).toMatch(
-      /\n {2}a: version 2, meanSquaredError \S+, auc 1\.000, anomalies found 100\.0 %, false alarms \d\.\d %\n/,
+      /\n {2}a, b: version 2, meanSquaredError \S+, auc 1\.000, anomalies found 100\.0 %, false alarms \d\.\d %\n/,
     )
   })
 

@@ -21,7 +21,7 @@ it('quotes a folder with spaces in the commands for a cluster', () => {
   } as never)
   expect(text).toContain("tributary check 'my job' ")
   expect(text).toContain(
-    "configmap m '--from-file=m.onnx=my job/m.onnx'; kubectl apply -f 'my job/manifests'",
+    "configmap m '--from-file=m.onnx=my job/m.onnx'\n  kubectl apply -f 'my job/manifests'",
   )
 })
 
@@ -40,7 +40,7 @@ it('creates a shared ConfigMap once, and applies no Node', () => {
     hasNodeManifests: true,
   }
   expect(formatClusterCommands(folder as never)).toContain(
-    '; kubectl create configmap m --from-file=a=j/a --from-file=b=j/b; remove the Node manifests; kubectl apply',
+    '\n  kubectl create configmap m --from-file=a=j/a --from-file=b=j/b\n  remove the Node manifests\n  kubectl apply',
   )
 })
 

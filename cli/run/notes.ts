@@ -55,7 +55,7 @@ function formatModelSteps({ path, models, downloads }: CampaignFolder): string[]
 export function formatClusterCommands(folder: CampaignFolder): string {
   const { path, manifests, rounds, profiles, hasNodeManifests } = folder
   const files = [...formatModelSteps(folder), ...(hasNodeManifests ? ['remove the Node manifests'] : [])]
-  const install = 'helm install tributary (docs/guides/install.md)'
+  const install = 'install the chart (docs/guides/install.md)'
   const trainers = rounds.some(hasTrainer)
     ? [
         `push the trainer's image and allow it in the chart (tributary check ${formatCommand([path])} prints the values)`,
@@ -64,5 +64,5 @@ export function formatClusterCommands(folder: CampaignFolder): string {
   const apply = profiles.some(({ spec }) => spec.sensors?.length)
     ? `set the sensors' addresses and apply ${formatCommand([manifests])}, the campaigns only once the nodes have readings (docs/guides/devices.md)`
     : `kubectl apply -f ${formatCommand([manifests])}`
-  return `On a cluster: ${[install, ...trainers, ...files, apply].join('; ')}`
+  return ['On a cluster:', install, ...trainers, ...files, apply].join('\n  ')
 }

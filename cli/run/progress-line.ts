@@ -1,10 +1,17 @@
 // Shows the progress of all campaigns in one line of a terminal.
 import { appendCoverage } from '#crds/common/coverage.ts'
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { listProblems, type Round } from '../output/progress.ts'
 import type { Screen } from './screen.ts'
 
 const STARTING = ['PodPending', 'NotConnected']
+
+/** A starting pod is a problem only if it has not started by the end. */
+export function omitStartingPods(status: FederatedRoundStatus = {}): FederatedRoundStatus {
+  if (status.phase === 'Completed') return status
+  return { ...status, participants: status.participants?.filter(({ reason }) => !STARTING.includes(reason)) }
+}
 
 export class ProgressLine {
   readonly #screen: Screen
@@ -32,11 +39,7 @@ export class ProgressLine {
     const [wait] = phase === 'Waiting' ? listProblems({ ...status, participants: [] }) : []
     if (wait !== undefined && wait !== this.#waits.get(name)) this.#screen.print(sanitize(`${name}: ${wait}`))
     this.#waits.set(name, wait)
-    // A starting pod is a problem only if it has not started by the end.
-    const participants = status.participants?.filter(
-      ({ reason }) => phase === 'Completed' || !STARTING.includes(reason),
-    )
-    for (const problem of listProblems({ ...status, participants }).filter((text) => text !== wait))
+    for (const problem of listProblems(omitStartingPods(status)).filter((text) => text !== wait))
       this.#screen.warnings.add(`warning: during ${name}: ${problem}`)
     this.#screen.showProgress([...this.#texts.values()].join(' | ') || 'waiting for the agents')
   }

@@ -17,7 +17,7 @@ import { MetricHistory } from './metric-history.ts'
 import { type Outcome } from './outcome.ts'
 import { saveResults } from './results.ts'
 import { printDetail } from './screen.ts'
-import { printTestResults } from './test-results.ts'
+import { listTested, printTestResults } from './test-results.ts'
 import { cannotStart, formatCannotStart, omitLogPointers } from './trainer-failures.ts'
 import { formatLocalResults, listLocalWarnings } from './trainer-results.ts'
 import { judgeCampaigns } from './verdicts.ts'
@@ -30,11 +30,11 @@ export async function monitorCampaign(campaign: LocalCampaign, context: RunConte
   const history = new MetricHistory()
   const outcome = await followCampaigns(campaign, history, context)
   const isCompleted = outcome === 'completed'
-  await printResults(campaign, context)
+  await printResults(campaign, context, isCompleted)
   const saved = out === undefined ? undefined : await saveResults(campaign, { root, out, isCompleted })
   if (saved) printDetail(context, saved.join('\n'))
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, history.renderPlot()))
-  if (isCompleted) return await endCompleted(campaign, context, saved ?? listUnsaved(campaign))
+  if (isCompleted) return await endCompleted(campaign, context, saved ?? [])
   const failure = toNodePaths(await explainFailure(campaign, outcome, context), folder, root)
   // A screen ends with the summary, and other output with the details.
   if (context.screen) printTrainerFailures(campaign, context)
@@ -60,10 +60,10 @@ async function endCompleted(
   const serving = serve ? listAddresses(campaign, context) : []
   await printVerdicts(campaign, context, { facts: [...serving, ...saved] })
   const isKept = await context.keeper.keep()
-  // Otherwise the dashboard's address is the next step.
-  if (serve || !context.hasDashboard)
-    context.screen?.print(formatNextStep(serve ? 'Serving' : isKept ? 'Kept' : 'NotKept', folder.path))
   printDetail(context, [`\n${CLUSTER_DIFFERENCES}`, formatClusterCommands(folder), ...serving].join('\n'))
+  // The dashboard's address is a next step too, and a pipe of a serving run ends with the agents' addresses.
+  if (serve) context.screen?.print(formatNextStep('Serving', folder.path))
+  else if (!context.hasDashboard) context.print(formatNextStep(isKept ? 'Kept' : 'NotKept', folder.path))
   if (serve && !signal.aborted) await once(signal, 'abort')
   return allServeLatest
 }
@@ -74,31 +74,33 @@ async function printVerdicts(
   context: RunContext,
   others: Pick<Ending, 'failure' | 'facts'>,
 ): Promise<void> {
-  const { screen, runtime } = context
+  const { screen, runtime, out, print } = context
   const verdicts = await judgeCampaigns(campaign, { ...context, entry: runtime.entry })
-  if (!screen) return
-  for (const line of formatEnding({ ...others, verdicts, warnings: [...screen.warnings] }, screen.width))
-    screen.print(line)
+  const ending = screen && formatEnding({ ...others, verdicts, warnings: [...screen.warnings] }, screen.width)
+  for (const line of ending ?? []) print(line)
+  // This line is not among the facts, which a full screen omits.
+  if (out === undefined && campaign.caches.campaigns.list().some(({ status }) => status?.modelVersion))
+    print('The model was not saved; to save it, run again with --out DIR.')
 }
 
-async function printResults(campaign: LocalCampaign, context: RunContext): Promise<void> {
+async function printResults(
+  campaign: LocalCampaign,
+  context: RunContext,
+  isCompleted: boolean,
+): Promise<void> {
   const { folder, root, print } = context
   const rounds = campaign.caches.campaigns.list()
+  const tested = isCompleted ? listTested(campaign, context) : []
   for (const line of formatDataReports(await context.readLogs(), join(root, 'devices'), rounds))
     printDetail(context, line, [line])
   for (const round of rounds) {
     const asOnNode = (text: string): string => toNodePaths(text, folder, root)
-    const lines = formatLocalResults(round, campaign.listTrainers()).map(asOnNode)
+    const lines = formatLocalResults(round, campaign.listTrainers(), tested.includes(round)).map(asOnNode)
     // Statistics have no verdict, so they are the result.
     if (round.status?.statistics) print(lines.join('\n'))
     else if (lines.length > 0)
       printDetail(context, lines.join('\n'), listLocalWarnings(round, campaign.listTrainers()).map(asOnNode))
   }
-}
-
-function listUnsaved({ caches }: LocalCampaign): string[] {
-  const hasModel = caches.campaigns.list().some(({ status }) => status?.modelVersion !== undefined)
-  return hasModel ? ['The model was not saved; to save it, run again with --out DIR.'] : []
 }
 
 async function explainFailure(

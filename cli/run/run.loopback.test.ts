@@ -45,7 +45,9 @@ describe('tributary run', () => {
     expect(await run?.ended, run?.errors).toBe(0)
     expect(run?.output).toMatch(/\nforecast\s+Completed\s+2\/2\s+2\/2\s+\S+\s+v2\n/)
     expect(run?.output).toMatch(/\nforecast\s+v2\s+Ready\s+2\/2 /)
-    for (const device of ['a', 'b']) expect(run?.output).toMatch(`  ${device}: version 2, `)
+    expect(run?.output).toContain('\n  a, b: version 2, ')
+    expect(run?.output).not.toMatch(/NotConnected|PodPending|not saved/)
+    expect(run?.output.split('\n').at(-2)).toBe(`  tributary dashboard --folder ${join(folder, 'campaign')}`)
     expect(readdirSync(join(folder, 'kept')).sort()).toEqual([
       'forecast.manifest.json',
       'forecast.onnx',
@@ -56,11 +58,15 @@ describe('tributary run', () => {
     expect(run?.output).toContain(
       '\nSaved to kept: objects.yaml, signing-key.pem, forecast.onnx, forecast.manifest.json, forecast.status.json\n',
     )
-    expect(run?.output).toMatch(/same test rows:\n {2}a: meanAbsoluteError \d/)
-    expect(run?.output).toMatch(/\nVerdict of forecast:\n.*ederat.*\n.* on the test set:\nnode .*\na +30 /)
+    expect(run?.output).toMatch(/\nAlone, .* same test rows:\n {2}a: meanAbsoluteError \d/)
+    expect(run?.output).toMatch(/\nVerdict of forecast:\n.*ederat.*\n.* on the test set:\nnode .*\na +8 /)
     const objects = readFileSync(join(folder, 'kept/objects.yaml'), 'utf8')
     expect(objects).toContain('kind: FederatedRound\n')
     expect(objects).toContain('\n  outcome: Completed\n')
+    const readTime = (pattern: RegExp): number => Date.parse(pattern.exec(objects)?.[1] ?? '')
+    expect(readTime(/\n {2}name: agent-a\n[^]*?creationTimestamp: (\S+)/)).toBeGreaterThanOrEqual(
+      readTime(/ completedAt: (\S+)/),
+    )
     expect(objects).toMatch(/ data:\s+nodes: 2\s+rows: 82\s+samples: 82\s+skipped:\s+missingLabel: 1\n/)
     expect(run?.output).toContain('\nwarning: test.csv: 30 samples; skipped: brokenLine 1\n')
     expect(run?.output).toContain('\nwarning: a: 2.4 % of the data is dropped: missingLabel 1\n')
@@ -95,7 +101,7 @@ describe('tributary run', () => {
     expect(lines.filter(({ length }) => length > 80)).toEqual([])
     expect(lines[0]).toMatch(/^(Federating|The federated model) /)
     expect(lines).toContain('warning: a: 2.4 % of the data is dropped: missingLabel 1')
-    expect(lines.at(-1)).toBe('Next: see the curves with: tributary dashboard --folder campaign')
+    expect(lines.slice(-2)).toEqual(['Next, see the curves with:', '  tributary dashboard --folder campaign'])
     const status = JSON.parse(
       readFileSync(join(folder, 'kept/forecast.status.json'), 'utf8'),
     ) as FederatedRoundStatus
@@ -142,7 +148,8 @@ describe('tributary run', () => {
     writeFileSync(join(folder, 'campaign/data/a/rows.csv'), `a,b,c,d,target,other\n${rows.join('\n')}\n`)
     const { ended } = start('--serve', '--skip-alone')
     await expect.poll(() => run?.output).toMatch(/\n {2}b: http:\S+\n$/)
-    expect(run?.output).toContain('  b: version 2, ready\n')
+    expect(run?.output).toContain('  a, b: version 2, ready\n')
+    expect(run?.output).toContain('\nThe model was not saved; to save it, run again with --out DIR.\n')
     expect(run?.output).toContain('\nwarning: a: line 2 has a number like 1.234')
     const address = /a: (http:\S+)/.exec(run?.output ?? '')?.[1] ?? ''
     expect(address).toMatch(/\/v2\/models\/default\.forecast$/)
@@ -182,7 +189,7 @@ describe('tributary run', () => {
     const why = new ProcessGroup([CLI_PROGRAM, 'why', '--folder=campaign', '--fail-on=critical'], folder)
     expect(await why.ended, why.errors).toBe(3)
     expect(why.output).toMatch(/^fr\/forecast: Failed .*TrainingDiverged on .*run the folder again/s)
-    expect(why.output).not.toContain('kubectl')
+    expect(why.output).not.toMatch(/kubectl|agent/i)
     expect(run?.alive()).toEqual([])
   })
 

@@ -11,7 +11,7 @@ import { hasTrainer } from '#local/folder/trainers.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { openTestSamples, type TestSamples } from '#simulation/test-samples.ts'
 import { describeUndecoded, readTestSet, type TestSet } from '#simulation/test-set.ts'
-import { printAgentResults } from './agent-results.ts'
+import { getServingAgents, printAgentResults } from './agent-results.ts'
 import type { AgentTest } from './evaluation.ts'
 import type { LocalCampaign } from './local-campaign.ts'
 import { printDetail, printWarning, type RunOutput } from './screen.ts'
@@ -60,6 +60,18 @@ export async function printTestResults(campaign: LocalCampaign, context: TestCon
       '\nnote: with a container trainer, no test set is scored and no device is trained alone for comparison',
     )
   return allServeLatest
+}
+
+/** The campaigns whose models `printTestResults` scores on a test set. */
+export function listTested(
+  campaign: LocalCampaign,
+  { folder, tests }: Pick<TestContext, 'folder' | 'tests'>,
+): (FederatedRoundResource | undefined)[] {
+  return folder.models.flatMap((model) => {
+    const round = chooseServedRound(campaign, folder, model)
+    const isTested = round && tests.get(round)?.table && getServingAgents(campaign, folder, model).length > 0
+    return isTested ? [getResource(campaign, round)] : []
+  })
 }
 
 function getResource({ caches }: LocalCampaign, { metadata }: Round): FederatedRoundResource | undefined {

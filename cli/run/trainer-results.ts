@@ -9,8 +9,13 @@ import { formatResults, formatWarnings } from '../output/results.ts'
 
 type Campaign = Pick<FederatedRoundResource, 'metadata' | 'spec' | 'status'>
 
-export function formatLocalResults(campaign: Campaign, records: readonly TrainerRecord[]): string[] {
-  const results = formatResults(campaign)
+/** `isTested` omits the table of classes, because that of the test set follows. */
+export function formatLocalResults(
+  campaign: Campaign,
+  records: readonly TrainerRecord[],
+  isTested = false,
+): string[] {
+  const results = formatResults(campaign, undefined, isTested)
   const added = listTrainerNotes(campaign, records)
   if (added.length === 0) return results
   return [

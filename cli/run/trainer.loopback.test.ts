@@ -65,7 +65,7 @@ describe('tributary run with a container trainer', () => {
     expect(done.output).toMatch(/\n {2}loss +5\.000 +20\.000.*\n {2}distance +2\.000 +4\.000/)
     expect(done.output).toContain('training in round 2: distance 2.000')
     expect(done.output).not.toContain('secret')
-    expect(done.output).toContain('  b: version 2, ready')
+    expect(done.output).toContain('  a, b: version 2, ready')
     expect(done.output).toContain('note: with a container trainer, no test set is scored')
     expect(readTrainers()).toMatchObject(
       ['a', 'b'].map((device) => ({
