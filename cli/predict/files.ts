@@ -5,7 +5,7 @@ import { createPreprocessor } from '#datasets/media/media.ts'
 import { getNoteTexts } from '#datasets/table/notes.ts'
 import { getMaxSeconds, type MediaInput } from '#edge-agent/server/media/media-input.ts'
 import type { ModelDescription } from '#edge-agent/server/runtime/messages.ts'
-import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
+import { SKIP_REASONS } from '#federation/wire/reports/skipped.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { createEncoder, type Samples } from './samples.ts'
 import type { Source } from './settings.ts'
@@ -19,11 +19,13 @@ export async function readFileSamples(
   const { name, type, sampleShape, media } = input
   if (source.keep.length > 0)
     throw new Error("--keep: the model takes files, and the output has each file's name; remove the flag")
-  const skipped = new Map<string, SkipReason>()
+  const skipped = new Map<string, string>()
   const strays: string[] = []
   const files = await listFolder(chooseLayout(settings), {
     onSkip(file, reason) {
-      if (reason === 'emptyFile' || SKIP_REASONS[reason].unit === 'sample') skipped.set(file, reason)
+      const { unit, meaning } = SKIP_REASONS[reason]
+      if (reason === 'noLabel') skipped.set(file, 'the table of columns has no row for it')
+      else if (reason === 'emptyFile' || unit === 'sample') skipped.set(file, meaning)
       else if (reason === 'strayFile') strays.push(file)
     },
   })
@@ -33,7 +35,7 @@ export async function readFileSamples(
   if (skipped.size > 0) all.sort((one, other) => (one.file < other.file ? -1 : 1))
   const reasons = new Map<number, string>()
   for (const [sample, { file, index }] of all.entries())
-    if (index < 0) reasons.set(sample, SKIP_REASONS[skipped.get(file) as SkipReason].meaning)
+    if (index < 0) reasons.set(sample, skipped.get(file) ?? '')
   const encodeColumns =
     files.columns &&
     createEncoder(

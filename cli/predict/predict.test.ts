@@ -395,8 +395,13 @@ describe('images', () => {
 
 describe('the command', () => {
   it.each([
-    ['a missing column', 'p,r\n1,2\n', {}, /column "q" is/],
-    ['an unknown column to keep', 'id,p,q\na,1,2\n', { keep: ['key'] }, /column "key" is/],
+    ['a missing column', 'p,r\n1,2\n', {}, /no column "q", but "p", "r"/],
+    [
+      'an unknown column to keep',
+      'id,p,q\na,1,2\n',
+      { keep: ['key'] },
+      /no column "key", but "id", "p", "q"/,
+    ],
     ['a table without rows', 'p,q\n', {}, /no rows/],
     ['a table without a usable row', 'p,q\n1,x\n2,x\n', {}, /no row has a prediction: column "q" has "x"/],
   ])('fails for %s, and leaves an earlier output as it was', async (_, content, flags, message) => {
@@ -418,6 +423,12 @@ describe('the command', () => {
   ])('does not write the predictions for %s to %s', async (input, out, message) => {
     symlinkSync(write('in/table.csv', 'p,q\n1,2\n'), join(dir, 'link.csv'))
     await expect(run(PAIR, join(dir, input), { out: join(dir, out) })).rejects.toThrow(message)
+  })
+
+  it('gives a model without named columns all columns but the kept ones', async () => {
+    const [model, path] = [modelBytes(echo(2)), write('table', 'id,p,q\n7,1,2\n')]
+    await expect(run(model, path)).rejects.toThrow('name the other columns with --keep')
+    expect((await run(model, path, { keep: ['id'] })).lines[1]).toBe('7,1,2,')
   })
 
   it('rejects a folder that trained another model', async () => {

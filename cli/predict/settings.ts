@@ -90,5 +90,5 @@ function describeInputs({ inputs }: ModelDescription): Settings {
     // Each named input picks its values from these rows in its own order.
     ...(window && { window: isNamed ? { ...window, order: 'RowsFirst' } : window }),
     ...(isNamed && { inputs: named }),
-  }
+  } as Settings
 }

@@ -1,6 +1,5 @@
 // Gives each row or step of a table a sample. With a window, that is the window which ends at the row.
 import type { DatasetConfiguration as Settings } from '#datasets/configuration.ts'
-import { DatasetFailure, findAbsentColumn } from '#datasets/dataset-failure.ts'
 import { measureFeatures } from '#datasets/read.ts'
 import { toArrayNames } from '#datasets/table/arrays.ts'
 import { quote } from '#datasets/table/diagnosis.ts'
@@ -15,6 +14,7 @@ import { cutWindows, type WindowSpec } from '#datasets/windows/windows.ts'
 import type { ModelDescription } from '#edge-agent/server/runtime/messages.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { includesSorted } from '#lib/binary-search.ts'
+import { product } from '#lib/sum.ts'
 import { formatList } from '#lib/text/shorten.ts'
 import { formatValueName, listWindowValues } from '#training/data/windows.ts'
 import { createEncoder, type Samples } from './samples.ts'
@@ -35,6 +35,11 @@ export async function readTableSamples(
   const { trace, steps, featureColumns } = rows
   const window = settings.window ?? { rows: 1, order: 'RowsFirst' }
   const [count, reasons] = steps ? [rows.rows, new Map<number, string>()] : [trace.count, trace.reasons]
+  const [only, other] = inputs.map(({ shape }) => product(shape.slice(1)) / window.rows)
+  if (!settings.featureColumns && (other !== undefined || only !== featureColumns.length))
+    throw new Error(
+      `${path}: the model names no columns, and the file's ${featureColumns.length} do not fit its inputs; name the other columns with --keep, or list the inputs' columns in the EdgeModel`,
+    )
   const filled = checkValues(rows, settings, reasons)
   const { features, starts } = cutSamples(rows, { count, reasons }, settings)
   const names = listWindowValues(featureColumns, window).map(({ column, before }) =>
@@ -49,18 +54,7 @@ export async function readTableSamples(
     featureColumns: names,
     ...measureFeatures(rows, settings),
   }
-  const skipped = formatCounts(rows.skipped ?? {})
-  const [firstBad] = steps ? trace.reasons.values() : []
-  const notes = [
-    ...getNoteTexts(rows.notes),
-    ...(skipped ? [`not used: ${skipped}`] : []),
-    ...(firstBad ? [`rows with unusable values: ${trace.reasons.size}; in the first, ${firstBad}`] : []),
-    ...(window.rows > 1 && !settings.time && !settings.groupBy ? [AS_ONE_SERIES] : []),
-    ...(settings.featureColumns
-      ? []
-      : [`the model names no columns, so it gets these in file order: ${formatList(featureColumns, 10)}`]),
-    ...(filled.length > 0 ? [`the model filled in missing values: ${formatList(filled, 10)}`] : []),
-  ]
+  const notes = listNotes(rows, settings, filled)
   const kept = steps ? describeSteps(rows, steps) : trace.kept
   return {
     count,
@@ -72,6 +66,24 @@ export async function readTableSamples(
   }
 }
 
+function listNotes(
+  { trace, steps, ...rows }: TracedRows,
+  settings: Settings,
+  filled: readonly string[],
+): string[] {
+  const { window, time, groupBy, featureColumns } = settings
+  const skipped = formatCounts(rows.skipped ?? {})
+  const [firstBad] = steps ? trace.reasons.values() : []
+  return [
+    ...getNoteTexts(rows.notes),
+    skipped && `not used: ${skipped}`,
+    firstBad && `rows with unusable values: ${trace.reasons.size}; in the first, ${firstBad}`,
+    (window?.rows ?? 1) > 1 && !(time ?? groupBy) && AS_ONE_SERIES,
+    !featureColumns && `the model names no columns, so it gets these: ${formatList(rows.featureColumns, 10)}`,
+    filled.length > 0 && `the model filled in missing values: ${formatList(filled, 10)}`,
+  ].flatMap((note) => (note ? [note] : []))
+}
+
 async function readTracedRows({ path, keep, folder }: Source, settings: Settings): Promise<TracedRows> {
   const { labelColumns, weightColumn, ...others } = settings
   const unusedColumns = labelColumns.concat(weightColumn ?? [])
@@ -81,16 +93,18 @@ async function readTracedRows({ path, keep, folder }: Source, settings: Settings
     return rows as TracedRows
   } catch (error) {
     if (error instanceof RangeError) throw error
-    const problem = describeError(error)
-    const hint = findAbsentColumn(
-      new DatasetFailure('DatasetMismatch', path, problem, getPlaces(error)),
-    )?.hint
-    const remedy =
-      hint === undefined || folder !== undefined
-        ? ''
-        : "; if the campaign's data set renames or reshapes columns, add --folder"
-    throw new Error(`${path}: ${problem}${hint ?? ''}${remedy}`, { cause: error })
+    throw new Error(`${path}: ${describeAbsent(error, folder) ?? describeError(error)}`, { cause: error })
   }
+}
+
+/** The readers' own message assumes manifests, and may not quote the file's names. */
+function describeAbsent(error: unknown, folder: string | undefined): string | undefined {
+  const { absent } = getPlaces(error).find((place) => place.absent) ?? {}
+  if (!absent || folder !== undefined) return undefined
+  const [lacking, present] = [absent.names, absent.listColumns()].map((names) =>
+    formatList(names.map(quote), 10),
+  )
+  return `it has no column ${lacking}, but ${present}; correct the names, or add --folder if the campaign's data set renames columns, names a sheet or has a long table`
 }
 
 /** Adds a reason for each row that lacks a required value. Returns how many values the model fills in, by column. */

@@ -2,7 +2,7 @@
 import { type ColumnRole, lacksValue } from './columns.ts'
 import { quote } from './diagnosis.ts'
 
-export interface BadRow {
+interface BadRow {
   /** May quote a cell, so it must not leave the machine. */
   readonly problem: string
   /** Set if the row belongs to no series: it is malformed or filtered, or lacks its time or group. */
