@@ -1,11 +1,6 @@
 import { Command } from 'commander'
 import { runAndReportErrors } from '../errors.ts'
-
-export interface PredictFlags {
-  readonly keep?: readonly string[]
-  readonly folder?: string
-  readonly out?: string
-}
+import type { PredictFlags } from './predict.ts'
 
 export function createPredictCommand(): Command {
   return new Command('predict')

@@ -25,8 +25,7 @@ import { applyDataSettings, type PlannedData } from '#training/data/data.ts'
 import { modelBytes, type ModelParts, node, weight, x } from '#training/testdata/models.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
 import { linearModel, writeJob } from '../testing/job-folder.ts'
-import type { PredictFlags } from './command.ts'
-import { predict } from './predict.ts'
+import { predict, type PredictFlags } from './predict.ts'
 
 await ensureVenvModule()
 const python = await ensureVenv([

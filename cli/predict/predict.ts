@@ -12,11 +12,16 @@ import { ProgressBar } from '../cluster/progress-bar.ts'
 import { readModelBytes } from '../model/read-model.ts'
 import { ignoreClosedPipe, printNote, tryPrint } from '../output/print.ts'
 import { type Columns, describeColumns, formatText } from './columns.ts'
-import type { PredictFlags } from './command.ts'
 import { withOutput, type Write } from './output.ts'
 import type { Samples } from './samples.ts'
 import { resolveSettings } from './settings.ts'
 import { readTableSamples } from './table.ts'
+
+export interface PredictFlags {
+  readonly keep?: readonly string[]
+  readonly folder?: string
+  readonly out?: string
+}
 
 /** Larger batches are no faster, and a model's working memory grows with them. */
 const BATCH_VALUES = 2 ** 15
