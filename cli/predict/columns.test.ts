@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
+import { formatText } from '#insights/csv-text.ts'
 import { someNumbers } from '#training/testdata/models.ts'
-import { formatNumber, formatText } from './columns.ts'
+import { formatNumber } from './columns.ts'
 
 it.each([
   ['plain', 'plain'],

@@ -7,14 +7,12 @@ import {
 } from '#edge-agent/server/http/class-names.ts'
 import { toJsonElements } from '#edge-agent/server/http/json-tensors.ts'
 import type { ModelDescription, TensorValue } from '#edge-agent/server/runtime/messages.ts'
-import { sanitize } from '#insights/sanitize.ts'
+import { formatText } from '#insights/csv-text.ts'
 import { sum } from '#lib/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 import { areProbabilities } from '#training/data/output-kind.ts'
 
 const POWERS = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`))
-const PLAIN = /^\w[\w .:/-]*$/
-const NEGATIVE = /^-(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:e[-+]?\d+)?$/i
 
 export interface Columns {
   readonly names: readonly string[]
@@ -116,14 +114,4 @@ export function formatNumber(value: number): string {
     if (Math.fround(rounded) === value) return String(rounded)
   }
   return String(value)
-}
-
-/**
- * A leading apostrophe makes a spreadsheet read a cell as text. Where the list separator is a semicolon, a spreadsheet
- * splits there even inside these quotes, so what follows a semicolon gets one too.
- */
-export function formatText(cell: string): string {
-  if (PLAIN.test(cell)) return cell
-  const text = NEGATIVE.test(cell) ? cell : sanitize(cell).replaceAll(/(^|;)(?=[\s"]*[-=+@－＝＋＠])/g, "$1'")
-  return /[",;]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

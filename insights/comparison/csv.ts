@@ -1,16 +1,14 @@
 // Writes the curves of a comparison as CSV (RFC 4180), one row per campaign and round. No cell can become a formula.
 import { toCoverageCells } from '#crds/common/coverage.ts'
 import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
+import { formatText } from '../csv-text.ts'
 import { getMetric, type CurvePoint } from '../curve.ts'
-import { sanitize } from '../sanitize.ts'
 import type { ComparedCampaign, Comparison } from './comparison.ts'
 
 type Cell = string | number | undefined
 /** `index` is the campaign's position in the comparison, and selects its settings. */
 type Row = CurvePoint &
   Pick<ComparedCampaign, 'namespace' | 'name' | 'uid' | 'baseVersion'> & { index: number }
-
-const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?$/
 
 export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): string {
   const isNoised = campaigns.some(({ curve }) =>
@@ -42,12 +40,6 @@ export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): s
   return [header, ...rows].map((cells) => `${cells.map(formatCell).join(',')}\r\n`).join('')
 }
 
-/**
- * A leading apostrophe makes a spreadsheet read a cell as text. Where the list separator is a semicolon, a spreadsheet
- * splits there even inside these quotes, so what follows a semicolon gets one too.
- */
 function formatCell(cell: Cell = ''): string {
-  if (typeof cell === 'number' || NUMBER.test(cell)) return String(cell)
-  const text = sanitize(cell).replaceAll(/(^|;)(?=[\s"]*[-=+@－＝＋＠])/g, "$1'")
-  return /[",;]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+  return formatText(String(cell))
 }
