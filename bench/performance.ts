@@ -89,7 +89,10 @@ export const PERFORMANCE: Page = {
         'for eight steps each, and `check` reads 14 manifests. `simulate` trains a 784-32-10 network on 100 nodes with 40 digits ' +
         'each, in four steps a round. A round is a tenth of the difference between 11 rounds and one; the start is the rest ' +
         'of that one round, and includes reading 5,000 digits from CSV. The PyTorch loop trains, averages and evaluates as ' +
-        'much, on one thread. **The loop is faster,** because it has no operator or hub, and does not hash, validate or store updates.',
+        'much, on one thread. **The loop is faster,** because it has no operator or hub, and does not hash, validate or store updates. ' +
+        'The three tables have 5,000 generated rows, eight numbers and a label each. `init`, `simulate --out` and `run --out` get no other settings, ' +
+        'so they also train each node alone. The script trains an `MLPClassifier` with the same two hidden layers of 128 units, batch size ' +
+        'and number of epochs, on the pooled rows and on each table, with one thread. It scores only the final models, and rates no inputs.',
     },
     masking: {
       text:

@@ -1,6 +1,6 @@
 // Compares the processor time of `run`, `check` and `simulate` in the installed package with that of two releases, and a
-// simulated round with a plain PyTorch loop.
-// node bench/campaign-cost/main.ts [--repeats 3] [--out FILE]
+// simulated round with a plain PyTorch loop. tables.ts compares the way from three tables to a model with scikit-learn.
+// node bench/campaign-cost/main.ts [--repeats 3] [--out FILE] [--only-tables]
 import { mkdtempDisposable, readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,6 +15,7 @@ import { BEFORE_PRIVACY, WITH_PRIVACY } from '#e2e/compatibility/release.ts'
 
 import { installPackage } from './packages.ts'
 import { SIMULATION, writeManifests, writeRun, writeSimulation } from './scenarios.ts'
+import { measureTables } from './tables.ts'
 import { countProcesses, measureUsage, type Usage } from './usage.ts'
 
 const PACKAGES = { today: undefined, '0.3.0': WITH_PRIVACY, '0.2.0': BEFORE_PRIVACY }
@@ -25,32 +26,46 @@ const NAMES = Object.keys(PACKAGES) as Package[]
 const PeerResult = z.object({ seconds: z.number(), accuracy: z.number(), torch: z.string() })
 
 const { values: options } = parseArgs({
-  options: { repeats: { type: 'string', default: '3' }, out: { type: 'string' } },
+  options: {
+    repeats: { type: 'string', default: '3' },
+    out: { type: 'string' },
+    'only-tables': { type: 'boolean' },
+  },
 })
 const repeats = z.coerce.number().int().positive().parse(options.repeats)
 const python = await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
 await using dir = await mkdtempDisposable(join(tmpdir(), 'tributary-bench-cost-'))
 const at = (name: string): string => join(dir.path, name)
-const installed = await forEachPackage((name) => installPackage(at(name), PACKAGES[name]))
+const program = await installPackage(at('today'))
+const tables = await measureTables({ dir: at('tables'), python, program, repeats })
+const versions = { 'scikit-learn': tables.version }
+const installed = await forEachPackage((name) =>
+  name === 'today' || options['only-tables'] ? program : installPackage(at(name), PACKAGES[name]),
+)
+if (options['only-tables']) report({ rows: tables.rows, versions })
+else await reportAll()
 
-const rows = [...(await measureRun()), ...(await measureCheck())]
-const simulated = await measureSimulation()
-const peer = await measurePeer()
-report({
-  rows: [
-    ...rows,
-    compare('start of simulate', simulated.start, { unit: 's', against: '0.3.0', goal: 2 }),
-    compare('a simulated round', simulated.round, { unit: 's', against: '0.3.0', goal: 2 }),
-    row({
-      name: 'a simulated round against a plain PyTorch loop',
-      value: peer.seconds / simulated.round.today,
-      // Half the time of 0.3.0.
-      goal: peer.seconds / (simulated.round['0.3.0'] / 2),
-      note: `${formatWithUnit(simulated.round.today, 's')} against ${formatWithUnit(peer.seconds, 's')}; the loop reaches a test accuracy of ${peer.accuracy.toFixed(2)}`,
-    }),
-  ],
-  versions: { torch: peer.torch },
-})
+async function reportAll(): Promise<void> {
+  const rows = [...(await measureRun()), ...(await measureCheck())]
+  const simulated = await measureSimulation()
+  const peer = await measurePeer()
+  report({
+    rows: [
+      ...tables.rows,
+      ...rows,
+      compare('start of simulate', simulated.start, { unit: 's', against: '0.3.0', goal: 2 }),
+      compare('a simulated round', simulated.round, { unit: 's', against: '0.3.0', goal: 2 }),
+      row({
+        name: 'a simulated round against a plain PyTorch loop',
+        value: peer.seconds / simulated.round.today,
+        // Half the time of 0.3.0.
+        goal: peer.seconds / (simulated.round['0.3.0'] / 2),
+        note: `${formatWithUnit(simulated.round.today, 's')} against ${formatWithUnit(peer.seconds, 's')}; the loop reaches a test accuracy of ${peer.accuracy.toFixed(2)}`,
+      }),
+    ],
+    versions: { ...versions, torch: peer.torch },
+  })
+}
 
 async function measureRun(): Promise<Row[]> {
   await writeRun(at('run'))
