@@ -11,7 +11,7 @@ const MIN_NAME_LENGTH = 8
 const MAX_INPUTS = 5
 const MAX_INPUT_NAME_LENGTH = 40
 
-/** `campaign` is set if there are several. The table has its caption, and is empty if nothing was scored. */
+/** `campaign` is set if there are several. The table has its caption and the next step, and is empty if nothing was scored. */
 export function formatVerdict(
   verdict: ShownVerdict,
   campaign: string | undefined,
@@ -23,9 +23,8 @@ export function formatVerdict(
   const table = fitTable([columns.map(({ title }) => title), ...lines], width)
   return {
     sentence: wrapAll([campaign === undefined ? sentence : `${campaign}: ${sentence}`]),
-    table: columns.length > 1 ? [...wrapAll([`${caption}:`]), ...table] : [],
-    details:
-      columns.length > 1 ? [nextStep, listInputs(verdict), notes].flat().map((text) => wrapAll([text])) : [],
+    table: columns.length > 1 ? [...wrapAll([`${caption}:`]), ...table, ...wrapAll([nextStep].flat())] : [],
+    details: columns.length > 1 ? [...listInputs(verdict), ...notes].map((text) => wrapAll([text])) : [],
   }
 }
 
