@@ -35,8 +35,11 @@ function listInputs(verdict: ShownVerdict): string[] {
   const shown = inputs.rows
     .slice(0, MAX_INPUTS)
     .map(({ name, value }) => `${truncateMiddle(name, MAX_INPUT_NAME_LENGTH)} ${value}`)
-  const others = (verdict.explanation?.inputs?.total ?? 0) - shown.length
-  return [`${inputs.caption}: ${shown.join(', ')}${others > 0 ? `, and ${others} more` : ''}.`]
+  const { total = 0, shuffles, samples } = verdict.explanation?.inputs ?? {}
+  const others = total - shown.length
+  return [
+    `${inputs.caption} (± the deviation of ${shuffles} shuffles on ${samples} samples${verdict.seeds ? ', for the first seed' : ''}): ${shown.join(', ')}${others > 0 ? `, and ${others} more` : ''}.`,
+  ]
 }
 
 /** For output that shows everything. */

@@ -26,7 +26,7 @@ export function createSimulateCommand({ entry, environment, now }: Omit<Dependen
     )
     .option(
       '--seeds <count>',
-      'repeat each campaign with this many seeds, and give the mean and the spread',
+      'repeat each campaign with this many seeds, best five or more, and give the mean and the spread',
       parseSeeds,
     )
     .option('--skip-alone', SKIP_ALONE)

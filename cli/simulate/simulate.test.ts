@@ -96,7 +96,7 @@ describe('tributary simulate', () => {
     writeTestFolder(folder, { rounds: { wear }, data: { a: 60, b: 60 }, test: 50 })
     start('--seeds=3')
     expect(await tool?.ended, tool?.errors).toBe(0)
-    expect(tool?.output).toMatch(/as the mean of 3\sseeds:\n[^]*\nNo model was saved.* --out /)
+    expect(tool?.output).toMatch(/as\sthe\smean\sof\s3\sseeds[^]*\nNo model was saved.* --out /)
     const { sources } = await readRuns(folder)
     const seeds = sources.map(({ record }) => [
       record?.spec.campaign.name,

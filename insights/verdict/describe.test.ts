@@ -45,8 +45,8 @@ describe('the sentence', () => {
       'Federating helped: accuracy is 90.0 % federated and 80.0 % alone on 1 of 3 eligible nodes.',
     ],
     [
-      verdict(scores(0.8, 0.03), { ...partial, scoredOn: 'TestSet' }),
-      'Federating helped: accuracy is 90.0 % federated and 80.0 % alone.',
+      verdict(scores(0.8, 0.03), { ...mixed, scoredOn: 'TestSet' }),
+      'Federating helped on the test set: accuracy is 90.0 % federated and 80.0 % alone.',
     ],
     [
       verdict({ federated: 0.9 }, { notCompared: 'Cluster', coverage: { nodes: 6, eligible: 8 } }),
@@ -93,7 +93,7 @@ describe('the sentence', () => {
     ],
     [
       verdict({ federated: 0.871 }, { notCompared: 'Private', metricError: 0.03 }),
-      'The model has accuracy 0.87 ± 0.03; under privacy, a comparison with training alone is kept only if there is a test set.',
+      'The model has accuracy 0.87 ± 0.03; under privacy, a comparison with training alone is kept only if it is on a test set.',
     ],
     [
       verdict({}, { notCompared: 'Failed' }),
@@ -125,11 +125,14 @@ describe('beside a test set', () => {
       'west||',
       'test set|60.0 %|helped',
     ])
-    expect(nextStep).toMatch(/^Next: for north, south, set personalization: { type: Ditto/)
+    expect(nextStep).toMatch(/^Next: for north, set personalization: { type: Ditto/)
+    expect(describeVerdict({ ...facts, nodes: facts.nodes.slice(1) }).nextStep).toMatch(
+      /^Next: raise evaluation.holdoutFraction to be sure about south\. If the loss stays, set /,
+    )
     expect(describeVerdict({ ...facts, isPersonal: true }).nextStep).toContain(
       'lower personalization.ditto.lambda',
     )
-    expect(notes.slice(1)).toEqual([
+    expect(notes.slice(2)).toEqual([
       'On the test set, alone is the mean of north 60.0 %, south 60.0 %, west 60.0 %.',
       'The held-out samples of west are too few or too alike for a score.',
     ])
@@ -137,7 +140,7 @@ describe('beside a test set', () => {
 
   it('says so if a stored verdict has only scores on the test set', () => {
     const { rows, nextStep, notes } = describeVerdict(onTestSet(node('north', 0.6)))
-    expect([rows.map(({ cells }) => cells.node), nextStep]).toEqual([['north', 'overall'], undefined])
+    expect([...rows.map(({ effect }) => effect), nextStep]).toEqual([undefined, 'Helped', undefined])
     expect(notes).toContainEqual(expect.stringMatching(/^All rows are on the test set/))
   })
 })

@@ -55,7 +55,7 @@ const NOT_COMPARED: Readonly<Record<NotCompared, string>> = {
   ContainerTrainer: 'with a container trainer, no node trains alone for comparison',
   NoSamples: 'the nodes hold out too few samples for a comparison with training alone',
   Personal: 'these personal models were not compared with training alone',
-  Private: 'under privacy, a comparison with training alone is kept only if there is a test set',
+  Private: 'under privacy, a comparison with training alone is kept only if it is on a test set',
   Failed: 'the comparison with training alone failed',
 }
 
@@ -75,7 +75,7 @@ const REMEDIES = {
     'lower personalization.ditto.lambda',
   ],
   LocalParameters: [
-    'set personalization.type to LocalParameters, with serve: Personalized,',
+    'set personalization: { type: LocalParameters, localParameters: { names: [LAST_LAYER] }, serve: Personalized }, with names from `tributary model inspect`,',
     'list more parameters in personalization.localParameters.names',
   ],
 }
@@ -94,18 +94,18 @@ export function describeBaseline({ baselineType = '', notCompared }: ShownVerdic
 export function describeVerdict(stored: ShownVerdict): VerdictText {
   const { overall, nodes } = stored.seeds ?? stored
   const verdict = { ...stored, overall, nodes }
-  const { metric, better, scoredOn, notCompared, seeds } = verdict
+  const { metric, better, scoredOn, notCompared } = verdict
   const direction = better ? ` (${better.toLowerCase()} is better)` : ''
   const last = { ...overall, name: hasOwnScores(verdict) ? 'test set' : 'overall' }
   const rows = [...listNodeRows(verdict), last].map((scores) => {
-    const effect = findEffect(scores.overAlone, verdict)
+    const effect =
+      scores === last || !lacksOwnScores(verdict) ? findEffect(scores.overAlone, verdict) : undefined
     return { cells: formatCells(verdict, scores, effect), effect, scores }
   })
   const samples = (hasOwnScores(verdict) ? "each node's held-out samples and on " : '') + SAMPLES[scoredOn]
-  const mean = seeds ? `, as the mean of ${seeds.count} seeds` : ''
   return {
     sentence: `${notCompared ? describeResult(verdict, notCompared) : describeComparison(verdict)}.`,
-    caption: `${verdict.weights ? 'weighted ' : ''}${metric}${direction} on ${samples}${mean}`,
+    caption: `${verdict.weights ? 'weighted ' : ''}${metric}${direction} on ${samples}`,
     columns: COLUMNS.filter((key) => rows.some(({ cells }) => cells[key] !== '')).map((key) => ({
       key,
       title: key === 'federated' && notCompared === 'NoTraining' ? 'model' : key,
@@ -116,7 +116,14 @@ export function describeVerdict(stored: ShownVerdict): VerdictText {
   }
 }
 
+const describeMean = ({ seeds }: ShownVerdict): string =>
+  seeds ? `, as the mean of ${seeds.count} seeds` : ''
+
 const hasOwnScores = ({ nodes }: ShownVerdict): boolean => nodes.some(({ own }) => own)
+
+/** Scores on a test set do not show the effect on a node, so none is claimed. */
+const lacksOwnScores = (verdict: ShownVerdict): boolean =>
+  verdict.scoredOn === 'TestSet' && !hasOwnScores(verdict)
 
 /** A specialized node would seem to gain on a test set, whose other cases it never meets. */
 function listNodeRows(verdict: ShownVerdict): NodeScores[] {
@@ -141,7 +148,7 @@ function describeResult(verdict: ShownVerdict, reason: NotCompared): string {
   // A baseline that knows the scored labels can beat a useful model, for example if the labels have a trend.
   const shortfall = verdict.baselineType === 'NoChange' ? describeShortfall(verdict) : undefined
   const against = baseline === undefined ? '' : `, ${shortfall ?? 'against'} ${nameBaseline(verdict)}`
-  return `${result}${against}; ${NOT_COMPARED[reason]}`
+  return `${result}${describeMean(verdict)}${against}; ${NOT_COMPARED[reason]}`
 }
 
 /** Returns undefined if the model beats the baseline, or if that is not known. */
@@ -161,7 +168,10 @@ function describeComparison(verdict: ShownVerdict): string {
   const { federated, alone } = verdict.overall
   const metric = verdict.isReconstruction ? `the reconstruction's ${verdict.metric}` : verdict.metric
   const scores = `${metric} is ${formatScore(verdict, federated)} federated and ${formatScore(verdict, alone)} alone`
-  const effect = describeEffect(verdict, appendCoverage(scores, countCompared(verdict)))
+  const effect = describeEffect(
+    verdict,
+    appendCoverage(scores, countCompared(verdict)) + describeMean(verdict),
+  )
   const shortfall = describeShortfall(verdict)
   if (shortfall === undefined) return effect.charAt(0).toUpperCase() + effect.slice(1)
   return `The federated model is ${shortfall} ${nameBaseline(verdict)}; compared with training alone, ${effect}`
@@ -169,7 +179,7 @@ function describeComparison(verdict: ShownVerdict): string {
 
 /** A test set belongs to no node, but held-out samples come only from the nodes that also trained alone. */
 function countCompared({ scoredOn, nodes, omittedNodes = 0 }: ShownVerdict): Coverage {
-  const compared = nodes.filter(({ skipped }) => !skipped).length
+  const compared = nodes.filter(({ skipped, isWorst }) => !skipped && !isWorst).length
   const eligible = nodes.length + omittedNodes
   return scoredOn !== 'TestSet' && compared < eligible ? { nodes: compared, eligible } : undefined
 }
@@ -188,7 +198,7 @@ function describeEffect(verdict: ShownVerdict, scores: string): string {
   const exceptions = Object.entries(named).flatMap(([verb, names]) =>
     names.length > 0 ? `${verb} ${formatList(names, MAX_NAMES)}` : [],
   )
-  const scope = hasOwnScores(verdict) ? ' on the test set' : ''
+  const scope = verdict.scoredOn === 'TestSet' ? ' on the test set' : ''
   if (exceptions.length === 0) return `${overall}${scope}: ${scores}`
   const conjunction = effect === 'Hurt' && helped.length === 0 ? 'and' : 'but'
   const subject = effect === 'Unknown' ? 'it ' : ''
@@ -197,7 +207,7 @@ function describeEffect(verdict: ShownVerdict, scores: string): string {
 
 /** Doubtful nodes are worse off, but have too few samples for an interval. Small sites often are both. */
 function sortNodes(verdict: ShownVerdict): Record<'helped' | 'hurt' | 'doubtful', string[]> {
-  const rows = listNodeRows(verdict)
+  const rows = lacksOwnScores(verdict) ? [] : listNodeRows(verdict)
   const list = (effect: Effect, from = rows): string[] =>
     from.filter(({ overAlone }) => findEffect(overAlone, verdict) === effect).map(({ name }) => name)
   const worse = rows.filter(
@@ -227,7 +237,7 @@ function listNotes(verdict: ShownVerdict): string[] {
       : `Baseline: ${describeBaseline(verdict)}.`,
     overall.overAlone?.margin !== undefined &&
       (verdict.seeds
-        ? 'Noise: within the paired 95 % interval (±), which covers the samples and the seed.'
+        ? 'Noise: within the paired 95 % interval (±), which covers the samples and training.seed, but not the initial weights.'
         : 'Noise: within the paired 95 % interval (±). The seed can change more; simulate --seeds shows that.'),
   ]
   const skipped = Object.entries(SKIPPED).flatMap(([reason, text]) => {
@@ -236,26 +246,37 @@ function listNotes(verdict: ShownVerdict): string[] {
   })
   const leftOut = [
     ...skipped,
+    ...nodes.flatMap(({ name, isWorst }) => (isWorst ? `${name} (listed because it scored worst)` : [])),
     ...(omittedNodes > 0 ? [`${omittedNodes} more (at most ${nodes.length} train alone)`] : []),
   ]
   return [
     legend.filter(Boolean).join(' '),
+    listNodeRows(verdict).some(({ overAlone }) => findEffect(overAlone, verdict) === 'Unknown') &&
+      'Too few: an interval needs 20 samples, from at least three groups or periods if the data has them.',
     ...listSeedNotes(verdict),
     ...listTestSetNotes(verdict),
     ...listSampleNotes(verdict),
     verdict.isPersonal &&
-      "Federated is each node's personal model. Only agents serve it, with personalization.serve: Personalized.",
+      "Federated is each node's personal model, which is meant for its own data. Only agents serve it, with personalization.serve: Personalized; a saved file is the global model.",
     verdict.isReconstruction && 'To compare how well anomalies are found, mark some in a test set.',
     verdict.hasGrown && 'The data grew during the campaign, and the nodes alone trained on all of it.',
-    leftOut.length > 0 && `Nodes left out of overall: ${leftOut.join('; ')}.`,
+    leftOut.length > 0 &&
+      `Nodes left out of ${hasOwnScores(verdict) ? 'the last row' : 'overall'}: ${leftOut.join('; ')}.`,
     !verdict.isStorable && 'Privacy does not protect scores on held-out samples, so they are not stored.',
   ].filter((note): note is string => typeof note === 'string' && note !== '')
 }
 
-function listSampleNotes({ weights, withheldNodes, scoredOn, overall }: ShownVerdict): (string | false)[] {
+function listSampleNotes({
+  weights,
+  withheldNodes,
+  scoredOn,
+  overall,
+  isPersonal,
+}: ShownVerdict): (string | false)[] {
   return [
     scoredOn === 'HeldOut' &&
       overall.overAlone !== undefined &&
+      !isPersonal &&
       'Each node is scored only on its own data; a test set also shows other cases.',
     weights === 'Rough' && 'The scores may be far off, because a few samples have most of the weight.',
     withheldNodes !== undefined &&
@@ -266,9 +287,10 @@ function listSampleNotes({ weights, withheldNodes, scoredOn, overall }: ShownVer
 function describeRemedy(verdict: ShownVerdict): string | undefined {
   const { remedy, isPersonal } = verdict
   const { hurt, doubtful } = sortNodes(verdict)
-  const names = [...hurt, ...doubtful]
-  if (!remedy || names.length === 0) return undefined
-  return `Next: for ${formatList(names, MAX_NAMES)}, ${REMEDIES[remedy][isPersonal ? 1 : 0]} in the FederatedRound.`
+  if (!remedy || hurt.length + doubtful.length === 0) return undefined
+  const setting = `${REMEDIES[remedy][isPersonal ? 1 : 0]} in the FederatedRound`
+  if (hurt.length > 0) return `Next: for ${formatList(hurt, MAX_NAMES)}, ${setting}.`
+  return `Next: raise evaluation.holdoutFraction to be sure about ${formatList(doubtful, MAX_NAMES)}. If the loss stays, ${setting}.`
 }
 
 function listSeedNotes(verdict: ShownVerdict): (string | false)[] {
@@ -289,7 +311,9 @@ function listTestSetNotes(verdict: ShownVerdict): (string | false)[] {
   if (!hasOwnScores(verdict))
     return ["All rows are on the test set, so they do not show the effect on a node's own data."]
   const compared = nodes.filter(({ skipped }) => !skipped)
-  const alone = compared.map(({ name, alone }) => `${name} ${formatScore(verdict, alone)}`)
+  const alone = compared
+    .filter(({ isWorst }) => !isWorst)
+    .map(({ name, alone }) => `${name} ${formatScore(verdict, alone)}`)
   const unscored = compared.filter(({ own }) => !own?.overAlone).map(({ name }) => name)
   return [
     `On the test set, alone is the mean of ${alone.join(', ')}.`,

@@ -37,6 +37,8 @@ const NodeScores = Scores.extend({
   skipped: z.enum(['NeverTrained', 'NoSamples', 'Failed']).optional(),
   /** If the other scores are on the test set: those on the node's held-out samples. Empty if it has too few. */
   own: Scores.optional(),
+  /** The node was chosen for having the campaign's worst score, so it would bias the overall scores and is not in them. */
+  isWorst: z.boolean().optional(),
 })
 export type NodeScores = z.output<typeof NodeScores>
 

@@ -3,32 +3,33 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { describeClasses } from '#federation/metrics/details.ts'
 import type { Group } from '#federation/metrics/group.ts'
 import { type Explanation, MAX_NAME_LENGTH } from '#insights/verdict/explanation.ts'
+import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { sumBy } from '#lib/sum.ts'
 import type { AloneResult } from './alone-trainer.ts'
 import { isComplete, pool } from './scores.ts'
 import type { AloneThreads } from './train-alone.ts'
-import { describeTwoClasses } from './two-classes.ts'
+import { choosePositive, describeTwoClasses } from './two-classes.ts'
 
 export async function explainModel(
-  alone: ReadonlyMap<string, AloneResult | string>,
-  { spec, metric }: { spec: FederatedRoundSpec; metric: string | undefined },
+  results: readonly AloneResult[],
+  { spec, verdict }: { spec: FederatedRoundSpec; verdict: ShownVerdict | undefined },
   threads: AloneThreads,
 ): Promise<{ explanation?: Explanation; warnings: string[] }> {
-  const results = [...alone.values()].filter((result) => typeof result !== 'string').filter(isComplete)
-  const all = results.flatMap(({ explained }) => explained ?? [])
+  const { metric, scoredOn } = verdict ?? {}
+  const all = results.filter(isComplete).flatMap(({ explained }) => explained ?? [])
   const [first] = all
-  if (!first || !metric) return { warnings: [] }
-  // A test set is the same for all nodes, but each personal model predicts it in its own way.
-  const parts = first.isTestSet && !spec.personalization ? [first] : all
-  const copies = first.isTestSet ? parts.length : 1
+  if (!metric || first?.isTestSet !== (scoredOn === 'TestSet')) return { warnings: [] }
+  // A test set is the same for all nodes.
+  const parts = first.isTestSet ? [first] : all
   const classes = pool(parts.flatMap(({ ranking }) => ranking ?? []))
-  const samples = sumBy(parts, ({ ranking }) => ranking?.samples ?? 0) / copies
+  const samples = sumBy(parts, ({ ranking }) => ranking?.samples ?? 0)
   const { confusion, ...curves } = explainClasses(classes, samples, first.classes)
-  const explanation = { ...curves, ...(spec.privacy && copies === 1 && { confusion }) }
+  const explanation = { ...curves, ...(spec.privacy && { confusion }) }
   const draws = parts.flatMap(({ draw }) => draw ?? [])
   if (draws.length === 0) return { explanation, warnings: [] }
-  const trained = sumBy(results, (each) => each.trained)
+  // The stored size of the draw would reveal the number of training samples.
+  const trained = spec.privacy ? 0 : sumBy(results, (each) => each.trained)
   const inputs = await threads
     .measureImportance({ kind: 'importance', draws, metric, trained })
     .catch(getErrorMessage)
@@ -37,7 +38,7 @@ export async function explainModel(
     return { explanation, warnings: [`the importance of the inputs is unknown: ${reason}`] }
   }
   return {
-    explanation: { ...explanation, inputs: { ...inputs, samples: Math.round(inputs.samples / copies) } },
+    explanation: { ...explanation, inputs },
     warnings: [],
   }
 }
@@ -52,14 +53,15 @@ function explainClasses(
   const pooled = group.model.finish()
   const { size } = pooled.target
   const [scores] = size === 2 ? (pooled.scores ?? []) : []
-  const curves = scores && describeTwoClasses(scores, samples)
+  const { index, scores: ranked } = scores ? choosePositive(scores) : { index: 1 }
+  const curves = ranked && describeTwoClasses(ranked, samples)
   const { confusion } = describeClasses(pooled, group.confusion, group.meanWeight)
   const rows = Array.from({ length: confusion.length / size }, (_, row) => ({
     label: getName(row),
     predicted: confusion.slice(row * size, (row + 1) * size),
   }))
   return {
-    ...(curves && { twoClasses: { positive: getName(1), ...curves } }),
+    ...(curves && { twoClasses: { positive: getName(index), ...curves } }),
     ...(rows.length > 0 && { confusion: rows }),
   }
 }

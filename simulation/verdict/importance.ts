@@ -1,6 +1,8 @@
 // Measures permutation importance: how much worse the metric gets if one column is shuffled among the scored samples.
 // The work is limited by counts and not by time, so that the same run gives the same list.
+import { hasClassLabels } from '#datasets/label-notes.ts'
 import { findDirection } from '#federation/metrics/settings.ts'
+import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { type Inputs, MAX_LISTED_INPUTS, MAX_NAME_LENGTH } from '#insights/verdict/explanation.ts'
 import { sum, sumBy } from '#lib/sum.ts'
@@ -23,11 +25,13 @@ const SHARE_OF_TRAINING = 0.25
 const FREE = { samples: 60_000, values: 2e7, multiplications: 2e9 }
 const SEED = 1
 
-/** Scored samples in random order, with the model that predicts them. */
+/** Scored samples in random order, with the model that predicts them. Classes take turns, so that none is missed. */
 export interface Draw extends Samples {
   /** The number of samples that they were drawn from. */
   readonly total: number
   readonly anomalies: Float32Array | undefined
+  /** The class of each drawn sample, and the size of each class before the draw. Numbers count as one class. */
+  readonly strata: { readonly classes: readonly number[]; readonly sizes: ReadonlyMap<number, number> }
   readonly parameters: Float32Array
   readonly groups: readonly InputGroup[]
 }
@@ -44,13 +48,28 @@ export async function drawSamples(
   { source, anomalies }: ScoredSamples,
   manifest: TrainingManifest,
 ): Promise<Omit<Draw, 'parameters' | 'groups'>> {
-  const { count: total, weights } = source
+  const { count: total, weights, labels } = source
+  const marks = anomalies ?? (hasClassLabels(manifest) && labels?.length === total ? labels : undefined)
+  const getClass = (sample: number): number => Math.round(marks?.[sample] ?? 0)
   const most = Math.ceil(MAX_DRAWN_VALUES / elementCount(manifest.input.shape.slice(1)))
-  const order = shuffle(total, new Random(SEED)).slice(0, most)
+  const sizes = new Map<number, number>()
+  const turns = Array.from(shuffle(total, new Random(SEED)), (sample) => {
+    increment(sizes, getClass(sample))
+    return { sample, turn: sizes.get(getClass(sample)) ?? 0 }
+  })
+  const order = Uint32Array.from(turns.sort((a, b) => a.turn - b.turn).slice(0, most), ({ sample }) => sample)
   const { x, y } = newBatch(manifest, order.length)
   await source.fill(order, { x, y })
   const pick = (values: Float32Array | undefined) => values && selectRows(values, total, order).slice()
-  return { x, y, total, count: order.length, weights: pick(weights), anomalies: pick(anomalies) }
+  const strata = { classes: Array.from(order, getClass), sizes }
+  return { x, y, total, strata, count: order.length, weights: pick(weights), anomalies: pick(anomalies) }
+}
+
+/** The weight of each of the first `count` samples: how many samples of its class it stands for. */
+function weighStrata({ strata: { classes, sizes } }: Draw, count: number): number[] {
+  const drawn = new Map<number, number>()
+  for (const each of classes.slice(0, count)) increment(drawn, each)
+  return classes.slice(0, count).map((each) => (sizes.get(each) ?? 0) / (drawn.get(each) ?? 1))
 }
 
 /** Returns undefined if the metric is undefined on the samples. Values move between nodes, as in their pooled rows. */
@@ -70,7 +89,7 @@ export async function measureImportance(job: ImportanceJob, base: Evaluator): Pr
   }
   const [intact, sign] = [await score(), findDirection(metric) === 'Higher' ? 1 : -1]
   const random = new Random(SEED)
-  const orders = Array.from({ length: plan.shuffles }, () => shuffle(pool.count, random))
+  const orders = Array.from({ length: plan.shuffles }, () => chooseDonors(pool.shares, random))
   const ranked: Inputs['ranked'] = []
   for (const { name, places } of groups) {
     const losses: number[] = []
@@ -111,6 +130,7 @@ function poolDraws(draws: readonly Draw[], share: number) {
   const counts = draws.map(({ total, count }) => Math.min(count, Math.ceil(share * total)))
   const width = (draws[0]?.x.length ?? 0) / (draws[0]?.count ?? 1)
   const values = new Float32Array(sum(counts) * width)
+  const shares = draws.map((draw, at) => weighStrata(draw, counts[at] ?? 0))
   let end = 0
   const parts = draws.map(({ x, y, weights, anomalies, count: drawn, parameters }, at) => {
     const count = counts[at] ?? 0
@@ -120,7 +140,7 @@ function poolDraws(draws: readonly Draw[], share: number) {
       x: own,
       y: selectRows(y, drawn, rows),
       count,
-      weights: weights?.slice(0, count),
+      weights: Float32Array.from(shares[at] ?? [], (each, row) => each * (weights?.[row] ?? 1)),
     })
     return {
       parameters,
@@ -133,7 +153,23 @@ function poolDraws(draws: readonly Draw[], share: number) {
     for (const [row, from] of order.entries())
       for (const place of places) values[row * width + place] = original[from * width + place] as number
   }
-  return { parts, move, count: sum(counts) }
+  return { parts, move, shares: shares.flat(), count: sum(counts) }
+}
+
+/**
+ * Returns the sample whose values each sample gets. Each gives its values in proportion to its share, because a draw has
+ * too many samples of rare classes. With equal shares, this is a permutation.
+ */
+function chooseDonors(shares: readonly number[], random: Random): Uint32Array {
+  const step = sum(shares) / shares.length
+  const donors = new Uint32Array(shares.length)
+  let [filled, reached] = [0, 0]
+  for (const sample of shuffle(shares.length, random)) {
+    reached += shares[sample] ?? 0
+    while (filled < donors.length && (filled + 0.5) * step < reached) donors[filled++] = sample
+  }
+  random.shuffle(donors)
+  return donors
 }
 
 function shuffle(count: number, random: Random): Uint32Array {

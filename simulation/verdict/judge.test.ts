@@ -84,11 +84,18 @@ it("scores each node on its own rows beside a test set, and rebuilds the campaig
   expect(first?.importance).toBeGreaterThan(5 * (second?.importance ?? NaN))
   expect(explanation?.twoClasses?.precisionRecall.at(-1)?.recall).toBe(1)
   expect(explanation?.confusion).toBeUndefined()
-  for (const { verdict } of Object.values(personal)) expect(verdict).toMatchObject({ isPersonal: true })
+  for (const { verdict } of Object.values(personal))
+    expect(verdict).toMatchObject({
+      isPersonal: true,
+      scoredOn: 'HeldOut',
+      explanation: { inputs: { samples: 80 } },
+    })
   for (const { run, verdict } of Object.values(all)) {
     const spread = run.round.status?.evaluation?.spread?.find(({ metric }) => metric === verdict?.metric)
-    for (const { node, value } of [spread!.best, spread!.worst])
-      expect(verdict?.nodes.find(({ name }) => name === node)?.own?.federated).toBeCloseTo(value, 5)
+    for (const { node, value } of [spread!.best, spread!.worst]) {
+      const row = verdict?.nodes.find(({ name }) => name === node)
+      expect((row?.own ?? row)?.federated).toBeCloseTo(value, 5)
+    }
   }
 })
 

@@ -17,10 +17,10 @@ import { isBuiltinSpec, isTrainingSpec } from '#crds/federated-round/spec-access
 import { formatBytes } from '#lib/text/bytes.ts'
 import { type LoggedCampaign, MAX_START_BYTES } from '#local/merge-log.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
-import { spreadIndices } from '../fleet/listed-files.ts'
 import type { TestSet } from '../test-set.ts'
 import type { AloneJob, AloneResult, AloneSettings } from './alone-trainer.ts'
 import type { NodeData } from './scored-samples.ts'
+import { chooseNodes } from './choose-nodes.ts'
 import { explainModel } from './explain.ts'
 import { compareScores, hasTooFewSamples } from './scores.ts'
 import { startAloneThreads, type ThreadOptions } from './train-alone.ts'
@@ -65,10 +65,16 @@ export async function judgeCampaign(completed: CompletedCampaign, options: Judge
   if (!work || !merges || !isTrainingSpec(spec) || !isBuiltinSpec(spec))
     return { verdict: withoutComparison(round, obstacle ?? 'Failed'), alone: new Map(), warnings: why }
   const settings = getSettings(completed, merges, options.entry)
-  await using threads = await startAloneThreads(listJobs(completed, merges, work), settings, options)
+  const { names, worst } = chooseNodes(round, [...merges.rounds.keys()])
+  await using threads = await startAloneThreads(listJobs(names, completed, merges, work), settings, options)
   const alone = await threads.train()
-  const verdict = obstacle ? withoutComparison(round, obstacle) : buildVerdict(completed, alone, settings)
-  const { explanation, warnings } = await explainModel(alone, { spec, metric: verdict?.metric }, threads)
+  const verdict = obstacle
+    ? withoutComparison(round, obstacle)
+    : buildVerdict(completed, alone, { ...settings, worst })
+  const results = [...alone].flatMap(([name, result]) =>
+    name === worst || typeof result === 'string' ? [] : result,
+  )
+  const { explanation, warnings } = await explainModel(results, { spec, verdict }, threads)
   options.signal.throwIfAborted()
   return {
     verdict: verdict && { ...verdict, explanation },
@@ -88,7 +94,10 @@ function planWork(
   { wantsTestScores, skipExplanation }: JudgeOptions,
 ): Work | undefined {
   if (obstacle === 'Skipped') return undefined
-  const mayUse = { TestSet: !obstacle, HeldOut: !spec.privacy && !(obstacle && spec.personalization) }
+  const mayUse = {
+    TestSet: !obstacle && !spec.personalization,
+    HeldOut: !spec.privacy && !(obstacle && spec.personalization),
+  }
   const explains = (['TestSet', 'HeldOut'] as const).filter((samples) => mayUse[samples] && !skipExplanation)
   const trains = !obstacle || Boolean(wantsTestScores && test?.table)
   return trains || explains.length > 0 ? { trains, explains } : undefined
@@ -168,15 +177,13 @@ function getSettings(
   }
 }
 
-/** Of many nodes, takes some at even intervals by name, so that neither results nor the first group decide. */
 function listJobs(
+  names: readonly string[],
   { getData }: CompletedCampaign,
   { rounds, learningRates }: LoggedCampaign,
   { trains, explains }: Work,
 ): AloneJob[] {
-  const trained = [...rounds.keys()].sort()
-  return Array.from(spreadIndices(trained.length, MAX_NODES_ALONE), (index) => {
-    const node = trained[index] ?? ''
+  return names.map((node) => {
     const own = (rounds.get(node) ?? []).map((round) => ({
       round,
       learningRate: learningRates.get(round) ?? 0,
@@ -188,10 +195,10 @@ function listJobs(
 function buildVerdict(
   { round, nodes: all, merges, hasGrown, isAutoencoder }: CompletedCampaign,
   alone: Judgment['alone'],
-  { evaluation }: Pick<AloneSettings, 'evaluation'>,
+  { evaluation, worst }: Pick<AloneSettings, 'evaluation'> & { worst: string | undefined },
 ): ShownVerdict | undefined {
   const { spec } = round
-  const comparison = compareScores(alone, spec, evaluation)
+  const comparison = compareScores(alone, spec, evaluation, worst)
   if (!comparison)
     return withoutComparison(round, [...alone.values()].every(hasTooFewSamples) ? 'NoSamples' : 'Failed')
   const nodes: NodeScores[] = [

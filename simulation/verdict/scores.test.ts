@@ -8,6 +8,7 @@ import { ALL_METRICS, createRows, createTarget, evaluateNode } from '#federation
 import { Random } from '#training/random.ts'
 import type { AloneResult } from './alone-trainer.ts'
 import { divideIntoBlocks } from './blocks.ts'
+import { chooseNodes } from './choose-nodes.ts'
 import { compareScores } from './scores.ts'
 
 type Labels = (number | number[])[]
@@ -97,4 +98,32 @@ it.each(['balancedAccuracy', 'macroF1', 'auc'])('keeps the coverage of %s with a
   expect(compareAtRandom(metric, 10, [1, 1], random)?.margin).toBeGreaterThan(0.1)
   expect(isClear(40, 0.9, 0.2)).toBe(true)
   expect(compareAtRandom(metric, 2, [1, 0], random)).toEqual({ value: expect.any(Number) as number })
+})
+
+it("gives the campaign's worst node a row, but leaves it out of the overall scores", () => {
+  const spec = FederatedRoundSpec.parse(minimalRound().spec)
+  const names = Array.from({ length: 12 }, (_, at) => `n${at + 10}`)
+  const choose = (node: string) => {
+    const side = { node, value: 0 }
+    const evaluation = {
+      round: 1,
+      evaluations: 12,
+      metrics: { accuracy: 1 },
+      spread: [{ metric: 'accuracy', worst: side, median: side, best: side }],
+    }
+    return chooseNodes({ spec, status: { evaluation } } as Parameters<typeof chooseNodes>[0], names)
+  }
+  expect(choose('n10').worst).toBeUndefined()
+  expect(choose('n12')).toEqual({ names: [...choose('n10').names.slice(0, 7), 'n12'], worst: 'n12' })
+  const evaluate = (...predictions: number[]) =>
+    evaluateNode('', { target: createTarget('Classes', 2), rows: 1, labels: [1], predictions }, ALL_METRICS)
+  const [right, wrong] = [evaluate(0, 1), evaluate(1, 0)]
+  const alone = new Map([
+    ['usual', toResult(1, right, [right])],
+    ['odd', toResult(1, right, [right], [wrong])],
+  ])
+  expect(compareScores(alone, spec, ALL_METRICS, 'odd')).toMatchObject({
+    overall: { alone: 1 },
+    nodes: [{ name: 'usual' }, { name: 'odd', alone: 0, isWorst: true }],
+  })
 })

@@ -27,13 +27,22 @@ type Comparison = Pick<
 >
 type Evaluations = readonly NodeEvaluation[]
 
-/** Returns undefined if no node has a score. A node's result is a string if it failed. */
+/**
+ * Returns undefined if no node has a score. A node's result is a string if it failed.
+ * @param worst a node that gets a row, but is not part of the overall scores
+ */
 export function compareScores(
-  alone: ReadonlyMap<string, AloneResult | string>,
+  given: ReadonlyMap<string, AloneResult | string>,
   spec: FederatedRoundSpec,
   settings: EvaluationSettings,
+  worst?: string,
 ): Comparison | undefined {
-  const results = [...alone.values()].filter((result) => typeof result !== 'string')
+  const alone = [...given].map(
+    ([name, result]) => [name, spec.personalization ? toHeldOut(result) : result] as const,
+  )
+  const results = alone.flatMap(([name, result]) =>
+    typeof result === 'string' || name === worst ? [] : result,
+  )
   const compared = results.filter(isComplete)
   const [first] = compared
   const all = compared.flatMap(({ blocks }) => blocks.federated)
@@ -58,13 +67,23 @@ export function compareScores(
     baselineType: overall.baseline === undefined ? undefined : baselineType,
     weights: (['Rough', 'Used'] as const).find((kind) => weighted.some(({ weights }) => weights === kind)),
     overall,
-    nodes: [...alone].map(([name, result]): NodeScores => {
+    nodes: alone.map(([name, result]): NodeScores => {
       if (typeof result === 'string' || !isComplete(result))
         return { name, skipped: hasTooFewSamples(result) ? 'NoSamples' : 'Failed' }
-      const atHome = result.own && own.includes(result.own) ? score([result.own]) : {}
-      return { name, ...score([result]), ...(own.length > 0 && { own: atHome }) }
+      const atHome = result.own && isComplete(result.own) ? score([result.own]) : {}
+      return {
+        name,
+        ...score([result]),
+        ...(own.length > 0 && { own: atHome }),
+        ...(name === worst && { isWorst: true }),
+      }
     }),
   }
+}
+
+/** A personal model is meant for its node's data, and no node meets all cases of a test set. */
+function toHeldOut(result: AloneResult | string): AloneResult | string {
+  return typeof result !== 'string' && result.own ? { ...result, ...result.own, own: undefined } : result
 }
 
 export function hasTooFewSamples(result: Scored | string): boolean {

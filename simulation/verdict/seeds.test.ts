@@ -37,11 +37,10 @@ it("widens the interval by the seeds' t interval, and leaves the first seed's ow
   expect(overall.overAlone?.margin).toBeCloseTo(Math.hypot(0.03, (4.3027 * 0.05) / Math.sqrt(3)))
   expect(nodes[0]?.own).toEqual(overall)
   expect(describeVerdict(first).sentence).toMatch(/^Federating helped/)
-  const { sentence, caption, notes } = describeVerdict(all)
+  const { sentence, notes } = describeVerdict(all)
   expect(sentence).toBe(
-    'Federating made no clear difference on the test set: accuracy is 85.0 % federated and 80.0 % alone.',
+    'Federating made no clear difference on the test set: accuracy is 85.0 % federated and 80.0 % alone, as the mean of 3 seeds.',
   )
-  expect(caption).toMatch(/as the mean of 3 seeds$/)
   expect(notes).toContain('The standard deviation between the seeds is 5.0 federated and 0.0 alone.')
   expect(notes).toContainEqual(expect.stringMatching(/leave out 2 more/))
 })

@@ -31,7 +31,12 @@ function averageNode(first: NodeScores, verdicts: readonly ShownVerdict[]): Node
   const all = verdicts.flatMap(({ nodes }) => nodes.filter((node) => node.name === name && !node.skipped))
   if (all.length === 0) return first
   const own = all.flatMap((node) => node.own ?? [])
-  return { name, ...averageScores(all), ...(own.length > 0 && { own: averageScores(own) }) }
+  return {
+    name,
+    isWorst: first.isWorst,
+    ...averageScores(all),
+    ...(own.length > 0 && { own: averageScores(own) }),
+  }
 }
 
 /** A metric can be undefined on the samples that one seed holds out. All means then leave that seed out. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { toHistogram } from '#federation/metrics/score-histogram.ts'
 import { Explanation } from '#insights/verdict/explanation.ts'
-import { describeTwoClasses } from './two-classes.ts'
+import { choosePositive, describeTwoClasses } from './two-classes.ts'
 
 const toLogOdds = (probability: number): number => Math.log(probability / (1 - probability))
 const toScores = (positives: number[], negatives: number[]) => ({
@@ -48,4 +48,13 @@ it.each([23, 101, 5000])('stores %i distinct scores in steps of at least five sa
 it('has no curves for few samples or one class', () => {
   expect(describeTwoClasses(toScores(repeat(9, 0.9), repeat(9, 0.1)), 18)).toBeUndefined()
   expect(describeTwoClasses(toScores(repeat(50, 0.9), []), 50)).toBeUndefined()
+})
+
+it('describes the first class if it is a clear minority', () => {
+  const { index, scores } = choosePositive(toScores([...repeat(30, 0.9), ...repeat(5, 0.2)], repeat(10, 0.2)))
+  const [first] = describeTwoClasses(scores, 45)?.precisionRecall ?? []
+  expect([index, first]).toEqual([
+    0,
+    { threshold: expect.closeTo(0.8) as number, precision: 10 / 15, recall: 1 },
+  ])
 })

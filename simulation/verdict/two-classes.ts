@@ -19,6 +19,17 @@ interface Bin {
   threshold: number
 }
 
+/** The second class, unless it is more than twice as frequent: the curve of a clear majority says little. */
+export function choosePositive(scores: ClassScores): { index: number; scores: ClassScores } {
+  const { positives, negatives } = scores
+  if (countScores(positives) <= 2 * countScores(negatives)) return { index: 1, scores }
+  const negate = (pairs: Float64Array): Float64Array =>
+    pairs.map((_, at) =>
+      at % 2 === 0 ? -(pairs[pairs.length - 2 - at] ?? 0) : (pairs[pairs.length - at] ?? 0),
+    )
+  return { index: 0, scores: { positives: negate(negatives), negatives: negate(positives) } }
+}
+
 /** Returns undefined if the samples are too few, or all of one class. */
 export function describeTwoClasses(
   scores: ClassScores,
