@@ -4,12 +4,18 @@ import { sanitize } from './sanitize.ts'
 const PLAIN = /^\w[\w .:/-]*$/
 const NEGATIVE = /^-(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:e[-+]?\d+)?$/i
 
+/** Tabs, line breaks and the marks of right-to-left text may be part of an ID. */
+const CHECKED = /[^\t\n\r\p{Bidi_Control}]+/gu
+
 /**
- * A leading apostrophe makes a spreadsheet read a cell as text. Where the list separator is a semicolon, a spreadsheet
- * splits there even inside these quotes, so what follows a semicolon gets one too.
+ * A leading apostrophe makes a spreadsheet read a cell as text. Where the list separator is a semicolon or a tab, a
+ * spreadsheet splits there and at line breaks even inside these quotes, so what follows them gets one too.
  */
 export function formatText(cell: string): string {
   if (PLAIN.test(cell)) return cell
-  const text = NEGATIVE.test(cell) ? cell : sanitize(cell).replaceAll(/(^|;)(?=[\s"]*[-=+@－＝＋＠])/g, "$1'")
-  return /[",;]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+  const printable = cell.replaceAll(CHECKED, sanitize)
+  const text = NEGATIVE.test(cell)
+    ? cell
+    : printable.replaceAll(/(^|[;\t\n\r])(?=(?:[^\S\t\n\r]|")*[-=+@－＝＋＠])/g, "$1'")
+  return /[",;\t\n\r]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

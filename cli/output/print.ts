@@ -19,8 +19,10 @@ export function tryPrint(text: string): Promise<boolean> {
 }
 
 /** For a command that writes as it works: it finishes its work after a reader such as `head` has closed the pipe. */
-export function ignoreClosedPipe(): void {
-  for (const stream of [process.stdout, process.stderr])
+export function ignoreClosedPipe(
+  streams: readonly NodeJS.WriteStream[] = [process.stdout, process.stderr],
+): void {
+  for (const stream of streams)
     if (!stream.listeners('error').includes(throwUnlessClosed)) stream.on('error', throwUnlessClosed)
 }
 

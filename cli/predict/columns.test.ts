@@ -16,7 +16,9 @@ it.each([
   ['+49 30', "'+49 30"],
   ['@SUM(A1)', "'@SUM(A1)"],
   ['a;=1', `"a;'=1"`],
-  ['two\nlines', 'two lines'],
+  ['two\nlines', '"two\nlines"'],
+  ['a\n=1\t +2', `"a\n'=1\t' +2"`],
+  ['a\u200F\u001B', 'a\u200F\\u001b'],
 ])('writes the text %j as %j', (text, cell) => {
   expect(formatText(text)).toBe(cell)
 })

@@ -14,6 +14,10 @@ export function createPredictCommand(): Command {
       '--folder <folder>',
       'campaign folder whose data set says how to read the file, such as its times and groups',
     )
+    .option(
+      '--profile <name>',
+      "with --folder: the DeviceProfile of the file's site, if the profiles read their files differently",
+    )
     .option('--out <file>', 'file to write (default: the standard output)')
     .action(async (model: string, file: string, flags: PredictFlags) => {
       await runAndReportErrors(async () => await (await import('./predict.ts')).predict(model, file, flags))

@@ -14,6 +14,7 @@ import { dirname, join } from 'node:path'
 import { text as readText } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import { FORMATS } from '#datasets/formats/testing/files.ts'
 import { splitCells } from '#datasets/table/parse-cell.ts'
 import { ensureVenvModule, PIP_OPTIONS } from '#e2e/clients/python.ts'
@@ -24,7 +25,7 @@ import { withAnomalyThreshold } from '#training/data/anomaly-score.ts'
 import { applyDataSettings, type PlannedData } from '#training/data/data.ts'
 import { modelBytes, type ModelParts, node, weight, x } from '#training/testdata/models.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
-import { linearModel, writeJob } from '../testing/job-folder.ts'
+import { linearModel, train, writeJob } from '../testing/job-folder.ts'
 import { predict, type PredictFlags } from './predict.ts'
 
 await ensureVenvModule()
@@ -106,13 +107,13 @@ async function askAgent(
   return (body as { outputs: { data: number[] }[] }).outputs.map(({ data }) => data)
 }
 
-function writeFolder(dataset: object, input: object): string {
+function writeFolder(dataset: object, input: object, loss = 'MeanSquaredError'): string {
   const folder = join(dir, 'campaign')
   writeJob(folder, {
     model: echo(2),
     modelSpec: { inputs: [input] },
     dataset,
-    rounds: { first: {} },
+    rounds: { first: train(loss, 0.1) },
     row: () => ({ label: 0 }),
   })
   return folder
@@ -200,6 +201,47 @@ describe('a table', () => {
   ])('keeps the place of a line with %s', async (_, content, line) => {
     const { lines } = await run(PAIR, write('table', content), { keep: ['id'] })
     expect(lines.slice(1)).toEqual(['a,1,2,', line, 'c,5,6,'])
+  })
+
+  it('takes no row for a total or a note, and renames a kept column that is also an output', async () => {
+    const file = write('names.csv', 'reason,p,q\nAnn Lee,1,2\nBob Ray,,\nAverage,3,4\nTotal,4,6\n')
+    const { lines } = await run(PAIR, file, { keep: ['reason'] })
+    expect(lines).toEqual([
+      'reason_input,prediction_1,prediction_2,reason',
+      'Ann Lee,1,2,',
+      'Bob Ray,,,"column ""p"" is missing"',
+      'Average,3,4,',
+      'Total,4,6,',
+    ])
+  })
+
+  it("numbers the classes of a folder's classifier, and needs --profile if its profiles differ", async () => {
+    const folder = writeFolder({}, { columns: named('p', 'q') }, 'SoftmaxCrossEntropy')
+    const file = write('west.csv', 'p,q\n60,2\n')
+    expect((await run(PAIR, file)).summary).toContain('the model names no classes')
+    expect((await run(PAIR, file, { folder })).lines.map((line) => line.split(',')[0])).toEqual([
+      'prediction',
+      '0',
+    ])
+    const west = {
+      name: 'digits',
+      hostPath: '/srv/samples.csv',
+      labelColumns: ['label'],
+      columns: [{ name: 'p', scale: 1 / 60 }],
+    }
+    write(
+      'campaign/west.json',
+      JSON.stringify({ ...minimalProfile({ datasets: [west] }), metadata: { name: 'west' } }),
+    )
+    write(
+      'campaign/2.json',
+      JSON.stringify(minimalRound({ participants: { profiles: ['gateway', 'west'] } }, 'first')),
+    )
+    await expect(run(PAIR, file, { folder })).rejects.toThrow(
+      /read their files differently; add --profile .*west$/,
+    )
+    await expect(run(PAIR, file, { folder, profile: 'east' })).rejects.toThrow(/^--profile east: .* use only/)
+    expect((await run(PAIR, file, { folder, profile: 'west' })).rows[0]?.[0]).toBe('1')
   })
 
   it('keeps the order across batches and the files of a directory, even if the first batch has no prediction', async () => {

@@ -1,7 +1,7 @@
 // Runs `tributary predict`. Each sample gets exactly one row, in order, with either a prediction or a reason.
 import { stat } from 'node:fs/promises'
-import { NO_THRESHOLD } from '#edge-agent/server/http/class-names.ts'
 import { findMediaInput } from '#edge-agent/server/media/media-input.ts'
+import type { ModelDescription } from '#edge-agent/server/runtime/messages.ts'
 import { Session } from '#edge-agent/server/runtime/session.ts'
 import { formatText } from '#insights/csv-text.ts'
 import { sanitize } from '#insights/sanitize.ts'
@@ -13,6 +13,7 @@ import { ProgressBar } from '../cluster/progress-bar.ts'
 import { readModelBytes } from '../model/read-model.ts'
 import { ignoreClosedPipe, printNote, tryPrint } from '../output/print.ts'
 import { type Columns, describeColumns } from './columns.ts'
+import { listModelNotes, withClassNumbers } from './model.ts'
 import { withOutput, type Write } from './output.ts'
 import type { Samples } from './samples.ts'
 import { resolveSettings } from './settings.ts'
@@ -21,6 +22,7 @@ import { readTableSamples } from './table.ts'
 export interface PredictFlags {
   readonly keep?: readonly string[]
   readonly folder?: string
+  readonly profile?: string
   readonly out?: string
 }
 
@@ -30,14 +32,15 @@ const BATCH_VALUES = 2 ** 15
 export async function predict(
   modelFile: string,
   path: string,
-  { keep = [], folder, out }: PredictFlags,
+  { keep = [], folder, profile, out }: PredictFlags,
 ): Promise<void> {
-  ignoreClosedPipe()
+  // A write to the standard output reports its own failure.
+  ignoreClosedPipe([process.stderr])
   const isDirectory = (await withFileErrors(path, 'read', () => stat(path))).isDirectory()
   const session = await loadSession(modelFile)
-  const model = session.description
-  const source = { path, isDirectory, keep: [...new Set(keep)], folder }
-  const settings = await resolveSettings(source, model)
+  const source = { path, isDirectory, keep: [...new Set(keep)], folder, profile }
+  const { settings, campaigns } = await resolveSettings(source, session.description)
+  const model = withClassNumbers(session.description, campaigns)
   const media = findMediaInput(model)
   const samples = await withOutput(out, [modelFile, path], async (write) => {
     using bar = new ProgressBar()
@@ -46,11 +49,10 @@ export async function predict(
       ? await (await import('./files.ts')).readFileSamples(source, settings, model, media)
       : await readTableSamples(source, settings, model)
     if (read.count === 0) throw new Error(`${path}: it has no rows`)
-    return (await new Predictor(session, read).writeAll(write, bar, path)) ? read : undefined
+    return (await new Predictor(session, model, read).writeAll(write, bar, path)) ? read : undefined
   })
   if (!samples) return
-  if (model.data?.anomaly && model.data.anomaly.threshold === undefined) printNote(NO_THRESHOLD)
-  for (const note of samples.listNotes()) printNote(note)
+  for (const note of [...listModelNotes(model, campaigns), ...samples.listNotes()]) printNote(note)
   const { count, reasons, noun } = samples
   const lacking = reasons.size > 0 ? `; no prediction for ${reasons.size}: ${countReasons(samples)}` : ''
   process.stderr.write(
@@ -78,13 +80,15 @@ function countReasons({ reasons }: Samples): string {
 
 class Predictor {
   readonly #session: Session
+  readonly #model: ModelDescription
   readonly #samples: Samples
   /** -1 if the model takes batches of any size. */
   readonly #fixedSize: number
   #columns: Columns | undefined
 
-  constructor(session: Session, samples: Samples) {
+  constructor(session: Session, model: ModelDescription, samples: Samples) {
     this.#session = session
+    this.#model = model
     this.#samples = samples
     this.#fixedSize = session.description.inputs[0]?.shape[0] ?? -1
   }
@@ -116,7 +120,9 @@ class Predictor {
   #formatRows(first: number, end: number, cells: Iterator<string, undefined>): string {
     const { kept, reasons } = this.#samples
     const [names, texts] = [this.#columns?.names ?? [], [...kept.values()]]
-    let text = first === 0 ? `${[...kept.keys(), ...names, 'reason'].map(formatText).join()}\n` : ''
+    const own = [...names, 'reason']
+    const header = [...[...kept.keys()].map((name) => (own.includes(name) ? `${name}_input` : name)), ...own]
+    let text = first === 0 ? `${header.map(formatText).join()}\n` : ''
     for (let sample = first; sample < end; sample++) {
       for (const column of texts) text += `${formatText(column[sample] ?? '')},`
       const reason = reasons.get(sample)
@@ -141,7 +147,7 @@ class Predictor {
     } catch (error) {
       return await this.#divide(batch, error)
     }
-    this.#columns ??= describeColumns(outputs, filled.length, this.#session.description)
+    this.#columns ??= describeColumns(outputs, filled.length, this.#model)
     try {
       return this.#columns.format(outputs, filled.length).slice(0, length)
     } catch {

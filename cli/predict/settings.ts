@@ -1,9 +1,11 @@
 // Decides how the file is read. The model describes its columns, and a campaign folder's data set adds the rest.
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { findMediaInput } from '#edge-agent/server/media/media-input.ts'
 import type { ModelDescription } from '#edge-agent/server/runtime/messages.ts'
+import { formatList } from '#lib/text/shorten.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { mergeInputs } from '#training/data/inputs.ts'
 
@@ -13,21 +15,25 @@ export interface Source {
   readonly isDirectory: boolean
   readonly keep: readonly string[]
   readonly folder: string | undefined
+  readonly profile: string | undefined
 }
 
 type Settings = Partial<Omit<NodeDataset, 'hostPath'>>
 
 export async function resolveSettings(
-  { path, isDirectory, folder }: Source,
+  { path, isDirectory, folder, profile }: Source,
   model: ModelDescription,
-): Promise<DatasetConfiguration> {
+): Promise<{ settings: DatasetConfiguration; campaigns: readonly FederatedRoundSpec[] }> {
   const own = describeInputs(model)
+  if (profile !== undefined && folder === undefined)
+    throw new Error(`--profile ${profile}: add --folder with the campaign folder that has it`)
+  const found = folder === undefined ? undefined : await findDataset(folder, profile, own)
   const {
     files = findMediaInput(model) ? '**/*' : '*',
     collected: _collected,
     ...dataset
-  } = folder === undefined ? {} : await findDataset(folder, own)
-  return DatasetConfiguration.parse({
+  } = found?.settings ?? {}
+  const settings = DatasetConfiguration.parse({
     labelColumns: [],
     ...dataset,
     ...own,
@@ -36,31 +42,50 @@ export async function resolveSettings(
     ...(isDirectory ? { path: join(resolve(path), files), files } : { path: resolve(path) }),
     unlabeled: true,
   })
+  return { settings, campaigns: found?.campaigns ?? [] }
 }
 
-async function findDataset(folder: string, own: Settings): Promise<Settings> {
+async function findDataset(
+  folder: string,
+  profile: string | undefined,
+  own: Settings,
+): Promise<{ settings: Settings; campaigns: FederatedRoundSpec[] }> {
   // Reading manifests loads much code, which an ordinary file does not need.
   const { readFolderManifests } = await import('#local/folder/campaign-folder.ts')
   const { findCampaignModel } = await import('#local/folder/campaign-model.ts')
-  const { resolveDataset } = await import('#local/folder/dataset.ts')
+  const { listOffers } = await import('#local/folder/dataset.ts')
   const { found } = await readFolderManifests(folder)
-  const [dataset, ...others] = found.rounds
+  const offers = found.rounds
     .filter((round) => findCampaignModel(found, round))
-    .map((round) => ({ name: round.spec.dataset, ...resolveDataset(found, round) }))
-    .filter(({ featureColumns }) =>
-      isDeepStrictEqual(featureColumns?.toSorted(), own.featureColumns?.toSorted()),
+    .flatMap((round) => listOffers(found, round).map((offer) => ({ ...offer, spec: round.spec })))
+    .filter(({ dataset }) =>
+      isDeepStrictEqual(dataset.featureColumns?.toSorted(), own.featureColumns?.toSorted()),
     )
-  if (!dataset)
+  if (offers.length === 0)
     throw new Error(
       `--folder ${folder}: none of its campaigns has a model with these columns; name the folder that trained the model`,
     )
-  const other = others.find(({ name }) => name !== dataset.name)
+  const names = formatList([...new Set(offers.map((offer) => offer.profile))], 10)
+  const chosen = offers.filter((offer) => offer.profile === (profile ?? offer.profile))
+  const [first] = chosen
+  if (!first) throw new Error(`--profile ${profile}: the campaigns of ${folder} use only ${names}`)
+  const other = chosen.find(({ spec }) => spec.dataset !== first.spec.dataset)
   if (other)
     throw new Error(
-      `--folder ${folder}: its data sets ${dataset.name} and ${other.name} both fit the model; use a copy of the folder with only one campaign`,
+      `--folder ${folder}: its data sets ${first.spec.dataset} and ${other.spec.dataset} both fit the model; use a copy of the folder with only one campaign`,
     )
-  const { name: _name, hostPath: _hostPath, ...settings } = dataset
-  return settings
+  // One site's conversions or filters would spoil another site's file.
+  const toReading = ({ dataset: { hostPath: _path, files: _files, ...reading } }: typeof first) => reading
+  if (
+    chosen.some(
+      (offer) => offer.spec === first.spec && !isDeepStrictEqual(toReading(offer), toReading(first)),
+    )
+  )
+    throw new Error(
+      `--folder ${folder}: its DeviceProfiles read their files differently; add --profile with that of this file's site: ${names}`,
+    )
+  const { hostPath: _hostPath, ...settings } = first.dataset
+  return { settings, campaigns: chosen.map(({ spec }) => spec) }
 }
 
 function describeInputs({ inputs }: ModelDescription): Settings {

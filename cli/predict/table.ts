@@ -93,7 +93,10 @@ async function readTracedRows({ path, keep, folder }: Source, settings: Settings
     return rows as TracedRows
   } catch (error) {
     if (error instanceof RangeError) throw error
-    throw new Error(`${path}: ${describeAbsent(error, folder) ?? describeError(error)}`, { cause: error })
+    const hint = folder === undefined ? ". To read it with a campaign's data set, add --folder" : ''
+    throw new Error(`${path}: ${describeAbsent(error, folder) ?? describeError(error) + hint}`, {
+      cause: error,
+    })
   }
 }
 

@@ -84,7 +84,7 @@ export interface TableSettings extends ModelColumns {
   readonly missing?: readonly (string | number)[] | undefined
   /**
    * For local commands that answer every row. A row that would be skipped, or would make the file invalid, then stays
-   * in the table and is listed in `badRows`. Its invalid values are NaN. Comments and totals are still not rows.
+   * in the table and is listed in `badRows`. Its invalid values are NaN. Comments and the totals that a workbook declares are still not rows.
    */
   readonly keepsBadRows?: boolean | undefined
   /** Whether the files may still be written to (`reread: EachRound`). */

@@ -3,6 +3,7 @@ import { toCoverageCells } from '#crds/common/coverage.ts'
 import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
 import { formatText } from '../csv-text.ts'
 import { getMetric, type CurvePoint } from '../curve.ts'
+import { sanitize } from '../sanitize.ts'
 import type { ComparedCampaign, Comparison } from './comparison.ts'
 
 type Cell = string | number | undefined
@@ -41,5 +42,5 @@ export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): s
 }
 
 function formatCell(cell: Cell = ''): string {
-  return formatText(String(cell))
+  return formatText(sanitize(String(cell)))
 }

@@ -18,22 +18,30 @@ export function resolveDataset(
   folder: Pick<CampaignFolder, 'profiles' | 'models'>,
   round: Manifest<FederatedRoundSpec>,
 ): NodeDataset {
-  const { metadata, spec } = round
-  const offers = spec.participants.profiles
-    .flatMap((name) =>
-      folder.profiles.filter(
-        (profile) => profile.metadata.name === name && profile.metadata.namespace === metadata.namespace,
-      ),
-    )
-    .map((profile) => toDataProfile(profile).spec.datasets)
-    .flatMap((datasets) =>
-      datasets
-        .filter(({ name }) => name === spec.dataset)
-        .map((found) => buildNodeDataset(found, getCampaignDataConfig(folder, round), datasets)),
-    )
-  const chosen = chooseTestDataset(offers)
-  if (!chosen) throw new Error(`no profile has data set ${spec.dataset}`)
+  const chosen = chooseTestDataset(listOffers(folder, round).map(({ dataset }) => dataset))
+  if (!chosen) throw new Error(`no profile has data set ${round.spec.dataset}`)
   return chosen
+}
+
+/** Returns the settings with which each of the campaign's profiles reads its data set. */
+export function listOffers(
+  folder: Pick<CampaignFolder, 'profiles' | 'models'>,
+  round: Manifest<FederatedRoundSpec>,
+): { profile: string; dataset: NodeDataset }[] {
+  const { metadata, spec } = round
+  return spec.participants.profiles.flatMap((profile) =>
+    folder.profiles
+      .filter((each) => each.metadata.name === profile && each.metadata.namespace === metadata.namespace)
+      .map((each) => toDataProfile(each).spec.datasets)
+      .flatMap((datasets) =>
+        datasets
+          .filter(({ name }) => name === spec.dataset)
+          .map((found) => ({
+            profile,
+            dataset: buildNodeDataset(found, getCampaignDataConfig(folder, round), datasets),
+          })),
+      ),
+  )
 }
 
 /** A profile that converts values repairs some nodes' files, so it reads the test set only if all profiles do so. */

@@ -190,7 +190,8 @@ export class CsvRowReader {
     const isRow = this.#isRow(line, layout)
     const isValue = (column: number): boolean =>
       layout.used.some((role) => role.column === column && !role.key && !line.wrong.includes(role))
-    if (this.#totals.consume(line, isRow, isValue)) return
+    // A customer may be named Total, and a prediction for a real total does less harm than a lost row.
+    if (!this.#cells.badRows && this.#totals.consume(line, isRow, isValue)) return
     if (isRow) {
       this.#totals.release()
       this.#add(line)
