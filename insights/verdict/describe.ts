@@ -230,7 +230,7 @@ function formatCells(verdict: ShownVerdict, line: NodeScores, effect: Effect | u
 }
 
 function listNotes(verdict: ShownVerdict): string[] {
-  const { overall, nodes, baselineType, omittedNodes = 0 } = verdict
+  const { overall, baselineType } = verdict
   const legend = [
     baselineType === undefined
       ? overall.overAlone && 'This metric has no baseline.'
@@ -239,15 +239,6 @@ function listNotes(verdict: ShownVerdict): string[] {
       (verdict.seeds
         ? 'Noise: within the paired 95 % interval (±), which covers the samples and training.seed, but not the initial weights.'
         : 'Noise: within the paired 95 % interval (±). The seed can change more; simulate --seeds shows that.'),
-  ]
-  const skipped = Object.entries(SKIPPED).flatMap(([reason, text]) => {
-    const names = nodes.filter((node) => node.skipped === reason).map(({ name }) => name)
-    return names.length > 0 ? [`${formatList(names, MAX_NAMES)} (${text})`] : []
-  })
-  const leftOut = [
-    ...skipped,
-    ...nodes.flatMap(({ name, isWorst }) => (isWorst ? `${name} (listed because it scored worst)` : [])),
-    ...(omittedNodes > 0 ? [`${omittedNodes} more (at most ${nodes.length} train alone)`] : []),
   ]
   return [
     legend.filter(Boolean).join(' '),
@@ -260,10 +251,24 @@ function listNotes(verdict: ShownVerdict): string[] {
       "Federated is each node's personal model, which is meant for its own data. Only agents serve it, with personalization.serve: Personalized; a saved file is the global model.",
     verdict.isReconstruction && 'To compare how well anomalies are found, mark some in a test set.',
     verdict.hasGrown && 'The data grew during the campaign, and the nodes alone trained on all of it.',
-    leftOut.length > 0 &&
-      `Nodes left out of ${hasOwnScores(verdict) ? 'the last row' : 'overall'}: ${leftOut.join('; ')}.`,
+    describeLeftOut(verdict),
     !verdict.isStorable && 'Privacy does not protect scores on held-out samples, so they are not stored.',
   ].filter((note): note is string => typeof note === 'string' && note !== '')
+}
+
+function describeLeftOut(verdict: ShownVerdict): string | false {
+  const { nodes, omittedNodes = 0 } = verdict
+  const skipped = Object.entries(SKIPPED).flatMap(([reason, text]) => {
+    const names = nodes.filter((node) => node.skipped === reason).map(({ name }) => name)
+    return names.length > 0 ? [`${formatList(names, MAX_NAMES)} (${text})`] : []
+  })
+  const leftOut = [
+    ...skipped,
+    ...nodes.flatMap(({ name, isWorst }) => (isWorst ? `${name} (listed because it scored worst)` : [])),
+    ...(omittedNodes > 0 ? [`${omittedNodes} more (at most ${nodes.length} train alone)`] : []),
+  ]
+  const row = hasOwnScores(verdict) ? 'the last row' : 'overall'
+  return leftOut.length > 0 && `Nodes left out of ${row}: ${leftOut.join('; ')}.`
 }
 
 function listSampleNotes({

@@ -108,10 +108,12 @@ it("gives the campaign's worst node a row, but leaves it out of the overall scor
     const evaluation = {
       round: 1,
       evaluations: 12,
+      nodes: 12,
+      samples: 120,
       metrics: { accuracy: 1 },
       spread: [{ metric: 'accuracy', worst: side, median: side, best: side }],
     }
-    return chooseNodes({ spec, status: { evaluation } } as Parameters<typeof chooseNodes>[0], names)
+    return chooseNodes({ spec, status: { evaluation } }, names)
   }
   expect(choose('n10').worst).toBeUndefined()
   expect(choose('n12')).toEqual({ names: [...choose('n10').names.slice(0, 7), 'n12'], worst: 'n12' })

@@ -185,18 +185,22 @@ export class CsvRowReader {
       this.#layout = this.#createLayout(cells, this.#layout?.firstLine ?? given.line)
     const layout = this.#layout
     trimCells(cells, layout)
-    const mayGrow = given.isUnterminated === true && !this.#settings.independentRows && !this.#cells.badRows
-    const line = { ...given, cells, wrong: this.#findInvalid(cells, mayGrow) }
+    const { badRows } = this.#cells
+    const line = { ...given, cells, wrong: this.#findInvalid(cells, this.#mayGrow(given)) }
     const isRow = this.#isRow(line, layout)
     const isValue = (column: number): boolean =>
       layout.used.some((role) => role.column === column && !role.key && !line.wrong.includes(role))
     // A customer may be named Total, and a prediction for a real total does less harm than a lost row.
-    if (!this.#cells.badRows && this.#totals.consume(line, isRow, isValue)) return
+    if (!badRows && this.#totals.consume(line, isRow, isValue)) return
     if (isRow) {
       this.#totals.release()
       this.#add(line)
-    } else if (this.#cells.badRows && this.#bad.isBadRow(line, layout)) this.#keepBadRow(line, layout)
+    } else if (badRows && this.#bad.isBadRow(line, layout)) this.#keepBadRow(line, layout)
     else this.#bad.handle(line, layout)
+  }
+
+  #mayGrow({ isUnterminated }: Line): boolean {
+    return isUnterminated === true && !this.#settings.independentRows && !this.#cells.badRows
   }
 
   #keepBadRow(line: SplitLine, layout: Layout): void {
