@@ -141,6 +141,16 @@ it('asks what it cannot know, and splits a table by a column', async () => {
   expect([readLines('no').length, readLines('koln').length]).toEqual([21, 41])
 })
 
+it('forecasts a file that has only the label', async () => {
+  const data = [
+    write(
+      'load.csv',
+      toCsv('load', (row) => `${((row * 7) % 31) / 2}`),
+    ),
+  ]
+  expect(await init(folder, { data, label: 'load', horizon: 1, nodes: 1 })).toContain('  inputs  load')
+})
+
 it.each([1, 7])('cuts a series into periods, if its rows are %i hours apart', async (step) => {
   const getTime = (row: number): number => 1_700_000_000 + ((row * step) % 60) * 3600
   const data = [

@@ -256,7 +256,7 @@ export function chooseWindow(
   const step = getQuantile(steps)
   const days = Math.round(step / DAY_MS)
   const usual = days === 1 ? 14 : days >= 28 && days <= 31 ? 12 : DEFAULT_WINDOW
-  const longest = Math.floor(getQuantile(series.map(({ length }) => length)) / 5)
+  const longest = series.length > 0 ? Math.floor(getQuantile(series.map(({ length }) => length)) / 5) : usual
   const rows = Math.max(1, Math.min(usual, longest, maximumRows))
   // If gaps are frequent, as weekends are in business days, skipping their windows would leave too few.
   const gaps = steps.filter((other) => other > 1.5 * step).length
