@@ -152,6 +152,12 @@ export const PERFORMANCE: Page = {
         'CPU time of the whole server process per request, from one client on loopback, after a warm-up. KServe ' +
         'runs ONNX Runtime in a Python model, with its per-request logs turned off. ResNet-18 has random weights.',
     },
+    predict: {
+      text:
+        'Each side reads a CSV file, runs a 20-64-3 network on one thread, and writes an id, the class and three ' +
+        'probabilities for each row. CPU time of the whole process, best of three runs. `tributary predict` runs from ' +
+        'its sources, which start more slowly than the package.',
+    },
     asynchronous: { text: 'Both strategies are Tributary’s.' },
     selection: {
       text:
