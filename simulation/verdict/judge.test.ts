@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { expect, it } from 'vitest'
+import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { minimalRound } from '#crds/testing/manifests.ts'
 import { toStorable } from '#insights/verdict/from-campaign.ts'
 import { type ShownVerdict, Verdict } from '#insights/verdict/verdict.ts'
 import { sum } from '#lib/sum.ts'
@@ -13,6 +15,7 @@ import { simulate } from '../simulate.ts'
 import { startCompiler } from '../testing/compiler-cache.ts'
 import { THREAD_ENTRY } from '../testing/entry.ts'
 import { type TestFolder, writeTestFolder } from '../testing/folder.ts'
+import { type CompletedCampaign, judgeCampaign } from './judge.ts'
 
 async function judge(parts: TestFolder): Promise<Record<string, { run: RunResult; verdict?: ShownVerdict }>> {
   await using dir = await mkdtempDisposable(join(tmpdir(), 'tributary-verdict-'))
@@ -132,4 +135,17 @@ it('repeats only the rounds that a node trained in, for at most eight nodes', as
   expect([scoredOn, nodes.length, omittedNodes, overall.samples]).toEqual(['TestSet', 8, 2, 200])
   expect(overall.federated).toBeCloseTo(all?.run.final?.test?.['accuracy'] ?? NaN, 6)
   expect(overall.alone).toBeCloseTo(nodes.reduce((sum, node) => sum + (node.alone ?? NaN), 0) / 8, 9)
+})
+
+it('scores no personal model that other samples would rebuild differently', async () => {
+  const personalization = { type: 'Ditto', ditto: { lambda: 0.1 } }
+  const round = { ...minimalRound(), spec: FederatedRoundSpec.parse(minimalRound({ personalization }).spec) }
+  const merges = { rounds: new Map(), starts: new Map() }
+  const completed = { round, merges, hasGrown: true } as unknown as CompletedCampaign
+  expect(
+    await judgeCampaign(completed, { entry: THREAD_ENTRY, signal: new AbortController().signal }),
+  ).toMatchObject({
+    verdict: { notCompared: 'Personal' },
+    warnings: [expect.stringMatching(/because the data grew/)],
+  })
 })

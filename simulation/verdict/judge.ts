@@ -111,23 +111,21 @@ function listWarnings(alone: Judgment['alone']): Set<string> {
   )
 }
 
-function findObstacle({ round: { spec }, merges }: CompletedCampaign): {
-  obstacle?: NotCompared
-  why?: string[]
-} {
-  if (merges?.rounds.size === 1) return { obstacle: 'OneNode' }
-  if (!spec.personalization || canRebuild(spec, merges)) return {}
-  const cause = merges?.starts
-    ? 'their training had secret noise'
-    : `the global models of all rounds need more than ${formatBytes(MAX_START_BYTES)} of memory`
+function findObstacle(completed: CompletedCampaign): { obstacle?: NotCompared; why?: string[] } {
+  if (completed.merges?.rounds.size === 1) return { obstacle: 'OneNode' }
+  const cause = completed.round.spec.personalization && findWhyNotRebuilt(completed)
+  if (!cause) return {}
   return {
     obstacle: 'Personal',
     why: [`the personal models cannot be rebuilt for the verdict, because ${cause}`],
   }
 }
 
-function canRebuild(spec: FederatedRoundResource['spec'], merges: LoggedCampaign | undefined): boolean {
-  return merges?.starts !== undefined && spec.privacy?.guarantee?.type !== 'Rows'
+function findWhyNotRebuilt({ round: { spec }, merges, hasGrown }: CompletedCampaign): string | undefined {
+  if (spec.privacy?.guarantee?.type === 'Rows') return 'their training had secret noise'
+  if (hasGrown) return 'the data grew during the campaign'
+  if (merges?.starts) return undefined
+  return `the global models of all rounds need more than ${formatBytes(MAX_START_BYTES)} of memory`
 }
 
 function withoutComparison(
@@ -140,10 +138,15 @@ function withoutComparison(
 }
 
 function getSettings(
-  { round: { spec, status }, hubDir, test }: CompletedCampaign,
+  completed: CompletedCampaign,
   merges: LoggedCampaign,
   entry: URL,
 ): Omit<AloneSettings, 'caches'> {
+  const {
+    round: { spec, status },
+    hubDir,
+    test,
+  } = completed
   const { campaign, learningRates, starts } = merges
   const { start, plan } = campaign
   const lastFinite = findNewestResults(campaign)?.divergence?.lastFinite?.round
@@ -157,7 +160,7 @@ function getSettings(
     spec,
     test,
     personal:
-      start && starts && canRebuild(spec, merges)
+      start && starts && !findWhyNotRebuilt(completed)
         ? {
             graphs: resolveGraphFiles(toCompiledGraphs(start.graphs), ({ digest }) => blobs.path(digest)),
             starts,
