@@ -15,6 +15,8 @@ import { evaluateBlocks, type Evaluator, type ScoredSamples } from './scored-sam
 
 /** As in scikit-learn. A spread needs two. */
 const SHUFFLES = [5, 2]
+/** A few samples give a noisy mean, and leave work to spare for more shuffles. */
+const MAX_SHUFFLES = 10
 /** Fewer samples would save nothing, because they fill one batch. */
 const MIN_SAMPLES = 200
 /** Limits the memory of one node's draw. */
@@ -117,8 +119,12 @@ function planShuffles(
   const free = Math.min(FREE.samples, FREE.values / width, FREE.multiplications / parameterCount)
   const perInput = Math.max(free, SHARE_OF_TRAINING * trained) / (draws[0]?.groups.length ?? 1)
   const total = sumBy(draws, (draw) => draw.total)
-  const shuffles = SHUFFLES.find((count) => perInput / count >= Math.min(total, MIN_SAMPLES))
-  if (!shuffles) return undefined
+  const least = SHUFFLES.find((count) => perInput / count >= Math.min(total, MIN_SAMPLES))
+  if (!least) return undefined
+  const shuffles = Math.max(
+    least,
+    Math.min(MAX_SHUFFLES, Math.floor(perInput / Math.max(total, MIN_SAMPLES))),
+  )
   return {
     shuffles,
     share: Math.min(perInput / shuffles / total, ...draws.map((each) => each.count / each.total)),

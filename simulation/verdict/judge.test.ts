@@ -80,7 +80,7 @@ it("scores each node on its own rows beside a test set, and rebuilds the campaig
   const { global: plain, ...personal } = all
   const { nodes, overall, explanation } = Verdict.parse(plain?.verdict)
   expect([overall.samples, ...nodes.map(({ own }) => own?.samples)]).toEqual([200, 50, 30, undefined])
-  expect(explanation?.inputs).toMatchObject({ samples: 200, shuffles: 5, total: 3 })
+  expect(explanation?.inputs).toMatchObject({ samples: 200, shuffles: 10, total: 3 })
   const [first, second] = explanation?.inputs?.ranked ?? []
   // The label is the sign of column a.
   expect(first?.name).toBe('a')
