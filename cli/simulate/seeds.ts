@@ -1,5 +1,5 @@
 // Repeats a folder's training campaigns with further seeds, in threads beside the main simulation.
-import { isBuiltinSpec, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { isBuiltinSpec } from '#crds/federated-round/spec-access.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { expectReply, RequestWorker } from '#lib/worker-requests.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
@@ -24,7 +24,7 @@ export function listRepeats(input: SimulationInput, seeds = 1): Repeat[] {
   const { rounds } = input.campaign
   const taken = [...rounds]
   const repeats = rounds.flatMap(({ spec, metadata, ...round }) => {
-    if (!isTrainingSpec(spec) || !isBuiltinSpec(spec)) return []
+    if (!isBuiltinSpec(spec)) return []
     return Array.from({ length: seeds - 1 }, (_, index): Repeat => {
       const seed = (spec.training.seed + index + 1) % SEED_RANGE
       const name = chooseName(metadata.name, `-seed-${seed}`, taken)

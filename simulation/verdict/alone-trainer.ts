@@ -105,6 +105,7 @@ export class AloneTrainer {
   #shared: Promise<Shared> | undefined
   /** A test set gives the same results for every node. */
   #onTestSet: Others | undefined
+  #testEvidence: Evidence | undefined
 
   constructor(settings: AloneSettings) {
     const { dir, maximumBytes } = settings.caches
@@ -132,8 +133,10 @@ export class AloneTrainer {
     const usual = test?.anomalies
       ? [await evaluateSamples(test.source, alone, evaluator)]
       : scored.blocks.alone
-    const explained =
-      test && job.explains.includes('TestSet') ? test : job.explains.includes('HeldOut') && samples.heldOut
+    const collect = (on: ScoredSamples) => collectEvidence(on, federated, shared, evaluator)
+    let explained: Evidence | undefined
+    if (test && job.explains.includes('TestSet')) explained = this.#testEvidence ??= await collect(test)
+    else if (job.explains.includes('HeldOut')) explained = await collect(samples.heldOut)
     return {
       kind: 'trained',
       ...scored,
@@ -142,7 +145,7 @@ export class AloneTrainer {
       training: await evaluateSamples(samples.training, start, evaluator),
       trained: job.rounds.length * this.#spec.training.epochs * samples.training.count,
       metrics: summarizeEvaluations(usual, settings).metrics,
-      explained: explained ? await collectEvidence(explained, federated, shared, evaluator) : undefined,
+      explained,
       warnings: [...shared.warnings, ...warnings],
     }
   }

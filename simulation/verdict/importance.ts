@@ -55,7 +55,7 @@ export async function drawSamples(
   const getClass = (sample: number): number => Math.round(marks?.[sample] ?? 0)
   const most = Math.ceil(MAX_DRAWN_VALUES / elementCount(manifest.input.shape.slice(1)))
   const sizes = new Map<number, number>()
-  const turns = Array.from(shuffle(total, new Random(SEED)), (sample) => {
+  const turns = Array.from(new Random(SEED).permute(total), (sample) => {
     increment(sizes, getClass(sample))
     return { sample, turn: sizes.get(getClass(sample)) ?? 0 }
   })
@@ -170,16 +170,10 @@ function chooseDonors(shares: readonly number[], random: Random): Uint32Array {
   const step = sum(shares) / shares.length
   const donors = new Uint32Array(shares.length)
   let [filled, reached] = [0, 0]
-  for (const sample of shuffle(shares.length, random)) {
+  for (const sample of random.permute(shares.length)) {
     reached += shares[sample] ?? 0
     while (filled < donors.length && (filled + 0.5) * step < reached) donors[filled++] = sample
   }
   random.shuffle(donors)
   return donors
-}
-
-function shuffle(count: number, random: Random): Uint32Array {
-  const order = sequentialIndices(count)
-  random.shuffle(order)
-  return order
 }
