@@ -300,12 +300,16 @@ function describeRemedy(verdict: ShownVerdict): string | undefined {
 
 function listSeedNotes(verdict: ShownVerdict): (string | false)[] {
   if (!verdict.seeds) return []
-  const { spread, failed } = verdict.seeds
+  const { spread, failed, count } = verdict.seeds
+  const partial = listNodeRows(verdict).flatMap(({ name, seeds = count }) =>
+    seeds < count ? `${name} (${seeds})` : [],
+  )
   const parts = (['federated', 'alone'] as const).flatMap((key) =>
     spread[key] === undefined ? [] : `${formatValue(verdict, spread[key], spread[key])} ${key}`,
   )
   return [
     parts.length > 0 && `The standard deviation between the seeds is ${parts.join(' and ')}.`,
+    partial.length > 0 && `Some nodes have a score with fewer of the seeds: ${partial.join(', ')}.`,
     failed > 0 && `The means leave out ${failed} more of the seeds, which gave no comparable result.`,
   ]
 }

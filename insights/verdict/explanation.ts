@@ -28,7 +28,7 @@ const Inputs = z.object({
 })
 export type Inputs = z.output<typeof Inputs>
 
-/** No point describes fewer than MIN_HELD_OUT samples. */
+/** Each point describes at least MIN_HELD_OUT samples, or with sample weights as much weight. */
 const TwoClasses = z.object({
   /** The class whose probability the curves are about. */
   positive: name,

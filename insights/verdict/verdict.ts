@@ -28,6 +28,8 @@ const Scores = z.object({
   federated: z.number().optional(),
   overAlone: Difference.optional(),
   overBaseline: Difference.optional(),
+  /** For means: the seeds that have these scores. */
+  seeds: count.optional(),
 })
 export type Scores = z.output<typeof Scores>
 

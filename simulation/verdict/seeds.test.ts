@@ -50,3 +50,8 @@ it('stores no mean of scores that privacy protects', () => {
   expect(JSON.stringify(all.seeds)).toContain('"own"')
   expect(JSON.stringify(Verdict.parse(toStorable(all, {})))).not.toContain('"own"')
 })
+
+it('names a node whose mean leaves out seeds', () => {
+  const all = Verdict.parse(addSeeds(toVerdict(0.9), [toVerdict(0.8), toVerdict(0.8, { nodes: [] })]))
+  expect(describeVerdict(all).notes).toContain('Some nodes have a score with fewer of the seeds: a (2).')
+})

@@ -46,6 +46,7 @@ function averageScores(given: readonly Scores[]): Scores {
     computeMean(all.flatMap((each) => each[key] ?? []))
   const samples = average('samples')
   return {
+    seeds: all.length,
     samples: samples && Math.round(samples),
     baseline: average('baseline'),
     start: average('start'),
