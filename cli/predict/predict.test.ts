@@ -244,6 +244,15 @@ describe('a table', () => {
     expect((await run(PAIR, file, { folder, profile: 'west' })).rows[0]?.[0]).toBe('1')
   })
 
+  it("quotes the value that a folder's filter rejects, and says when no data set applies", async () => {
+    const folder = writeFolder({ where: { state: ['Good'] } }, { columns: named('p', 'q') })
+    const file = write('states.csv', 'p,q,state\n1,2,Good\n3,4,Bad\n')
+    const { rows, summary } = await run(PAIR, file, { folder })
+    expect(rows[1]?.at(-1)).toContain('has "Bad"')
+    expect(summary).not.toContain('taken as written')
+    expect((await run(PAIR, file)).summary).toContain('values are taken as written')
+  })
+
   it('keeps the order across batches and the files of a directory, even if the first batch has no prediction', async () => {
     write('in/site=north/1.csv', `p,q\n${'1,x\n'.repeat(20_000)}2,3\n`)
     write('in/site=south/2.csv', 'q;p\n4,5;"6"\n7;8\n')

@@ -22,6 +22,8 @@ import type { Source } from './settings.ts'
 import { type TracedRows, TracedSource } from './traced-source.ts'
 
 const NO_SAMPLE = 2 ** 32 - 1
+const AS_WRITTEN =
+  'values are taken as written; if the data set declares missing codes, such as -999, or conversions, add --folder'
 const AS_ONE_SERIES =
   'the rows are taken as one series in file order; to use a time column and groups, add --folder'
 
@@ -54,7 +56,7 @@ export async function readTableSamples(
     featureColumns: names,
     ...measureFeatures(rows, settings),
   }
-  const notes = listNotes(rows, settings, filled)
+  const notes = [...listNotes(rows, settings, filled), ...(source.folder === undefined ? [AS_WRITTEN] : [])]
   const kept = steps ? describeSteps(rows, steps) : trace.kept
   return {
     count,

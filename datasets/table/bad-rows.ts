@@ -1,6 +1,8 @@
 // Lists the rows that a node would skip, or that would make it reject the file. See `keepsBadRows` in settings.ts.
 import { type ColumnRole, lacksValue } from './columns.ts'
 import { quote } from './diagnosis.ts'
+import { isBlank } from './parse-cell.ts'
+import { isFilter } from './row-filter.ts'
 
 interface BadRow {
   /** May quote a cell, so it must not leave the machine. */
@@ -19,7 +21,9 @@ export class BadRows extends Map<number, BadRow> {
   addCell(row: number, role: ColumnRole, cell: string, what: string): void {
     const isStray = role.key !== undefined
     if (this.has(row) && (!isStray || this.get(row)?.isStray)) return
-    const problem = lacksValue(cell, role) ? 'is missing' : `has ${quote(cell.trim())}, which ${what}`
+    // To a filter, a word such as Bad is a value.
+    const isAbsent = isFilter(role) ? isBlank(cell) : lacksValue(cell, role)
+    const problem = isAbsent ? 'is missing' : `has ${quote(cell.trim())}, which ${what}`
     this.set(row, { problem: `${role.title} ${problem}`, isStray })
   }
 }
