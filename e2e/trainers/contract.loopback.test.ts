@@ -1,6 +1,6 @@
 // The same contract for trainers in two languages, as real processes against the pod's engine.
 import { execFileSync } from 'node:child_process'
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { constants, type FileHandle, open, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -55,6 +55,17 @@ describe.each(TRAINERS)('a trainer in $language', ({ getProgram, script }) => {
     }, WAIT)
   }
 
+  /**
+   * Returns the pipe's writing end once the trainer reads its data. The marker cannot show that the trainer has the
+   * task, because it is written before the task is sent. Without a reader, a non-blocking open fails.
+   */
+  async function waitUntilReading(): Promise<FileHandle> {
+    return await vi.waitFor(
+      async () => await open(harness.data, constants.O_WRONLY | constants.O_NONBLOCK),
+      WAIT,
+    )
+  }
+
   it('evaluates, trains with the learning rate and epochs of the task, and continues from the new model', async () => {
     start()
     expect(await harness.evaluate()).toMatchObject({ samples: 2, metrics: { loss: 10, updates: 0 } })
@@ -105,11 +116,12 @@ describe.each(TRAINERS)('a trainer in $language', ({ getProgram, script }) => {
     await holdInTask()
     start()
     const interrupted = expect(harness.train()).rejects.toThrow()
-    await waitUntilTaken()
+    await using pipe = await waitUntilReading()
     await harness.interrupt()
     await interrupted
     // The pipe delivers the data only once, so a repeated task would never end.
-    await writeFile(harness.data, ROWS)
+    await pipe.writeFile(ROWS)
+    await pipe.close()
     await harness.listen()
     expect((await harness.train()).tensors['weight']?.[0]).toBeCloseTo(0.38, 5)
   })
