@@ -1,5 +1,5 @@
 // The flags of `init`, which a question on the terminal can also answer.
-import { InvalidArgumentError } from 'commander'
+import { createCountParser } from '../count-parser.ts'
 import type { Task } from './proposal.ts'
 
 export interface InitFlags {
@@ -20,10 +20,7 @@ export interface InitFlags {
 
 const MAX_COUNT = 1000
 
-export function parseCount(text: string): number {
-  if (/^[1-9]\d*$/.test(text) && Number(text) <= MAX_COUNT) return Number(text)
-  throw new InvalidArgumentError(`Expected an integer from 1 to ${MAX_COUNT}.`)
-}
+export const parseCount = createCountParser(MAX_COUNT)
 
 /** The value of `--group` for rows that belong to no subjects. */
 export const NO_GROUP = 'none'

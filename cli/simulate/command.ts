@@ -1,4 +1,5 @@
-import { Command, InvalidArgumentError } from 'commander'
+import { Command } from 'commander'
+import { createCountParser } from '../count-parser.ts'
 import { addDashboardOptions } from '../dashboard/options.ts'
 import { SKIP_ALONE } from '../run/command.ts'
 import type { SimulateFlags } from './simulate.ts'
@@ -6,11 +7,6 @@ import type { Dependencies } from '../dependencies.ts'
 
 /** More seeds hardly narrow the interval, which also covers the samples. */
 const MAX_SEEDS = 20
-
-function parseSeeds(text: string): number {
-  if (/^[1-9]\d*$/.test(text) && Number(text) <= MAX_SEEDS) return Number(text)
-  throw new InvalidArgumentError(`Expected an integer from 1 to ${MAX_SEEDS}.`)
-}
 
 export function createSimulateCommand({ entry, environment, now }: Omit<Dependencies, 'random'>): Command {
   const command = new Command('simulate')
@@ -27,7 +23,7 @@ export function createSimulateCommand({ entry, environment, now }: Omit<Dependen
     .option(
       '--seeds <count>',
       'repeat each campaign with this many seeds, best five or more, and give the mean and the spread',
-      parseSeeds,
+      createCountParser(MAX_SEEDS),
     )
     .option('--skip-alone', SKIP_ALONE)
   return addDashboardOptions(command).action(async (folder: string, flags: SimulateFlags) => {
