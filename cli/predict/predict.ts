@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises'
 import { findMediaInput } from '#edge-agent/server/media/media-input.ts'
 import type { ModelDescription } from '#edge-agent/server/runtime/messages.ts'
 import { Session } from '#edge-agent/server/runtime/session.ts'
+import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { formatText } from '#insights/csv-text.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { getErrorMessage } from '#lib/errors.ts'
@@ -70,7 +71,7 @@ async function loadSession(file: string): Promise<Session> {
 
 function countReasons({ reasons }: Samples): string {
   const counts = new Map<string, number>()
-  for (const reason of reasons.values()) counts.set(reason, (counts.get(reason) ?? 0) + 1)
+  for (const reason of reasons.values()) increment(counts, reason)
   const sorted = [...counts].sort(([, one], [, other]) => other - one)
   return formatClauses(
     sorted.map(([reason, count]) => `${reason} (${count})`),

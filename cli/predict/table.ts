@@ -12,6 +12,7 @@ import { pickRows } from '#datasets/windows/select.ts'
 import { readSeries } from '#datasets/windows/series.ts'
 import { cutWindows, type WindowSpec } from '#datasets/windows/windows.ts'
 import type { ModelDescription } from '#edge-agent/server/runtime/messages.ts'
+import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { includesSorted } from '#lib/binary-search.ts'
 import { product } from '#lib/sum.ts'
@@ -127,7 +128,7 @@ function checkValues(
     const [name = '', row] = [names[at % width], Math.floor(at / width)]
     const number = numbers?.[row] ?? row
     if (reasons.has(number) || padding?.[name]) continue
-    if (optional.has(name)) filled.set(name, (filled.get(name) ?? 0) + 1)
+    if (optional.has(name)) increment(filled, name)
     else reasons.set(number, `column ${quote(name)} is missing`)
   }
   return [...filled].map(([name, count]) => `${count} of ${quote(name)}`)

@@ -7,6 +7,7 @@ import type { Rows } from '#datasets/table/table.ts'
 import { DataSource, type RawTable, type SourceSettings } from '#datasets/windows/data-source.ts'
 import { dropRows } from '#datasets/windows/drop-rows.ts'
 import { findFirst } from '#lib/binary-search.ts'
+import { sequentialIndices } from '#training/runtime/samples.ts'
 
 /** Its `count` rows are numbered across all files. */
 interface Trace {
@@ -59,7 +60,7 @@ export class TracedSource extends DataSource {
       )
     const trace = (this.#trace = this.#createTrace())
     const raw = await super.read(given)
-    const numbers = new Uint32Array(trace.count).map((_, row) => row)
+    const numbers = sequentialIndices(trace.count)
     const table: TracedRows = {
       ...raw.table,
       trace,
