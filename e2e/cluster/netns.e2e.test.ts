@@ -1,10 +1,11 @@
 // Tests the lifecycle of a netns cluster. Uses a separate cluster name, so other clusters are unaffected.
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { stringify } from 'yaml'
 import { ensureBusyboxArchive, busyboxReference } from '#build/images/busybox.ts'
 import type { Cluster } from './cluster.ts'
@@ -15,6 +16,7 @@ import { killProcess } from './process-record.ts'
 import { toolCacheFolder } from '#build/common/paths.ts'
 import { silentProgress } from '#build/common/progress.ts'
 import { CommandError } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
 import { edgeRoleLabel, type Topology } from './topology.ts'
 import { waitFor } from './wait.ts'
 
@@ -166,11 +168,27 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
     )
   })
 
-  it('leaves no process, link, namespace, cgroup, mount or file after `down`', async () => {
+  it("leaves no process, link, namespace, cgroup, mount or file after `down`, and spares a user's process", async () => {
     const before = await listClusterResources(layout)
     for (const [kind, found] of Object.entries(before)) expect([kind, found]).not.toEqual([kind, []])
+    // A killed `up` leaves its commands behind. This one outlives the API server, because it waits for input.
+    const command = spawn(toolPath('kubectl'), [
+      `--kubeconfig=${cluster.kubeconfig}`,
+      'create',
+      '--filename=-',
+    ])
+    const reader = spawn('tail', ['--follow', layout.auditLog], { stdio: 'ignore' })
+    onTestFinished(() => {
+      command.kill('SIGKILL')
+      reader.kill('SIGKILL')
+    })
     await netnsProvider.down(settings)
-    expect(await listClusterResources(layout)).toEqual(nothing)
+    expect(await listClusterResources(layout)).toEqual({
+      ...nothing,
+      processes: [`tail --follow ${layout.auditLog}`],
+    })
+    reader.kill('SIGKILL')
+    await once(reader, 'exit')
   })
 
   it('cleans up completely after `up` was killed midway', async () => {

@@ -1,7 +1,10 @@
 // Tears down a netns cluster. Finds resources by process record or by name, so it also cleans up after a crashed `up`.
 // Touches only the cluster's own processes and links.
 import { access, readFile, readdir, readlink, rm } from 'node:fs/promises'
+import path from 'node:path'
 import { listRecordNames, stopProcess } from '../process-record.ts'
+import { waitFor } from '../wait.ts'
+import { binFolder } from '#build/common/paths.ts'
 import type { Progress } from '#build/common/progress.ts'
 import { findLeftoverCgroups, killProcessesIn, listCgroupProcesses, removeCgroup } from './cgroups.ts'
 import { stopControlPlane } from './control-plane.ts'
@@ -14,12 +17,11 @@ export async function tearDownCluster(layout: NetnsLayout, progress: Progress): 
     step.update('pods and nodes')
     // Killing the cgroup stops all node processes; their mount namespaces disappear with them.
     await killProcessesIn(layout.cgroup)
-    // A killed `up` can leave commands running in a node's mount namespace, outside the node's cgroup.
-    for (const pid of await findProcessesByMount(layout.folder)) killNow(pid)
     step.update('control plane')
     await stopControlPlane(layout)
     for (const name of await listRecordNames(layout.recordsFolder))
       await stopProcess(layout.recordsFolder, name)
+    await killOrphans(layout)
     step.update('network and cgroups')
     await removeNetwork(layout)
     await removeCgroup(layout.cgroup)
@@ -32,8 +34,29 @@ export async function tearDownCluster(layout: NetnsLayout, progress: Progress): 
   }
 }
 
+/**
+ * Kills what a killed `up` left running outside the cgroups and without a record, and waits until it has exited.
+ * A user's process that only reads one of the cluster's files is spared.
+ */
+async function killOrphans(layout: NetnsLayout): Promise<void> {
+  // A daemon that is still writing its record has the record as an argument.
+  const isToolOrRecord = (argument: string): boolean =>
+    [binFolder, layout.recordsFolder].includes(path.dirname(argument))
+  const what = `the leftover commands of cluster "${layout.clusterName}" to exit`
+  await waitFor({ what, timeoutMs: 30_000, intervalMs: 50 }, async () => {
+    const onHost = await findOtherProcesses(async (pid) => {
+      const command = await readCommand(pid)
+      return namesFolder(command, layout.folder) && command.some(isToolOrRecord)
+    })
+    const orphans = [...onHost, ...(await findProcessesByMount(layout.folder))]
+    for (const pid of orphans) killNow(pid)
+    return orphans.length === 0 ? true : undefined
+  })
+}
+
 export interface ClusterResources {
-  readonly processes: readonly number[]
+  /** The command lines, so that a leftover process can be identified after it has exited. */
+  readonly processes: readonly string[]
   readonly links: readonly string[]
   readonly namespaces: readonly string[]
   readonly controlGroups: readonly string[]
@@ -44,14 +67,14 @@ export interface ClusterResources {
 /** Lists the cluster's resources on the host. Every list is empty after `down`. */
 export async function listClusterResources(layout: NetnsLayout): Promise<ClusterResources> {
   const network = await listNetworkResources(layout)
+  const pids = new Set([
+    ...(await listCgroupProcesses(layout.cgroup)),
+    ...(await findOtherProcesses(async (pid) => namesFolder(await readCommand(pid), layout.folder))),
+    ...(await findProcessesByMount(layout.folder)),
+  ])
+  const commands = await Promise.all([...pids].map((pid) => readCommand(String(pid))))
   return {
-    processes: [
-      ...new Set([
-        ...(await listCgroupProcesses(layout.cgroup)),
-        ...(await findProcessesByPath(layout.folder)),
-        ...(await findProcessesByMount(layout.folder)),
-      ]),
-    ],
+    processes: commands.map((command) => command.join(' ')),
     links: network.links,
     namespaces: network.namespaces,
     controlGroups: await findLeftoverCgroups(layout.cgroup),
@@ -60,11 +83,13 @@ export async function listClusterResources(layout: NetnsLayout): Promise<Cluster
   }
 }
 
-function findProcessesByPath(folder: string): Promise<number[]> {
-  return findOtherProcesses(async (pid) => {
-    const commandLine = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
-    return commandLine.includes(`${folder}/`)
-  })
+async function readCommand(pid: string): Promise<string[]> {
+  const commandLine = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
+  return commandLine.split('\0').filter((argument) => argument !== '')
+}
+
+function namesFolder(command: readonly string[], folder: string): boolean {
+  return command.some((argument) => argument.includes(`${folder}/`))
 }
 
 /** Finds the nodes' processes. Each runs in a separate mount namespace that mounts part of `folder`. */
