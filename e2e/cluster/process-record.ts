@@ -109,17 +109,31 @@ export async function killProcess(recordsFolder: string, name: string): Promise<
   await rm(recordPath(recordsFolder, name), { force: true })
 }
 
+/** Kills the processes that `list` finds, until it finds none. */
+export async function killAll(what: string, list: () => Promise<number[]>): Promise<void> {
+  await waitFor({ what: `${what} to exit`, timeoutMs: 30_000 }, async () => {
+    const pids = await list()
+    for (const pid of pids) sendSignal(pid, 'SIGKILL')
+    return pids.length === 0 ? true : undefined
+  })
+}
+
+function sendSignal(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal)
+  } catch (error) {
+    // The process may already have exited.
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+  }
+}
+
 async function signalAndWait(
   identity: ProcessIdentity,
   signal: NodeJS.Signals,
   timeoutMs: number,
 ): Promise<void> {
   if (!(await isAlive(identity))) return
-  try {
-    process.kill(identity.pid, signal)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
-  }
+  sendSignal(identity.pid, signal)
   await waitFor({ what: `process ${String(identity.pid)} to exit`, timeoutMs, intervalMs: 20 }, async () =>
     (await isAlive(identity)) ? undefined : true,
   )

@@ -2,6 +2,7 @@
 // run under the node's cgroup, so cleanup can find them.
 import { access, mkdir, readFile, readdir, rmdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { killAll } from '../process-record.ts'
 import { waitFor } from '../wait.ts'
 
 /** Cgroup for the kubelet and container runtime, a sibling of the pod cgroups. */
@@ -68,11 +69,7 @@ export async function listCgroupProcesses(cgroup: string): Promise<number[]> {
 }
 
 export async function killProcessesIn(cgroup: string): Promise<void> {
-  await waitFor({ what: `the processes in cgroup ${cgroup} to exit`, timeoutMs: 30_000 }, async () => {
-    const pids = await listCgroupProcesses(cgroup)
-    for (const pid of pids) kill(pid)
-    return pids.length === 0 ? true : undefined
-  })
+  await killAll(`the processes in cgroup ${cgroup}`, () => listCgroupProcesses(cgroup))
 }
 
 export async function removeCgroup(cgroup: string): Promise<void> {
@@ -138,14 +135,6 @@ async function enableSubtreeControllers(folder: string): Promise<void> {
     ['cpu', 'cpuset', 'io', 'memory', 'pids', 'hugetlb'].includes(name),
   )
   await writeFile(path.join(folder, 'cgroup.subtree_control'), wanted.map((name) => `+${name}`).join(' '))
-}
-
-function kill(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
-  }
 }
 
 async function exists(folder: string): Promise<boolean> {

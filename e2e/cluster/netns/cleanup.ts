@@ -2,8 +2,7 @@
 // Touches only the cluster's own processes and links.
 import { access, readFile, readdir, readlink, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { listRecordNames, stopProcess } from '../process-record.ts'
-import { waitFor } from '../wait.ts'
+import { killAll, listRecordNames, stopProcess } from '../process-record.ts'
 import { binFolder } from '#build/common/paths.ts'
 import type { Progress } from '#build/common/progress.ts'
 import { findLeftoverCgroups, killProcessesIn, listCgroupProcesses, removeCgroup } from './cgroups.ts'
@@ -42,15 +41,12 @@ async function killOrphans(layout: NetnsLayout): Promise<void> {
   // A daemon that is still writing its record has the record as an argument.
   const isToolOrRecord = (argument: string): boolean =>
     [binFolder, layout.recordsFolder].includes(path.dirname(argument))
-  const what = `the leftover commands of cluster "${layout.clusterName}" to exit`
-  await waitFor({ what, timeoutMs: 30_000, intervalMs: 50 }, async () => {
+  await killAll(`the leftover commands of cluster "${layout.clusterName}"`, async () => {
     const onHost = await findOtherProcesses(async (pid) => {
       const command = await readCommand(pid)
       return namesFolder(command, layout.folder) && command.some(isToolOrRecord)
     })
-    const orphans = [...onHost, ...(await findProcessesByMount(layout.folder))]
-    for (const pid of orphans) killNow(pid)
-    return orphans.length === 0 ? true : undefined
+    return [...onHost, ...(await findProcessesByMount(layout.folder))]
   })
 }
 
@@ -106,15 +102,6 @@ async function findOtherProcesses(matches: (pid: string) => Promise<boolean>): P
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
   const found = await Promise.all(pids.map(async (pid) => ((await matches(pid)) ? [Number(pid)] : [])))
   return found.flat()
-}
-
-function killNow(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch (error) {
-    // The process may already have exited.
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
-  }
 }
 
 async function findMounts(parts: readonly string[]): Promise<string[]> {
