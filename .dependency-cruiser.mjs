@@ -6,16 +6,16 @@ const CDK8S = 'node_modules/(cdk8s|cdk8s-plus-[0-9]+|constructs)/'
 
 /** The tables of strategies, codecs, metrics, losses, optimizers, personalization methods, schedules, trainer settings and verdicts. */
 const OPTION_TABLES =
-  '^federation/(aggregation/(configuration|preconditions)|codecs/configuration|(metrics|privacy|trainer)/settings)\\.ts$|^training/(choice|configuration|data/output-kind|runtime/schedule|tflite/quantized/verdict)\\.ts$'
+  '^libraries/federation/(aggregation/(configuration|preconditions)|codecs/configuration|(metrics|privacy|trainer)/settings)\\.ts$|^libraries/training/(choice|configuration|data/output-kind|runtime/schedule|tflite/quantized/verdict)\\.ts$'
 /** Helpers without imports, which the kinds and the browser may use too. */
-const PURE_HELPERS = '^lib/(sum\\.ts$|text/)'
+const PURE_HELPERS = '^libraries/util/(sum\\.ts$|text/)'
 /** Code that reads the node's token or sends requests with it. */
-const TOKEN_HOLDERS = '^edge-agent/fetcher/|^federation/wire/((token|channel|stream)\\.ts$|transfer/)'
+const TOKEN_HOLDERS =
+  '^edge-agent/fetcher/|^libraries/federation/wire/((token|channel|stream)\\.ts$|transfer/)'
 
-// Top-level directories, as regular expression alternatives.
-const PROGRAMS = 'operator|hub|edge-agent|site'
-const CLUSTER = `lib|crds|kernels|training|datasets|federation|${PROGRAMS}`
-const LOCAL = 'local|simulation|insights|dashboard|cli'
+// Directories, as regular expression alternatives.
+const PROGRAMS = 'operator|hub|edge-agent|site-agent'
+const CLUSTER = `libraries|crds|${PROGRAMS}`
 const TOOLING = 'build|e2e|bench'
 
 const KINDS = ['federated-round', 'edge-model', 'device-profile']
@@ -51,7 +51,7 @@ const rules = [
     'no-development-package-in-product',
     'Development dependencies are not shipped.',
     // The pages are shipped as a bundle.
-    { ...under(`${CLUSTER}|${LOCAL}`), pathNot: `^dashboard/web/|${TEST}` },
+    { ...under(`${CLUSTER}|cli`), pathNot: `^cli/libraries/dashboard/web/|${TEST}` },
     { dependencyTypes: ['npm-dev'], dependencyTypesNot: ['type-only'] },
   ),
   rule('no-import-of-main', 'Importing an entry point would run it.', {}, { path: '(^|/)main\\.ts$' }),
@@ -59,13 +59,13 @@ const rules = [
   rule(
     'no-tooling-in-product',
     'Tooling is not shipped.',
-    sourcesUnder(`${CLUSTER}|${LOCAL}|charts`),
+    sourcesUnder(`${CLUSTER}|cli|charts`),
     under(TOOLING),
   ),
   rule(
     'examples-only-in-cli',
     'Only the CLI ships the examples.',
-    sourcesUnder(`${CLUSTER}|local|simulation|charts`),
+    sourcesUnder(`${CLUSTER}|cli/libraries/(local|simulation|start-check)|charts`),
     under('examples'),
   ),
   rule(
@@ -77,26 +77,27 @@ const rules = [
   rule(
     'no-charts-in-product',
     'Only tooling uses the chart generator.',
-    under(`${CLUSTER}|${LOCAL}`),
+    under(`${CLUSTER}|cli`),
     under('charts'),
   ),
   rule(
     'no-local-code-in-cluster',
     'Local runs inject their Kubernetes substitute into the code that runs on a cluster.',
     under(`${CLUSTER}|charts`),
-    under(LOCAL),
-  ),
-  rule(
-    'no-import-of-cli',
-    'The CLI is the top layer.',
-    under('local|simulation|insights|dashboard'),
     under('cli'),
   ),
+  rule('no-import-of-cli', 'The commands are the top layer.', under('cli/libraries'), {
+    ...under('cli'),
+    pathNot: '^cli/libraries/',
+  }),
   rule(
     'insights-are-pure',
     'The terminal, the dashboard server and the browser share this code.',
-    sourcesUnder('insights'),
-    { pathNot: `^(insights|crds)/|node_modules/zod/|${PURE_HELPERS}`, dependencyTypesNot: ['type-only'] },
+    sourcesUnder('cli/libraries/insights'),
+    {
+      pathNot: `^(cli/libraries/insights|crds)/|node_modules/zod/|${PURE_HELPERS}`,
+      dependencyTypesNot: ['type-only'],
+    },
   ),
   rule(
     'helpers-are-pure',
@@ -104,49 +105,59 @@ const rules = [
     { path: PURE_HELPERS, pathNot: TEST },
     { pathNot: PURE_HELPERS },
   ),
-  rule('no-node-in-pages', 'The pages run in a browser.', sourcesUnder('dashboard/web'), {
+  rule('no-node-in-pages', 'The pages run in a browser.', sourcesUnder('cli/libraries/dashboard/web'), {
     dependencyTypes: ['core'],
   }),
-  rule('no-simulation-in-local', 'Simulations build on local/.', sourcesUnder('local'), under('simulation')),
-  rule('lib-is-independent', 'lib/ is general code; it may use only the kernels.', sourcesUnder('lib'), {
-    pathNot: '^(lib|kernels)/|node_modules/',
-    dependencyTypesNot: ['core'],
-  }),
+  rule(
+    'no-simulation-in-local',
+    'Simulations build on local/.',
+    sourcesUnder('cli/libraries/local'),
+    under('cli/libraries/(simulation|start-check)'),
+  ),
+  rule(
+    'util-is-independent',
+    'util/ is general code; it may use only the kernels.',
+    sourcesUnder('libraries/util'),
+    {
+      pathNot: '^libraries/(util|kernels)/|node_modules/',
+      dependencyTypesNot: ['core'],
+    },
+  ),
   rule(
     'kernels-are-independent',
     'The kernels are the lowest layer.',
-    sourcesUnder('kernels'),
-    under(`lib|crds|training|datasets|federation|${PROGRAMS}|charts|${TOOLING}`),
+    sourcesUnder('libraries/kernels'),
+    under(`crds|libraries/(util|training|data-readers|federation)|${PROGRAMS}|charts|${TOOLING}`),
   ),
   rule(
     'training-is-independent',
     'The compiler and its runtime are usable without federation.',
-    { ...under('training'), pathNot: '^training/zoo/' },
-    under(`crds|datasets|federation|${PROGRAMS}|charts|build|e2e`),
+    { ...under('libraries/training'), pathNot: '^libraries/training/zoo/' },
+    under(`crds|libraries/(data-readers|federation)|${PROGRAMS}|charts|build|e2e`),
   ),
   rule(
     'federation-is-independent',
     'Cloud and edge share federation/, so it imports neither. Its tests may use hub/campaigns/.',
-    under('federation'),
-    { ...under(`crds|datasets|${PROGRAMS}|charts|build|e2e`), pathNot: '^hub/campaigns/' },
+    under('libraries/federation'),
+    { ...under(`crds|libraries/data-readers|${PROGRAMS}|charts|build|e2e`), pathNot: '^hub/campaigns/' },
   ),
   rule(
     'no-hub-in-federation',
     'Edge controllers run this code too.',
-    sourcesUnder('federation'),
+    sourcesUnder('libraries/federation'),
     under('hub'),
   ),
   rule(
-    'no-program-in-datasets',
-    'datasets/ is a library.',
-    sourcesUnder('datasets'),
+    'no-program-in-data-readers',
+    'The readers are a library.',
+    sourcesUnder('libraries/data-readers'),
     under(`${PROGRAMS}|crds`),
   ),
   rule(
     'no-edge-code-in-cloud',
     'Cloud and edge share only the protocol, and local/ runs pods as separate processes.',
-    sourcesUnder('operator|hub|local'),
-    under('edge-agent|datasets'),
+    sourcesUnder('operator|hub|cli/libraries/local'),
+    under('edge-agent|libraries/data-readers'),
   ),
   rule(
     'no-cloud-code-in-edge',
@@ -158,12 +169,12 @@ const rules = [
     'site-only-from-entries',
     'A site builds on the edge programs and on the compiler, not the reverse.',
     { ...under('operator|hub|edge-agent'), pathNot: `^edge-agent/main\\.ts$|${TEST}` },
-    under('site'),
+    under('site-agent'),
   ),
   rule(
     'no-kubernetes-in-site',
     'A site knows only what the operator has signed.',
-    sourcesUnder('site'),
+    sourcesUnder('site-agent'),
     under('operator|crds'),
   ),
   rule('no-operator-in-hub', 'The hub is a separate program.', sourcesUnder('hub'), {
@@ -185,7 +196,7 @@ const rules = [
   rule(
     'no-token-in-server',
     'The server accepts requests from the network, so it must not even indirectly import token code.',
-    sourcesUnder('edge-agent/server'),
+    sourcesUnder('edge-agent/model-server'),
     { path: TOKEN_HOLDERS, reachable: true },
   ),
   rule(
@@ -193,12 +204,12 @@ const rules = [
     'The kinds import only schema libraries, pure helpers, the types of the protocol, the privacy accountant and the option tables, which are kept with their implementations.',
     sourcesUnder('crds'),
     {
-      pathNot: `^crds/|^federation/wire/generated/|${PURE_HELPERS}|${OPTION_TABLES}|^federation/privacy/(accountant|mechanism)\\.ts$|node_modules/(zod|yaml|@marcbachmann/cel-js)/|^node:|^(fs|url|path)$`,
+      pathNot: `^crds/|^libraries/federation/wire/generated/|${PURE_HELPERS}|${OPTION_TABLES}|^libraries/federation/privacy/(accountant|mechanism)\\.ts$|node_modules/(zod|yaml|@marcbachmann/cel-js)/|^node:|^(fs|url|path)$`,
       dependencyTypesNot: ['core'],
     },
   ),
   rule('only-wire-types-in-crds', 'The kinds must not load the protocol.', sourcesUnder('crds'), {
-    ...under('federation/wire/generated'),
+    ...under('libraries/federation/wire/generated'),
     dependencyTypesNot: ['type-only'],
   }),
   rule(
@@ -215,8 +226,8 @@ const rules = [
   ),
   rule(
     'onnx-runtime-only-through-wrapper',
-    'training/onnx/onnx-runtime.ts disables telemetry before it loads ONNX Runtime.',
-    { pathNot: '^training/onnx/onnx-runtime\\.ts$|node_modules' },
+    'libraries/training/onnx/onnx-runtime.ts disables telemetry before it loads ONNX Runtime.',
+    { pathNot: '^libraries/training/onnx/onnx-runtime\\.ts$|node_modules' },
     { path: 'node_modules/onnxruntime-node/', dependencyTypesNot: ['type-only'] },
   ),
   rule(
@@ -229,18 +240,18 @@ const rules = [
     'no-io-in-pure-code',
     'Decisions, strategies and kernels are pure, except for reading updates and building and loading the add-on.',
     {
-      path: '(^|/)decide\\.ts$|^(federation/aggregation|kernels)/',
-      pathNot: `^(federation/aggregation/(float32-file|check-update)|kernels/(native-kernels|native/build))\\.ts$|${TEST}`,
+      path: '(^|/)decide\\.ts$|^libraries/(federation/aggregation|kernels)/',
+      pathNot: `^libraries/(federation/aggregation/(float32-file|check-update)|kernels/(native-kernels|native/build))\\.ts$|${TEST}`,
     },
     { dependencyTypes: ['core'] },
   ),
   rule(
     'placement-imports-only-types',
     'The rules for which round an update counts in are functions of plain values.',
-    { path: '^federation/coordinator/placement\\.ts$' },
+    { path: '^libraries/federation/coordinator/placement\\.ts$' },
     { dependencyTypesNot: ['type-only'] },
   ),
-  ...layered('coordinator-layers', 'federation/coordinator', [
+  ...layered('coordinator-layers', 'libraries/federation/coordinator', [
     TOP_LEVEL_FILE,
     'store/',
     'summary/',
@@ -254,7 +265,7 @@ const rules = [
     'nodes/',
   ]),
   ...layered('hub-campaigns-layers', 'hub/campaigns', ['zones/', TOP_LEVEL_FILE]),
-  ...layered('training-layers', 'training', [
+  ...layered('training-layers', 'libraries/training', [
     '(choice|configuration|errors|local-ranges|manifest|random)\\.ts$',
     'graph/',
     'onnx/',
@@ -266,7 +277,7 @@ const rules = [
     'index\\.ts$',
     'zoo/',
   ]),
-  ...layered('datasets-layers', 'datasets', [
+  ...layered('data-readers-layers', 'libraries/data-readers', [
     'unsupported/',
     'media/',
     '(time|readings)/',
@@ -295,7 +306,7 @@ export default {
   forbidden: rules,
   options: {
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '^(\\.tributary|dist|dashboard/assets)/' },
+    exclude: { path: '^(\\.tributary|dist|cli/libraries/dashboard/assets)/' },
     tsPreCompilationDeps: true,
     enhancedResolveOptions: {
       exportsFields: ['exports'],

@@ -5,9 +5,9 @@ SHELL := bash
 MAKEFLAGS += --no-print-directory
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 
-# T limits a target to a directory or a file: make test T=operator/kube, make lint T=federation/wire.
+# T limits a target to a directory or a file: make test T=operator/kube, make lint T=libraries/federation/wire.
 T ?=
-FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent site local simulation insights dashboard cli charts build e2e examples bench)
+FOLDERS := $(wildcard libraries crds hub operator edge-agent site-agent cli charts build e2e examples bench)
 GENERATED := version crds wire chart cli openapi capabilities
 LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
@@ -71,8 +71,8 @@ faults: deps-cluster ## Run the fault-injection suites and write docs/reference/
 	node e2e/faults/main.ts $(T)
 
 fuzz: deps ## Check gradients of random nodes of every operator family, and the .tflite reader (takes minutes) [CASES=10000] [SEED=1] [FAMILY=pools]
-	node training/testing/main.ts $(or $(CASES),10000) $(or $(SEED),1) $(if $(FAMILY),'$(FAMILY)')
-	$(if $(FAMILY),,node training/tflite/testing/main.ts $(or $(CASES),10000) $(or $(SEED),1))
+	node libraries/training/testing/main.ts $(or $(CASES),10000) $(or $(SEED),1) $(if $(FAMILY),'$(FAMILY)')
+	$(if $(FAMILY),,node libraries/training/tflite/testing/main.ts $(or $(CASES),10000) $(or $(SEED),1))
 
 ##@ Change it
 presubmit: test-changed ## Run the checks and tests that must pass before a commit
@@ -81,7 +81,7 @@ lint: $(LINTS:%=lint-%) ## Check types, lint rules, import boundaries, dead code
 
 lint-types: deps
 	$(TSC)
-	$(TSC) --project dashboard/web
+	$(TSC) --project cli/libraries/dashboard/web
 	$(TSC) --project examples/city/app/web
 
 lint-rules: deps
@@ -114,7 +114,7 @@ generate-crds: deps
 	node crds/generate.ts
 
 generate-wire: deps
-	buf generate --template federation/wire/buf.gen.yaml
+	buf generate --template libraries/federation/wire/buf.gen.yaml
 
 generate-chart: deps
 	node charts/main.ts
@@ -164,7 +164,7 @@ deps-demo:
 	@build/test-runner/install.sh demo
 
 clean: ## Remove build and test output, but keep the cluster tools (.tributary)
-	rm -rf dist coverage dashboard/assets .tributary/test-results kernels/native/*.node "$${TMPDIR:-/tmp}/tributary-compile-cache"
+	rm -rf dist coverage cli/libraries/dashboard/assets .tributary/test-results libraries/kernels/native/*.node "$${TMPDIR:-/tmp}/tributary-compile-cache"
 
 help: ## Print this help
 	@awk 'BEGIN { FS = ":.*## " } \

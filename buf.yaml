@@ -1,3 +1,3 @@
 version: v2
 modules:
-  - path: federation/wire
+  - path: libraries/federation/wire

@@ -59,23 +59,7 @@ const PURE_GLOBALS = [
   'console',
 ]
 
-const PRODUCT = [
-  'crds/**/*.ts',
-  'operator/**/*.ts',
-  'hub/**/*.ts',
-  'datasets/**/*.ts',
-  'lib/**/*.ts',
-  'federation/**/*.ts',
-  'training/**/*.ts',
-  'kernels/**/*.ts',
-  'edge-agent/**/*.ts',
-  'local/**/*.ts',
-  'site/**/*.ts',
-  'simulation/**/*.ts',
-  'insights/**/*.ts',
-  'dashboard/**/*.{ts,tsx}',
-  'cli/**/*.ts',
-]
+const PRODUCT = ['{crds,operator,hub,edge-agent,site-agent,libraries,cli}/**/*.{ts,tsx}']
 const TESTS = ['**/*.test.ts', '**/testing/**/*.ts', '**/*.case.ts', '**/contract.ts']
 const ENTRIES = ['**/main.{ts,tsx}']
 
@@ -90,10 +74,11 @@ export default defineConfig({
     '/node_modules/',
     '/.tributary/',
     '/dist/',
+    '/federation',
     '/coverage/',
     'generated/',
     '/charts/tributary/',
-    '/dashboard/assets/',
+    '/cli/libraries/dashboard/assets/',
   ],
   options: { typeAware: true, denyWarnings: true, reportUnusedDisableDirectives: 'error' },
   plugins: ['typescript', 'react'],
@@ -146,7 +131,7 @@ export default defineConfig({
       },
     },
     {
-      files: ['dashboard/web/**/*.{ts,tsx}'],
+      files: ['cli/libraries/dashboard/web/**/*.{ts,tsx}'],
       rules: {
         'react/rules-of-hooks': 'error',
         'react/exhaustive-deps': 'error',

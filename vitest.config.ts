@@ -6,14 +6,15 @@ import { configDefaults, defineConfig } from 'vitest/config'
 import { Queue } from './build/test-runner/queue.ts'
 import { createPool } from './build/test-runner/worker.ts'
 import { SOFTWARE_GPU } from './e2e/gpu/environment.ts'
-import { COMPILE_CACHE_ENV } from './lib/process/testing/bundles.ts'
+import { COMPILE_CACHE_ENV } from './libraries/util/process/testing/bundles.ts'
 
 const seconds = (n: number): number => n * 1000
 const minutes = (n: number): number => seconds(60 * n)
 
 const suffixed = (suffix: string): string[] => [`**/*.${suffix}.test.ts`]
 const OTHER_SUITES = ['loopback', 'cluster', 'e2e', 'oracle'].flatMap(suffixed)
-const EXCLUDED = [...configDefaults.exclude, '.tributary/**', 'dist/**']
+// `federation` is a link to libraries/federation.
+const EXCLUDED = [...configDefaults.exclude, '.tributary/**', 'dist/**', 'federation/**']
 const SETUP = ['./build/test-runner/seed.ts', './build/test-runner/compile-cache.ts']
 const BUNDLES = './build/test-runner/bundles.ts'
 

@@ -1,4 +1,4 @@
-// The optional PriorityClass of the pods that serve. It does not affect the OOM killer; see lib/process/oom-score.ts.
+// The optional PriorityClass of the pods that serve. It does not affect the OOM killer; see util/process/oom-score.ts.
 import { labels } from './common.ts'
 import { renderTemplate } from './helm.ts'
 

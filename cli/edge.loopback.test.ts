@@ -14,7 +14,7 @@ import { ScriptedDistribution, probeServedVersion } from '#edge-agent/testing/sc
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { CLI_ENTRY } from './testing/entry.ts'
 
-const PARENT = new URL('../lib/process/testing/parent.ts', import.meta.url)
+const PARENT = new URL('../libraries/util/process/testing/parent.ts', import.meta.url)
 const program = [fileURLToPath(PARENT), fileURLToPath(CLI_ENTRY), 'edge']
 
 let folder: string

@@ -14,10 +14,16 @@ import { MLP, modelBytes, node, x } from '#training/testdata/models.ts'
 import { readModelFile } from './model/read-model.ts'
 import { CLI_PROGRAM } from './testing/entry.ts'
 
-const cnn = fileURLToPath(new URL('../training/testdata/cnn.onnx', import.meta.url))
-const externalDataModel = fileURLToPath(new URL('../training/zoo/torch/mlp-default.onnx', import.meta.url))
-const linear = fileURLToPath(new URL('../training/zoo/sklearn/logistic-default.onnx', import.meta.url))
-const classifier = fileURLToPath(new URL('../training/zoo/sklearn/classifier.onnx', import.meta.url))
+const cnn = fileURLToPath(new URL('../libraries/training/testdata/cnn.onnx', import.meta.url))
+const externalDataModel = fileURLToPath(
+  new URL('../libraries/training/zoo/torch/mlp-default.onnx', import.meta.url),
+)
+const linear = fileURLToPath(
+  new URL('../libraries/training/zoo/sklearn/logistic-default.onnx', import.meta.url),
+)
+const classifier = fileURLToPath(
+  new URL('../libraries/training/zoo/sklearn/classifier.onnx', import.meta.url),
+)
 
 interface CliResult {
   status: number

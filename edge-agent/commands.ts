@@ -1,7 +1,7 @@
 // Declares the commands and flags of the edge program. actions/ implements them.
 import { Command } from 'commander'
 
-import { OVERRIDE_COMMANDS, type OverrideCommand } from './server/store/override-commands.ts'
+import { OVERRIDE_COMMANDS, type OverrideCommand } from './model-server/store/override-commands.ts'
 import { TERMINATION_LOG } from './shutdown.ts'
 
 export interface CommonFlags {

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'
 
-import { PERSONAL_REASONS } from './server/personal/reasons.ts'
-import { REJECTION_REASONS } from './server/store/rejections.ts'
+import { PERSONAL_REASONS } from './model-server/personal/reasons.ts'
+import { REJECTION_REASONS } from './model-server/store/rejections.ts'
 import { FAILURE_REASONS } from '#federation/wire/training-failures.ts'
 
 const page = readFileSync(new URL('../docs/reference/api.md', import.meta.url), 'utf8')

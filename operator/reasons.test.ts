@@ -3,7 +3,10 @@ import { globSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { REASONS } from '#crds/problems/problems.ts'
 
-const REPORTED = ['../federation/trainer/report.ts', '../federation/wire/reports/collector-problems.ts']
+const REPORTED = [
+  '../libraries/federation/trainer/report.ts',
+  '../libraries/federation/wire/reports/collector-problems.ts',
+]
 
 it('uses every reason listed in REASONS', () => {
   const files = globSync(['**/*.ts', '../hub/**/*.ts', ...REPORTED], { cwd: import.meta.dirname }).filter(

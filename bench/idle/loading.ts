@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { ModelThread } from '#edge-agent/server/runtime/model-thread.ts'
+import { ModelThread } from '#edge-agent/model-server/runtime/model-thread.ts'
 import { floatTensor } from '#training/graph/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
@@ -52,7 +52,7 @@ async function load(path: string): Promise<void> {
   const bytes = readFileSync(path)
   const size = bytes.byteLength
   const thread = await ModelThread.load(
-    new URL('../../edge-agent/server/runtime/worker.ts', import.meta.url),
+    new URL('../../edge-agent/model-server/runtime/worker.ts', import.meta.url),
     bytes,
   )
   const times = (field: string) => ((readMemory(field) - before) / size).toFixed(1)

@@ -17,7 +17,7 @@ import { simulate } from '#simulation/simulate.ts'
 
 import { type Scenario, writeScenario } from './scenario.ts'
 
-const THREAD = new URL('../../simulation/engine/thread.ts', import.meta.url)
+const THREAD = new URL('../../cli/libraries/simulation/engine/thread.ts', import.meta.url)
 
 /** `goal` is the most points that softmax regression may lose. */
 const CASES = [

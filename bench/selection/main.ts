@@ -19,7 +19,7 @@ import { simulate } from '#simulation/simulate.ts'
 import { DEVICES, MAX_ROUNDS, VARIANTS, writeScenario, type Variant } from './scenario.ts'
 
 const TARGET = 0.85
-const THREAD = new URL('../../simulation/engine/thread.ts', import.meta.url)
+const THREAD = new URL('../../cli/libraries/simulation/engine/thread.ts', import.meta.url)
 
 const { values } = parseArgs({
   options: {

@@ -32,10 +32,10 @@ async function bundlePages(): Promise<{ outputFiles: OutputFile[]; metafile: Met
   return build({
     absWorkingDir: checkoutFolder,
     entryPoints: [
-      'dashboard/web/main.tsx',
-      'dashboard/web/report.ts',
-      'dashboard/web/charts.ts',
-      'dashboard/web/styles/verdict.css',
+      'cli/libraries/dashboard/web/main.tsx',
+      'cli/libraries/dashboard/web/report.ts',
+      'cli/libraries/dashboard/web/charts.ts',
+      'cli/libraries/dashboard/web/styles/verdict.css',
     ],
     outdir: 'assets',
     entryNames: '[name]',

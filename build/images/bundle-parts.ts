@@ -13,16 +13,16 @@ const PARTS: readonly (readonly string[])[] = [
   // These have most of their code in common.
   ['cli/run/process.ts', 'cli/simulate/simulate.ts', 'cli/simulate/seed-thread.ts'],
   ['edge-agent/program.ts'],
-  ['edge-agent/server/runtime/delta-process.ts'],
-  ['edge-agent/server/runtime/smoke-test-process.ts', 'edge-agent/server/runtime/worker.ts'],
+  ['edge-agent/model-server/runtime/delta-process.ts'],
+  ['edge-agent/model-server/runtime/smoke-test-process.ts', 'edge-agent/model-server/runtime/worker.ts'],
   [
     'edge-agent/trainer/thread/worker.ts',
-    'simulation/engine/thread.ts',
-    'simulation/verdict/alone-thread.ts',
+    'cli/libraries/simulation/engine/thread.ts',
+    'cli/libraries/simulation/verdict/alone-thread.ts',
   ],
   ['hub/compiler/worker.ts'],
-  ['site/review/compile-process.ts'],
-  ['site/commands/join.ts', 'site/commands/owner.ts', 'site/work/worker.ts'],
+  ['site-agent/review/compile-process.ts'],
+  ['site-agent/commands/join.ts', 'site-agent/commands/owner.ts', 'site-agent/work/worker.ts'],
 ]
 
 const FILE_NAMES = new RegExp(

@@ -31,7 +31,7 @@ it('defers loading ONNX Runtime until a bundled module needs it', async () => {
 
 it('keeps gRPC and the codecs out of a program that uses only an enum of the protocol', async () => {
   const entry = path.join(dir, 'main.ts')
-  const protocol = path.join(checkoutFolder, 'federation/wire/generated/tributary.ts')
+  const protocol = path.join(checkoutFolder, 'libraries/federation/wire/generated/tributary.ts')
   await writeFile(
     entry,
     `import { HoldoutSplit } from '${protocol}'\nprocess.stdout.write(HoldoutSplit.TAIL)\n`,

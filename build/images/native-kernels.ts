@@ -31,7 +31,7 @@ export async function addKernels(app: string, architecture: Architecture, progre
   const output = path.join(dir, addonName(target))
   if (process.arch === target) {
     await ensureAddon()
-    await copyFile(path.join(checkoutFolder, 'kernels', 'native', addonName(target)), output)
+    await copyFile(path.join(checkoutFolder, 'libraries/kernels/native', addonName(target)), output)
   } else await buildAddon(await ensureCrossCompiler(architecture, progress), target, output)
 }
 

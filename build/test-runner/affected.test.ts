@@ -6,12 +6,13 @@ const SOURCES: Record<string, string> = {
   'vitest.config.ts': "setupFiles: ['./build/seed.ts']",
   'build/seed.ts': '',
   'build/images/bundle-parts.ts': '',
-  'lib/año.ts': '',
-  'lib/año.test.ts': "import './año.ts'",
+  'libraries/util/año.ts': '',
+  'libraries/util/año.test.ts': "import './año.ts'",
   'docs/guide.md': '',
-  'lib/sum.ts': '',
-  'lib/types.ts': '',
-  'lib/sum.test.ts': "import { sum } from './sum.ts'\n// Unlike 'lib/types.ts', it has code.",
+  'libraries/util/sum.ts': '',
+  'libraries/util/types.ts': '',
+  'libraries/util/sum.test.ts':
+    "import { sum } from './sum.ts'\n// Unlike 'libraries/util/types.ts', it has code.",
   'hub/merge.ts':
     "import { sum } from '#lib/sum.ts'\nimport type {\n  Row,\n} from '#lib/types.ts'\nlog('docs/guide.md')",
   'hub/main.ts': "await import('./merge.ts')",
@@ -32,14 +33,22 @@ const findTests = (changed: string): Record<string, number> => {
 }
 
 it.each([
-  { name: 'a test affects itself', changed: 'lib/sum.test.ts', want: { 'lib/sum.test.ts': 0 } },
+  {
+    name: 'a test affects itself',
+    changed: 'libraries/util/sum.test.ts',
+    want: { 'libraries/util/sum.test.ts': 0 },
+  },
   {
     name: 'a module affects the tests that import it or start a program with it',
-    changed: 'lib/sum.ts',
-    want: { 'lib/sum.test.ts': 1, 'e2e/hub.test.ts': 3 },
+    changed: 'libraries/util/sum.ts',
+    want: { 'libraries/util/sum.test.ts': 1, 'e2e/hub.test.ts': 3 },
   },
-  { name: 'a name may have any letter', changed: 'lib/año.ts', want: { 'lib/año.test.ts': 1 } },
-  { name: 'imports of types and comments affect no test', changed: 'lib/types.ts', want: {} },
+  {
+    name: 'a name may have any letter',
+    changed: 'libraries/util/año.ts',
+    want: { 'libraries/util/año.test.ts': 1 },
+  },
+  { name: 'imports of types and comments affect no test', changed: 'libraries/util/types.ts', want: {} },
   {
     name: 'a page affects only the tests that read it',
     changed: 'docs/guide.md',

@@ -1,6 +1,7 @@
 // Finds the files that a change can affect. A TypeScript file depends on every file that one of its strings names.
 // That rule covers imports, the programs that a test starts, and the data and pages that it reads.
 import { posix } from 'node:path'
+import { resolveAlias } from '../common/aliases.ts'
 
 /** A change to one of these files can affect every test. So can a change to a file that the configuration names. */
 const GLOBAL = /^(package(-lock)?\.json|vitest\.config\.ts|build\/images\/bundle(-\w+)?\.ts)$/
@@ -62,7 +63,7 @@ function listPaths(file: string, source: string): string[] {
   return [...strings].flatMap(([, text = '']) => {
     // A single word such as 'hub' is rarely meant as a directory.
     if (!/[./]/.test(text) || /^\.?\/?$/.test(text)) return []
-    const paths = text.startsWith('#') ? [text.slice(1)] : [posix.join(posix.dirname(file), text), text]
+    const paths = text.startsWith('#') ? [resolveAlias(text)] : [posix.join(posix.dirname(file), text), text]
     return paths.map((path) => path.replace(/\/$/, ''))
   })
 }

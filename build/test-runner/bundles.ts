@@ -25,7 +25,7 @@ export default async function setup(): Promise<void> {
   await rm(join(dir, IMAGES_BUILT), { force: true })
   await ensureAddon()
   // Bundles load the native add-on, the dashboard's pages and the shipped files from their own directory.
-  await replaceLink(join(dir, 'native'), join(checkoutFolder, 'kernels', 'native'))
+  await replaceLink(join(dir, 'native'), join(checkoutFolder, 'libraries/kernels/native'))
   await replaceLink(join(dir, 'assets'), ASSET_DIRECTORY)
   for (const name of ['examples', 'crds']) await replaceLink(join(dir, name), join(checkoutFolder, name))
   // Build in a staging directory and move the entry files last, so a concurrent run never sees a partial bundle.

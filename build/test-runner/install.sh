@@ -97,6 +97,6 @@ if ! installed 2> /dev/null; then
 fi
 # Without a C compiler, the demo falls back to the TypeScript kernels.
 if [ "${1-}" != demo ] || command -v cc > /dev/null; then
-  node_modules/.bin/node kernels/native/build.ts
+  node_modules/.bin/node libraries/kernels/native/build.ts
 fi
 node_modules/.bin/node build/dashboard/main.ts

@@ -12,7 +12,7 @@ import { formatFinding } from '#local/folder/finding.ts'
 import { DATA_DIR, formatWarning, MANIFESTS_DIR, readAndValidate } from '#local/folder/manifests.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { checkAgentMemory } from '#operator/runtime/agent-memory.ts'
-import { isBlocker, type StartFinding, toBlocker } from '#simulation/start/finding.ts'
+import { isBlocker, type StartFinding, toBlocker } from '#start-check/finding.ts'
 import { ignoreClosedPipe } from '../output/print.ts'
 import { type Checked, listFiles, listModelDirs, listOfKind } from './checked.ts'
 import type { FolderReport } from './folder.ts'
@@ -144,7 +144,7 @@ async function checkCampaigns(
     const { findLocalModel } = await import('./local-model.ts')
     const local = await findLocalModel(model, others, listModelDirs(model.file))
     if (!local) continue
-    const { checkModel } = await import('#simulation/start/check-model.ts')
+    const { checkModel } = await import('#start-check/check-model.ts')
     // No plan exists for privacy settings that conflict, which have their own warning.
     findings.push(
       ...((await checkModel(local, model, { round, now }).catch(() => undefined))?.findings ?? []),

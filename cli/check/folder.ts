@@ -12,8 +12,8 @@ import { InvalidFolderError } from '#local/folder/errors.ts'
 import { readPrograms } from '#local/folder/programs.ts'
 import { validateReferences } from '#local/folder/references.ts'
 import { hasTrainer } from '#local/folder/trainers.ts'
-import type { DataOptions } from '#simulation/start/data.ts'
-import { blocksRun, type StartFinding, toAdvice, toBlocker } from '#simulation/start/finding.ts'
+import type { DataOptions } from '#start-check/data.ts'
+import { blocksRun, type StartFinding, toAdvice, toBlocker } from '#start-check/finding.ts'
 import { describeOutdatedSchema } from '../new/editor-schema.ts'
 
 export interface FolderReport {
@@ -77,8 +77,8 @@ async function checkCampaigns(
   const [{ validateCampaigns }, { readTestSets }, { checkStart }, { checkModel }] = await Promise.all([
     import('../run/validate.ts'),
     import('../run/test-results.ts'),
-    import('#simulation/start/start.ts'),
-    import('#simulation/start/check-model.ts'),
+    import('#start-check/start.ts'),
+    import('#start-check/check-model.ts'),
   ])
   const errors = [...listMissingStandIns(folder), ...(await validateCampaigns(folder, true))]
   if (errors.length > 0) throw new InvalidFolderError(errors)

@@ -48,7 +48,9 @@ describe('the commands for the built-in engine', () => {
   })
 
   it('say that a safetensors file has no graph', async () => {
-    const file = fileURLToPath(new URL('../../training/testdata/recorded/net.safetensors', import.meta.url))
+    const file = fileURLToPath(
+      new URL('../../libraries/training/testdata/recorded/net.safetensors', import.meta.url),
+    )
     await expect(readModelBytes(file)).rejects.toThrow(/has no graph; .* trainer.type Container/)
   })
 })

@@ -16,7 +16,7 @@ import { packFile } from './model.ts'
 import { readModelFile } from './read-model.ts'
 
 const fixture = (name: string): string =>
-  fileURLToPath(new URL(`../../training/${name}.onnx`, import.meta.url))
+  fileURLToPath(new URL(`../../libraries/training/${name}.onnx`, import.meta.url))
 const focal = fixture('testdata/exports/focal')
 
 async function createDirectory(): Promise<string> {

@@ -15,7 +15,7 @@ import { readModel } from '#training/index.ts'
 import { readModelFile } from './read-model.ts'
 
 const getExportPath = (name: string): string =>
-  fileURLToPath(new URL(`../../training/zoo/torch/${name}`, import.meta.url))
+  fileURLToPath(new URL(`../../libraries/training/zoo/torch/${name}`, import.meta.url))
 
 describe('readModelFile with external data', () => {
   let parent: string

@@ -4,9 +4,9 @@ import {
   findMaskOutput,
   PREDICT,
   selectOutputs,
-} from '#edge-agent/server/http/class-names.ts'
-import { toJsonElements } from '#edge-agent/server/http/json-tensors.ts'
-import type { ModelDescription, TensorValue } from '#edge-agent/server/runtime/messages.ts'
+} from '#edge-agent/model-server/http/class-names.ts'
+import { toJsonElements } from '#edge-agent/model-server/http/json-tensors.ts'
+import type { ModelDescription, TensorValue } from '#edge-agent/model-server/runtime/messages.ts'
 import { formatText } from '#insights/csv-text.ts'
 import { sum } from '#lib/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'

@@ -1,7 +1,7 @@
 // Adds what only a campaign knows about its model's outputs, and says what they leave open. Pure.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { NO_THRESHOLD } from '#edge-agent/server/http/class-names.ts'
-import type { ModelDescription } from '#edge-agent/server/runtime/messages.ts'
+import { NO_THRESHOLD } from '#edge-agent/model-server/http/class-names.ts'
+import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
 
 type Campaigns = readonly FederatedRoundSpec[]
 

@@ -1,8 +1,8 @@
 // Runs `tributary predict`. Each sample gets exactly one row, in order, with either a prediction or a reason.
 import { stat } from 'node:fs/promises'
-import { findMediaInput } from '#edge-agent/server/media/media-input.ts'
-import type { ModelDescription } from '#edge-agent/server/runtime/messages.ts'
-import { Session } from '#edge-agent/server/runtime/session.ts'
+import { findMediaInput } from '#edge-agent/model-server/media/media-input.ts'
+import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
+import { Session } from '#edge-agent/model-server/runtime/session.ts'
 import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { formatText } from '#insights/csv-text.ts'
 import { sanitize } from '#insights/sanitize.ts'

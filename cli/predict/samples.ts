@@ -2,8 +2,8 @@
 import { fitFeatures } from '#datasets/dataset.ts'
 import type { FeatureTable } from '#datasets/named-inputs.ts'
 import { copyInputs } from '#datasets/windows/inputs.ts'
-import { DATATYPES, fromJson } from '#edge-agent/server/http/json-tensors.ts'
-import type { TensorDescription, TensorValue } from '#edge-agent/server/runtime/messages.ts'
+import { DATATYPES, fromJson } from '#edge-agent/model-server/http/json-tensors.ts'
+import type { TensorDescription, TensorValue } from '#edge-agent/model-server/runtime/messages.ts'
 
 /** One sample for each row of the output. */
 export interface Samples {

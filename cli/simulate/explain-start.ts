@@ -2,7 +2,7 @@
 import { formatFinding } from '#local/folder/finding.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import type { SimulationInput } from '#simulation/input.ts'
-import { isBlocker } from '#simulation/start/finding.ts'
+import { isBlocker } from '#start-check/finding.ts'
 
 /** Returns the places in the manifests that kept campaigns from finishing their first round. */
 export async function explainFailedStarts(
@@ -16,7 +16,7 @@ export async function explainFailedStarts(
   const withoutData = fleet.data.split.type === 'Folders' ? undefined : 'the fleet splits it'
   const lines: string[] = []
   for (const round of failed) {
-    const { checkStart } = await import('#simulation/start/start.ts')
+    const { checkStart } = await import('#start-check/start.ts')
     // A simulation applies no budget.
     const checking = checkStart({ ...campaign, budgets: [] }, round, { now, isQuick: true, withoutData })
     lines.push(...(await checking.catch(() => [])).filter(isBlocker).map((finding) => formatFinding(finding)))

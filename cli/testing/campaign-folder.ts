@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { rowsAsCsv } from '#edge-agent/testing/scripted-campaign.ts'
 import { API_VERSION } from '#crds/common/names.ts'
 
-const MODEL = fileURLToPath(new URL('../../training/testdata/regression.onnx', import.meta.url))
+const MODEL = fileURLToPath(new URL('../../libraries/training/testdata/regression.onnx', import.meta.url))
 const EDGE = { matchLabels: { site: 'north' } }
 
 /** @param spec overrides for the FederatedRound spec */

@@ -1,4 +1,4 @@
-// A recurring window of time. lib/cron/windows.ts finds its occurrences.
+// A recurring window of time. util/cron/windows.ts finds its occurrences.
 import * as z from 'zod'
 import { TimeZone } from '../device-profile/data-time.ts'
 import { CronSchedule } from './cron.ts'

@@ -187,14 +187,14 @@ const REJECTED: readonly (Case & { rule: string })[] = [
   { name: 'an octal literal', file: 'bin/octal.mjs', source: 'export const a = 010\n', rule: NO_RULE },
   {
     name: 'a hook that is called conditionally',
-    file: 'dashboard/web/conditional.ts',
+    file: 'cli/libraries/dashboard/web/conditional.ts',
     source:
       'declare function useId(): string\nexport const useName = (named: boolean): string => (named ? useId() : "")\n',
     rule: 'react-hooks/rules-of-hooks',
   },
   {
     name: 'an effect that omits a dependency',
-    file: 'dashboard/web/effect.ts',
+    file: 'cli/libraries/dashboard/web/effect.ts',
     source:
       'declare function useEffect(effect: () => void, dependencies: unknown[]): void\nexport function useCall(call: () => void): void {\n  useEffect(() => call(), [])\n}\n',
     rule: 'react-hooks/exhaustive-deps',
@@ -213,7 +213,7 @@ const REJECTED: readonly (Case & { rule: string })[] = [
   },
   {
     name: 'markup from a string in a page',
-    file: 'dashboard/web/markup.ts',
+    file: 'cli/libraries/dashboard/web/markup.ts',
     source:
       'export const show = (node: { innerHTML: string }, text: string): string => (node.innerHTML = text)\n',
     rule: 'tributary/no-restricted-syntax',
@@ -226,13 +226,13 @@ const REJECTED: readonly (Case & { rule: string })[] = [
   },
   {
     name: 'new Date() outside main.ts',
-    file: 'federation/date.ts',
+    file: 'libraries/federation/date.ts',
     source: 'export const a = (): Date => new Date()\n',
     rule: 'tributary/no-restricted-syntax',
   },
   {
     name: 'Math.random() outside main.ts',
-    file: 'federation/random.ts',
+    file: 'libraries/federation/random.ts',
     source: 'export const a = (): number => Math.random()\n',
     rule: 'tributary/no-restricted-syntax',
   },
@@ -262,7 +262,7 @@ const REJECTED: readonly (Case & { rule: string })[] = [
   },
   {
     name: 'a decide function that calls performance.now()',
-    file: 'federation/coordinator/campaign/decide.ts',
+    file: 'libraries/federation/coordinator/campaign/decide.ts',
     source: 'export const decide = (): number => performance.now()\n',
     rule: 'no-restricted-globals',
   },
@@ -323,7 +323,7 @@ const ALLOWED: readonly Case[] = [
   },
   {
     name: 'generated code',
-    file: 'federation/wire/generated/a.ts',
+    file: 'libraries/federation/wire/generated/a.ts',
     source: 'export function a(x: any) {\n  return x\n}\n',
   },
 ]

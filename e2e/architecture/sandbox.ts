@@ -37,7 +37,7 @@ export class Sandbox {
     const parent = join(CHECKOUT, '.tributary')
     mkdirSync(parent, { recursive: true })
     this.#folder = mkdtempSync(join(parent, 'architecture-'))
-    for (const file of ['package.json', 'tsconfig.json', 'dashboard/web/tsconfig.json'])
+    for (const file of ['package.json', 'tsconfig.json', 'cli/libraries/dashboard/web/tsconfig.json'])
       this.write(file, readFileSync(join(CHECKOUT, file), 'utf8'))
   }
 

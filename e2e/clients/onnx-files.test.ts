@@ -14,7 +14,7 @@ import { withOutputTypes } from '#training/onnx/output-types.ts'
 import { ensureClientsPython } from './python.ts'
 import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
-const TRAINING = new URL('../../training/', import.meta.url)
+const TRAINING = new URL('../../libraries/training/', import.meta.url)
 const RUNS = ['torch', 'tensorflow', 'sklearn']
   .map((framework) => `zoo/${framework}.jsonl`)
   .concat(['training', 'layers', 'transformers'].map((set) => `testdata/${set}.jsonl`))

@@ -78,14 +78,33 @@ async function buildCommit(commit: string, folder: string): Promise<void> {
   await rename(tempDir, folder)
 }
 
+/** Today's directories, and their names in 0.4.0 and earlier. */
+const MOVED = {
+  'libraries/util': 'lib',
+  'libraries/data-readers': 'datasets',
+  'libraries/federation': 'federation',
+  'libraries/training': 'training',
+  'libraries/kernels': 'kernels',
+  'cli/libraries': '.',
+  'site-agent': 'site',
+  'edge-agent/model-server': 'edge-agent/server',
+}
+
+/** Returns the absolute path that `sources` has for one of today's paths. */
+export function locate(sources: string, path: string): string {
+  const [current, released] = Object.entries(MOVED).find(([dir]) => `${path}/`.startsWith(`${dir}/`)) ?? []
+  if (!current || !released || existsSync(join(sources, current))) return join(sources, path)
+  return join(sources, released, path.slice(current.length))
+}
+
 /** Finds a file that has moved since 0.2.0. Returns `current` if it exists in `sources`, otherwise `released`. */
 export function findPath(sources: string, current: string, released: string): string {
-  return existsSync(join(sources, current)) ? current : released
+  return existsSync(locate(sources, current)) ? current : released
 }
 
 /** Imports a module from `sources`. The type parameter is not checked. */
 export async function importFrom<Module>(sources: string, path: string): Promise<Module> {
-  return (await import(join(sources, path))) as Module
+  return (await import(locate(sources, path))) as Module
 }
 
 export async function readFileAt(commit: string, path: string): Promise<string> {

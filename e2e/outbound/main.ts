@@ -26,7 +26,7 @@ import { startEmptyServer } from './empty-server.ts'
 import { startFakeApiServer } from './fake-api-server.ts'
 import { TracedProgram, type Traces } from './traced-program.ts'
 
-const MODEL_FILE = 'training/testdata/regression.onnx'
+const MODEL_FILE = 'libraries/training/testdata/regression.onnx'
 const SYSTEM = 'tributary-system'
 const NODE = 'a'
 const TIER = 'north'

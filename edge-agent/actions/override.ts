@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { getErrorMessage } from '#lib/errors.ts'
 
 import type { Actions } from '../commands.ts'
-import { applyOverride } from '../server/store/local-override.ts'
-import { ModelStore } from '../server/store/store.ts'
+import { applyOverride } from '../model-server/store/local-override.ts'
+import { ModelStore } from '../model-server/store/store.ts'
 import type { Dependencies } from './context.ts'
 
 export async function runOverrideCommand(

@@ -4,8 +4,8 @@ import { parsePublicKeys } from '#lib/pem.ts'
 
 import type { ServeFlags } from '../commands.ts'
 import { readPublicKeys, readSettings, ServingSettings } from '../environment.ts'
-import type { ServerOptions } from '../server/lifecycle.ts'
-import { runServer } from '../server/start.ts'
+import type { ServerOptions } from '../model-server/lifecycle.ts'
+import { runServer } from '../model-server/start.ts'
 import { type Context, softwareVersion } from './context.ts'
 import { readHost, readNumber } from './flags.ts'
 

@@ -2,7 +2,7 @@
 // a minute, when the loaded version changes, and on every report during a rollout step.
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
 
-import { modelKey } from '../server/store/verify.ts'
+import { modelKey } from '../model-server/store/verify.ts'
 
 const INTERVAL_MS = 60_000
 

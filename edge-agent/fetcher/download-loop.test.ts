@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 
 import { DownloadError } from '#federation/wire/blob-files.ts'
 import { installWhileFetching } from './download-loop.ts'
-import type { SyncResult } from '../server/sync-protocol.ts'
+import type { SyncResult } from '../model-server/sync-protocol.ts'
 
 const never = new AbortController().signal
 

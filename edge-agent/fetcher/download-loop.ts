@@ -4,8 +4,8 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { sleep } from '#lib/sleep.ts'
 import { DownloadError } from '#federation/wire/blob-files.ts'
 
-import type { InstallerContext } from '../server/install/install-version.ts'
-import type { SyncResult, DesiredState } from '../server/sync-protocol.ts'
+import type { InstallerContext } from '../model-server/install/install-version.ts'
+import type { SyncResult, DesiredState } from '../model-server/sync-protocol.ts'
 
 /** More transfers would only compete for bandwidth. */
 const MAX_TRANSFERS = 3

@@ -20,12 +20,12 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { keepStreamOpen } from '#federation/wire/stream.ts'
 
-import type { InstallTarget } from '../server/install/install-version.ts'
-import { isObjectName } from '../server/store/store.ts'
+import type { InstallTarget } from '../model-server/install/install-version.ts'
+import { isObjectName } from '../model-server/store/store.ts'
 import { CountThrottle } from './count-throttle.ts'
 import type { PowerMonitor } from './power-monitor.ts'
-import { advanceWindow } from '../server/install/activation-rules.ts'
-import { modelKey } from '../server/store/verify.ts'
+import { advanceWindow } from '../model-server/install/activation-rules.ts'
+import { modelKey } from '../model-server/store/verify.ts'
 import type { VersionUploads } from './version-uploads.ts'
 
 /** This interval can be long, because the hub keeps the last report while the stream is open. */

@@ -11,7 +11,7 @@ import { sleep } from '#lib/sleep.ts'
 
 import { installWhileFetching } from './download-loop.ts'
 import type { ModelServer } from './hub-follower.ts'
-import type { InstallerContext, InstallTarget } from '../server/install/install-version.ts'
+import type { InstallerContext, InstallTarget } from '../model-server/install/install-version.ts'
 import {
   HUB_SEEN_PARAM,
   MAXIMUM_MESSAGE_BYTES,
@@ -20,9 +20,9 @@ import {
   Report,
   type DesiredState,
   getSocketPath,
-} from '../server/sync-protocol.ts'
-import type { RejectionReason } from '../server/store/rejections.ts'
-import { modelKey } from '../server/store/verify.ts'
+} from '../model-server/sync-protocol.ts'
+import type { RejectionReason } from '../model-server/store/rejections.ts'
+import { modelKey } from '../model-server/store/verify.ts'
 
 const REPORT_TIMEOUT_MS = 5_000
 const POLL_INTERVAL_MS = 1_000

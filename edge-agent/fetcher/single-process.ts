@@ -5,12 +5,12 @@ import { type BlobSource, createBlobSource } from './blob-source.ts'
 import { installWhileFetching } from './download-loop.ts'
 import { HubFollower, type ModelServer } from './hub-follower.ts'
 import { PowerMonitor, type PowerOptions } from './power-monitor.ts'
-import { syncOnce } from '../server/sync-server.ts'
-import type { InstallerContext } from '../server/install/install-version.ts'
-import { type DesiredState, getDownloadDir } from '../server/sync-protocol.ts'
-import { type ServerOptions, withServer } from '../server/lifecycle.ts'
+import { syncOnce } from '../model-server/sync-server.ts'
+import type { InstallerContext } from '../model-server/install/install-version.ts'
+import { type DesiredState, getDownloadDir } from '../model-server/sync-protocol.ts'
+import { type ServerOptions, withServer } from '../model-server/lifecycle.ts'
 import { VersionUploads } from './version-uploads.ts'
-import type { ServerContext } from '../server/install/shadow-models.ts'
+import type { ServerContext } from '../model-server/install/shadow-models.ts'
 
 export interface AgentOptions extends ServerOptions, Pick<PowerOptions, 'powerSupplyDir'> {
   readonly hub: HubEndpoint

@@ -5,7 +5,7 @@ import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { createBlobSource } from './blob-source.ts'
 import { HubFollower } from './hub-follower.ts'
 import { PowerMonitor, type PowerOptions } from './power-monitor.ts'
-import { getDownloadDir } from '../server/sync-protocol.ts'
+import { getDownloadDir } from '../model-server/sync-protocol.ts'
 import { ServerClient } from './server-client.ts'
 import { VersionUploads } from './version-uploads.ts'
 

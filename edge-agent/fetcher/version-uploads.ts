@@ -16,7 +16,7 @@ import {
   type VersionPiece,
 } from '#federation/wire/generated/tributary.ts'
 
-import { ModelStore, type StoredDir } from '../server/store/store.ts'
+import { ModelStore, type StoredDir } from '../model-server/store/store.ts'
 
 const PIECE_BYTES = 64 * 1024
 

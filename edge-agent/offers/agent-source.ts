@@ -5,8 +5,8 @@ import { MAX_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 
 import { AgentAccessError, type AgentConnection } from '../collector/predictions/agent-connection.ts'
-import { MAX_TFLITE_BYTES } from '../server/store/tflite-files.ts'
-import type { ModelName } from '../server/store/verify.ts'
+import { MAX_TFLITE_BYTES } from '../model-server/store/tflite-files.ts'
+import type { ModelName } from '../model-server/store/verify.ts'
 import { OfferError, type OfferSource } from './offer.ts'
 import { isUnknownPath } from './released-messages.ts'
 

@@ -1,7 +1,7 @@
 // Serves the offered files over HTTP, whole or as one range (RFC 9110, section 14).
 import { type Context, Hono } from 'hono'
 
-import { openPort } from '../server/http/listener.ts'
+import { openPort } from '../model-server/http/listener.ts'
 import type { FileServerOptions } from './coap-server.ts'
 import type { FindFile, OfferedFile } from './offer.ts'
 

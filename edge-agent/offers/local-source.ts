@@ -1,9 +1,9 @@
 // Reads offers from an agent in the same process.
 import { qualifiedName } from '#federation/model-name.ts'
 
-import type { ActiveModel, Catalog } from '../server/install/catalog.ts'
-import { NoTfliteError, type TfliteFiles } from '../server/store/tflite-files.ts'
-import type { ModelName } from '../server/store/verify.ts'
+import type { ActiveModel, Catalog } from '../model-server/install/catalog.ts'
+import { NoTfliteError, type TfliteFiles } from '../model-server/store/tflite-files.ts'
+import type { ModelName } from '../model-server/store/verify.ts'
 import { OfferError, type OfferSource } from './offer.ts'
 
 export function createLocalSource(catalog: Pick<Catalog, 'find'>, files: TfliteFiles): OfferSource {

@@ -3,7 +3,7 @@ import type { Logger } from 'pino'
 
 import type { OfferReport } from '#federation/wire/generated/tributary.ts'
 
-import type { ModelName } from '../server/store/verify.ts'
+import type { ModelName } from '../model-server/store/verify.ts'
 import type { Announcer } from './announcer.ts'
 import {
   formatAnnouncement,

@@ -7,7 +7,7 @@ import { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { computeDigest, digestHex } from '#lib/digest.ts'
 
 import { ReasonedError } from '#lib/errors.ts'
-import type { ModelName } from '../server/store/verify.ts'
+import type { ModelName } from '../model-server/store/verify.ts'
 
 type OfferReason = (typeof OFFER_PROBLEMS)[number]
 

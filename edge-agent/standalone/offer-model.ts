@@ -7,8 +7,8 @@ import { MqttConnections } from '../collector/sources/mqtt/mqtt.ts'
 import { createLocalSource } from '../offers/local-source.ts'
 import { startOffers } from '../offers/offers.ts'
 import type { OfferSettings } from '../offers/settings.ts'
-import type { ServerContext } from '../server/install/shadow-models.ts'
-import { TfliteFiles } from '../server/store/tflite-files.ts'
+import type { ServerContext } from '../model-server/install/shadow-models.ts'
+import { TfliteFiles } from '../model-server/store/tflite-files.ts'
 
 interface Options {
   readonly registry: Registry

@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 
 import type { OfferSettings } from '../offers/settings.ts'
-import type { ModelName } from '../server/store/verify.ts'
+import type { ModelName } from '../model-server/store/verify.ts'
 import { SettingsError } from '../settings-error.ts'
 
 export interface OfferFlags {

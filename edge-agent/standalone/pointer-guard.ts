@@ -13,7 +13,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { describeNewerFormat } from '#lib/files/format-version.ts'
 import { readRecord, tryReadRecord, writeRecord } from '#lib/files/records.ts'
 
-import { type ModelName, modelKey } from '../server/store/verify.ts'
+import { type ModelName, modelKey } from '../model-server/store/verify.ts'
 import { OfferRejectedError } from './source.ts'
 
 const FORMAT_VERSION = 1

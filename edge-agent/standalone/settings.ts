@@ -9,8 +9,8 @@ import { readBounded } from '#lib/files/bounded.ts'
 
 import { readPublicKeys } from '../environment.ts'
 import type { OfferSettings } from '../offers/settings.ts'
-import { isObjectName } from '../server/store/store.ts'
-import { type ModelName, modelKey } from '../server/store/verify.ts'
+import { isObjectName } from '../model-server/store/store.ts'
+import { type ModelName, modelKey } from '../model-server/store/verify.ts'
 import { SettingsError } from '../settings-error.ts'
 import { type OfferFlags, readOfferSettings } from './offer-settings.ts'
 

@@ -10,7 +10,7 @@ import { SIGNED_MANIFEST_FILE } from '#federation/storage/export-layout.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { readBounded } from '#lib/files/bounded.ts'
 
-import { type ModelName, modelKey } from '../server/store/verify.ts'
+import { type ModelName, modelKey } from '../model-server/store/verify.ts'
 import { copyStart, isTfliteFile, readFileState } from './model-file.ts'
 import { type Offer, OfferRejectedError, type Source } from './source.ts'
 

@@ -7,8 +7,8 @@ import type { Logger } from 'pino'
 import { getErrorMessage } from '#lib/errors.ts'
 import { removeTemporaryFiles } from '#lib/files/records.ts'
 
-import { ModelStore } from '../server/store/store.ts'
-import { type ModelName, modelKey } from '../server/store/verify.ts'
+import { ModelStore } from '../model-server/store/store.ts'
+import { type ModelName, modelKey } from '../model-server/store/verify.ts'
 import { SettingsError } from '../settings-error.ts'
 import { DirectoryLock } from '../state-dir/lock.ts'
 

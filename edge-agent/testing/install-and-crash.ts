@@ -20,7 +20,7 @@ for (const name of ['mkdir', 'open', 'rename', 'rm'] as const) {
 }
 syncBuiltinESMExports()
 
-const { ModelStore } = await import('../server/store/store.ts')
+const { ModelStore } = await import('../model-server/store/store.ts')
 const store = new ModelStore(root)
 const version = JSON.parse(manifest) as ModelVersionManifest
 await store.stage(version, envelope, modelFile)

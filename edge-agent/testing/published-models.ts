@@ -11,7 +11,7 @@ import { computeDigest } from '#lib/digest.ts'
 import { encodeSafetensors } from '#lib/safetensors/file.ts'
 import type { DesiredModel } from '#federation/wire/generated/tributary.ts'
 
-import type { InstallTarget } from '../server/install/install-version.ts'
+import type { InstallTarget } from '../model-server/install/install-version.ts'
 
 export const KEYS = generateKeyPairSync('ed25519')
 

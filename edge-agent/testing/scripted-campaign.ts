@@ -75,7 +75,7 @@ export class ScriptedCampaign {
     tls?: TestCertificate,
     threads = 1,
   ): Promise<ScriptedCampaign> {
-    const file = new URL('../../training/testdata/regression.onnx', import.meta.url)
+    const file = new URL('../../libraries/training/testdata/regression.onnx', import.meta.url)
     const configuration = {
       loss: { type: 'MeanSquaredError' },
       optimizer: { type: 'SGD' },

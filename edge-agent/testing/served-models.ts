@@ -1,11 +1,11 @@
 // Serves models through the agent's HTTP handlers in process, without a socket.
 import type { Hono } from 'hono'
 
-import { Catalog } from '../server/install/catalog.ts'
-import { MediaDecoder } from '../server/media/decoder.ts'
-import { AgentMetrics } from '../server/monitoring/metrics.ts'
-import { ModelThread } from '../server/runtime/model-thread.ts'
-import { createInferenceApi } from '../server/http/api.ts'
+import { Catalog } from '../model-server/install/catalog.ts'
+import { MediaDecoder } from '../model-server/media/decoder.ts'
+import { AgentMetrics } from '../model-server/monitoring/metrics.ts'
+import { ModelThread } from '../model-server/runtime/model-thread.ts'
+import { createInferenceApi } from '../model-server/http/api.ts'
 import { publish } from './published-models.ts'
 import { ENTRY } from './edge-process.ts'
 

@@ -58,7 +58,7 @@ const scalar = modelBytes({
   inputs: [x('batch', 3)],
 })
 
-const mlp = fileURLToPath(new URL('../../training/testdata/mlp.onnx', import.meta.url))
+const mlp = fileURLToPath(new URL('../../libraries/training/testdata/mlp.onnx', import.meta.url))
 
 describe('model compiler', () => {
   it('admits, compiles and publishes a real model', async () => {

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { compile } from './compile.ts'
 import type { WriteOutput } from './output.ts'
 
-const MODEL = fileURLToPath(new URL('../../training/testdata/cnn.onnx', import.meta.url))
+const MODEL = fileURLToPath(new URL('../../libraries/training/testdata/cnn.onnx', import.meta.url))
 const discard: WriteOutput = async () => await Promise.resolve({ path: '', byteLength: 0 })
 
 async function compileForNodes(frozen: string[], local: string[]) {

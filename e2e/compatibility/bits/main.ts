@@ -45,7 +45,7 @@ const CASES: Readonly<Record<string, [Uint8Array, Settings]>> = {
 
 const { compileTraining, LocalTrainer, readModel } = await importFrom<typeof Training>(
   process.argv[2] ?? '',
-  'training/index.ts',
+  'libraries/training/index.ts',
 )
 
 async function train(file: Uint8Array, settings: Settings): Promise<object> {

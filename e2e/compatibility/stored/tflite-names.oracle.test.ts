@@ -28,8 +28,8 @@ it(
   { timeout: TIMEOUT_MS },
   async () => {
     const sources = await ensureSources(WITH_PRIVACY)
-    const { toOnnx } = await importFrom<typeof present>(sources, 'training/tflite/import.ts')
-    const { withTfliteForm } = await importFrom<typeof Form>(sources, 'training/tflite/form.ts')
+    const { toOnnx } = await importFrom<typeof present>(sources, 'libraries/training/tflite/import.ts')
+    const { withTfliteForm } = await importFrom<typeof Form>(sources, 'libraries/training/tflite/form.ts')
     const stored = withTfliteForm(toOnnx(createFusedCnn()))
     await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-names-'))
     const configuration = { frozen: ['conv2d_1.kernel.2'] }

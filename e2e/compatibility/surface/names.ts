@@ -2,6 +2,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
+import { locate } from '../release.ts'
+
 /** Each list is sorted. */
 export interface Names {
   /** Documented condition types, phases, condition reasons and event reasons. */
@@ -11,9 +13,10 @@ export interface Names {
 }
 
 /** Source directories to scan. A release may lack some of them. */
-const SOURCE_DIRS = 'crds operator hub federation training kernels datasets lib edge-agent site cli'.split(
-  ' ',
-)
+const SOURCE_DIRS = [
+  ...['crds', 'operator', 'hub', 'edge-agent', 'site-agent', 'cli'],
+  ...['federation', 'training', 'kernels', 'data-readers', 'util'].map((name) => `libraries/${name}`),
+]
 const REASON = /(?<=['\s])([A-Z][a-z]+[A-Za-z]*)(?=':|:|')/g
 const METRIC = /'(tributary_[a-z_]+)'/g
 /** Matches a flag definition: a flag with a value placeholder, or a bare flag passed to an option call. */
@@ -41,7 +44,7 @@ export function extractNames(sources: string): Names {
 export const listPossibleReasons = (sources: string): string[] => findUniqueMatches(readCode(sources), REASON)
 
 function readCode(sources: string): string {
-  return readAllFiles(SOURCE_DIRS.map((folder) => join(sources, folder)).filter(existsSync), isProduct)
+  return readAllFiles(SOURCE_DIRS.map((folder) => locate(sources, folder)).filter(existsSync), isProduct)
 }
 
 function isProduct(path: string): boolean {

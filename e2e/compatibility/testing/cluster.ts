@@ -13,7 +13,7 @@ export const SYSTEM = 'tributary-system'
 /** The limit of a call or a wait. The tests do not retry, so the operator's 10 s would fail on a stalled machine. */
 export const TIMEOUT_MS = 300_000
 
-const MODEL_FILE = new URL('../../../training/testdata/regression.onnx', import.meta.url)
+const MODEL_FILE = new URL('../../../libraries/training/testdata/regression.onnx', import.meta.url)
 
 export interface Cluster {
   /** Directory that replaces all mounted Secrets. */

@@ -23,7 +23,7 @@ it.each(RELEASES)('keeps the protobuf schema compatible with release %s', (relea
   const { stdout, stderr, status } = spawnSync(
     'buf',
     ['breaking', '.', '--against', against, '--config', config],
-    { cwd: join(PRESENT, 'federation', 'wire'), encoding: 'utf8' },
+    { cwd: join(PRESENT, 'libraries/federation/wire'), encoding: 'utf8' },
   )
   expect({ lost: stdout, problem: stderr, status }).toEqual({ lost: '', problem: '', status: 0 })
 })

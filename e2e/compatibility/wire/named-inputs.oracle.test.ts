@@ -30,7 +30,7 @@ describeRelease('named inputs with programs of release', WITH_PRIVACY, (released
   it('rejects the description of several inputs, and reads that of a single one', async () => {
     const { descriptionIn } = await importFrom<typeof Description>(
       released(),
-      'training/data/data-description.ts',
+      'libraries/training/data/data-description.ts',
     )
     const describe = (model: string, spec: EdgeModelSpec) =>
       descriptionIn(prepareForServing(MODELS[model]?.onnx ?? new Uint8Array(), serializeDataSpec(spec)))

@@ -1,7 +1,7 @@
 // An agent of release 0.3.0 must verify a version of a quantized source, and derive its form.
 import { expect, it } from 'vitest'
 
-import type * as Verify from '#edge-agent/server/store/verify.ts'
+import type * as Verify from '#edge-agent/model-server/store/verify.ts'
 import { KEYS } from '#edge-agent/testing/published-models.ts'
 import { publishTflite } from '#edge-agent/testing/tflite-versions.ts'
 import type * as Form from '#federation/artifact/tflite-form.ts'
@@ -16,8 +16,14 @@ const TIMEOUT_MS = 15 * 60_000
 
 it('lets the agent of 0.3.0 derive a quantized form', { timeout: TIMEOUT_MS }, async () => {
   const sources = await ensureSources(WITH_PRIVACY)
-  const { extractTflite } = await importFrom<typeof Form>(sources, 'federation/artifact/tflite-form.ts')
-  const { checkManifest } = await importFrom<typeof Verify>(sources, 'edge-agent/server/store/verify.ts')
+  const { extractTflite } = await importFrom<typeof Form>(
+    sources,
+    'libraries/federation/artifact/tflite-form.ts',
+  )
+  const { checkManifest } = await importFrom<typeof Verify>(
+    sources,
+    'edge-agent/model-server/store/verify.ts',
+  )
   const file = readFixture('int8-mlp')
   const model = await withQuantizedForm(toOnnx(file))
   const signed = { quantization: { state: 'Imported', offered: true } } as const

@@ -1,6 +1,6 @@
 // Agents of earlier releases must accept the ONNX form of a version whose manifest also signs a .tflite form.
 import { expect, it } from 'vitest'
-import type * as Verify from '#edge-agent/server/store/verify.ts'
+import type * as Verify from '#edge-agent/model-server/store/verify.ts'
 import { KEYS } from '#edge-agent/testing/published-models.ts'
 import { publishTflite } from '#edge-agent/testing/tflite-versions.ts'
 import { importFrom, type Release } from '../release.ts'

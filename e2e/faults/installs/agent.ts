@@ -4,17 +4,17 @@ import { join } from 'node:path'
 
 import { pino } from 'pino'
 
-import { Catalog } from '#edge-agent/server/install/catalog.ts'
-import { CrashLoopGuard } from '#edge-agent/server/install/crash-loop-guard.ts'
-import type { InstallerContext } from '#edge-agent/server/install/install-version.ts'
-import type { ModelLoader } from '#edge-agent/server/runtime/loader.ts'
-import { ModelStore } from '#edge-agent/server/store/store.ts'
-import { ModelThread } from '#edge-agent/server/runtime/model-thread.ts'
-import { ShadowTrials } from '#edge-agent/server/install/shadow-trials.ts'
+import { Catalog } from '#edge-agent/model-server/install/catalog.ts'
+import { CrashLoopGuard } from '#edge-agent/model-server/install/crash-loop-guard.ts'
+import type { InstallerContext } from '#edge-agent/model-server/install/install-version.ts'
+import type { ModelLoader } from '#edge-agent/model-server/runtime/loader.ts'
+import { ModelStore } from '#edge-agent/model-server/store/store.ts'
+import { ModelThread } from '#edge-agent/model-server/runtime/model-thread.ts'
+import { ShadowTrials } from '#edge-agent/model-server/install/shadow-trials.ts'
 import { KEYS } from '#edge-agent/testing/published-models.ts'
 import { digestHex } from '#lib/digest.ts'
 
-const ENTRY = new URL('../../../edge-agent/server/runtime/worker.ts', import.meta.url)
+const ENTRY = new URL('../../../edge-agent/model-server/runtime/worker.ts', import.meta.url)
 
 export interface AgentDirs {
   readonly state: string

@@ -4,8 +4,8 @@ import { createPublicKey } from 'node:crypto'
 import promises from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 
-import type { InstallTarget } from '#edge-agent/server/install/install-version.ts'
-import type { ModelThread } from '#edge-agent/server/runtime/model-thread.ts'
+import type { InstallTarget } from '#edge-agent/model-server/install/install-version.ts'
+import type { ModelThread } from '#edge-agent/model-server/runtime/model-thread.ts'
 
 import type { AgentDirs } from './agent.ts'
 
@@ -35,8 +35,8 @@ for (const name of ['mkdir', 'open', 'rename', 'rm', 'copyFile'] as const) {
 syncBuiltinESMExports()
 
 const { createInstallerContext } = await import('./agent.ts')
-const { installModels } = await import('#edge-agent/server/install/install.ts')
-const { restoreModels } = await import('#edge-agent/server/install/restore.ts')
+const { installModels } = await import('#edge-agent/model-server/install/install.ts')
+const { restoreModels } = await import('#edge-agent/model-server/install/restore.ts')
 
 // A stub thread is enough, because this process serves no requests. The parent process loads the models later.
 const thread = {

@@ -60,7 +60,9 @@ export const LOCAL = {
 }
 /** The CLI entry file, which can run every worker role. */
 const TOOL = new URL('../../../cli/main.ts', import.meta.url)
-const modelFile = readFileSync(new URL('../../../training/testdata/regression.onnx', import.meta.url))
+const modelFile = readFileSync(
+  new URL('../../../libraries/training/testdata/regression.onnx', import.meta.url),
+)
 
 export interface CampaignSettings {
   readonly training: TrainingConfigurationInput

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { someNumbers } from '#training/testdata/models.ts'
 
-import { fromTable } from '../../server/http/table-request.ts'
+import { fromTable } from '../../model-server/http/table-request.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { readDataset } from '#datasets/dataset.ts'
 import { gatherInputs } from '#datasets/windows/inputs.ts'

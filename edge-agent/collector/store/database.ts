@@ -22,7 +22,7 @@ export interface DatabaseSettings {
   readonly maxFrameBytes?: number
 }
 
-/** `digest` is the SHA-256 of `jpeg`. datasets/frames/ reads these columns. */
+/** `digest` is the SHA-256 of `jpeg`. data-readers/frames/ reads these columns. */
 const FRAME_COLUMNS = { label: 'TEXT', digest: 'BLOB', jpeg: 'BLOB' }
 
 /** SQLite busy timeout: how long a checkpoint waits for a reader. */

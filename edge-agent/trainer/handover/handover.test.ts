@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { applyPersonalParameters } from '#edge-agent/server/personal/apply-parameters.ts'
+import { applyPersonalParameters } from '#edge-agent/model-server/personal/apply-parameters.ts'
 import { decodePersonalFile } from '#edge-agent/state-dir/personal-file.ts'
 import { blobFile } from '#federation/wire/blob-files.ts'
 import { TrainAssignment } from '#federation/wire/generated/tributary.ts'

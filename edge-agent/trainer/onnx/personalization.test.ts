@@ -21,7 +21,7 @@ import { Random } from '#training/random.ts'
 import { type LocalResult, type Trainers, trainLocally } from './local-training.ts'
 import { getPersonalParameters, withLocalParameters } from './personalization.ts'
 
-const file = new URL('../../../training/testdata/regression.onnx', import.meta.url)
+const file = new URL('../../../libraries/training/testdata/regression.onnx', import.meta.url)
 const model = readModel(readFileSync(file))
 const LOCAL: Personalization = { type: 'LocalParameters', names: ['2.*'] }
 /** Offset of layer 2's first tensor among the model's 72 parameters. */

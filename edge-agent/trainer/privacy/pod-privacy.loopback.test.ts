@@ -30,7 +30,9 @@ const ROWS: RowsGuarantee = {
   split: 'Tail',
   seed: LOCAL.seed,
 }
-const MODEL = readModel(readFileSync(new URL('../../../training/testdata/regression.onnx', import.meta.url)))
+const MODEL = readModel(
+  readFileSync(new URL('../../../libraries/training/testdata/regression.onnx', import.meta.url)),
+)
 const WAIT = { interval: 5, timeout: 120_000 }
 /** 137 training and 45 held-out samples, and a skipped line that the data report would count. */
 const CSV = `${rowsAsCsv(182)}\na,b,target,c,d,other\n`

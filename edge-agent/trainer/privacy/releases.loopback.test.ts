@@ -43,7 +43,9 @@ async function setUp() {
     await rm(folder, { recursive: true })
   })
   await writeFile(path, rowsAsCsv(40))
-  const model = await readFile(new URL('../../../training/testdata/regression.onnx', import.meta.url))
+  const model = await readFile(
+    new URL('../../../libraries/training/testdata/regression.onnx', import.meta.url),
+  )
   const { manifest, trainingStep, evaluation } = await compileTraining(readModel(model), {
     loss: { type: 'MeanSquaredError' },
     optimizer: { type: 'SGD' },

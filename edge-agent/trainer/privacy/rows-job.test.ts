@@ -12,7 +12,7 @@ import { createSteps, evaluateWithNoise } from './rows-job.ts'
 
 const COUNT = 4
 const compiled = await compileTraining(
-  readModel(readFileSync(new URL('../../../training/testdata/regression.onnx', import.meta.url))),
+  readModel(readFileSync(new URL('../../../libraries/training/testdata/regression.onnx', import.meta.url))),
   {
     loss: { type: 'MeanSquaredError' },
     optimizer: { type: 'SGD' },

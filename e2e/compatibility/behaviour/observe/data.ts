@@ -38,13 +38,13 @@ export async function observeDataFile(sources: string, testCase: DataCase): Prom
 async function loadReader(sources: string): Promise<Reader> {
   const dataset = await importFrom<Partial<Reader>>(
     sources,
-    findPath(sources, 'datasets/dataset.ts', 'edge-agent/train/dataset.ts'),
+    findPath(sources, 'libraries/data-readers/dataset.ts', 'edge-agent/train/dataset.ts'),
   )
   // The first release exports the configuration reader and the data reader from the same module.
   if (dataset.readDatasetConfiguration) return dataset as Reader
   const configuration = await importFrom<Reader>(
     sources,
-    findPath(sources, 'datasets/configuration.ts', 'edge-agent/train/dataset-configuration.ts'),
+    findPath(sources, 'libraries/data-readers/configuration.ts', 'edge-agent/train/dataset-configuration.ts'),
   )
   return { ...dataset, ...configuration }
 }

@@ -4,8 +4,8 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import type * as Offers from '#edge-agent/offers/offer.ts'
-import type * as Rollout from '#edge-agent/server/store/rollout-record.ts'
-import type * as Serving from '#edge-agent/server/store/serving-settings.ts'
+import type * as Rollout from '#edge-agent/model-server/store/rollout-record.ts'
+import type * as Serving from '#edge-agent/model-server/store/serving-settings.ts'
 import type * as Guards from '#edge-agent/standalone/pointer-guard.ts'
 import type * as Unsigned from '#edge-agent/standalone/unsigned-file.ts'
 import type * as Manifests from '#federation/artifact/manifest.ts'
@@ -52,11 +52,14 @@ const POINTER = {
 }
 
 async function signVersion(load: Load): Promise<Buffer> {
-  return (await load<typeof Manifests>('federation/artifact/manifest.ts')).signManifest(VERSION, KEY)
+  return (await load<typeof Manifests>('libraries/federation/artifact/manifest.ts')).signManifest(
+    VERSION,
+    KEY,
+  )
 }
 
 async function signPointer(load: Load): Promise<Buffer> {
-  return (await load<typeof Pointers>('federation/artifact/pointer.ts')).signPointer(POINTER, KEY)
+  return (await load<typeof Pointers>('libraries/federation/artifact/pointer.ts')).signPointer(POINTER, KEY)
 }
 
 async function openGuard(load: Load, stateFolder: string): Promise<Guards.PointerGuard> {
@@ -84,7 +87,7 @@ async function announce(load: Load, folder: string): Promise<string> {
 
 async function announceRun(load: Load, root: string): Promise<void> {
   await mkdir(root)
-  const runs = await load<typeof Runs>('local/node-switches.ts')
+  const runs = await load<typeof Runs>('cli/libraries/local/node-switches.ts')
   runs.announceRun(root, { folder: '/home/ada/city', nodes: ['edge a'] })
   runs.setSwitch(root, 'edge a', 'off')
 }
@@ -92,22 +95,26 @@ async function announceRun(load: Load, root: string): Promise<void> {
 export const AGENT_FORMATS: Formats = {
   "the agent's rollout.json": {
     write: async (load, folder) => {
-      const { writeRolloutState } = await load<typeof Rollout>('edge-agent/server/store/rollout-record.ts')
+      const { writeRolloutState } = await load<typeof Rollout>(
+        'edge-agent/model-server/store/rollout-record.ts',
+      )
       const state = { candidate: true, attempt: 2, failure: 'most requests failed' }
       await writeRolloutState(await openStore(load, folder), VERSION, state)
     },
     read: async (load, folder) => {
-      const { readRolloutState } = await load<typeof Rollout>('edge-agent/server/store/rollout-record.ts')
+      const { readRolloutState } = await load<typeof Rollout>(
+        'edge-agent/model-server/store/rollout-record.ts',
+      )
       return await readRolloutState(await openStore(load, folder), VERSION)
     },
   },
   'serving.json': {
     write: async (load, folder) => {
-      const { writeThreads } = await load<typeof Serving>('edge-agent/server/store/serving-settings.ts')
+      const { writeThreads } = await load<typeof Serving>('edge-agent/model-server/store/serving-settings.ts')
       await writeThreads(await openStore(load, folder), MODEL, 3)
     },
     read: async (load, folder) => {
-      const { readThreads } = await load<typeof Serving>('edge-agent/server/store/serving-settings.ts')
+      const { readThreads } = await load<typeof Serving>('edge-agent/model-server/store/serving-settings.ts')
       return await readThreads(await openStore(load, folder), MODEL, 8)
     },
   },
@@ -120,7 +127,7 @@ export const AGENT_FORMATS: Formats = {
     },
     // An agent provides its stored version again when it starts. The user's server must still find it afterwards.
     read: async (load, folder) => {
-      const { verifyManifest } = await load<typeof Manifests>('federation/artifact/manifest.ts')
+      const { verifyManifest } = await load<typeof Manifests>('libraries/federation/artifact/manifest.ts')
       const store = await openStore(load, join(folder, 'models'))
       const [stored] = await store.candidates(MODEL)
       if (!stored) return undefined
@@ -133,12 +140,12 @@ export const AGENT_FORMATS: Formats = {
   },
   "an export's pointer": {
     write: async (load, folder) => {
-      const { POINTER_FILE } = await load<typeof Layout>('federation/storage/export-layout.ts')
+      const { POINTER_FILE } = await load<typeof Layout>('libraries/federation/storage/export-layout.ts')
       await writeFile(join(folder, POINTER_FILE), await signPointer(load))
     },
     read: async (load, folder) => {
-      const { POINTER_FILE } = await load<typeof Layout>('federation/storage/export-layout.ts')
-      const { verifyPointer } = await load<typeof Pointers>('federation/artifact/pointer.ts')
+      const { POINTER_FILE } = await load<typeof Layout>('libraries/federation/storage/export-layout.ts')
+      const { verifyPointer } = await load<typeof Pointers>('libraries/federation/artifact/pointer.ts')
       return verifyPointer(await readFile(join(folder, POINTER_FILE)), TRUSTED)
     },
   },
@@ -166,7 +173,7 @@ export const AGENT_FORMATS: Formats = {
     write: async (load, folder) => announceRun(load, join(folder, 'tributary-run-recorded')),
     // The reader omits runs that have ended, so the record gets the identity of this process.
     read: async (load, folder) => {
-      const { findRuns, isSwitchedOff } = await load<typeof Runs>('local/node-switches.ts')
+      const { findRuns, isSwitchedOff } = await load<typeof Runs>('cli/libraries/local/node-switches.ts')
       const [own, root] = [join(folder, 'own'), join(folder, 'tributary-run-recorded')]
       await announceRun(load, own)
       const read = async (dir: string) =>

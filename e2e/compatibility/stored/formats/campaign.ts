@@ -83,12 +83,15 @@ const CLOSED: ClosedRecord = {
 }
 
 export async function createRound(load: Load, folder: string): Promise<Rounds.Round> {
-  return (await load<typeof Rounds>('federation/coordinator/campaign/round.ts')).Round.create(folder, ATTEMPT)
+  return (await load<typeof Rounds>('libraries/federation/coordinator/campaign/round.ts')).Round.create(
+    folder,
+    ATTEMPT,
+  )
 }
 
 export async function loadRound(load: Load, folder: string): Promise<Rounds.Round> {
   const round = await (
-    await load<typeof Rounds>('federation/coordinator/campaign/round.ts')
+    await load<typeof Rounds>('libraries/federation/coordinator/campaign/round.ts')
   ).Round.load(folder)
   if (!round) throw new Error(`${folder} has no round`)
   return round
@@ -99,13 +102,13 @@ export async function createCampaign(
   folder: string,
   changes: Partial<CampaignPlan>,
 ): Promise<Campaigns.Campaign> {
-  const { Campaign } = await load<typeof Campaigns>('federation/coordinator/campaign/campaign.ts')
-  const { validateCampaignPlan } = await load<typeof Plans>('federation/coordinator/plan/plan.ts')
+  const { Campaign } = await load<typeof Campaigns>('libraries/federation/coordinator/campaign/campaign.ts')
+  const { validateCampaignPlan } = await load<typeof Plans>('libraries/federation/coordinator/plan/plan.ts')
   return await Campaign.create(folder, validateCampaignPlan(campaignPlan(changes)))
 }
 
 export async function loadCampaign(load: Load, folder: string): Promise<Campaigns.Campaign> {
-  const { Campaign } = await load<typeof Campaigns>('federation/coordinator/campaign/campaign.ts')
+  const { Campaign } = await load<typeof Campaigns>('libraries/federation/coordinator/campaign/campaign.ts')
   const campaign = await Campaign.load(folder)
   if (!campaign) throw new Error(`${folder} has no campaign`)
   return campaign
@@ -113,7 +116,7 @@ export async function loadCampaign(load: Load, folder: string): Promise<Campaign
 
 export async function openStatistics(load: Load, folder: string): Promise<Statistics.StatisticsFiles> {
   const { StatisticsFiles } = await load<typeof Statistics>(
-    'federation/coordinator/store/statistics-files.ts',
+    'libraries/federation/coordinator/store/statistics-files.ts',
   )
   return new StatisticsFiles(folder)
 }

@@ -95,7 +95,7 @@ export const COLLECTOR_FORMATS: Formats = {
     // Append first, to check that the collector can still write to the old database.
     read: async (load, folder) => {
       const { listStoredFrames, readStoredFrame } = await load<typeof Frames>(
-        'datasets/frames/frame-store.ts',
+        'libraries/data-readers/frames/frame-store.ts',
       )
       const file = await appendFrame(load, folder, 2000)
       const { frames } = await listStoredFrames(file, { maxFrames: 9 })

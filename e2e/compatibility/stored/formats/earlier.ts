@@ -2,9 +2,9 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import type * as Drift from '#edge-agent/server/monitoring/prediction-drift.ts'
-import type * as Store from '#edge-agent/server/store/store.ts'
-import type * as Owner from '#edge-agent/server/store/local-override.ts'
+import type * as Drift from '#edge-agent/model-server/monitoring/prediction-drift.ts'
+import type * as Store from '#edge-agent/model-server/store/store.ts'
+import type * as Owner from '#edge-agent/model-server/store/local-override.ts'
 import type * as Recall from '#edge-agent/collector/actuators/recent-rows.ts'
 import type * as Readings from '#edge-agent/collector/store/writer.ts'
 import type * as Samples from '#edge-agent/trainer/data/sample-record.ts'
@@ -55,11 +55,13 @@ async function openExports(load: Load, directory: string, rolledOut: number, onC
 }
 
 export async function openStore(load: Load, folder: string): Promise<Store.ModelStore> {
-  return new (await load<typeof Store>('edge-agent/server/store/store.ts')).ModelStore(folder)
+  return new (await load<typeof Store>('edge-agent/model-server/store/store.ts')).ModelStore(folder)
 }
 
 async function openDrift(load: Load, folder: string, now = () => 0): Promise<Drift.PredictionDrift> {
-  const { PredictionDrift } = await load<typeof Drift>('edge-agent/server/monitoring/prediction-drift.ts')
+  const { PredictionDrift } = await load<typeof Drift>(
+    'edge-agent/model-server/monitoring/prediction-drift.ts',
+  )
   return new PredictionDrift({ file: join(folder, 'answer-drift.json'), now })
 }
 
@@ -108,7 +110,7 @@ export const EARLIER_FORMATS: Formats = {
   },
   'owner.json': {
     write: async (load, folder) => {
-      const { applyOverride } = await load<typeof Owner>('edge-agent/server/store/local-override.ts')
+      const { applyOverride } = await load<typeof Owner>('edge-agent/model-server/store/local-override.ts')
       const store = await openStore(load, folder)
       await writeFile(join(folder, 'download'), 'model')
       await store.stage(MANIFEST as never, Buffer.from('{}'), join(folder, 'download'))
@@ -116,7 +118,7 @@ export const EARLIER_FORMATS: Formats = {
         await applyOverride(store, { command, path: 'city/traffic', nowMs: 8000 })
     },
     read: async (load, folder) => {
-      const { readOverride } = await load<typeof Owner>('edge-agent/server/store/local-override.ts')
+      const { readOverride } = await load<typeof Owner>('edge-agent/model-server/store/local-override.ts')
       const store = await openStore(load, folder)
       return { ...(await readOverride(store, MODEL)), prepared: (await store.findStaged(MODEL))?.name }
     },
@@ -172,18 +174,20 @@ export const EARLIER_FORMATS: Formats = {
   },
   TRM1: {
     write: async (load, folder) => {
-      const { encodeModelDelta } = await load<typeof Delta>('federation/artifact/model-delta.ts')
+      const { encodeModelDelta } = await load<typeof Delta>('libraries/federation/artifact/model-delta.ts')
       await writeFile(join(folder, 'delta'), (await encodeModelDelta(makeModel(0), makeModel(1))) ?? '')
     },
     read: async (load, folder) => {
-      const { applyModelDelta } = await load<typeof Delta>('federation/artifact/model-delta.ts')
+      const { applyModelDelta } = await load<typeof Delta>('libraries/federation/artifact/model-delta.ts')
       const [delta, next] = [await readFile(join(folder, 'delta')), makeModel(1)]
       return { isNext: Buffer.from(await applyModelDelta(makeModel(0), delta, next.length)).equals(next) }
     },
   },
   'tributary.data': {
     write: async (load, folder) => {
-      const { withDescription } = await load<typeof Description>('training/data/data-description.ts')
+      const { withDescription } = await load<typeof Description>(
+        'libraries/training/data/data-description.ts',
+      )
       const columns = [
         { name: 'speed', optional: true },
         { name: 'wind', categories: ['N', 'S'] },
@@ -193,7 +197,7 @@ export const EARLIER_FORMATS: Formats = {
       await writeFile(join(folder, 'model.onnx'), withDescription(makeModel(0), description))
     },
     read: async (load, folder) => {
-      const { descriptionIn } = await load<typeof Description>('training/data/data-description.ts')
+      const { descriptionIn } = await load<typeof Description>('libraries/training/data/data-description.ts')
       return descriptionIn(await readFile(join(folder, 'model.onnx')))
     },
   },

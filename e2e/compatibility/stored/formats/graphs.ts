@@ -67,7 +67,7 @@ export async function compile(
   file: Uint8Array,
   settings: Settings = {},
 ): Promise<Training.CompiledModel> {
-  const { compileTraining, readModel } = await load<typeof Training>('training/index.ts')
+  const { compileTraining, readModel } = await load<typeof Training>('libraries/training/index.ts')
   const defaults = {
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: 'SGD' },
@@ -81,7 +81,7 @@ export async function writeGraphs(
   folder: string,
   compiled: Training.CompiledModel,
 ): Promise<void> {
-  const { joinFrozenFile } = await load<typeof Frozen>('training/runtime/features/frozen-file.ts')
+  const { joinFrozenFile } = await load<typeof Frozen>('libraries/training/runtime/features/frozen-file.ts')
   const { manifest, trainingStep, evaluation, initialParameters } = compiled
   const files = { descriptor: JSON.stringify(manifest), trainingStep, evaluation, initialParameters }
   for (const [name, content] of Object.entries({ ...files, frozen: joinFrozenFile(compiled) ?? '' }))
@@ -93,8 +93,8 @@ export async function trainStep(
   folder: string,
   y: Int32Array | Float32Array = Int32Array.of(0, 1, 1, 1),
 ): Promise<{ found: object; graphs: Training.TrainingArtifacts }> {
-  const { LocalTrainer, readManifest } = await load<typeof Training>('training/index.ts')
-  const { openFrozenFile } = await load<typeof Frozen>('training/runtime/features/frozen-file.ts')
+  const { LocalTrainer, readManifest } = await load<typeof Training>('libraries/training/index.ts')
+  const { openFrozenFile } = await load<typeof Frozen>('libraries/training/runtime/features/frozen-file.ts')
   const read = async (name: string): Promise<Buffer> => await readFile(join(folder, name))
   const manifest = readManifest(JSON.parse((await read('descriptor')).toString()))
   const graphs = {
@@ -137,8 +137,10 @@ export const GRAPH_FORMATS: Formats = {
     write: async (load, folder) =>
       writeGraphs(load, folder, await compile(load, LARGE_IMAGES, { fasterForms: true })),
     read: async (load, folder) => {
-      const { hasLargeImages } = await load<typeof LargeImages>('training/compiler/blocked/large-images.ts')
-      const { decodeModel } = await load<typeof Onnx>('training/onnx/read.ts')
+      const { hasLargeImages } = await load<typeof LargeImages>(
+        'libraries/training/compiler/blocked/large-images.ts',
+      )
+      const { decodeModel } = await load<typeof Onnx>('libraries/training/onnx/read.ts')
       const { found, graphs } = await trainStep(load, folder)
       const marks = [graphs.trainingStep, graphs.evaluation].map((file) => hasLargeImages(decodeModel(file)))
       return { ...found, marks }
@@ -153,7 +155,7 @@ export const GRAPH_FORMATS: Formats = {
         await compile(load, NORMALIZED, { fasterForms: true, threads: 2, update: 'Host' }),
       ),
     read: async (load, folder) => {
-      const { readLockstep } = await load<typeof Lockstep>('training/compiler/lockstep/format.ts')
+      const { readLockstep } = await load<typeof Lockstep>('libraries/training/compiler/lockstep/format.ts')
       const { found, graphs } = await trainStep(load, folder)
       const lockstep = readLockstep(graphs.trainingStep)
       return lockstep && { ...found, plan: lockstep.plan, graph: computeDigest(lockstep.graph) }

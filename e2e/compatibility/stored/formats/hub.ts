@@ -136,7 +136,7 @@ async function openSpool(load: Load, folder: string): Promise<Pushes.Spool> {
 
 async function openDownload(load: Load, folder: string): Promise<Partials.PartialFile> {
   const { DownloadDirectory } = await load<typeof Downloads>('hub/models/download-directory.ts')
-  const { PartialFile } = await load<typeof Partials>('federation/storage/http/partial-file.ts')
+  const { PartialFile } = await load<typeof Partials>('libraries/federation/storage/http/partial-file.ts')
   const { path } = await (
     await DownloadDirectory.open(join(folder, 'source-downloads'))
   ).acquire([ORIGIN.uri])
@@ -146,14 +146,14 @@ async function openDownload(load: Load, folder: string): Promise<Partials.Partia
 export const HUB_FORMATS: Formats = {
   'history.json': {
     write: async (load, folder) => {
-      const { getSourceId } = await load<typeof Origin>('federation/artifact/origin.ts')
+      const { getSourceId } = await load<typeof Origin>('libraries/federation/artifact/origin.ts')
       const file = await openHistory(load, folder)
       file.update({ ...HISTORY, imports: [...IMPORTS, { sourceId: getSourceId(SOURCE) }] })
       await file.save()
     },
     // The hub imports a source again unless it computes the stored ID for it.
     read: async (load, folder) => {
-      const { getSourceId } = await load<typeof Origin>('federation/artifact/origin.ts')
+      const { getSourceId } = await load<typeof Origin>('libraries/federation/artifact/origin.ts')
       return { ...(await openHistory(load, folder)).record, sourceId: getSourceId(SOURCE) }
     },
   },

@@ -52,7 +52,7 @@ const FINDING: KeptCampaign['findings'][number] = {
 export const KEPT_RUN_FORMATS: Formats = {
   'kept runs': {
     write: async (load, folder) => {
-      const { saveRun } = await load<typeof Runs>('local/runs/store.ts')
+      const { saveRun } = await load<typeof Runs>('cli/libraries/local/runs/store.ts')
       const spec = await parseSpec(load)
       const keep = async (status: typeof STATUS): Promise<KeptCampaign> => ({
         namespace: 'city',
@@ -64,6 +64,7 @@ export const KEPT_RUN_FORMATS: Formats = {
       const others = await Promise.all([STATISTICS_STATUS, { ...STATUS, heldOutChangedIn: 2 }].map(keep))
       await saveRun(folder, { command: 'run', campaigns: others })
     },
-    read: async (load, folder) => await (await load<typeof Runs>('local/runs/store.ts')).readRuns(folder),
+    read: async (load, folder) =>
+      await (await load<typeof Runs>('cli/libraries/local/runs/store.ts')).readRuns(folder),
   },
 }

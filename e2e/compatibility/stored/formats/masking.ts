@@ -38,15 +38,15 @@ const UPDATE = {
 
 async function loadProtocol(load: Load) {
   return {
-    ...(await load<typeof Certificates>('federation/privacy/masking/certificate.ts')),
-    ...(await load<typeof Checks>('federation/privacy/masking/group.ts')),
-    ...(await load<typeof Keys>('federation/privacy/masking/keys.ts')),
-    ...(await load<typeof Members>('federation/privacy/masking/member.ts')),
+    ...(await load<typeof Certificates>('libraries/federation/privacy/masking/certificate.ts')),
+    ...(await load<typeof Checks>('libraries/federation/privacy/masking/group.ts')),
+    ...(await load<typeof Keys>('libraries/federation/privacy/masking/keys.ts')),
+    ...(await load<typeof Members>('libraries/federation/privacy/masking/member.ts')),
   }
 }
 
 async function openState(load: Load, folder: string) {
-  const { RoundGroups } = await load<typeof Groups>('federation/coordinator/store/groups.ts')
+  const { RoundGroups } = await load<typeof Groups>('libraries/federation/coordinator/store/groups.ts')
   const { SessionStore } = await load<typeof Sessions>('edge-agent/trainer/masking/session.ts')
   const [groups, sessions] = [new RoundGroups(join(folder, 'hub')), new SessionStore(join(folder, 'node'))]
   await groups.load()

@@ -30,7 +30,7 @@ const DESCRIPTION: Description.DataDescription = {
 }
 
 async function makeHalfWeights(load: Load, step: number): Promise<Uint8Array> {
-  const { encodeSafetensors } = await load<typeof Safetensors>('lib/safetensors/file.ts')
+  const { encodeSafetensors } = await load<typeof Safetensors>('libraries/util/safetensors/file.ts')
   const codes = Uint16Array.from(
     { length: 512 },
     (_, index) => 0x3c00 + index + (index % 50 === 0 ? step : 0),
@@ -46,12 +46,12 @@ const readModel = async (folder: string, name = 'model.onnx') => await readFile(
 export const MODEL_FILE_FORMATS: Formats = {
   TRH1: {
     write: async (load, folder) => {
-      const { encodeModelDelta } = await load<typeof Delta>('federation/artifact/model-delta.ts')
+      const { encodeModelDelta } = await load<typeof Delta>('libraries/federation/artifact/model-delta.ts')
       const delta = await encodeModelDelta(await makeHalfWeights(load, 0), await makeHalfWeights(load, 1))
       await writeFile(join(folder, 'delta'), delta ?? '')
     },
     read: async (load, folder) => {
-      const { applyModelDelta } = await load<typeof Delta>('federation/artifact/model-delta.ts')
+      const { applyModelDelta } = await load<typeof Delta>('libraries/federation/artifact/model-delta.ts')
       const [delta, next] = [await readFile(join(folder, 'delta')), await makeHalfWeights(load, 1)]
       const applied = await applyModelDelta(await makeHalfWeights(load, 0), delta, next.length)
       return { magic: delta.toString('latin1', 0, 4), isNext: Buffer.from(applied).equals(next) }
@@ -59,25 +59,27 @@ export const MODEL_FILE_FORMATS: Formats = {
   },
   'tributary.data with media and label settings': {
     write: async (load, folder) => {
-      const { withDescription } = await load<typeof Description>('training/data/data-description.ts')
+      const { withDescription } = await load<typeof Description>(
+        'libraries/training/data/data-description.ts',
+      )
       await writeFile(join(folder, 'model.onnx'), withDescription(LINEAR, DESCRIPTION))
     },
     read: async (load, folder) =>
-      (await load<typeof Description>('training/data/data-description.ts')).descriptionIn(
+      (await load<typeof Description>('libraries/training/data/data-description.ts')).descriptionIn(
         await readModel(folder),
       ),
   },
   'tributary.loss.v1': {
     write: async (load, folder) => {
-      const { detachLoss } = await load<typeof Losses>('training/onnx/loss-graph.ts')
-      const { serializeModel } = await load<typeof Serialize>('training/onnx/proto/serialize.ts')
-      const { decodeModel } = await load<typeof Onnx>('training/onnx/read.ts')
+      const { detachLoss } = await load<typeof Losses>('libraries/training/onnx/loss-graph.ts')
+      const { serializeModel } = await load<typeof Serialize>('libraries/training/onnx/proto/serialize.ts')
+      const { decodeModel } = await load<typeof Onnx>('libraries/training/onnx/read.ts')
       const model = decodeModel(MODELS['output-named-loss']?.onnx ?? new Uint8Array())
       detachLoss(model, { output: 'loss', labels: ['target'] })
       await writeFile(join(folder, 'model.onnx'), serializeModel(model))
     },
     read: async (load, folder) => {
-      const onnx = await load<typeof Onnx>('training/onnx/read.ts')
+      const onnx = await load<typeof Onnx>('libraries/training/onnx/read.ts')
       const file = await readModel(folder)
       const { output, labels } = onnx.readModel(file).storedLoss ?? {}
       const nodes = onnx.decodeWithLoss(file).graph?.node ?? []
@@ -90,8 +92,8 @@ export const MODEL_FILE_FORMATS: Formats = {
   },
   'tributary.tflite': {
     write: async (load, folder) => {
-      const recipes = await load<typeof Recipes>('training/tflite/recipe.ts')
-      const { withMetadata } = await load<typeof Metadata>('training/onnx/proto/metadata.ts')
+      const recipes = await load<typeof Recipes>('libraries/training/tflite/recipe.ts')
+      const { withMetadata } = await load<typeof Metadata>('libraries/training/onnx/proto/metadata.ts')
       const [head, tail] = [{ bytes: Buffer.from('TFL3') }, { bytes: Buffer.from('end') }]
       const recipe = recipes.writeRecipe([head, { bytes: new Uint8Array(), initializer: 'w' }, tail])
       const imported = withMetadata(makeModel(0), recipes.SOURCE_KEY, recipe)
@@ -100,8 +102,9 @@ export const MODEL_FILE_FORMATS: Formats = {
         await writeFile(join(folder, name), withMetadata(imported, recipes.FORM_KEY, form))
     },
     read: async (load, folder) => {
-      const { applyRecipe, FORM_KEY, readOmission, SOURCE_KEY } =
-        await load<typeof Recipes>('training/tflite/recipe.ts')
+      const { applyRecipe, FORM_KEY, readOmission, SOURCE_KEY } = await load<typeof Recipes>(
+        'libraries/training/tflite/recipe.ts',
+      )
       const file = await readModel(folder)
       const digests = [FORM_KEY, SOURCE_KEY]
         .map((key) => applyRecipe(file, key))
@@ -112,13 +115,13 @@ export const MODEL_FILE_FORMATS: Formats = {
   'tributary.tensors': {
     // The Python package writes this record. Each release contains a file that its package wrote with PyTorch.
     write: async (load, folder) => {
-      const { recordedFile } = await load<typeof Recorded>('training/testing/recorded.ts')
+      const { recordedFile } = await load<typeof Recorded>('libraries/training/testing/recorded.ts')
       await writeFile(join(folder, 'model.safetensors'), recordedFile('net.safetensors'))
     },
     read: async (load, folder) => {
-      const { decodeSafetensors } = await load<typeof Safetensors>('lib/safetensors/file.ts')
+      const { decodeSafetensors } = await load<typeof Safetensors>('libraries/util/safetensors/file.ts')
       const { parseTensorRecord, TENSOR_RECORD } = await load<typeof Tensors>(
-        'training/onnx/tensor-record.ts',
+        'libraries/training/onnx/tensor-record.ts',
       )
       const { metadata } = decodeSafetensors(await readModel(folder, 'model.safetensors'))
       const { names, tied, frozen, buffers } = parseTensorRecord(metadata[TENSOR_RECORD] ?? '')

@@ -62,7 +62,7 @@ const BINARY = encodeModel({
 })
 
 const loadDescription = async (load: Load) =>
-  await load<typeof Description>('training/data/data-description.ts')
+  await load<typeof Description>('libraries/training/data/data-description.ts')
 
 export const MODEL_INPUT_FORMATS: Formats = {
   'version 2 of tributary.data': {
@@ -79,11 +79,13 @@ export const MODEL_INPUT_FORMATS: Formats = {
   },
   'tributary.notice': {
     write: async (load, folder) => {
-      const { withNotice } = await load<typeof Notices>('simulation/report/notice.ts')
+      const { withNotice } = await load<typeof Notices>('cli/libraries/simulation/report/notice.ts')
       await writeFile(join(folder, 'model.onnx'), withNotice(LINEAR, 'no guarantee'))
     },
     read: async (load, folder) => {
-      const { readMetadata, NOTICE_KEY } = await load<typeof Metadata>('training/onnx/proto/metadata.ts')
+      const { readMetadata, NOTICE_KEY } = await load<typeof Metadata>(
+        'libraries/training/onnx/proto/metadata.ts',
+      )
       return readMetadata(await readFile(join(folder, 'model.onnx')), NOTICE_KEY)
     },
   },
@@ -100,7 +102,7 @@ export const MODEL_INPUT_FORMATS: Formats = {
     tolerance: TOLERANCE,
     write: async (load, folder) => writeGraphs(load, folder, await compile(load, FLATTENING)),
     read: async (load, folder) => {
-      const { FLATTENED_INPUT } = await load<typeof Flattened>('training/flattened-name.ts')
+      const { FLATTENED_INPUT } = await load<typeof Flattened>('libraries/training/flattened-name.ts')
       const { found, graphs } = await trainStep(load, folder)
       return { ...found, isFlattened: graphs.manifest.input.name.startsWith(FLATTENED_INPUT) }
     },
@@ -110,7 +112,7 @@ export const MODEL_INPUT_FORMATS: Formats = {
     write: async (load, folder) =>
       writeGraphs(load, folder, await compile(load, BINARY, { loss: { type: 'Model' } })),
     read: async (load, folder) => {
-      const { BINARY_LABEL } = await load<typeof Manifests>('training/manifest.ts')
+      const { BINARY_LABEL } = await load<typeof Manifests>('libraries/training/manifest.ts')
       const { found, graphs } = await trainStep(load, folder, Float32Array.of(0, 1, 1, 1))
       return { ...found, isBinary: graphs.manifest.label.name === BINARY_LABEL }
     },

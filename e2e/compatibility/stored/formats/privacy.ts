@@ -75,7 +75,9 @@ async function openReleases(load: Load, folder: string): Promise<Released.Releas
 }
 
 async function openRejections(load: Load, directory: string): Promise<Rejected.Rejections> {
-  const { Rejections } = await load<typeof Rejected>('federation/coordinator/campaign/rejections.ts')
+  const { Rejections } = await load<typeof Rejected>(
+    'libraries/federation/coordinator/campaign/rejections.ts',
+  )
   const rejections = new Rejections({ directory, rounds: new Map([2, 3].map((round) => [round, {}])) })
   await rejections.load()
   return rejections
@@ -91,13 +93,15 @@ async function getVerdict(check: Promise<void>): Promise<string> {
 export function describePlan(protection: Settings.Protection): Format {
   return {
     write: async (load, folder) => {
-      const { serializeProtection } = await load<typeof Settings>('federation/privacy/settings.ts')
+      const { serializeProtection } = await load<typeof Settings>('libraries/federation/privacy/settings.ts')
       const { training } = campaignPlan()
       const transfer = `{"protection":${serializeProtection(protection)}}`
       await createCampaign(load, folder, { training: training && { ...training, transfer } })
     },
     read: async (load, folder) => {
-      const { getProtection } = await load<typeof Plans>('federation/coordinator/plan/protection.ts')
+      const { getProtection } = await load<typeof Plans>(
+        'libraries/federation/coordinator/plan/protection.ts',
+      )
       return getProtection((await loadCampaign(load, folder)).plan)
     },
   }
@@ -133,14 +137,16 @@ export const PRIVACY_FORMATS: Formats = {
   'noise-key.json': {
     write: async (load, folder) => {
       const { loadOrCreateNoiseKey } = await load<typeof NoiseKeys>(
-        'federation/coordinator/merging/noise-key.ts',
+        'libraries/federation/coordinator/merging/noise-key.ts',
       )
       const round = await createRound(load, folder)
       await round.save('commit', { closedMs: 7000, updates: [{ ...UPDATE, through: 'east/offer' }] })
       await loadOrCreateNoiseKey(round, () => Buffer.from('a sample key'.padEnd(32, '.')))
     },
     read: async (load, folder) => {
-      const { readNoiseKey } = await load<typeof NoiseKeys>('federation/coordinator/merging/noise-key.ts')
+      const { readNoiseKey } = await load<typeof NoiseKeys>(
+        'libraries/federation/coordinator/merging/noise-key.ts',
+      )
       return Buffer.from((await readNoiseKey(await loadRound(load, folder))) ?? []).toString()
     },
   },

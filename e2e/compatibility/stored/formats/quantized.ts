@@ -35,12 +35,13 @@ const VERDICT: Required<QuantizationVerdict> = {
 }
 
 async function importSource(load: Load): Promise<Uint8Array> {
-  const { toOnnx } = await load<typeof Imports>('training/tflite/import.ts')
+  const { toOnnx } = await load<typeof Imports>('libraries/training/tflite/import.ts')
   const { withQuantizedForm } = await load<typeof Offers>('hub/compiler/quantized/form.ts')
   return await withQuantizedForm(toOnnx(readFixture('int8-mlp')))
 }
 
-const loadRecords = async (load: Load) => await load<typeof Records>('training/tflite/quantized/record.ts')
+const loadRecords = async (load: Load) =>
+  await load<typeof Records>('libraries/training/tflite/quantized/record.ts')
 
 export const QUANTIZED_FORMATS: Formats = {
   'tributary.quantization and tributary.tflite.quantized': {
@@ -52,7 +53,7 @@ export const QUANTIZED_FORMATS: Formats = {
     },
     // The hub builds the next form from the stored source and ranges.
     read: async (load, folder) => {
-      const { extractTflite } = await load<typeof Forms>('federation/artifact/tflite-form.ts')
+      const { extractTflite } = await load<typeof Forms>('libraries/federation/artifact/tflite-form.ts')
       const { withQuantizedForm } = await load<typeof Offers>('hub/compiler/quantized/form.ts')
       const model = await readFile(join(folder, 'model.onnx'))
       const rebuilt = await withQuantizedForm(model, { plan: { offerUnevaluated: true } }, {})
@@ -64,7 +65,7 @@ export const QUANTIZED_FORMATS: Formats = {
     tolerance: 1e-5,
     write: async (load, folder) => {
       const { compileQuantizedForm } = await load<typeof Compiler>(
-        'training/compiler/evaluation/quantized-form.ts',
+        'libraries/training/compiler/evaluation/quantized-form.ts',
       )
       const { readRecord, withRecord } = await loadRecords(load)
       const source = await importSource(load)
@@ -79,8 +80,8 @@ export const QUANTIZED_FORMATS: Formats = {
       await writeFile(join(folder, 'form'), (await compileQuantizedForm(model, manifest, undefined)).file)
     },
     read: async (load, folder) => {
-      const { readManifest } = await load<typeof Training>('training/index.ts')
-      const { loadQuantizedForm } = await load<typeof Runtime>('training/runtime/quantized-form.ts')
+      const { readManifest } = await load<typeof Training>('libraries/training/index.ts')
+      const { loadQuantizedForm } = await load<typeof Runtime>('libraries/training/runtime/quantized-form.ts')
       const manifest = readManifest(JSON.parse(await readFile(join(folder, 'descriptor'), 'utf8')))
       const parameters = new Float32Array(Uint8Array.from(await readFile(join(folder, 'parameters'))).buffer)
       const round = { manifest, parameters, ranges: undefined }
@@ -92,12 +93,12 @@ export const QUANTIZED_FORMATS: Formats = {
   },
   'a version manifest with quantization': {
     write: async (load, folder) => {
-      const { signManifest } = await load<typeof Manifests>('federation/artifact/manifest.ts')
+      const { signManifest } = await load<typeof Manifests>('libraries/federation/artifact/manifest.ts')
       const version = { ...VERSION, quantization: VERDICT }
       await writeFile(join(folder, 'manifest.json'), signManifest(version, KEY))
     },
     read: async (load, folder) => {
-      const { verifyManifest } = await load<typeof Manifests>('federation/artifact/manifest.ts')
+      const { verifyManifest } = await load<typeof Manifests>('libraries/federation/artifact/manifest.ts')
       return verifyManifest(await readFile(join(folder, 'manifest.json')), TRUSTED)
     },
   },

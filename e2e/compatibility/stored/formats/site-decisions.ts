@@ -129,13 +129,13 @@ const COMPILED: OwnModel = {
 }
 
 async function readPolicy(load: Load, file: string, paths = {}): Promise<Policies.SitePolicy> {
-  return await (await load<typeof Policies>('site/policy.ts')).readPolicy(file, paths)
+  return await (await load<typeof Policies>('site-agent/policy.ts')).readPolicy(file, paths)
 }
 
 async function openJudge(load: Load, folder: string) {
-  const { SiteAccount } = await load<typeof Accounts>('site/review/account.ts')
-  const { CampaignJudge } = await load<typeof Judges>('site/review/campaign.ts')
-  const { blobFile } = await load<typeof Blobs>('federation/wire/blob-files.ts')
+  const { SiteAccount } = await load<typeof Accounts>('site-agent/review/account.ts')
+  const { CampaignJudge } = await load<typeof Judges>('site-agent/review/campaign.ts')
+  const { blobFile } = await load<typeof Blobs>('libraries/federation/wire/blob-files.ts')
   const policy = await readPolicy(load, join(folder, 'policy.yaml'))
   const paths = await openState(load, folder)
   const account = await SiteAccount.open(paths)
@@ -159,7 +159,7 @@ async function writeReview(
   folder: string,
   { policy, campaigns, decisions }: Review,
 ): Promise<void> {
-  const { writeDecision } = await load<typeof Decisions>('site/review/decisions.ts')
+  const { writeDecision } = await load<typeof Decisions>('site-agent/review/decisions.ts')
   const text = stringify({ ...policy, datasets: DATASETS, trainers: { mine: TRAINER } })
   await writeFile(join(folder, 'policy.yaml'), text)
   await writeAssignments(load, folder, campaigns)
@@ -176,7 +176,7 @@ async function writeReview(
 }
 
 async function readReview(load: Load, folder: string): Promise<object> {
-  const { readDecision } = await load<typeof Decisions>('site/review/decisions.ts')
+  const { readDecision } = await load<typeof Decisions>('site-agent/review/decisions.ts')
   const judge = await openJudge(load, folder)
   const found: Record<string, object> = {}
   for (const assignment of await readAssignments(folder)) {

@@ -67,10 +67,11 @@ const REPORT: Documents.SiteReport = {
   },
 }
 
-const loadDocuments = async (load: Load) => await load<typeof Documents>('federation/sites/documents.ts')
+const loadDocuments = async (load: Load) =>
+  await load<typeof Documents>('libraries/federation/sites/documents.ts')
 
 async function openStore(load: Load, folder: string): Promise<Stores.CenterDocuments> {
-  const { CenterDocuments } = await load<typeof Stores>('site/link/documents.ts')
+  const { CenterDocuments } = await load<typeof Stores>('site-agent/link/documents.ts')
   const fingerprint = (await loadDocuments(load)).getFingerprint(OPERATOR_KEY)
   const identity = { name: 'clinic', secret: SITE_SECRET }
   const store = new CenterDocuments(await openState(load, folder), fingerprint, identity)
@@ -94,7 +95,7 @@ export const SITE_DOCUMENT_FORMATS: Formats = {
     },
     read: async (load, folder) => {
       const { digestValue, getFingerprint } = await loadDocuments(load)
-      const { readProposal } = await load<typeof Proposals>('site/review/proposal.ts')
+      const { readProposal } = await load<typeof Proposals>('site-agent/review/proposal.ts')
       const { trust, orders } = await openStore(load, folder)
       // The site answers with the digest of the terms, and the operator compares it with its own.
       const understood = orders?.assignments.map((assignment) => {
@@ -106,14 +107,14 @@ export const SITE_DOCUMENT_FORMATS: Formats = {
   },
   "a site's report and token": {
     write: async (load, folder) => {
-      const { createSiteToken } = await load<typeof Tokens>('federation/sites/token.ts')
+      const { createSiteToken } = await load<typeof Tokens>('libraries/federation/sites/token.ts')
       const sign = (await loadDocuments(load)).createDocumentSigner(SITE_SECRET)
       const token = createSiteToken(sign, { site: 'clinic', issuedMs: DAY_MS, campaign: CAMPAIGN })
       await writeFile(join(folder, 'report'), sign('report', REPORT))
       await writeFile(join(folder, 'token'), token)
     },
     read: async (load, folder) => {
-      const { findSiteToken } = await load<typeof Tokens>('federation/sites/token.ts')
+      const { findSiteToken } = await load<typeof Tokens>('libraries/federation/sites/token.ts')
       const { verifyDocument } = await loadDocuments(load)
       const token = findSiteToken(`Bearer ${await readFile(join(folder, 'token'), 'utf8')}`)
       return {

@@ -49,23 +49,23 @@ const STATUS: State.LocalStatus = {
 }
 
 async function readProposals(load: Load, folder: string): Promise<Proposals.Proposal[]> {
-  const { readProposal } = await load<typeof Proposals>('site/review/proposal.ts')
+  const { readProposal } = await load<typeof Proposals>('site-agent/review/proposal.ts')
   return (await readAssignments(folder)).map((assignment) => readProposal(assignment))
 }
 
 async function openAccount(load: Load, folder: string): Promise<Accounts.SiteAccount> {
-  const { SiteAccount } = await load<typeof Accounts>('site/review/account.ts')
+  const { SiteAccount } = await load<typeof Accounts>('site-agent/review/account.ts')
   return await SiteAccount.open(await openState(load, folder))
 }
 
 async function openRounds(load: Load, folder: string, uid: string): Promise<Rounds.AnsweredRounds> {
-  const { AnsweredRounds } = await load<typeof Rounds>('site/work/rounds.ts')
+  const { AnsweredRounds } = await load<typeof Rounds>('site-agent/work/rounds.ts')
   return new AnsweredRounds(await openState(load, folder), uid)
 }
 
 /** Returns what the site sends for a Statistics task if its data now has this many samples. */
 async function answerTask(load: Load, folder: string, samples: number): Promise<unknown> {
-  const { guardSiteWork } = await load<typeof Guards>('site/work/guard.ts')
+  const { guardSiteWork } = await load<typeof Guards>('site-agent/work/guard.ts')
   const [proposal] = await readProposals(load, folder)
   const value = { round: 1, parametersDigest: '', samples, metrics: METRICS, statistics: STATISTICS }
   const execute = async () => await Promise.resolve({ kind: { $case: 'evaluation', value } } as const)
@@ -75,8 +75,8 @@ async function answerTask(load: Load, folder: string, samples: number): Promise<
 }
 
 async function reviewModel(load: Load, folder: string): Promise<Models.ReviewedModel> {
-  const models = await load<typeof Models>('site/review/model.ts')
-  const { blobFile } = await load<typeof Blobs>('federation/wire/blob-files.ts')
+  const models = await load<typeof Models>('site-agent/review/model.ts')
+  const { blobFile } = await load<typeof Blobs>('libraries/federation/wire/blob-files.ts')
   const paths = await openState(load, folder)
   const model = { digest: computeDigest(LINEAR), size: LINEAR.length }
   const downloads = join(paths.reviews, CAMPAIGN, 'downloads')
@@ -91,7 +91,7 @@ async function reviewModel(load: Load, folder: string): Promise<Models.ReviewedM
 }
 
 async function ensureIdentity(load: Load, folder: string, name?: string): Promise<State.SiteIdentity> {
-  const state = await load<typeof State>('site/state.ts')
+  const state = await load<typeof State>('site-agent/state.ts')
   return await state.ensureIdentity(await openState(load, folder), name)
 }
 
@@ -101,7 +101,7 @@ export const SITE_STATE_FORMATS: Formats = {
       await ensureIdentity(load, folder, 'clinic')
     },
     read: async (load, folder) => {
-      const { getPublicKey } = await load<typeof Keys>('federation/privacy/masking/keys.ts')
+      const { getPublicKey } = await load<typeof Keys>('libraries/federation/privacy/masking/keys.ts')
       const { name, secret } = await ensureIdentity(load, folder)
       return { name, publicKey: getPublicKey('Ed25519', secret) }
     },
@@ -164,18 +164,18 @@ export const SITE_STATE_FORMATS: Formats = {
   },
   "a site's status.json": {
     write: async (load, folder) => {
-      const { writeRecord } = await load<typeof Records>('lib/files/records.ts')
+      const { writeRecord } = await load<typeof Records>('libraries/util/files/records.ts')
       await writeRecord((await openState(load, folder)).status, STATUS)
     },
     read: async (load, folder) => {
-      const { readRecord } = await load<typeof Records>('lib/files/records.ts')
-      const { LocalStatus } = await load<typeof State>('site/state.ts')
+      const { readRecord } = await load<typeof Records>('libraries/util/files/records.ts')
+      const { LocalStatus } = await load<typeof State>('site-agent/state.ts')
       return await readRecord((await openState(load, folder)).status, LocalStatus)
     },
   },
   'sent.jsonl': {
     write: async (load, folder) => {
-      const { createSiteEndpoint } = await load<typeof Endpoints>('site/link/endpoint.ts')
+      const { createSiteEndpoint } = await load<typeof Endpoints>('site-agent/link/endpoint.ts')
       const headers = {
         'content-length': '64',
         [UPLOAD_HEADERS.offset]: '8',
@@ -196,7 +196,7 @@ export const SITE_STATE_FORMATS: Formats = {
     },
     // Each line of totals starts with the count, the kind and the bytes.
     read: async (load, folder) => {
-      const { sumLog } = await load<typeof Totals>('site/commands/totals.ts')
+      const { sumLog } = await load<typeof Totals>('site-agent/commands/totals.ts')
       const [title, ...totals] = await sumLog(await openState(load, folder))
       return { title, totals: totals.map((line) => line.trim().split(/ +/, 3)) }
     },

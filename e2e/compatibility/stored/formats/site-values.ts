@@ -44,7 +44,7 @@ export const EVERY_KIND: Campaigns = Object.fromEntries(
 )
 
 export async function assign(load: Load, campaigns: Campaigns): Promise<SiteAssignment[]> {
-  const { anAssignment } = await load<typeof Assignments>('site/testing/assignments.ts')
+  const { anAssignment } = await load<typeof Assignments>('site-agent/testing/assignments.ts')
   return Object.entries(campaigns).map(([uid, { kind, terms }]) =>
     anAssignment(SPECS[kind], { ...(kind === 'trainer' && { trainer: 'mine' }), ...terms }, uid),
   )
@@ -60,14 +60,14 @@ export async function readAssignments(folder: string): Promise<SiteAssignment[]>
 }
 
 export async function openState(load: Load, folder: string): Promise<State.SitePaths> {
-  const { getSitePaths, prepareState } = await load<typeof State>('site/state.ts')
+  const { getSitePaths, prepareState } = await load<typeof State>('site-agent/state.ts')
   const paths = getSitePaths(join(folder, 'state'), {})
   await prepareState(paths)
   return paths
 }
 
 export async function getVerdict(load: Load, act: () => unknown): Promise<'allowed' | 'refused'> {
-  const { Refusal } = await load<typeof Refusals>('site/refusal.ts')
+  const { Refusal } = await load<typeof Refusals>('site-agent/refusal.ts')
   try {
     await act()
     return 'allowed'

@@ -77,14 +77,16 @@ async function openClientState(load: Load, folder: string): Promise<State.Client
 }
 
 async function openFileStore(load: Load, stateDir: string): Promise<Stores.FileStore> {
-  return new (await load<typeof Stores>('datasets/folders/file-store.ts')).FileStore({ stateDir })
+  return new (await load<typeof Stores>('libraries/data-readers/folders/file-store.ts')).FileStore({
+    stateDir,
+  })
 }
 
 /** Opens the cached records of a data set with one image. */
 async function openDecoded(load: Load, folder: string): Promise<Decoded.Records> {
-  const { Records } = await load<typeof Decoded>('datasets/folders/records.ts')
-  const { FileIndex } = await load<typeof Indexes>('datasets/folders/file-index.ts')
-  const { RecordCache } = await load<typeof Caches>('lib/cache/record-cache.ts')
+  const { Records } = await load<typeof Decoded>('libraries/data-readers/folders/records.ts')
+  const { FileIndex } = await load<typeof Indexes>('libraries/data-readers/folders/file-index.ts')
+  const { RecordCache } = await load<typeof Caches>('libraries/util/cache/record-cache.ts')
   const index = FileIndex.create('images', 1)
   index.getDigest(0).set(IMAGE_DIGEST)
   const files = { read: async () => Promise.resolve({ bytes: IMAGE }) }
@@ -94,7 +96,7 @@ async function openDecoded(load: Load, folder: string): Promise<Decoded.Records>
 }
 
 async function openFeatures(load: Load, dir: string): Promise<Features.CachedFeatures | undefined> {
-  const { FeatureCache } = await load<typeof Features>('training/runtime/features/feature-cache.ts')
+  const { FeatureCache } = await load<typeof Features>('libraries/training/runtime/features/feature-cache.ts')
   const content = { preprocessing: 'resize', getDigest: () => IMAGE_DIGEST, getVariant: () => 1 }
   return new FeatureCache({ dir, ...LIMITS }).select('backbone', { ...content, listDigests: () => [] })
 }
@@ -125,7 +127,7 @@ export const TRAINING_POD_FORMATS: Formats = {
   },
   'handover.json': {
     write: async (load, folder) => {
-      const { blobFile } = await load<typeof Blobs>('federation/wire/blob-files.ts')
+      const { blobFile } = await load<typeof Blobs>('libraries/federation/wire/blob-files.ts')
       const descriptor = Buffer.from(JSON.stringify((await compile(load, LINEAR)).manifest))
       const manifest = { digest: computeDigest(descriptor), size: descriptor.length }
       await writeFile(blobFile(folder, manifest), descriptor)
@@ -161,10 +163,9 @@ export const TRAINING_POD_FORMATS: Formats = {
   },
   'files.index and trained.index': {
     write: async (load, folder) => {
-      const index = (await load<typeof Indexes>('datasets/folders/file-index.ts')).FileIndex.create(
-        'images',
-        2,
-      )
+      const index = (
+        await load<typeof Indexes>('libraries/data-readers/folders/file-index.ts')
+      ).FileIndex.create('images', 2)
       index.names.set([11, 12])
       index.stamps.set([21, 22])
       index.getDigest(0).set(IMAGE_DIGEST)

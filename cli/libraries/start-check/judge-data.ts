@@ -1,0 +1,67 @@
+// Judges the data that the nodes could read: whether it fits their pods, and whether it looks like what the user meant.
+import { BYTES_PER_VALUE } from '#datasets/table/memory.ts'
+import { formatMemoryLimit, formatMemoryNeed } from '#lib/memory-quantity.ts'
+import { formatList } from '#lib/text/shorten.ts'
+import { locate } from '#local/folder/finding.ts'
+import { getPodLimit } from '#operator/federated-round/memory.ts'
+import type { Candidate } from '#operator/federated-round/participants/participants.ts'
+import { type Sign, Signs } from '#simulation/signs/signs.ts'
+import { MEMORY_LIMIT_LOW, type Round, type StartFinding, toAdvice, toBlocker } from './finding.ts'
+import type { NodeData } from './read-data.ts'
+
+export interface Judgment {
+  /** The number of samples of each node that was read. */
+  readonly samples: ReadonlyMap<string, number>
+  readonly signs: readonly Sign[]
+}
+
+export class DataJudge {
+  readonly #round: Round
+  readonly #podBytes: number
+  readonly #signs: Signs
+  readonly #onJudged: (judgment: Judgment) => void
+  readonly #samples = new Map<string, number>()
+  /** The memory for the rows of each node whose pod is too small. */
+  readonly #tooLarge = new Map<string, number>()
+
+  constructor(
+    { round, podBytes = 0 }: { round: Round; podBytes: number | undefined },
+    nodes: number,
+    onJudged: (judgment: Judgment) => void,
+  ) {
+    this.#onJudged = onJudged
+    this.#round = round
+    this.#podBytes = podBytes
+    this.#signs = new Signs(nodes)
+  }
+
+  add({ node, dataset }: Candidate, { data, rows }: NodeData): void {
+    if (!data) return
+    this.#samples.set(node.name, 'divide' in data ? data.getReport().samples : data.rows)
+    if ('divide' in data || !rows) return
+    this.#signs.add({ node: node.name, dataset, rows, samples: data })
+    const bytes = BYTES_PER_VALUE * (data.features.length + data.labels.length)
+    const limit = getPodLimit(this.#round.spec) ?? Infinity
+    // A model that is too large by itself has its own warning, and a site has no pod.
+    if (!node.site && this.#podBytes + bytes > limit && (this.#podBytes <= limit || bytes > limit))
+      this.#tooLarge.set(node.name, bytes)
+  }
+
+  finish(): StartFinding[] {
+    const signs = this.#signs.list()
+    const advice = signs.map(({ message }) => toAdvice(locate(this.#round, 'spec.dataset', message)))
+    this.#onJudged({ samples: this.#samples, signs })
+    return [...this.#judgeMemory(), ...advice]
+  }
+
+  #judgeMemory(): StartFinding[] {
+    if (this.#tooLarge.size === 0) return []
+    const rows = Math.max(...this.#tooLarge.values())
+    const [need, limit] = [
+      formatMemoryNeed(this.#podBytes + rows),
+      formatMemoryLimit(getPodLimit(this.#round.spec) ?? 0),
+    ]
+    const message = `${formatList([...this.#tooLarge.keys()], 3)}: on a cluster, a pod needs up to ${need} with the rows of its table, but template.resources.limits.memory is ${limit}; raise it`
+    return [{ ...toBlocker(locate(this.#round, 'spec.template', message)), reason: MEMORY_LIMIT_LOW }]
+  }
+}

@@ -1,0 +1,78 @@
+// Reads a node's data with the training pod's own code, up to the point where training would begin.
+import { mkdtempDisposable, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { listFiles } from '#datasets/files/list-files.ts'
+import type { Dataset } from '#datasets/dataset.ts'
+import type { SampleSet } from '#datasets/sample-set.ts'
+import type { Rows } from '#datasets/table/table.ts'
+import { CampaignSamples, type ReadData } from '#edge-agent/trainer/data/campaign-samples.ts'
+import { getSplitSettings } from '#edge-agent/trainer/participant/job-settings.ts'
+import { checkSampleCount } from '#edge-agent/trainer/privacy/rows-job.ts'
+import { computeStatistics } from '#edge-agent/trainer/statistics/compute-statistics.ts'
+import { createDataReader } from '#edge-agent/trainer/thread/data-reader.ts'
+import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
+import { getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
+import type { Guarantee } from '#federation/privacy/settings.ts'
+import type { Summary } from '#federation/survey/summary.ts'
+import { sum } from '#lib/sum.ts'
+import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
+import type { TrainingManifest } from '#training/index.ts'
+import { toConfiguration } from '#simulation/fleet/tables.ts'
+
+export interface DataJob {
+  readonly plan: CheckedCampaignPlan
+  readonly guarantee: Guarantee | undefined
+  /** Without it, the samples are neither compared with the model nor split, and no image or recording is decoded. */
+  readonly manifest: TrainingManifest | undefined
+}
+
+export interface NodeData {
+  /** The node's answer to the survey, if there is one. */
+  readonly summary?: Summary | undefined
+  readonly data?: Dataset | SampleSet
+  /** A table's rows, before they became samples. */
+  readonly rows?: Rows
+}
+
+/** Throws the TrainingFailure that the pod would report. */
+export async function readAsPod(path: string, dataset: NodeDataset, job: DataJob): Promise<NodeData> {
+  await using state = await mkdtempDisposable(join(tmpdir(), 'tributary-check-'))
+  const configuration = JSON.stringify({ ...toConfiguration(path, dataset), cacheBytes: 0 })
+  const settings = { dataset: configuration, dataFolder: '/', samplesFile: join(state.path, 'samples') }
+  const reader = createDataReader(settings, () => undefined)
+  const seen: { data?: Dataset | SampleSet; rows?: Rows } = {}
+  const onRows = (rows: Rows): void => void (seen.rows = rows)
+  const read: ReadData = async (device, extent, signal, ofJob) =>
+    (seen.data = await reader(device, extent, signal, { ...ofJob, onRows }))
+  const summary = await prepareSamples(read, job)
+  return { ...seen, summary }
+}
+
+async function prepareSamples(
+  read: ReadData,
+  { plan, guarantee, manifest }: DataJob,
+): Promise<Summary | undefined> {
+  const request = getStatisticsRequest(plan)
+  if (request !== undefined) {
+    const data = await read(undefined)
+    if (!('divide' in data)) computeStatistics(data, request)
+    return undefined
+  }
+  const { local, survey } = plan.training
+  const [samples, split] = [new CampaignSamples(read), getSplitSettings(local)]
+  const summary = survey && (await samples.survey({ kind: 'survey', ...split, ...survey }))
+  const rows = guarantee?.type === 'Rows' ? { guarantee, secret: new Uint8Array() } : undefined
+  if (manifest) {
+    const { countForMinRows } = await samples.load({ ...split, rows, graphs: { manifest: '' } }, manifest)
+    if (rows) checkSampleCount(countForMinRows, rows)
+  } else if (!survey) await read(undefined)
+  return summary
+}
+
+/** A table that cannot be listed counts as empty, so that the reader explains it. */
+export async function measureTable(path: string): Promise<number> {
+  const { files = [{ path }] } = (await listFiles(path).catch(() => undefined)) ?? {}
+  const sizes = files.map(async (file) => (await stat(file.path).catch(() => undefined))?.size ?? 0)
+  return sum(await Promise.all(sizes))
+}

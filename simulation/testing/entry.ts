@@ -1,4 +1,0 @@
-// The entry file of a simulation's threads: the command's bundle if this run has one.
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
-
-export const THREAD_ENTRY = resolveEntry(new URL('../../cli/main.ts', import.meta.url))
