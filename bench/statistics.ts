@@ -1,4 +1,4 @@
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 
 export const mean = (values: readonly number[]): number => sum(values) / values.length
 

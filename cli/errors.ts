@@ -1,5 +1,5 @@
 import { sanitize } from '#insights/sanitize.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 /** Runs a command. On error, prints one line to stderr and sets exit status 1. */
 export async function runAndReportErrors(run: () => Promise<void>): Promise<void> {

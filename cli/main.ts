@@ -2,10 +2,10 @@
 // CLI entry point. Workers and the edge program (`tributary edge`) also start here, so it imports only their loaders.
 import { EDGE_ROLES } from '#edge-agent/roles.ts'
 import { STANDALONE_ROLES } from '#edge-agent/standalone/roles.ts'
-import { runOwnRole } from '#lib/process/role.ts'
+import { runOwnRole } from '#util/process/role.ts'
 import { HUB_ROLES } from '#hub/roles.ts'
 import { SIMULATION_ROLES } from '#simulation/roles.ts'
-import { getSiteRoles } from '#site/roles.ts'
+import { getSiteRoles } from '#site-agent/roles.ts'
 import type { Dependencies } from './dependencies.ts'
 
 const dependencies: Dependencies = {

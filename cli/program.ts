@@ -1,6 +1,6 @@
 // Assembles the commands of `tributary`. Each command loads its implementation lazily.
 import { Command } from 'commander'
-import { createJoinCommand, createSiteCommand } from '#site/commands/commands.ts'
+import { createJoinCommand, createSiteCommand } from '#site-agent/commands/commands.ts'
 import packageDescription from '../package.json' with { type: 'json' }
 import { createCheckCommand } from './check/command.ts'
 import { createCompareCommand } from './compare/command.ts'

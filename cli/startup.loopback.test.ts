@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { CHILD_ARGUMENT } from '#lib/process/role.ts'
+import { CHILD_ARGUMENT } from '#util/process/role.ts'
 import { writeCampaign } from './testing/campaign-folder.ts'
 import { CLI_ENTRY } from './testing/entry.ts'
 

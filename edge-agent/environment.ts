@@ -9,8 +9,8 @@ import { type Protection, readProtection } from '#federation/privacy/settings.ts
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { isCertificate, parseHubAddress } from '#federation/wire/endpoint.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { parsePublicKeys } from '#lib/pem.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { parsePublicKeys } from '#util/pem.ts'
 import { SettingsError } from './settings-error.ts'
 
 const authority = z.string().refine(isCertificate, "expected the X.509 certificate of the hub's CA, in PEM")

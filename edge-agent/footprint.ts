@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8'
 
 import { trimMemory } from '#kernels/native-kernels.ts'
-import { shrinkHeapSoon } from '#lib/process/memory.ts'
+import { shrinkHeapSoon } from '#util/process/memory.ts'
 
 const TRIM_INTERVAL_MS = 5_000
 

@@ -1,7 +1,7 @@
 // Runs one edge command, and loads only that command's code from actions/.
 import { destination, pino } from 'pino'
 
-import { LOG_FORMAT } from '#lib/log.ts'
+import { LOG_FORMAT } from '#util/log.ts'
 
 import { type Context, type Dependencies, softwareVersion } from './actions/context.ts'
 import { type CommonFlags, createCli } from './commands.ts'

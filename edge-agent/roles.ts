@@ -1,5 +1,5 @@
 // Maps each role to the module that implements it. Every worker thread and child process runs one role.
-import type { Roles } from '#lib/process/role.ts'
+import type { Roles } from '#util/process/role.ts'
 
 export const EDGE_ROLES: Roles = {
   trainer: async () => await import('./trainer/thread/worker.ts'),

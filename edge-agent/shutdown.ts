@@ -7,8 +7,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Logger } from 'pino'
 
 import { EXIT_REPLACE_POD } from '#federation/wire/protocol.ts'
-import { describeDataFreeError } from '#lib/redact-errors.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { describeDataFreeError } from '#util/redact-errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { SettingsError } from './settings-error.ts'
 import { UnpreparedDirError } from './state-dir/deleted-dir.ts'
 

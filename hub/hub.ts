@@ -1,6 +1,6 @@
 // Wires the hub together: loads its volume, resumes every campaign, and serves training pods, agents and the operator
 // on one TLS port. It writes no Kubernetes objects and connects out only through injected dependencies.
-import { resolveLive } from '#lib/live.ts'
+import { resolveLive } from '#util/live.ts'
 import { NodeTrust } from './fleet/node-trust.ts'
 import { ChangeNotifier } from './api/change-notifier.ts'
 import { registerCollectionMetrics } from './api/collection.ts'
@@ -34,7 +34,7 @@ import { createConnectionLimits } from '#federation/coordinator/server/connectio
 import { startMuxServer, type MuxServer } from '#federation/coordinator/server/server.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
-import { makeDirectory, removeTemporaryFiles } from '#lib/files/records.ts'
+import { makeDirectory, removeTemporaryFiles } from '#util/files/records.ts'
 import { checkVolumeFormat } from '#federation/coordinator/store/format.ts'
 import { createRoutes, createServices } from './api/services.ts'
 import { SiteRegistry } from './sites/registry.ts'

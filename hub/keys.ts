@@ -2,8 +2,8 @@
 import { createPublicKey } from 'node:crypto'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
-import { followFiles } from '#lib/files/follow.ts'
-import { parseKeyPair, parsePublicKeys, parseSigningKey } from '#lib/pem.ts'
+import { followFiles } from '#util/files/follow.ts'
+import { parseKeyPair, parsePublicKeys, parseSigningKey } from '#util/pem.ts'
 import type { HubOptions } from './options.ts'
 import type { HubEnvironment } from './settings.ts'
 

@@ -1,6 +1,6 @@
 // Divides the hub container's memory. Connections of agents, collectors and training pods come first, with the twins.
 // Compiler jobs get the remainder, but at least a quarter of the limit.
-import { memoryLimit } from '#lib/process/memory.ts'
+import { memoryLimit } from '#util/process/memory.ts'
 
 const MIB = 1024 * 1024
 /** Reserved for the hub process itself. */

@@ -1,4 +1,4 @@
-import type { Roles } from '#lib/process/role.ts'
+import type { Roles } from '#util/process/role.ts'
 
 export const HUB_ROLES: Roles = {
   compiler: async () => import('./compiler/worker.ts'),

@@ -1,6 +1,6 @@
 // Parses and validates the environment variables that the chart sets for the hub.
 import * as z from 'zod'
-import { COMMON_SETTINGS, type Environment, parseJson, parseEnvironment, port } from '#lib/settings.ts'
+import { COMMON_SETTINGS, type Environment, parseJson, parseEnvironment, port } from '#util/settings.ts'
 import { ALL_SOURCES, SOURCE_PATTERN } from '#federation/storage/http/source-policy.ts'
 import { TWINS_PORT } from '#federation/wire/twins-api.ts'
 import { ROUND_EXPORT_URI } from './export/rounds/layout.ts'

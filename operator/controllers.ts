@@ -1,6 +1,6 @@
 // Runs the leader's controllers: one per kind, plus one for orphans. They react to cache and hub changes.
 import type { Registry } from 'prom-client'
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 import { DEFAULT_RECORD_LIMIT, startRecordKeeper } from './campaign-record/controller.ts'
 import { waitForCaches } from './runtime/caches.ts'
 import type { Caches } from './runtime/caches.ts'

@@ -2,8 +2,8 @@
 import { Command } from 'commander'
 import { pino } from 'pino'
 import { collectDefaultMetrics, Registry } from 'prom-client'
-import type { Clock } from '#lib/clock.ts'
-import { LOG_FORMAT } from '#lib/log.ts'
+import type { Clock } from '#util/clock.ts'
+import { LOG_FORMAT } from '#util/log.ts'
 
 export interface Dependencies {
   /** The entry file of the hub's threads and child processes. */

@@ -7,7 +7,7 @@ import { AllowedTrainer } from './federated-round/allowed-trainers.ts'
 import type { PodSettings } from './federated-round/training-pod/training-pod.ts'
 import { ObjectMetricsSettings } from './metrics/settings.ts'
 import { CollectorSettings } from './pods/collector-settings.ts'
-import { COMMON_SETTINGS, type Environment, parseEnvironment, parseJson, port } from '#lib/settings.ts'
+import { COMMON_SETTINGS, type Environment, parseEnvironment, parseJson, port } from '#util/settings.ts'
 
 const address = z
   .string()

@@ -4,10 +4,10 @@ import { parse } from 'yaml'
 import * as z from 'zod'
 import { SettingsError } from '#edge-agent/settings-error.ts'
 import { BOUNDS } from '#federation/privacy/settings.ts'
-import { isDigest } from '#lib/digest.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { readFileBounded } from '#lib/files/bounded.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { isDigest } from '#util/digest.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 
 const Activity = z.enum(['Training', 'Survey', 'Statistics', 'Evaluation', 'Preflight'])
 export type Activity = z.infer<typeof Activity>

@@ -1,5 +1,5 @@
 // Reports the site's state: in full to its owner, and within the policy to the center.
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import { softwareVersion } from '#edge-agent/actions/context.ts'
 import {
   MAX_SITE_MESSAGE,
@@ -10,8 +10,8 @@ import {
   createDocumentSigner,
   digestValue,
 } from '#federation/sites/documents.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { writeRecord } from '#lib/files/records.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { writeRecord } from '#util/files/records.ts'
 import type { CenterDocuments } from './link/documents.ts'
 import { limitText } from './disclosure/wording.ts'
 import type { HubLink } from './link/link.ts'

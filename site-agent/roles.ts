@@ -1,6 +1,6 @@
 // The roles of a site's child processes.
 import type { Dependencies } from '#edge-agent/actions/context.ts'
-import type { Roles } from '#lib/process/role.ts'
+import type { Roles } from '#util/process/role.ts'
 
 export const getSiteRoles = (dependencies: Dependencies): Roles => ({
   siteCompiler: async () => await import('./review/compile-process.ts'),

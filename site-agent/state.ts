@@ -6,8 +6,8 @@ import * as z from 'zod'
 import type { Dependencies } from '#edge-agent/actions/context.ts'
 import { SettingsError } from '#edge-agent/settings-error.ts'
 import { generateSecret } from '#federation/privacy/masking/keys.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { makeDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { makeDirectory, readRecord, writeRecord } from '#util/files/records.ts'
 
 const FILES = {
   root: '.',

@@ -9,7 +9,7 @@ import { parseArgs } from 'node:util'
 
 import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
 import { type Plot, report, row, type Row } from '#build/report/rows.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { mean } from '../statistics.ts'
 import { type Job, createJob, runPeer, type Setting } from './job.ts'
 import { openModel, runOurs } from './ours.ts'

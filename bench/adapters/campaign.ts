@@ -5,7 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { API_VERSION } from '#crds/common/names.ts'
-import { computeFileDigest } from '#lib/digest.ts'
+import { computeFileDigest } from '#util/digest.ts'
 
 import { readPeakMegabytes, startProcess } from '../processes.ts'
 import { TRAINING } from './settings.ts'

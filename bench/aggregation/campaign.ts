@@ -10,7 +10,7 @@ import { call, createClients } from '#hub/testing/clients.ts'
 import { operatorToken, podToken } from '#hub/testing/fakes.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { modelPlan } from '#hub/testing/scenario.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { Driver } from './driver.ts'
 import { updateValues } from './inputs.ts'
 

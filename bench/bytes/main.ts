@@ -18,7 +18,7 @@ import { bytesSource } from '#federation/codecs/source.ts'
 
 import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
 import { formatRow, report, type Row, row } from '#build/report/rows.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import { load, type TrainingSettings, train, type TrainingResult } from './federation.ts'
 
 const MODELS = [

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 import { applyModelDelta, encodeModelDelta } from '#federation/artifact/model-delta.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import { publishModel } from '#training/index.ts'
 
 import { convolutionalNetwork, recurrentNetwork, twoLayerNetwork } from '../models.ts'

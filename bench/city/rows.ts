@@ -1,7 +1,7 @@
 /* Sums the days up as rows of the performance page. The figures of single days are in the rows' full notes. */
 import { row, type Row } from '#build/report/rows.ts'
 
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import type { DayResult, PlannerName } from './day.ts'
 import { summarize } from './trips.ts'
 

@@ -1,5 +1,5 @@
 /* Plans trips with the application's routing, and drives them through the speeds that were then measured. */
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 import { Random } from '#training/random.ts'
 
 import type { CityMap } from '../../examples/city/app/city-map.ts'

@@ -15,7 +15,7 @@ import { checkoutFolder } from '#build/common/paths.ts'
 import { report, row, type Row } from '#build/report/rows.ts'
 import { FederatedRoundStatus } from '#crds/federated-round/status.ts'
 import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 const DataSet = z.looseObject({
   name: z.string(),

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import type { Row } from '#build/report/rows.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { Agents } from './agent-scenario.ts'
 import { measureCleanup, runCampaign } from './campaign.ts'
 import type { RoundCost } from './campaign.ts'

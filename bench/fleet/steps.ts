@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Install } from '#e2e/faults/idle/install.ts'
 import { formatRow, row } from '#build/report/rows.ts'
 import type { Row } from '#build/report/rows.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 /** An upper bound on a measured value. */
 export interface Goal {

@@ -12,7 +12,7 @@ import { imageArchive } from '#build/images/build.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
 
 import { report, row } from '#build/report/rows.ts'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 
 const ONLY_FOR_GPUS = /^(nvidia|cuda|triton)/
 

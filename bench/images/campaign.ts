@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { API_VERSION } from '#crds/common/names.ts'
-import { computeFileDigest } from '#lib/digest.ts'
+import { computeFileDigest } from '#util/digest.ts'
 
 import { readCpuSeconds, readPeakMegabytes, startProcess } from '../processes.ts'
 

@@ -2,7 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { createPreprocessor } from '#datasets/media/media.ts'
+import { createPreprocessor } from '#data-readers/media/media.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { applyDataSettings } from '#training/data/data.ts'
 import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'

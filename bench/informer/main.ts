@@ -10,7 +10,7 @@ import { startFaultyCluster } from '#operator/kube/testing/cluster.ts'
 import type { FaultyCluster } from '#operator/kube/testing/cluster.ts'
 
 import { report, row } from '#build/report/rows.ts'
-import { createClock } from '#lib/clock.ts'
+import { createClock } from '#util/clock.ts'
 
 const CONCURRENCY = 16
 const clock = createClock({ now: Date.now, monotonic: () => performance.now() })

@@ -8,7 +8,7 @@ import { checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 import { API_VERSION } from '#crds/common/names.ts'
 import { Metrics } from '#crds/federated-round/results.ts'
-import { computeFileDigest } from '#lib/digest.ts'
+import { computeFileDigest } from '#util/digest.ts'
 
 export const ROUNDS = 4
 const JOBS = {

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { type Columns, FORMATS, npy } from '#datasets/formats/testing/files.ts'
-import { zip } from '#datasets/formats/testing/zip.ts'
+import { type Columns, FORMATS, npy } from '#data-readers/formats/testing/files.ts'
+import { zip } from '#data-readers/formats/testing/zip.ts'
 
 import { type Row, row } from '#build/report/rows.ts'
 import { median } from '../statistics.ts'

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { columnsDigest } from '#datasets/table-set.ts'
-import { readDatasetConfiguration } from '#datasets/configuration.ts'
-import { readDataset, toSamples } from '#datasets/dataset.ts'
+import { columnsDigest } from '#data-readers/table-set.ts'
+import { readDatasetConfiguration } from '#data-readers/configuration.ts'
+import { readDataset, toSamples } from '#data-readers/dataset.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
 /** A reader with superlinear cost could take hours. */

@@ -6,7 +6,7 @@ import { checkoutFolder } from '#build/common/paths.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import type { TrainerSettingsInput } from '#federation/trainer/settings.ts'
 import type { CampaignPlan } from '#federation/wire/generated/tributary.ts'
-import { encodeSafetensors } from '#lib/safetensors/file.ts'
+import { encodeSafetensors } from '#util/safetensors/file.ts'
 import { Random } from '#training/random.ts'
 
 import { denseModel } from '../models.ts'

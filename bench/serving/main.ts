@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 import { type Row, report, row } from '#build/report/rows.ts'
-import { createPreprocessor } from '#datasets/media/media.ts'
+import { createPreprocessor } from '#data-readers/media/media.ts'
 import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { applyDataSettings } from '#training/data/data.ts'

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { Agent, type IncomingMessage, request } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 
-import { encodeJpeg } from '#datasets/media/encode.ts'
+import { encodeJpeg } from '#data-readers/media/encode.ts'
 import { Random } from '#training/random.ts'
 
 const JSON_LENGTH = 'inference-header-content-length'

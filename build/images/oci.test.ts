@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { computeDigest, digestHex } from '#lib/digest.ts'
+import { computeDigest, digestHex } from '#util/digest.ts'
 import { packLayer, writeImage } from './oci.ts'
 
 const LONG_NAME = 'n'.repeat(120)

@@ -2,7 +2,7 @@
 import { link, mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { IMAGE_INDEX, IMAGE_MANIFEST } from '#federation/storage/oci/repository.ts'
-import { computeDigest, computeFileDigest, digestHex, RunningDigest } from '#lib/digest.ts'
+import { computeDigest, computeFileDigest, digestHex, RunningDigest } from '#util/digest.ts'
 import { withLockWaiting } from '../common/lock.ts'
 import { imagesFolder } from '../common/paths.ts'
 import { streamTar, writeTar, writeTarGz } from '../common/tar.ts'

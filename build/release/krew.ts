@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { stringify } from 'yaml'
-import { computeFileDigest, digestHex } from '#lib/digest.ts'
+import { computeFileDigest, digestHex } from '#util/digest.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 import { run } from '../common/run.ts'
 import type { Architecture } from '../images/platform.ts'

@@ -1,7 +1,7 @@
 // Builds all release artifacts. The same commit, compiler and Debian packages give byte-identical output.
 import { copyFile, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { computeFileDigest, digestHex } from '#lib/digest.ts'
+import { computeFileDigest, digestHex } from '#util/digest.ts'
 import { checkoutFolder } from '../common/paths.ts'
 import type { Progress } from '../common/progress.ts'
 import { run } from '../common/run.ts'

@@ -1,5 +1,5 @@
 /* Renders line charts as SVG without scripts, readable on light and dark backgrounds. */
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import type { Plot } from './rows.ts'
 
 const INK = '#6b7280'

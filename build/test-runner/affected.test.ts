@@ -14,7 +14,7 @@ const SOURCES: Record<string, string> = {
   'libraries/util/sum.test.ts':
     "import { sum } from './sum.ts'\n// Unlike 'libraries/util/types.ts', it has code.",
   'hub/merge.ts':
-    "import { sum } from '#lib/sum.ts'\nimport type {\n  Row,\n} from '#lib/types.ts'\nlog('docs/guide.md')",
+    "import { sum } from '#util/sum.ts'\nimport type {\n  Row,\n} from '#util/types.ts'\nlog('docs/guide.md')",
   'hub/main.ts': "await import('./merge.ts')",
   'hub/testdata/rows.csv': '',
   'hub/rows.test.ts': 'readFileSync(new URL(`./testdata/${name}.csv`, import.meta.url))',

@@ -8,7 +8,7 @@ import { checkoutFolder } from '../common/paths.ts'
 import { bundleTogether } from '../images/bundle.ts'
 import { ASSET_DIRECTORY } from '#dashboard/asset-directory.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
-import { BUNDLES, bundleName, COMPILE_CACHE_ENV, IMAGES_BUILT } from '#lib/process/testing/bundles.ts'
+import { BUNDLES, bundleName, COMPILE_CACHE_ENV, IMAGES_BUILT } from '#util/process/testing/bundles.ts'
 
 const PROGRAMS = ['edge-agent/main.ts', 'cli/main.ts', 'operator/main.ts']
 const TEST_PROGRAMS = [

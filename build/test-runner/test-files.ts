@@ -1,6 +1,6 @@
 // Runs test files in one vitest process, and collects the result and the processor time of each.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tryCall } from '#lib/attempt.ts'
+import { tryCall } from '#util/attempt.ts'
 import { runCommand } from './command.ts'
 import { formatExpectedTimes } from './expected-times.ts'
 import type { Failure } from './failures.ts'

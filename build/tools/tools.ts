@@ -10,7 +10,7 @@ import { binFolder, toolModulesFolder } from '../common/paths.ts'
 import { type Progress, step } from '../common/progress.ts'
 import { run, type RunOptions } from '../common/run.ts'
 import { toolPackages, tools, type Tool, type ToolName } from './tool-list.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 /** Long enough to build Kubernetes on a busy machine. */
 const BUILD_LOCK_TIMEOUT_MS = 60 * 60_000

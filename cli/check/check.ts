@@ -7,7 +7,7 @@ import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-mod
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { Fields } from '#crds/validation/schema.ts'
 import { detectFormat, isWeightsOnly } from '#federation/artifact/model-format.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { formatFinding } from '#local/folder/finding.ts'
 import { DATA_DIR, formatWarning, MANIFESTS_DIR, readAndValidate } from '#local/folder/manifests.ts'
 import { formatCommand } from '#local/folder/trainers.ts'

@@ -1,5 +1,5 @@
 // Takes a campaign folder through the steps that precede the first round of `tributary run`.
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import {
   type CampaignFolder,
   readCampaignFolder,

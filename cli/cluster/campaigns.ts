@@ -7,10 +7,10 @@ import {
   identifyCampaign,
   pairCampaigns,
 } from '#insights/campaign-source.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { printNote } from '../output/print.ts'
-import { suggestNames } from '#lib/text/close-matches.ts'
+import { suggestNames } from '#util/text/close-matches.ts'
 import { type FolderFlags, readKeptCampaigns } from './folder.ts'
 import { ClusterReader, type ReaderFlags } from './reader.ts'
 import { readRecords } from './records.ts'

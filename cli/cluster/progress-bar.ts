@@ -1,5 +1,5 @@
 // Shows a transfer's progress on a terminal. Elsewhere it prints only notes, so that logs stay readable.
-import { formatMiB } from '#lib/text/bytes.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 
 const WIDTH = 24
 const CLEAR_LINE = '\r\x1b[K'

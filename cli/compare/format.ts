@@ -4,7 +4,7 @@ import { type AxisName, listMetricPoints } from '#dashboard/display/curves.ts'
 import { formatBytes, formatDuration, formatNumber, NONE } from '#dashboard/display/format.ts'
 import type { Comparison } from '#insights/comparison/comparison.ts'
 import { sanitize } from '#insights/sanitize.ts'
-import { truncateMiddle } from '#lib/text/shorten.ts'
+import { truncateMiddle } from '#util/text/shorten.ts'
 import { alignColumns } from '../output/table.ts'
 
 export interface CurveChoice {

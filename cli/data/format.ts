@@ -1,9 +1,9 @@
 // Formats one device's inspection for the terminal. Long lists are truncated; `--json` prints them in full.
-import type { DetectedFormat } from '#datasets/table/detected-format.ts'
+import type { DetectedFormat } from '#data-readers/table/detected-format.ts'
 import { describeLoss } from '#federation/wire/reports/data-report.ts'
 import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
-import { padColumns } from '#lib/text/columns.ts'
-import { andMore } from '#lib/text/shorten.ts'
+import { padColumns } from '#util/text/columns.ts'
+import { andMore } from '#util/text/shorten.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import type { Inspection } from './inspect-device.ts'
 import type { Column, Example } from './summary.ts'

@@ -1,7 +1,7 @@
 // Proposes manifests for a directory of tables, guessing what `init` takes from its flags.
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
-import { readBounded } from '#lib/files/bounded.ts'
+import { readBounded } from '#util/files/bounded.ts'
 import { listDataDirs } from '#local/folder/campaign-folder.ts'
 import { findTestSet } from '#local/folder/test-set.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'

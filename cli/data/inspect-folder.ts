@@ -1,4 +1,4 @@
-import { FileError } from '#lib/files/bounded.ts'
+import { FileError } from '#util/files/bounded.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { hasFiles } from '#simulation/fleet/tables.ts'

@@ -1,7 +1,7 @@
 // Inspects small copies of well-known layouts without manifests. Images stand in for recordings.
 import { expect, it } from 'vitest'
-import { aColorMask, aShard, aTask } from '#datasets/folders/testing/exports.ts'
-import { aPng, type Contents, createFolder, toImages } from '#datasets/folders/testing/folder.ts'
+import { aColorMask, aShard, aTask } from '#data-readers/folders/testing/exports.ts'
+import { aPng, type Contents, createFolder, toImages } from '#data-readers/folders/testing/folder.ts'
 import { inspectFiles } from './media/inspect-files.ts'
 import { planWithoutManifests } from './without-manifests.ts'
 

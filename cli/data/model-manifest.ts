@@ -2,7 +2,7 @@
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { type FolderManifests, type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
 import { loadModelBytes } from '#simulation/model-bytes.ts'
 import { warnAboutNormalization } from '#training/data/normalization-warnings.ts'

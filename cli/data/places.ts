@@ -1,9 +1,9 @@
 // Resolves file, line and column numbers in reader errors. Errors go to the hub, so they cite only numbers.
-import { readRows } from '#datasets/formats/read.ts'
-import type { DatasetConfiguration } from '#datasets/configuration.ts'
-import { readTextChunks } from '#datasets/formats/text-chunks.ts'
-import { listFiles } from '#datasets/files/list-files.ts'
-import type { Place } from '#datasets/table/errors.ts'
+import { readRows } from '#data-readers/formats/read.ts'
+import type { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { readTextChunks } from '#data-readers/formats/text-chunks.ts'
+import { listFiles } from '#data-readers/files/list-files.ts'
+import type { Place } from '#data-readers/table/errors.ts'
 
 const MAX_LOCATIONS = 5
 const MAX_LINE_LENGTH = 200

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { FORMATS } from '#datasets/formats/testing/files.ts'
+import { FORMATS } from '#data-readers/formats/testing/files.ts'
 import { readFolderManifests } from '#local/folder/campaign-folder.ts'
 import { readFixture } from '#training/tflite/testing/fixtures.ts'
 import { planWithoutManifests } from '../data/without-manifests.ts'

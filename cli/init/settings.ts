@@ -2,8 +2,8 @@
 import { parse } from 'yaml'
 import * as z from 'zod'
 import { Dataset } from '#crds/device-profile/dataset.ts'
-import { suggestNames } from '#lib/text/close-matches.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { suggestNames } from '#util/text/close-matches.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { InitFlags } from './flags.ts'
 import type { DatasetFields, Proposal } from './proposal.ts'
 

@@ -1,9 +1,9 @@
 // Turns the paths of `--data` into nodes, and links them into the campaign folder.
 import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
-import { getErrorMessage } from '#lib/errors.ts'
-import { withFileErrors } from '#lib/files/bounded.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { withFileErrors } from '#util/files/bounded.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { InitFlags } from './flags.ts'
 import { Question } from './question.ts'
 

@@ -1,7 +1,7 @@
 // Reads an installation's keys and pods with the caller's own credentials.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LABELS } from '#crds/common/names.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { decodeSecret, KEY_KINDS, type KeyName, readKeyring } from '#operator/bootstrap/keyring.ts'
 import { requireSecret, TRUST_CONFIG_MAP, TRUST_REPORT, type TrustReport } from '#operator/bootstrap/trust.ts'
 import type { KubeClient } from '#operator/kube/api.ts'

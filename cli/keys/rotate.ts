@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { sanitize } from '#insights/sanitize.ts'
 import { DEFAULT_SYSTEM_NAMESPACE } from '#insights/snapshot.ts'
-import { readBounded } from '#lib/files/bounded.ts'
+import { readBounded } from '#util/files/bounded.ts'
 import * as keyring from '#operator/bootstrap/keyring.ts'
 import { requireSecret, writeSecret } from '#operator/bootstrap/trust.ts'
 import { edgeModels } from '#operator/runtime/custom-resources.ts'

@@ -1,5 +1,5 @@
 // The lines of `tributary keys status`.
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { assertAccepted, listChain } from '#operator/bootstrap/chain.ts'
 import { decodeSecret, renewCertificate } from '#operator/bootstrap/keyring.ts'
 import { requireSecret } from '#operator/bootstrap/trust.ts'

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 import {
   type CompiledModel,
   type CompileReport,
@@ -10,7 +10,7 @@ import {
   ModelError,
   type TrainingConfigurationInput,
 } from '#training/index.ts'
-import { withFileErrors, readBounded } from '#lib/files/bounded.ts'
+import { withFileErrors, readBounded } from '#util/files/bounded.ts'
 import { toJson } from '../output/files.ts'
 
 export interface CompileFlags {

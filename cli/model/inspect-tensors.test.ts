@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 
-import { encodeSafetensors } from '#lib/safetensors/file.ts'
+import { encodeSafetensors } from '#util/safetensors/file.ts'
 import { readModel } from '#training/index.ts'
 import { recordedFile } from '#training/testing/recorded.ts'
 import { formatInspection } from './format.ts'

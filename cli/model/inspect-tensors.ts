@@ -4,7 +4,7 @@ import { countElements, explainUntrainable } from '#hub/compiler/tensors/describ
 import { readTensorFile } from '#hub/compiler/tensors/read.ts'
 import { assignRoles, isInVector, listWarnings, type Role } from '#hub/compiler/tensors/roles.ts'
 import type { TensorFile } from '#hub/compiler/tensors/tensor-file.ts'
-import type { TensorInfo } from '#lib/safetensors/header.ts'
+import type { TensorInfo } from '#util/safetensors/header.ts'
 import { ModelError } from '#training/errors.ts'
 import { escapeName, formatHints, formatTable, joinLines } from './format.ts'
 import type { InspectOptions, ParameterRole } from './inspect.ts'

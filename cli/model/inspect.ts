@@ -1,5 +1,5 @@
 /* Lists a model's inputs, outputs, operators, parameters and training problems. Needs no training configuration. */
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { ValueInfo } from '#training/graph/graph.ts'
 import {
   checkOwnLoss,

@@ -12,7 +12,7 @@ import {
 import { basename, join } from 'node:path'
 import { stringify } from 'yaml'
 import { BOUNDS } from '#federation/privacy/settings.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { buildNodes, NODES } from '../../examples/city/nodes.ts'
 import { prepare as prepareDetection } from '../../examples/detection/scenes.ts'

@@ -1,6 +1,6 @@
 // `tributary node stop` and `start`.
 import { sanitize } from '#insights/sanitize.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { findRuns, isSwitchedOff, setSwitch, type LocalRun } from '#local/node-switches.ts'
 
 export interface SwitchRequest {

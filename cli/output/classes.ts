@@ -1,6 +1,6 @@
 // Formats precision and recall per class, with the confusion matrix if it is small.
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { formatNumber } from '#simulation/report/units.ts'
 import { alignColumns } from './table.ts'
 

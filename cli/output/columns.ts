@@ -2,7 +2,7 @@
 import { appendCoverage } from '#crds/common/coverage.ts'
 import { COVERAGE_COLUMN, KINDS, METRIC_NAME_COLUMN, type PrinterColumn } from '#crds/kinds.ts'
 import { sanitize } from '#insights/sanitize.ts'
-import { formatAge } from '#lib/text/duration.ts'
+import { formatAge } from '#util/text/duration.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 
 export interface Cell {

@@ -1,7 +1,7 @@
 // Formats what the nodes report about their data: skipped rows and files, and notes such as a full cache.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
-import { andMore } from '#lib/text/shorten.ts'
+import { andMore } from '#util/text/shorten.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 
 const MAX_DROPPING_NODES = 5

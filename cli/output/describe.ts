@@ -1,6 +1,6 @@
 // Formats an object's conditions and events in the style of `kubectl describe`.
 import type { Condition } from '#crds/common/kubernetes.ts'
-import { formatAge } from '#lib/text/duration.ts'
+import { formatAge } from '#util/text/duration.ts'
 import type { Event } from '#operator/kube/resources.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { alignColumns } from './table.ts'

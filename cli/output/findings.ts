@@ -2,7 +2,7 @@
 import { styleText } from 'node:util'
 import { compareSeverity, type Finding, type Severity, type Subject } from '#insights/finding.ts'
 import { sanitize } from '#insights/sanitize.ts'
-import { formatAge } from '#lib/text/duration.ts'
+import { formatAge } from '#util/text/duration.ts'
 
 export interface View {
   now: number

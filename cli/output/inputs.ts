@@ -1,5 +1,5 @@
 // Describes what each of a model's inputs takes.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { DescribedColumn } from '#training/data/data-description.ts'
 
 interface Entry {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { formatAge } from '#lib/text/duration.ts'
+import { formatAge } from '#util/text/duration.ts'
 import { describeObject } from './describe.ts'
 import { ProgressPrinter, type Round } from './progress.ts'
 import { formatTable } from './table.ts'

@@ -1,6 +1,6 @@
 // Formats objects as `kubectl get` prints them.
 import { sanitize } from '#insights/sanitize.ts'
-import { padColumns } from '#lib/text/columns.ts'
+import { padColumns } from '#util/text/columns.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { getCells, splitMetricName } from './columns.ts'
 

@@ -3,8 +3,8 @@ import { sanitize } from '#insights/sanitize.ts'
 import { describeInputs } from '#insights/verdict/describe-inputs.ts'
 import { describeVerdict } from '#insights/verdict/describe.ts'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
-import { padColumns } from '#lib/text/columns.ts'
-import { truncateMiddle } from '#lib/text/shorten.ts'
+import { padColumns } from '#util/text/columns.ts'
+import { truncateMiddle } from '#util/text/shorten.ts'
 import { wrap } from './findings.ts'
 
 const MIN_NAME_LENGTH = 8

@@ -4,7 +4,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { getZoneDeadline, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import type { TaskType } from '#crds/federated-round/task.ts'
-import { FileError } from '#lib/files/bounded.ts'
+import { FileError } from '#util/files/bounded.ts'
 import {
   type FolderManifests,
   type Manifest,

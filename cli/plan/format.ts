@@ -2,7 +2,7 @@
 import { formatRate, formatSize } from '#crds/estimate/format.ts'
 import { countOf } from '#insights/diagnosis/symptom.ts'
 import { sanitize } from '#insights/sanitize.ts'
-import { formatDeadline, formatSeconds } from '#lib/text/duration.ts'
+import { formatDeadline, formatSeconds } from '#util/text/duration.ts'
 import { alignColumns } from '../output/table.ts'
 import type { CampaignPlan } from './campaigns.ts'
 import type { CodecPlan, ProfilePlan, RoundPlan } from './estimates.ts'

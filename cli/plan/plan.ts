@@ -1,6 +1,6 @@
 // `tributary plan` prints what a round costs on each link, before anything is deployed.
 import { toSafeJson } from '#insights/sanitize.ts'
-import { FileError } from '#lib/files/bounded.ts'
+import { FileError } from '#util/files/bounded.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { print } from '../output/print.ts'
 import { planCampaigns } from './campaigns.ts'

@@ -8,7 +8,7 @@ import {
 import { toJsonElements } from '#edge-agent/model-server/http/json-tensors.ts'
 import type { ModelDescription, TensorValue } from '#edge-agent/model-server/runtime/messages.ts'
 import { formatText } from '#insights/csv-text.ts'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 import { areProbabilities } from '#training/data/output-kind.ts'
 

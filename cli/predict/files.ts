@@ -1,12 +1,12 @@
 // Gives each image or recording a sample, with the preprocessor that the agent and the training use.
-import type { DatasetConfiguration } from '#datasets/configuration.ts'
-import { listFolder } from '#datasets/folders/list-folder.ts'
-import { createPreprocessor } from '#datasets/media/media.ts'
-import { getNoteTexts } from '#datasets/table/notes.ts'
+import type { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { listFolder } from '#data-readers/folders/list-folder.ts'
+import { createPreprocessor } from '#data-readers/media/media.ts'
+import { getNoteTexts } from '#data-readers/table/notes.ts'
 import { getMaxSeconds, type MediaInput } from '#edge-agent/model-server/media/media-input.ts'
 import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
 import { SKIP_REASONS } from '#federation/wire/reports/skipped.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { createEncoder, type Samples } from './samples.ts'
 import type { Source } from './settings.ts'
 

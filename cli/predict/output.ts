@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs'
 import { open, realpath, rename, stat } from 'node:fs/promises'
 import { basename, dirname, join, sep } from 'node:path'
-import { withFileErrors } from '#lib/files/bounded.ts'
+import { withFileErrors } from '#util/files/bounded.ts'
 import { tryPrint } from '../output/print.ts'
 
 /** Resolves to false if nobody reads the output any more. */

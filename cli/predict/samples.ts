@@ -1,7 +1,7 @@
 // The samples of a file as the model's tensors. Tables, and the label tables of images, share this code.
-import { fitFeatures } from '#datasets/dataset.ts'
-import type { FeatureTable } from '#datasets/named-inputs.ts'
-import { copyInputs } from '#datasets/windows/inputs.ts'
+import { fitFeatures } from '#data-readers/dataset.ts'
+import type { FeatureTable } from '#data-readers/named-inputs.ts'
+import { copyInputs } from '#data-readers/windows/inputs.ts'
 import { DATATYPES, fromJson } from '#edge-agent/model-server/http/json-tensors.ts'
 import type { TensorDescription, TensorValue } from '#edge-agent/model-server/runtime/messages.ts'
 

@@ -2,10 +2,10 @@
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { DatasetConfiguration } from '#datasets/configuration.ts'
+import { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { findMediaInput } from '#edge-agent/model-server/media/media-input.ts'
 import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { mergeInputs } from '#training/data/inputs.ts'
 

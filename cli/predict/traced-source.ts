@@ -1,12 +1,12 @@
 // Reads a table as a node does, but remembers every row of the files: its kept cells, and why it cannot be used.
-import { combinesRows } from '#datasets/table/column-rules.ts'
-import { describeError } from '#datasets/table/errors.ts'
-import { KeyColumn } from '#datasets/table/key-column.ts'
-import type { Limits, TableSettings } from '#datasets/table/settings.ts'
-import type { Rows } from '#datasets/table/table.ts'
-import { DataSource, type RawTable, type SourceSettings } from '#datasets/windows/data-source.ts'
-import { dropRows } from '#datasets/windows/drop-rows.ts'
-import { findFirst } from '#lib/binary-search.ts'
+import { combinesRows } from '#data-readers/table/column-rules.ts'
+import { describeError } from '#data-readers/table/errors.ts'
+import { KeyColumn } from '#data-readers/table/key-column.ts'
+import type { Limits, TableSettings } from '#data-readers/table/settings.ts'
+import type { Rows } from '#data-readers/table/table.ts'
+import { DataSource, type RawTable, type SourceSettings } from '#data-readers/windows/data-source.ts'
+import { dropRows } from '#data-readers/windows/drop-rows.ts'
+import { findFirst } from '#util/binary-search.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
 /** Its `count` rows are numbered across all files. */

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { findCondition } from '#crds/common/find-condition.ts'
 import { describePinnedVolume } from '#insights/diagnosis/hub-volume.ts'
-import { forEachConcurrent } from '#lib/for-each-concurrent.ts'
+import { forEachConcurrent } from '#util/for-each-concurrent.ts'
 import { findCandidates, sampleParticipants } from '#operator/federated-round/participants/participants.ts'
 import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { type Node, nodes } from '#operator/kube/resources.ts'

@@ -1,7 +1,7 @@
 // Formats a campaign's report: one row per node, then each failure with its fix, then what was not checked.
 import { sanitize } from '#insights/sanitize.ts'
-import { formatBinaryBytes } from '#lib/text/bytes.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatBinaryBytes } from '#util/text/bytes.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { formatField } from '../output/findings.ts'
 import { alignColumns } from '../output/table.ts'
 import type { CampaignReport } from './campaign.ts'

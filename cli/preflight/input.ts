@@ -1,7 +1,7 @@
 // Finds the campaigns to check and what they refer to. The manifests take precedence over the cluster's objects.
 import { existsSync } from 'node:fs'
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
-import { formatClauses } from '#lib/text/shorten.ts'
+import { formatClauses } from '#util/text/shorten.ts'
 import { locate } from '#local/folder/finding.ts'
 import { readAndValidate } from '#local/folder/manifests.ts'
 import { configMaps } from '#operator/kube/resources.ts'

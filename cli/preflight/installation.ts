@@ -1,7 +1,7 @@
 // Waits until Tributary is up, and reads the settings that the operator gives to training pods.
 import { LABELS } from '#crds/common/names.ts'
 import { DEFAULT_SYSTEM_NAMESPACE } from '#insights/snapshot.ts'
-import { sleep } from '#lib/sleep.ts'
+import { sleep } from '#util/sleep.ts'
 import { TRUST_CONFIG_MAP } from '#operator/bootstrap/trust.ts'
 import { configMaps, type Pod } from '#operator/kube/resources.ts'
 import { toPodView } from '#operator/runtime/views.ts'

@@ -1,6 +1,6 @@
 // Runs probe pods with the caller's credentials, and deletes them whatever happens.
-import { getErrorMessage } from '#lib/errors.ts'
-import { sleep } from '#lib/sleep.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { sleep } from '#util/sleep.ts'
 import { reviewOwnAccess } from '#operator/kube/access-review.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ApiError } from '#operator/kube/errors.ts'

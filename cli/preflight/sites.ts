@@ -1,10 +1,10 @@
 // Probes a site. The request is an annotation of its Site, which the operator signs, and the answer is in the status.
-import { sleep } from '#lib/sleep.ts'
+import { sleep } from '#util/sleep.ts'
 import type { Node } from '#operator/kube/resources.ts'
 import { PREFLIGHT_ANNOTATION } from '#crds/common/names.ts'
 import { type SiteProbe, SiteProbeAnswer } from '#federation/sites/documents.ts'
-import { tryParseJson } from '#lib/attempt.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { tryParseJson } from '#util/attempt.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import { sites } from '#operator/runtime/custom-resources.ts'
 import { toSiteNode } from '#operator/runtime/sites.ts'

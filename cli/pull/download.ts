@@ -1,9 +1,9 @@
 // Downloads a version's file into a partial file, which a later run continues, and checks its digest.
 import { appendFile, rm } from 'node:fs/promises'
-import { computeFileDigest } from '#lib/digest.ts'
-import { withFileErrors } from '#lib/files/bounded.ts'
-import { getFileSize } from '#lib/files/records.ts'
-import { formatMiB } from '#lib/text/bytes.ts'
+import { computeFileDigest } from '#util/digest.ts'
+import { withFileErrors } from '#util/files/bounded.ts'
+import { getFileSize } from '#util/files/records.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 import { ChunkSize } from '../cluster/chunk-size.ts'
 import type { ModelApi } from '../cluster/model-api.ts'
 import type { ProgressBar } from '../cluster/progress-bar.ts'

@@ -1,10 +1,10 @@
 // Verifies what the cluster says about a version, and picks the file to download from the signed manifest alone.
 import { createPublicKey, type KeyObject } from 'node:crypto'
-import { parsePublicKeys } from '#lib/pem.ts'
+import { parsePublicKeys } from '#util/pem.ts'
 import { EnvelopeError, keyId } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
 import type { SignedVersion } from '#federation/wire/subresources.ts'
-import { tryCall } from '#lib/attempt.ts'
+import { tryCall } from '#util/attempt.ts'
 import { type Format, FORMATS } from './formats.ts'
 
 export interface Download {

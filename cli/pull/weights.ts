@@ -1,6 +1,6 @@
 // Extracts the weights of an ONNX version, under the names that a container trainer gets.
 import { readTensorFile } from '#hub/compiler/tensors/read.ts'
-import { encodeSafetensors } from '#lib/safetensors/file.ts'
+import { encodeSafetensors } from '#util/safetensors/file.ts'
 
 export function extractWeights(onnx: Uint8Array): { bytes: Uint8Array; warnings: readonly string[] } {
   const { tensors, tied, warnings } = readTensorFile(onnx)

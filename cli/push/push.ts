@@ -1,9 +1,9 @@
 // Uploads a model file in chunks and waits for the hub's decision. It changes no Kubernetes object.
 import { stat } from 'node:fs/promises'
 import { type PushResult, PushState } from '#federation/wire/subresources.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { readBounded, withFileErrors } from '#lib/files/bounded.ts'
-import { formatMiB } from '#lib/text/bytes.ts'
+import { computeDigest } from '#util/digest.ts'
+import { readBounded, withFileErrors } from '#util/files/bounded.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
 import { ChunkSize } from '../cluster/chunk-size.ts'
 import { ModelApi, type ModelApiFlags } from '../cluster/model-api.ts'

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Registry } from 'prom-client'
 import { planChange, type Action, type ActionFlags } from '#crds/edge-model/rollout-change.ts'
-import { retryIf } from '#lib/retry.ts'
+import { retryIf } from '#util/retry.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import { isConflict } from '#operator/kube/errors.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'

@@ -1,7 +1,7 @@
 // Lists all metrics of each node alone on the test set. Scripts may read these lines.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'

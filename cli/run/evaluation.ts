@@ -1,9 +1,9 @@
 // Scores an agent's predictions on the folder's test set.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
-import { selectLabeled } from '#datasets/sample-set.ts'
+import { selectLabeled } from '#data-readers/sample-set.ts'
 import { MEAN_METRICS, type EvaluationSettings } from '#federation/metrics/settings.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { toEvaluationStatus } from '#operator/federated-round/status/evaluation.ts'
 import { rateAnomalyScores } from '#simulation/anomalies.ts'
 import type { TestSamples } from '#simulation/test-samples.ts'

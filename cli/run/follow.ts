@@ -1,5 +1,5 @@
 // Follows the campaigns of a run until they end.
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { ProgressPrinter } from '../output/progress.ts'
 import { type LocalCampaign } from './local-campaign.ts'
 import { MetricHistory } from './metric-history.ts'

@@ -1,9 +1,9 @@
 // Requests predictions from an agent over the Open Inference Protocol.
 import { request } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
-import { sniffFormat } from '#datasets/media/sniff.ts'
+import { sniffFormat } from '#data-readers/media/sniff.ts'
 import { exchange } from '#federation/wire/transfer/http.ts'
-import { product } from '#lib/sum.ts'
+import { product } from '#util/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 
 interface TensorMetadata {

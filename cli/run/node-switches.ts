@@ -1,7 +1,7 @@
 // Applies `tributary node stop` and `start` to this run.
 import { resolve } from 'node:path'
 import { sanitize } from '#insights/sanitize.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { announceRun, isSwitchedOff } from '#local/node-switches.ts'
 import type { LocalCampaign } from './local-campaign.ts'

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { withFileErrors } from '#lib/files/bounded.ts'
+import { withFileErrors } from '#util/files/bounded.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { events } from '#operator/kube/resources.ts'
 import { formatFailure, summarizeFailure } from '../output/failure.ts'

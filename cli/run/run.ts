@@ -1,9 +1,9 @@
 // `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
 import { join } from 'node:path'
 import type { Dashboard } from '#dashboard/server/http/server.ts'
-import { markScratch } from '#lib/files/scratch.ts'
-import { raceAbort } from '#lib/sleep.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { markScratch } from '#util/files/scratch.ts'
+import { raceAbort } from '#util/sleep.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { readCampaignFolder, type CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { downloadModels } from '#local/folder/download-models.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'

@@ -1,5 +1,5 @@
 // Scores a served model's outputs with the code that computes the nodes' metrics.
-import type { LabeledSource } from '#datasets/sample-set.ts'
+import type { LabeledSource } from '#data-readers/sample-set.ts'
 import { StatisticsAccumulator } from '#federation/metrics/accumulator.ts'
 import { describeTarget } from '#federation/metrics/evaluate.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'

@@ -1,6 +1,6 @@
 // The brief output of a run on a terminal: one progress line below everything else, and no details.
 import { sanitize } from '#insights/sanitize.ts'
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 
 const CLEAR_LINE = '\r\u001B[K'
 const DEFAULT_WIDTH = 80

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import { qualifiedName } from '#federation/model-name.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { readCampaignManifest } from '#local/campaign-start.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel, getCampaignModel, getClassNames } from '#local/folder/campaign-model.ts'

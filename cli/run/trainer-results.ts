@@ -1,6 +1,6 @@
 // Adds to a container campaign's results what `tributary run` has no other place for.
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
-import { andMore } from '#lib/text/shorten.ts'
+import { andMore } from '#util/text/shorten.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import type { TrainerRecord } from '#local/pods/trainers.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'

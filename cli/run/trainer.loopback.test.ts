@@ -3,7 +3,7 @@ import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wri
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { decodeSafetensors } from '#lib/safetensors/file.ts'
+import { decodeSafetensors } from '#util/safetensors/file.ts'
 import { isRunning, ProcessGroup } from '../testing/process-group.ts'
 import { writeTrainerCampaign, type TrainerOverrides } from '../testing/trainer-folder.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'

@@ -3,8 +3,8 @@ import { destination, pino } from 'pino'
 import { SettingsError } from '#edge-agent/settings-error.ts'
 import { readSettings, type ServeFlags } from '#edge-agent/standalone/settings.ts'
 import { DRAIN_MS, runStandalone } from '#edge-agent/standalone/start.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { LOG_FORMAT } from '#lib/log.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { LOG_FORMAT } from '#util/log.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 import type { Dependencies } from '../dependencies.ts'
 

@@ -1,7 +1,7 @@
 // Repeats a folder's training campaigns with further seeds, in threads beside the main simulation.
 import { isBuiltinSpec } from '#crds/federated-round/spec-access.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { expectReply, RequestWorker } from '#lib/worker-requests.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { expectReply, RequestWorker } from '#util/worker-requests.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { chooseName } from '#simulation/comparisons.ts'
 import type { SimulationInput } from '#simulation/input.ts'

@@ -5,7 +5,7 @@ import { appendFileSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileS
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { readRuns } from '#local/runs/store.ts'
 import { writeTestFolder } from '#simulation/testing/folder.ts'
 import { ProcessGroup } from '../testing/process-group.ts'

@@ -1,8 +1,8 @@
 // Formats the results of a simulation: the comparison, then each campaign's details and the devices that had problems.
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
-import { formatSeconds } from '#lib/text/duration.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatSeconds } from '#util/text/duration.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { DeviceWarning } from '#simulation/engine/device-reports.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import { formatResultsTable } from '#simulation/report/report.ts'

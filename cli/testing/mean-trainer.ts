@@ -6,7 +6,7 @@ import { request } from 'node:http'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
-import { decodeSafetensors, encodeSafetensors } from '#lib/safetensors/file.ts'
+import { decodeSafetensors, encodeSafetensors } from '#util/safetensors/file.ts'
 
 interface Task {
   id: string

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { API_VERSION } from '#crds/common/names.ts'
-import { encodeSafetensors } from '#lib/safetensors/file.ts'
+import { encodeSafetensors } from '#util/safetensors/file.ts'
 
 export const MEAN_TRAINER = [process.execPath, join(import.meta.dirname, 'mean-trainer.ts')]
 

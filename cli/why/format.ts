@@ -1,8 +1,8 @@
 // Formats an explanation: the objects, then each root cause with its evidence and next step.
 import { type Finding, type NodeGroup, toSubjectKey } from '#insights/finding.ts'
 import { sanitize } from '#insights/sanitize.ts'
-import { formatAge } from '#lib/text/duration.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatAge } from '#util/text/duration.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { formatField, formatHeading, formatNextStep, formatSubject, type View } from '../output/findings.ts'
 import type { Explanation, Warning } from './explanation.ts'
 

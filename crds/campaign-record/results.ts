@@ -1,6 +1,6 @@
 // Converts a campaign's results to their form in a record: without node names, and bounded. Pure.
 import { withCoverage } from '../common/coverage.ts'
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
 import { getMetricDirection } from '../federated-round/metric-direction.ts'
 import type { EvaluationStatus } from '../federated-round/results.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { formatDeadline, formatSeconds } from '#lib/text/duration.ts'
+import { formatDeadline, formatSeconds } from '#util/text/duration.ts'
 import { resolveLink, type Link } from '../device-profile/link.ts'
 import type { Encoding } from './bytes.ts'
 import { explainTooSlow } from './explain.ts'

@@ -1,5 +1,5 @@
 // Explains why a link is too slow for a deadline, and which upload codec would help.
-import { formatDeadline, formatSeconds } from '#lib/text/duration.ts'
+import { formatDeadline, formatSeconds } from '#util/text/duration.ts'
 import { allowsUpload, type SkippedRounds } from './bytes.ts'
 import { formatRate, formatSize } from './format.ts'
 import { estimateRound, ROUND_TRIPS, type RoundEstimate, type RoundInput } from './round.ts'

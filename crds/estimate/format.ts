@@ -1,5 +1,5 @@
 // Formats estimates with no more digits than they deserve.
-import { formatBytes } from '#lib/text/bytes.ts'
+import { formatBytes } from '#util/text/bytes.ts'
 
 export const formatSize = (bytes: number): string => formatBytes(bytes, 2)
 

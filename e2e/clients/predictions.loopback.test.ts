@@ -5,7 +5,7 @@ import path from 'node:path'
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 
-import { encodeJpeg, encodeWav } from '#datasets/media/encode.ts'
+import { encodeJpeg, encodeWav } from '#data-readers/media/encode.ts'
 import { colorModel, drawPixels, levelModel, plainPng } from '#edge-agent/testing/media-models.ts'
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { KEYS, publish, scalingModel } from '#edge-agent/testing/published-models.ts'

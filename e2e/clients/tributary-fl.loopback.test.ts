@@ -6,7 +6,7 @@ import { beforeAll, expect, it } from 'vitest'
 
 import { checkoutFolder } from '#build/common/paths.ts'
 
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import { floats, TrainerHarness } from '../trainers/harness.ts'
 import { ensureClientsPython, ensureOldestFlower } from './python.ts'
 

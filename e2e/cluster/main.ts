@@ -7,7 +7,7 @@ import { createProgress } from '#build/common/progress.ts'
 import { attachCluster, chooseProvider } from './providers.ts'
 import { apiServerTools, kindTools, netnsTools } from '#build/tools/tool-list.ts'
 import { ensureTools } from '#build/tools/tools.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { defaultTopology } from './topology.ts'
 
 const progress = createProgress()

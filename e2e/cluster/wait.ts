@@ -1,6 +1,6 @@
 // Polling with a timeout. The timeout error names the awaited condition and the last error.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 export interface WaitOptions {
   readonly what: string

@@ -15,7 +15,7 @@ import type { ExampleName, LabelledSample } from '#e2e/product/example.ts'
 import { predictClasses } from '#e2e/product/inference.ts'
 import { edgeNodes, getObject, namespaceManifest } from '#e2e/product/install.ts'
 import { clusterUp, productUp } from '#e2e/product/up.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { type Campaign, followCampaign } from './follow-campaign.ts'
 
 /** Number of test samples sent to each agent. */

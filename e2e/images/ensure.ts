@@ -6,7 +6,7 @@ import { withLockWaiting } from '#build/common/lock.ts'
 import type { Progress } from '#build/common/progress.ts'
 import { buildImages } from '#build/images/build.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
-import { BUNDLES, IMAGES_BUILT } from '#lib/process/testing/bundles.ts'
+import { BUNDLES, IMAGES_BUILT } from '#util/process/testing/bundles.ts'
 
 export async function ensureImages(progress: Progress): Promise<void> {
   const build = (): Promise<void> => buildImages(toImageArchitecture(process.arch), progress)

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest'
 import { Quantizer } from '#federation/privacy/masking/quantize.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import { podToken } from '#hub/testing/fakes.ts'
-import { computeDigest, digestHex } from '#lib/digest.ts'
+import { computeDigest, digestHex } from '#util/digest.ts'
 
 import { LocalCampaign, localRequest, NODES } from './testing/local-campaign.ts'
 import { startRecordingProxy } from './testing/recording-proxy.ts'

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { AttemptRecord } from '#federation/coordinator/store/records.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { LateUpdates, type RoundPlan, type RoundState } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { type UploadOutcome, uploadUpdate } from '#federation/wire/transfer/upload.ts'

@@ -13,7 +13,7 @@ import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { uploadUpdate } from '#federation/wire/transfer/upload.ts'
 import { call } from '#hub/testing/clients.ts'
 import { operatorToken } from '#hub/testing/fakes.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'
 
 import { SETTINGS } from './testing/flat-model.ts'

@@ -21,7 +21,7 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { call, createClients } from '#hub/testing/clients.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { resolveEntry } from '#util/process/testing/bundles.ts'
 import { startEmptyServer } from './empty-server.ts'
 import { startFakeApiServer } from './fake-api-server.ts'
 import { TracedProgram, type Traces } from './traced-program.ts'

@@ -5,7 +5,7 @@ import { ensurePackages } from '#build/common/system-packages.ts'
 import { checkoutFolder } from '#build/common/paths.ts'
 import { createProgress } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
-import { BUNDLES } from '#lib/process/testing/bundles.ts'
+import { BUNDLES } from '#util/process/testing/bundles.ts'
 import type { Traces } from './traced-program.ts'
 
 const PROGRAMS: readonly { name: string; peers: readonly string[] }[] = [

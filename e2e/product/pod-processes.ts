@@ -1,7 +1,7 @@
 // Finds a pod's processes on this machine, through the pod's UID in their cgroup paths.
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { tryCall } from '#lib/attempt.ts'
+import { tryCall } from '#util/attempt.ts'
 import { listObjects } from './install.ts'
 
 export type EdgeComponent = 'agent' | 'agent-fetcher' | 'training' | 'collector'

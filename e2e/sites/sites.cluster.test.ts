@@ -13,7 +13,7 @@ import { blobPath } from '#federation/wire/protocol.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { KEY_KINDS } from '#operator/bootstrap/keyring.ts'
 import { requireSecret, writeSecret } from '#operator/bootstrap/trust.ts'
-import { ensureIdentity } from '#site/state.ts'
+import { ensureIdentity } from '#site-agent/state.ts'
 import { type Center, eventually, startCenter } from './center.ts'
 import {
   WARD_MODEL,

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { CONDA_CLIENTS, ensureCondaPackages } from '#build/common/conda.ts'
 import { tryRun } from '#build/common/run.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 /** `plugins` are further packages of the same version. */
 const PROGRAMS = {

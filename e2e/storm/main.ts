@@ -9,7 +9,7 @@ import { runWithKills, runBaseline } from '../product/kill-scenario.ts'
 import { copyDataToNodes } from '#e2e/product/example.ts'
 import { listOperatorWrites, restartEverything } from '#e2e/product/idle.ts'
 import { clusterUp, productUp } from '#e2e/product/up.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 const IDLE_MINUTES = 5
 

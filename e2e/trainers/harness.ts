@@ -25,9 +25,9 @@ import { TrainerSettings, type TrainerSettingsInput } from '#federation/trainer/
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { describeTensors } from '#hub/compiler/tensors/describe.ts'
 import { readTensorFile } from '#hub/compiler/tensors/read.ts'
-import { encodeSafetensors, type Tensor } from '#lib/safetensors/file.ts'
-import { type FloatDtype, writeFloats } from '#lib/safetensors/floats.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import { encodeSafetensors, type Tensor } from '#util/safetensors/file.ts'
+import { type FloatDtype, writeFloats } from '#util/safetensors/floats.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 
 export interface Trained extends TrainJobResult {
   /** The new global value of each parameter. */

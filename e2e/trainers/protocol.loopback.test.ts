@@ -8,9 +8,9 @@ import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import type { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { decodeSafetensors, encodeSafetensors, type Tensor } from '#lib/safetensors/file.ts'
+import { decodeSafetensors, encodeSafetensors, type Tensor } from '#util/safetensors/file.ts'
 
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import { floats, TrainerHarness } from './harness.ts'
 
 type Task = Record<'id' | 'kind' | 'parameters' | 'state' | 'output' | 'outputState', string>

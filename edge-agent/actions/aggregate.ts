@@ -2,7 +2,7 @@
 import { mkdir } from 'node:fs/promises'
 
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { raiseOomScore } from '#lib/process/oom-score.ts'
+import { raiseOomScore } from '#util/process/oom-score.ts'
 
 import { runAggregation } from '../aggregator/aggregator.ts'
 import type { AggregateFlags } from '../commands.ts'

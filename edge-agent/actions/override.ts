@@ -1,7 +1,7 @@
 // The commands `hold`, `release` and `confirm`.
 import { join } from 'node:path'
 
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 import type { Actions } from '../commands.ts'
 import { applyOverride } from '../model-server/store/local-override.ts'

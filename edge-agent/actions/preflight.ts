@@ -1,5 +1,5 @@
 // The command of a probe that `tributary preflight` has created.
-import { raiseOomScore } from '#lib/process/oom-score.ts'
+import { raiseOomScore } from '#util/process/oom-score.ts'
 
 import type { TrainFlags } from '../commands.ts'
 import { PreflightSettings, readSettings } from '../environment.ts'

@@ -1,6 +1,6 @@
 // The command of an agent.
-import { followFiles } from '#lib/files/follow.ts'
-import { parsePublicKeys } from '#lib/pem.ts'
+import { followFiles } from '#util/files/follow.ts'
+import { parsePublicKeys } from '#util/pem.ts'
 
 import type { ServeFlags } from '../commands.ts'
 import { readPublicKeys, readSettings, ServingSettings } from '../environment.ts'

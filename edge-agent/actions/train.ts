@@ -1,8 +1,8 @@
 // The command of a training pod.
 import { mkdir } from 'node:fs/promises'
 
-import { markScratch } from '#lib/files/scratch.ts'
-import { raiseOomScore } from '#lib/process/oom-score.ts'
+import { markScratch } from '#util/files/scratch.ts'
+import { raiseOomScore } from '#util/process/oom-score.ts'
 
 import type { TrainFlags } from '../commands.ts'
 import { readProtectionSettings, readSettings, TrainSettings } from '../environment.ts'

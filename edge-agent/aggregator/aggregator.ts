@@ -6,10 +6,10 @@ import { Registry, collectDefaultMetrics } from 'prom-client'
 
 import { announce } from '#federation/capabilities/capabilities.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
-import { CrashJournal } from '#lib/process/crash-journal.ts'
+import { CrashJournal } from '#util/process/crash-journal.ts'
 import { type HealthServer, startHealthServer } from '#federation/coordinator/server/health.ts'
 import type { MuxServer } from '#federation/coordinator/server/server.ts'
-import { makeDirectory, removeTemporaryFiles } from '#lib/files/records.ts'
+import { makeDirectory, removeTemporaryFiles } from '#util/files/records.ts'
 import { checkVolumeFormat } from '#federation/coordinator/store/format.ts'
 import { formatHubAddress } from '#federation/wire/endpoint.ts'
 

@@ -9,7 +9,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { buildCommit } from '#federation/coordinator/campaign/commit.ts'
 import type { CommittedRound } from '#federation/coordinator/merging/merging.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
-import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+import { listDirectory, readRecord, writeRecord } from '#util/files/records.ts'
 import { CommitRecord } from '#federation/coordinator/store/records.ts'
 import type { Member } from '#federation/wire/generated/tributary.ts'
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import * as z from 'zod'
 
-import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
 import { CONTROLLER_SERVER_NAME } from '#federation/wire/protocol.ts'
 import { type SelfSigned, createSelfSigned } from '#federation/wire/self-signed.ts'
 

@@ -10,7 +10,7 @@ import { failOutdatedPods } from '#federation/coordinator/nodes/outdated-pods.ts
 import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import type { TierPlan } from '#federation/wire/generated/tributary.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 
 import {
   decideAttempt,

@@ -16,7 +16,7 @@ import { createConnectionLimits } from '#federation/coordinator/server/connectio
 import { type MuxServer, startMuxServer } from '#federation/coordinator/server/server.ts'
 import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
-import { listDirectory, removeTree } from '#lib/files/records.ts'
+import { listDirectory, removeTree } from '#util/files/records.ts'
 import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import { Uploads } from '#federation/coordinator/updates/uploads.ts'
 import {

@@ -1,9 +1,9 @@
 // Guards tasks that may exhaust the edge controller's memory. After two crashes, a task is not retried with the same
 // memory limit. The zone's updates stay on disk, and the controller reports the remedy to the hub.
-import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
-import { memoryLimit } from '#lib/process/memory.ts'
+import { type CrashJournal, QuarantinedError } from '#util/process/crash-journal.ts'
+import { memoryLimit } from '#util/process/memory.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import { formatMiB } from '#lib/text/bytes.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 
 export const CONTROLLER_KILLED = 'ControllerKilled'
 

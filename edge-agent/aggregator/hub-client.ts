@@ -1,7 +1,7 @@
 // The edge controller's hub client: one gRPC stream for plans and reports, and HTTP requests for blobs and sums.
 import type { Logger } from 'pino'
 
-import type { BackoffOptions } from '#lib/backoff.ts'
+import type { BackoffOptions } from '#util/backoff.ts'
 import { createHubClient, getErrorReason } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import {

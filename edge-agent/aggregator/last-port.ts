@@ -3,7 +3,7 @@ import { join } from 'node:path'
 
 import * as z from 'zod'
 
-import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
 
 const PortRecord = z.object({ port: z.int().min(1).max(65_535) })
 

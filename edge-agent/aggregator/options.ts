@@ -1,5 +1,5 @@
 import type { Kernels } from '#kernels/kernels.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 
 import type { HubClientOptions } from './hub-client.ts'
 

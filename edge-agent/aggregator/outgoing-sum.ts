@@ -9,7 +9,7 @@ import * as z from 'zod'
 
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { MemberRecord } from '#federation/coordinator/store/records.ts'
-import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
+import { listDirectory, readRecord, removeTree, writeRecord } from '#util/files/records.ts'
 
 const Offer = z.object({ members: z.array(MemberRecord), digest: z.string() })
 export type Offer = z.infer<typeof Offer>

@@ -1,5 +1,5 @@
 // Applies the hub's plans serially and retries on failure. Each plan is a full snapshot, so only the newest is kept.
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import type { TierPlan } from '#federation/wire/generated/tributary.ts'
 
 const RETRY_MS = 5_000

@@ -2,10 +2,10 @@
 // the stored plan to resume the campaign, verify tokens and serve cached blobs.
 import { join } from 'node:path'
 
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
-import { writeFileDurably } from '#lib/files/records.ts'
-import { readFileBounded } from '#lib/files/bounded.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
+import { writeFileDurably } from '#util/files/records.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
 import { TierPlan } from '#federation/wire/generated/tributary.ts'
 import { MAX_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
 

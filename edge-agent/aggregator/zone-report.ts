@@ -6,7 +6,7 @@ import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { AggregatorMessage, TierReport } from '#federation/wire/generated/tributary.ts'
 import type { Send } from '#federation/wire/stream.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 
 const MIN_INTERVAL_MS = 1_000
 /** Transferred bytes go with the next report, but wait at most this long for one. */

@@ -1,5 +1,5 @@
 // Schema of TRIBUTARY_COLLECTION: the DeviceProfile's sensors and actuators, plus their models' input columns.
-import { AggregateKind, ReadingRules } from '#datasets/readings/rules.ts'
+import { AggregateKind, ReadingRules } from '#data-readers/readings/rules.ts'
 import * as z from 'zod'
 
 import { Actuator } from './actuators/settings.ts'

@@ -8,7 +8,7 @@ import type { Parent } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { type BlobReference, DownloadError } from '#federation/wire/blob-files.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 /** Few retries per download, because the whole sync is retried later. */
 const HUB_ATTEMPTS = 3

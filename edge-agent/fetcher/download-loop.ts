@@ -1,7 +1,7 @@
 // Downloads missing blobs concurrently and installs each model as soon as its own blobs are complete, so that a slow
 // transfer does not block other models.
-import { getErrorMessage } from '#lib/errors.ts'
-import { sleep } from '#lib/sleep.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { sleep } from '#util/sleep.ts'
 import { DownloadError } from '#federation/wire/blob-files.ts'
 
 import type { InstallerContext } from '../model-server/install/install-version.ts'

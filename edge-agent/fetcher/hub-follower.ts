@@ -2,12 +2,12 @@
 // retried with backoff. Loaded versions and power are reported when they change, and at least every 2 minutes.
 import type { Logger } from 'pino'
 
-import { SerialQueue } from '#lib/serial-queue.ts'
-import { Backoff } from '#lib/backoff.ts'
-import { tryCall } from '#lib/attempt.ts'
-import { memoizeText } from '#lib/memoize.ts'
-import { isRoot, parseCertificates } from '#lib/pem.ts'
-import { sleep } from '#lib/sleep.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
+import { Backoff } from '#util/backoff.ts'
+import { tryCall } from '#util/attempt.ts'
+import { memoizeText } from '#util/memoize.ts'
+import { isRoot, parseCertificates } from '#util/pem.ts'
+import { sleep } from '#util/sleep.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import { certificateId, type HubEndpoint } from '#federation/wire/endpoint.ts'
 import {

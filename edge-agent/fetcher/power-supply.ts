@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 
 import type { Power } from '#federation/wire/generated/tributary.ts'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
-import { sumBy } from '#lib/sum.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
+import { sumBy } from '#util/sum.ts'
 
 const ATTRIBUTES = [
   'type',

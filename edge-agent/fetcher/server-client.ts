@@ -6,8 +6,8 @@ import type { Logger } from 'pino'
 import type { z } from 'zod'
 
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
-import { retry } from '#lib/retry.ts'
-import { sleep } from '#lib/sleep.ts'
+import { retry } from '#util/retry.ts'
+import { sleep } from '#util/sleep.ts'
 
 import { installWhileFetching } from './download-loop.ts'
 import type { ModelServer } from './hub-follower.ts'

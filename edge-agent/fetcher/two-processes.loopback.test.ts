@@ -9,7 +9,7 @@ import { UnsecuredJWT } from 'jose'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { encodeModelDelta } from '#federation/artifact/model-delta.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
 import { type EdgeProcess, startEdgeProcess, startServing } from '../testing/edge-process.ts'

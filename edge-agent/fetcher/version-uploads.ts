@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises'
 import type { Logger } from 'pino'
 
 import { createHubClient } from '#federation/wire/channel.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import {
   RecoveryClient,

@@ -7,9 +7,9 @@ import { Hono } from 'hono'
 import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
 
-import { CrashJournal } from '#lib/process/crash-journal.ts'
-import { memoryKills, memoryLimit } from '#lib/process/memory.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { CrashJournal } from '#util/process/crash-journal.ts'
+import { memoryKills, memoryLimit } from '#util/process/memory.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 
 import { PredictionDrift } from './monitoring/prediction-drift.ts'
 import { BearerTokens } from './http/bearer-tokens.ts'

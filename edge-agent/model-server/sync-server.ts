@@ -6,8 +6,8 @@ import { createAdaptorServer } from '@hono/node-server'
 import { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 
-import { retry } from '#lib/retry.ts'
-import { sleep } from '#lib/sleep.ts'
+import { retry } from '#util/retry.ts'
+import { sleep } from '#util/sleep.ts'
 import { DownloadError, blobFile, isBlobComplete } from '#federation/wire/blob-files.ts'
 
 import { type InstallerContext, type InstallTarget, BlobPendingError } from './install/install-version.ts'

@@ -3,7 +3,7 @@
 // is larger than itself.
 import { generate, type Option, type Packet, parse, type ParsedPacket } from 'coap-packet'
 
-import { digestHex } from '#lib/digest.ts'
+import { digestHex } from '#util/digest.ts'
 
 import type { FindFile, OfferedFile } from './offer.ts'
 

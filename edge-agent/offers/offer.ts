@@ -4,9 +4,9 @@ import * as z from 'zod'
 
 import type { OFFER_PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 import { ModelVersionManifest } from '#federation/artifact/manifest.ts'
-import { computeDigest, digestHex } from '#lib/digest.ts'
+import { computeDigest, digestHex } from '#util/digest.ts'
 
-import { ReasonedError } from '#lib/errors.ts'
+import { ReasonedError } from '#util/errors.ts'
 import type { ModelName } from '../model-server/store/verify.ts'
 
 type OfferReason = (typeof OFFER_PROBLEMS)[number]

@@ -16,7 +16,7 @@ import { Mosquitto } from '#e2e/broker/mosquitto.ts'
 import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
-import { computeDigest, digestHex } from '#lib/digest.ts'
+import { computeDigest, digestHex } from '#util/digest.ts'
 
 import { createInferenceApi } from '../model-server/http/api.ts'
 import { BearerTokens } from '../model-server/http/bearer-tokens.ts'

@@ -3,7 +3,7 @@
 import type { Logger } from 'pino'
 
 import type { OffersReport } from '#federation/wire/generated/tributary.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 
 import type { MqttConnections } from '../collector/sources/mqtt/mqtt.ts'
 import { Announcer } from './announcer.ts'

@@ -1,6 +1,6 @@
 // Limits the bytes sent to each address with a token bucket. The source of a UDP request can be forged, so the limit
 // bounds the traffic that anyone can direct at a third party.
-import { LruMap } from '#lib/lru-map.ts'
+import { LruMap } from '#util/lru-map.ts'
 
 export const BURST_BYTES = 1024 * 1024
 export const BYTES_PER_SECOND = 256 * 1024

@@ -2,7 +2,7 @@ import { generate, type Option, type Packet, parse } from 'coap-packet'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 import { respondToCoap } from './coap-response.ts'
 import { createFileApi } from './http-server.ts'

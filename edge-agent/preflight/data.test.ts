@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { aPng, type Contents, createFolder, SIDE } from '#datasets/folders/testing/folder.ts'
-import { aManifest } from '#datasets/testing/models.ts'
+import { aPng, type Contents, createFolder, SIDE } from '#data-readers/folders/testing/folder.ts'
+import { aManifest } from '#data-readers/testing/models.ts'
 import type { PreflightRequest } from '#federation/wire/reports/preflight.ts'
 import { checkData } from './data.ts'
 

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { createFolder } from '#datasets/folders/testing/folder.ts'
+import { createFolder } from '#data-readers/folders/testing/folder.ts'
 import { PreflightResult } from '#federation/wire/reports/preflight.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'

@@ -10,11 +10,11 @@ import {
   fileSize,
   isBlobComplete,
 } from '#federation/wire/blob-files.ts'
-import { digestHex } from '#lib/digest.ts'
-import { isDiskFull } from '#lib/files/disk-errors.ts'
-import { fsyncPath } from '#lib/files/durable.ts'
-import { listDirectory, writeFileDurably } from '#lib/files/records.ts'
-import { readVolumeUsage } from '#lib/files/volume-usage.ts'
+import { digestHex } from '#util/digest.ts'
+import { isDiskFull } from '#util/files/disk-errors.ts'
+import { fsyncPath } from '#util/files/durable.ts'
+import { listDirectory, writeFileDurably } from '#util/files/records.ts'
+import { readVolumeUsage } from '#util/files/volume-usage.ts'
 
 import type { Offer } from './source.ts'
 

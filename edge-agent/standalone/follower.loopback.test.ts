@@ -9,7 +9,7 @@ import { beforeEach, expect, it } from 'vitest'
 import { getWeightsPath, type HasFormat } from '#federation/artifact/model-format.ts'
 import { type ModelPointer, signPointer } from '#federation/artifact/pointer.ts'
 import { DigestMismatchError } from '#federation/storage/http/download.ts'
-import { digestHex } from '#lib/digest.ts'
+import { digestHex } from '#util/digest.ts'
 
 import type { ServerContext } from '../model-server/install/shadow-models.ts'
 import { withServer } from '../model-server/lifecycle.ts'

@@ -1,9 +1,9 @@
 // Keeps the server on the version that a source offers. No failure ends the loop or affects the served version.
 import { type BlobReference, DownloadError } from '#federation/wire/blob-files.ts'
-import { backoffMs } from '#lib/backoff.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { isDiskUnusable } from '#lib/files/disk-errors.ts'
-import { sleep, sleepUnlessAborted } from '#lib/sleep.ts'
+import { backoffMs } from '#util/backoff.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { isDiskUnusable } from '#util/files/disk-errors.ts'
+import { sleep, sleepUnlessAborted } from '#util/sleep.ts'
 
 import type { ServerContext } from '../model-server/install/shadow-models.ts'
 import { toRejection } from '../model-server/store/rejections.ts'

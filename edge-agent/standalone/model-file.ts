@@ -4,7 +4,7 @@ import { open, stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
 
 import { MAX_BLOB_BYTES } from '#federation/wire/protocol.ts'
-import { withFileErrors } from '#lib/files/bounded.ts'
+import { withFileErrors } from '#util/files/bounded.ts'
 
 import { OfferRejectedError } from './source.ts'
 

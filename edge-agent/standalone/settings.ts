@@ -4,8 +4,8 @@ import { isIP } from 'node:net'
 import { isAbsolute, join, parse, resolve } from 'node:path'
 
 import { qualifiedName } from '#federation/model-name.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { readBounded } from '#lib/files/bounded.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { readBounded } from '#util/files/bounded.ts'
 
 import { readPublicKeys } from '../environment.ts'
 import type { OfferSettings } from '../offers/settings.ts'

@@ -1,6 +1,6 @@
 // What `tributary serve` needs from the place that its model comes from.
 import type { BlobReference } from '#federation/wire/blob-files.ts'
-import { ReasonedError } from '#lib/errors.ts'
+import { ReasonedError } from '#util/errors.ts'
 
 /** The version that a source wants served. */
 export interface Offer {

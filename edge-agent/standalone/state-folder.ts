@@ -4,8 +4,8 @@ import { join } from 'node:path'
 
 import type { Logger } from 'pino'
 
-import { getErrorMessage } from '#lib/errors.ts'
-import { removeTemporaryFiles } from '#lib/files/records.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { removeTemporaryFiles } from '#util/files/records.ts'
 
 import { ModelStore } from '../model-server/store/store.ts'
 import { type ModelName, modelKey } from '../model-server/store/verify.ts'

@@ -1,8 +1,8 @@
 // The caches in a campaign's directory. They hold decoded samples and features, which can be computed again.
 import { join } from 'node:path'
 
-import { registerReclaimer } from '#lib/files/reclaim-space.ts'
-import { removeLargeTree } from '#lib/files/remove.ts'
+import { registerReclaimer } from '#util/files/reclaim-space.ts'
+import { removeLargeTree } from '#util/files/remove.ts'
 
 export function getCacheDir(campaignDir: string): string {
   return join(campaignDir, 'cache')

@@ -4,8 +4,8 @@ import type { Stats } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 
-import { isMissing } from '#lib/files/disk-errors.ts'
-import { sleep } from '#lib/sleep.ts'
+import { isMissing } from '#util/files/disk-errors.ts'
+import { sleep } from '#util/sleep.ts'
 
 const POLL_MS = 2_000
 const WRITABLE_BY_GROUP_OR_OTHERS = 0o022

@@ -3,8 +3,8 @@
 // It lists only the last 100, so a node that has been away for longer keeps them.
 import { join } from 'node:path'
 
-import { listDirectory } from '#lib/files/records.ts'
-import { removeLargeTree } from '#lib/files/remove.ts'
+import { listDirectory } from '#util/files/records.ts'
+import { removeLargeTree } from '#util/files/remove.ts'
 
 import { LOCK_FILE } from './lock.ts'
 

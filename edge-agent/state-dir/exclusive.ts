@@ -2,7 +2,7 @@
 // hold the lock. The new pod then waits. On timeout, it exits with an error and is restarted.
 import type { Logger } from 'pino'
 
-import { sleep } from '#lib/sleep.ts'
+import { sleep } from '#util/sleep.ts'
 import { emptyDir } from './empty.ts'
 import { DirectoryLock } from './lock.ts'
 

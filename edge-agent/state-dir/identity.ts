@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { formatKeyReport } from '#federation/privacy/masking/certificate.ts'
 import { generateSecret, getPublicKey } from '#federation/privacy/masking/keys.ts'
-import { fsyncPath } from '#lib/files/durable.ts'
+import { fsyncPath } from '#util/files/durable.ts'
 
 import { UnpreparedDirError } from './deleted-dir.ts'
 

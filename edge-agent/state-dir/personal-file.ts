@@ -3,9 +3,9 @@
 // A file is named <round>-<previous round>.personal, and holds the parameters from its round until the next file's.
 import * as z from 'zod'
 
-import { computeDigest } from '#lib/digest.ts'
-import { describeNewerFormat } from '#lib/files/format-version.ts'
-import { listDirectory } from '#lib/files/records.ts'
+import { computeDigest } from '#util/digest.ts'
+import { describeNewerFormat } from '#util/files/format-version.ts'
+import { listDirectory } from '#util/files/records.ts'
 import { elementCount, findNonFinite, TrainingManifest } from '#training/manifest.ts'
 
 const FILE_NAME = /^(\d{1,9})-(\d{1,9})\.personal$/

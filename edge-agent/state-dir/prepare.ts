@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import type { Logger } from 'pino'
 
 import { HISTORIES_DIR } from '#federation/history-dir.ts'
-import { removeLargeTree } from '#lib/files/remove.ts'
+import { removeLargeTree } from '#util/files/remove.ts'
 
 import { getCacheDir } from './cache-dir.ts'
 import { emptyDir, hasLastingRecords } from './empty.ts'

@@ -6,7 +6,7 @@ import { flushCompileCache } from 'node:module'
 import { pino } from 'pino'
 
 import { loadKernels } from '#kernels/native-kernels.ts'
-import type { BackoffOptions } from '#lib/backoff.ts'
+import type { BackoffOptions } from '#util/backoff.ts'
 
 import { runAggregation } from '../aggregator/aggregator.ts'
 import { withExclusiveDir } from '../state-dir/exclusive.ts'

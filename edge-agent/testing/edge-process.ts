@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#util/process/testing/bundles.ts'
 import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts'
 
 import { SIGNING } from './published-models.ts'

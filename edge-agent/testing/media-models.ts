@@ -1,5 +1,5 @@
 // Tiny image and audio models, and files for them. A color's name is the class that the image models give it.
-import { encodePng } from '#datasets/media/encode.ts'
+import { encodePng } from '#data-readers/media/encode.ts'
 import { applyDataSettings } from '#training/data/data.ts'
 import { ints } from '#training/graph/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'

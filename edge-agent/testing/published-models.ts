@@ -3,12 +3,12 @@
 import { type KeyObject, generateKeyPairSync } from 'node:crypto'
 
 import { type ModelVersionManifest, signManifest } from '#federation/artifact/manifest.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import { ANOMALY_SCORE, withDescription } from '#training/data/data-description.ts'
 import { floatTensor } from '#training/graph/graph.ts'
 import { modelBytes, node, someNumbers, x } from '#training/testdata/models.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { encodeSafetensors } from '#lib/safetensors/file.ts'
+import { computeDigest } from '#util/digest.ts'
+import { encodeSafetensors } from '#util/safetensors/file.ts'
 import type { DesiredModel } from '#federation/wire/generated/tributary.ts'
 
 import type { InstallTarget } from '../model-server/install/install-version.ts'

@@ -1,5 +1,5 @@
 // Signed versions that have a .tflite form.
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { withMetadata } from '#training/onnx/proto/metadata.ts'
 import { FORM_KEY, writeRecipe } from '#training/tflite/recipe.ts'
 

@@ -9,7 +9,7 @@ import { Metadata, status } from '@grpc/grpc-js'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { tryReadRecord } from '#lib/files/records.ts'
+import { tryReadRecord } from '#util/files/records.ts'
 import type { Objective } from '#training/index.ts'
 import { EPOCH_FENCED, REASON_TRAILER, updatePath } from '#federation/wire/protocol.ts'
 import { selfSignedCertificate } from '#federation/wire/testing/certificate.ts'

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { expect, it, onTestFinished, vi } from 'vitest'
 
-import { createFolder, writeFiles } from '#datasets/folders/testing/folder.ts'
-import { encodeWav } from '#datasets/media/encode.ts'
+import { createFolder, writeFiles } from '#data-readers/folders/testing/folder.ts'
+import { encodeWav } from '#data-readers/media/encode.ts'
 
 import { ENTRY } from '../testing/edge-process.ts'
 import { ScriptedCampaign } from '../testing/scripted-campaign.ts'

@@ -1,6 +1,6 @@
 // The Trainer seam, and the messages between the main thread and the built-in engine's thread. Jobs carry the paths of
 // verified files.
-import type { LocalReport } from '#datasets/table/notes.ts'
+import type { LocalReport } from '#data-readers/table/notes.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { RowsGuarantee } from '#federation/privacy/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { JsonFile } from '#lib/json-file.ts'
+import { JsonFile } from '#util/json-file.ts'
 import { AcceptancesRecord, ParentRecord } from './state-files.ts'
 
 const log = pino({ level: 'silent' })

@@ -8,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import { DatasetConfiguration } from '#datasets/configuration.ts'
-import { readDataset } from '#datasets/dataset.ts'
+import { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { readDataset } from '#data-readers/dataset.ts'
 import { defaultTopology, nodeLabels } from '#e2e/cluster/topology.ts'
 import {
   buildNodeDataset,

@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { encodeJpeg } from '#datasets/media/encode.ts'
-import type { Pixels } from '#datasets/media/pixels.ts'
+import { encodeJpeg } from '#data-readers/media/encode.ts'
+import type { Pixels } from '#data-readers/media/pixels.ts'
 import { Random } from '#training/random.ts'
 import { type Lighting, LIGHTINGS } from '../lights/frames.ts'
 import { drawBetween } from '../media-folders.ts'

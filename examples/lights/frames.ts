@@ -1,6 +1,6 @@
 /* Draws traffic lights. Each site has its own lighting, and sees some colors far more often than others. */
-import { encodePng } from '#datasets/media/encode.ts'
-import type { Pixels } from '#datasets/media/pixels.ts'
+import { encodePng } from '#data-readers/media/encode.ts'
+import type { Pixels } from '#data-readers/media/pixels.ts'
 import type { Random } from '#training/random.ts'
 import { drawBetween, writeMediaFolders } from '../media-folders.ts'
 import type { PreparedData, PrepareRequest } from '../prepared.ts'

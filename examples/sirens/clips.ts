@@ -1,5 +1,5 @@
 /* Synthesizes street noise with and without sirens. Each site has its own noise, and hears only some kinds of siren. */
-import { encodeWav } from '#datasets/media/encode.ts'
+import { encodeWav } from '#data-readers/media/encode.ts'
 import type { Random } from '#training/random.ts'
 import { drawBetween, writeMediaFolders } from '../media-folders.ts'
 import type { PreparedData, PrepareRequest } from '../prepared.ts'

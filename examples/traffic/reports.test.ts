@@ -16,9 +16,9 @@ import { CollectionConfiguration } from '#edge-agent/collector/configuration.ts'
 import { Intake } from '#edge-agent/collector/intake/intake.ts'
 import type { Row } from '#edge-agent/collector/row.ts'
 import { SensorDatabase } from '#edge-agent/collector/store/database.ts'
-import { readDataset } from '#datasets/dataset.ts'
-import { gatherInputs } from '#datasets/windows/inputs.ts'
-import { DatasetConfiguration } from '#datasets/configuration.ts'
+import { readDataset } from '#data-readers/dataset.ts'
+import { gatherInputs } from '#data-readers/windows/inputs.ts'
+import { DatasetConfiguration } from '#data-readers/configuration.ts'
 import {
   buildNodeDataset,
   getModelDataConfig,

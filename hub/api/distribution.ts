@@ -23,7 +23,7 @@ import {
 } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { handleStream, type Listener } from '#federation/coordinator/server/streams.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { ModelFilter } from '../recovery/inventory.ts'
 
 export interface DistributionContext extends CallContext, NodeViewContext {

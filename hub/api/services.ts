@@ -24,7 +24,7 @@ import {
   SubresourcesService,
   SitesService,
 } from '#federation/wire/generated/tributary.ts'
-import { resolveLive } from '#lib/live.ts'
+import { resolveLive } from '#util/live.ts'
 import { SITE_TRUST_PATH } from '#federation/sites/documents.ts'
 import { createBlobAccess } from './blob-access.ts'
 import type { ChangeNotifier } from './change-notifier.ts'

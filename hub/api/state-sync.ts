@@ -1,7 +1,7 @@
 // Handles the Control calls whose messages grow with the fleet. States are sent as diffs. A plan is streamed in chunks
 // and is applied when its last chunk arrives.
-import { computeDigest } from '#lib/digest.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { computeDigest } from '#util/digest.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import {
   Change_Kind,
   Plan,

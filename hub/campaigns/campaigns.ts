@@ -1,10 +1,10 @@
 // Registry of the hub's campaigns. Loads them from disk at startup and starts one runner for each.
 import { join } from 'node:path'
 import type { LoggedRound } from '#crds/round-summary/stored.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
-import { listDirectory, makeDirectory, removeTree } from '#lib/files/records.ts'
+import { listDirectory, makeDirectory, removeTree } from '#util/files/records.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { dropMergedBytes } from '#federation/coordinator/merging/cleanup.ts'

@@ -3,11 +3,11 @@
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import * as z from 'zod'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'
 import { CompletionPlanSchema, type CheckedCompletionPlan } from '#federation/coordinator/plan/completion.ts'
-import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
+import { listDirectory, readRecord, removeTree, writeRecord } from '#util/files/records.ts'
 
 /** The oldest record is evicted beyond this limit. Deleting a campaign removes its record immediately. */
 const MAX_RECORDS = 4096

@@ -2,7 +2,7 @@
 import { type DataReport, MAX_NOTES, describeLoss, sumCounts } from '#federation/wire/reports/data-report.ts'
 import type { DataNote, FleetData } from '#federation/wire/generated/tributary.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 
 const MAX_NAMED = 50
 

@@ -22,7 +22,7 @@ import {
   type RoundsPage,
   type RoundsRequest,
 } from '#federation/wire/generated/tributary.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { createSubresourceClient } from '#operator/hub-client/subresource-client.ts'
 import type { HubOptions } from '../options.ts'
 import { call, floats, TestParticipant } from '../testing/clients.ts'

@@ -12,7 +12,7 @@ import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import { makeDirectory } from '#lib/files/records.ts'
+import { makeDirectory } from '#util/files/records.ts'
 import { buildCampaignState } from './campaign-state.ts'
 import { HubStages } from './hub-stages.ts'
 

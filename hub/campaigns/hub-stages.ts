@@ -7,8 +7,8 @@ import {
   type ModelCompiler,
 } from '#federation/coordinator/compiler.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
-import { raceAbort } from '#lib/sleep.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { raceAbort } from '#util/sleep.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import type { AttemptRecord, ResultRecord } from '#federation/coordinator/store/records.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'

@@ -16,7 +16,7 @@ import {
 import type { HubOptions } from '../options.ts'
 import { call, floats, patch } from '../testing/clients.ts'
 import { operatorToken, podToken } from '../testing/fakes.ts'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
 import { MaskedCampaign } from '../testing/masked-campaign.ts'
 import { MaskedMember } from '../testing/masked-member.ts'
 import { Scenario, until } from '../testing/scenario.ts'

@@ -6,7 +6,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { readNoiseKey } from '#federation/coordinator/merging/noise-key.ts'
 import type { PermitRequest } from '#federation/wire/generated/tributary.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 
 interface Permits {
   readonly run: string

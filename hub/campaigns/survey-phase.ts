@@ -7,7 +7,7 @@ import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { CampaignFailureRecord } from '#federation/coordinator/store/records.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { Survey } from '#federation/coordinator/campaign/survey.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { QuantizationPlan } from '#federation/wire/generated/tributary.ts'
 
 export interface BaseVersion extends BlobReference {

@@ -5,7 +5,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { isProtected } from '#federation/coordinator/plan/protection.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 
 const MAX_NAMED_NODES = 5
 

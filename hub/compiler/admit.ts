@@ -1,8 +1,8 @@
 // The job that decides whether a file can be a version of an EdgeModel.
 import { readFile } from 'node:fs/promises'
 import type { OutputFile } from '#federation/coordinator/compiler.ts'
-import { collectLargeGarbage } from '#lib/process/memory.ts'
-import { isFloatDtype } from '#lib/safetensors/floats.ts'
+import { collectLargeGarbage } from '#util/process/memory.ts'
+import { isFloatDtype } from '#util/safetensors/floats.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { prepareForServing } from '#training/data/data.ts'
 import { ModelError } from '#training/errors.ts'

@@ -1,8 +1,8 @@
 // The job that compiles a campaign's graphs for the built-in engine.
 import { readFile } from 'node:fs/promises'
 import type { CompiledTraining, CompileSettings } from '#federation/coordinator/compiler.ts'
-import { collectLargeGarbage } from '#lib/process/memory.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { collectLargeGarbage } from '#util/process/memory.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { compileForPod, estimateEvaluationPod, type PodModel } from '#training/compiler/memory/pod.ts'
 import { localRanges } from '#training/local-ranges.ts'
 import { assertNoRunningStatistics, FREEZE_STATISTICS } from '#training/compiler/privacy.ts'

@@ -8,7 +8,7 @@ import { updateLayout } from '#federation/codecs/layout.ts'
 import { openFile } from '#federation/codecs/source.ts'
 import type { DeltaParts, ModelDeltaParts, QuantizeParts } from '#federation/coordinator/compiler.ts'
 import { readParameterLayout } from '#federation/parameter-layout.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import type { CompilerResults } from './jobs.ts'
 import type { WriteOutput } from './output.ts'
 

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import type { OutputFile } from '#federation/coordinator/compiler.ts'
-import { temporaryPath } from '#lib/files/records.ts'
+import { temporaryPath } from '#util/files/records.ts'
 
 /** Writes one result of a job to a new file. Pieces are written in order, without joining them in memory. */
 export type WriteOutput = (bytes: Uint8Array | readonly Uint8Array[]) => Promise<OutputFile>

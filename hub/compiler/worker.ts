@@ -1,6 +1,6 @@
 // The compiler's child process runs one job and writes the results to files. Importing this file runs nothing.
-import { ownRole } from '#lib/process/role.ts'
-import { serveParent } from '#lib/process/serve-parent.ts'
+import { ownRole } from '#util/process/role.ts'
+import { serveParent } from '#util/process/serve-parent.ts'
 import type { CompilerResults, CompilerWork } from './jobs.ts'
 import { createOutputWriter } from './output.ts'
 import { rejectModel } from './reject-model.ts'

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type DockerConfig, parseDockerConfig } from '#federation/storage/oci/docker-config.ts'
 import { parseS3Variables, S3_VARIABLES, type S3Settings } from '#federation/storage/s3/settings.ts'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
 
 export interface Credentials {
   registries(): Promise<DockerConfig>

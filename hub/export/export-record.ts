@@ -1,8 +1,8 @@
 // publishing.json: the progress of one model's exports.
 import { join } from 'node:path'
 import * as z from 'zod'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
 
 const DestinationRecord = z.object({
   storageUri: z.string(),

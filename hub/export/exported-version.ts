@@ -5,7 +5,7 @@ import type { HasFormat } from '#federation/artifact/model-format.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { type Content, fileContent } from '#federation/storage/content.ts'
-import { getErrorMessage, ReasonedError } from '#lib/errors.ts'
+import { getErrorMessage, ReasonedError } from '#util/errors.ts'
 
 export interface ExportedVersion extends HasFormat {
   /** Namespace and name of the EdgeModel. */

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type { Send } from '#federation/storage/http/client.ts'
 import { bytesContent } from '#federation/storage/content.ts'
 import type { ExportedVersion } from './exported-version.ts'

@@ -2,9 +2,9 @@
 // with exponential backoff until it succeeds or its destination is removed from the manifest. Each destination's pointer
 // follows the current version once that version is there.
 import type { Logger } from 'pino'
-import { resolveLive } from '#lib/live.ts'
+import { resolveLive } from '#util/live.ts'
 import { listTrustedKeys, type SigningKeys } from '../models/signing-keys.ts'
-import { wakeAfter, type WallClock } from '#lib/clock.ts'
+import { wakeAfter, type WallClock } from '#util/clock.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { PlaceState } from '#federation/wire/generated/tributary.ts'

@@ -6,7 +6,7 @@ import { getModelFileName, isWeightsOnly, ModelFormat } from '#federation/artifa
 import { bytesContent, type Content } from '#federation/storage/content.ts'
 import { POINTER_FILE, SIGNED_MANIFEST_FILE, TFLITE_FILE } from '#federation/storage/export-layout.ts'
 import { DIGEST_HEADER, type PutOptions, type S3Bucket } from '#federation/storage/s3/bucket.ts'
-import { digestHex } from '#lib/digest.ts'
+import { digestHex } from '#util/digest.ts'
 import { type Destination, type ExportedVersion, ExportError } from './exported-version.ts'
 
 interface Directory {

@@ -9,7 +9,7 @@ import { extractPointer, POINTER_TAG } from '#federation/storage/export-layout.t
 import { IMAGE_INDEX, IMAGE_MANIFEST, type OciRepository } from '#federation/storage/oci/repository.ts'
 import { parseResponse } from '#federation/storage/oci/responses.ts'
 import { StorageError } from '#federation/storage/storage-error.ts'
-import { computeDigest, digestHex } from '#lib/digest.ts'
+import { computeDigest, digestHex } from '#util/digest.ts'
 import { type Destination, type ExportedVersion, ExportError } from './exported-version.ts'
 import {
   type Artifact,

@@ -3,8 +3,8 @@
 import { join } from 'node:path'
 import * as z from 'zod'
 import type { AgentState, DriftState, ServedDetails } from '#federation/wire/generated/tributary.ts'
-import { listDirectory, readRecord, removeTree, writeFileDurably } from '#lib/files/records.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { listDirectory, readRecord, removeTree, writeFileDurably } from '#util/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 
 /** An agent's last report about a model. */
 const ReportedRecord = z.object({

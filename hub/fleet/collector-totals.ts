@@ -1,6 +1,6 @@
 // Sums the collectors' reports by sensor and by actuator. The result's size does not grow with the fleet.
 import type { CollectorProblem, SourcesState, SourceTotals } from '#federation/wire/generated/tributary.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { ValidCollectorReport } from './collector-report.ts'
 
 /** Twice a profile's limit, because old and new collectors run side by side after an edit. */

@@ -1,7 +1,7 @@
 // The latest report of each collector, by DeviceProfile. In memory only: collectors resend their state on reconnect.
 import { sumCounts } from '#federation/wire/reports/data-report.ts'
 import type { CollectionState, CollectorProblem, OfferReport } from '#federation/wire/generated/tributary.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { ValidCollectorReport } from './collector-report.ts'
 import { countDropped, sumCapped, sumSources } from './collector-totals.ts'
 import { type LastReport, LastReports } from './last-reports.ts'

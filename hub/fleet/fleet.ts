@@ -1,8 +1,8 @@
 // Tracks desired and loaded models. They are indexed by node, so handling one node never scans other nodes. Agent
 // reports are persisted at most every 10 s, and on shutdown.
 import type { Logger } from 'pino'
-import { SerialQueue } from '#lib/serial-queue.ts'
-import type { WallClock } from '#lib/clock.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { DesiredModel, Parent, ServedModel } from '#federation/wire/generated/tributary.ts'
 import { explainIfOutdated } from './outdated-agents.ts'
 import { Prefetches } from './prefetches.ts'

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import type { Logger } from 'pino'
 import * as z from 'zod'
 import type { Power, UsedBytes } from '#federation/wire/generated/tributary.ts'
-import type { WallClock } from '#lib/clock.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { readRecord, writeRecord } from '#lib/files/records.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import type { WallClock } from '#util/clock.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS

@@ -1,7 +1,7 @@
 // Numbers, signs and stores a model's next version.
 import { detectFormat } from '#federation/artifact/model-format.ts'
 import { MAX_IMPORTS } from '#federation/artifact/origin.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { type ManifestsContext, nextSigningTime, putManifest } from './version-manifests.ts'

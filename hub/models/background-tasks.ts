@@ -1,7 +1,7 @@
 // Starts and stops the background tasks of one model: its rollout, version deltas and exports.
 import type { Logger } from 'pino'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import { type ManifestsContext, renewManifest } from './version-manifests.ts'
 import { ModelDeltas } from './deltas.ts'
 import type { Model } from './stored-model.ts'

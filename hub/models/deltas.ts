@@ -1,7 +1,7 @@
 // Computes deltas between a model's versions on first use. The deltas are cached in memory until another version is
 // rolled out; recomputing gives the same bytes. Nodes learn of a new version at once and of its delta later.
 import type { Logger } from 'pino'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'

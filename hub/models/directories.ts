@@ -2,8 +2,8 @@
 import { rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
-import { listDirectory, makeDirectory, writeRecord } from '#lib/files/records.ts'
-import { fsyncPath } from '#lib/files/durable.ts'
+import { listDirectory, makeDirectory, writeRecord } from '#util/files/records.ts'
+import { fsyncPath } from '#util/files/durable.ts'
 import { Model } from './stored-model.ts'
 
 export async function loadModels(root: string, nowMs: number): Promise<Model[]> {

@@ -1,7 +1,7 @@
 // Keeps unfinished downloads of sources between retries and across restarts, and removes those that nobody resumes.
 import { join } from 'node:path'
-import { computeDigest, digestHex } from '#lib/digest.ts'
-import { listDirectory, makeDirectory, removeTree } from '#lib/files/records.ts'
+import { computeDigest, digestHex } from '#util/digest.ts'
+import { listDirectory, makeDirectory, removeTree } from '#util/files/records.ts'
 
 /** Retries come at least once a minute, so a download that rests this long belongs to a deleted or changed source. */
 const ABANDONED_MS = 15 * 60_000

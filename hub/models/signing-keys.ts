@@ -1,5 +1,5 @@
 import { createPublicKey, type KeyObject } from 'node:crypto'
-import { type Live, resolveLive } from '#lib/live.ts'
+import { type Live, resolveLive } from '#util/live.ts'
 
 export interface SigningKeys {
   /** Ed25519 private key that signs published versions. */

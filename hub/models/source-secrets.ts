@@ -6,7 +6,7 @@ import {
   SourceError,
   type Variables,
 } from '#federation/storage/sources/source.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 export const SOURCE_SECRETS: Readonly<Record<CredentialKind, string>> = {
   https: 'tributary-source-https',

@@ -1,6 +1,6 @@
 // Reads a model's source file from a ConfigMap, or leaves it to the source for all other schemes.
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
-import { ReasonedError } from '#lib/errors.ts'
+import { ReasonedError } from '#util/errors.ts'
 
 export interface SourceRequest {
   readonly storageUri: string

@@ -1,7 +1,7 @@
 // The .tflite form must be stored and signed however the hub came by the version.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { floatTensor } from '#training/graph/graph.ts'
 import { withMetadata } from '#training/onnx/proto/metadata.ts'
 import { modelBytes, node } from '#training/testdata/models.ts'

@@ -2,7 +2,7 @@
 // backwards: agents roll back only to a manifest signed later than their current manifest.
 import { createPublicKey, type KeyObject } from 'node:crypto'
 import type { Logger } from 'pino'
-import { resolveLive } from '#lib/live.ts'
+import { resolveLive } from '#util/live.ts'
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
 import { signManifest, verifyManifest } from '#federation/artifact/manifest.ts'
 import type { SigningKeys } from './signing-keys.ts'
@@ -10,7 +10,7 @@ import type { Model } from './stored-model.ts'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 
 /** A signing time is at most ten years in the future. An agent with an even later manifest cannot roll back. */
 const MAX_AHEAD_MS = 10 * 365 * 86_400_000

@@ -1,8 +1,8 @@
 // Publishes the parameters of a round as the next version of a model.
 import type { ModelCompiler, PublishParts } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import { raceAbort, sleepUnlessAborted } from '#lib/sleep.ts'
-import type { WallClock } from '#lib/clock.ts'
+import { raceAbort, sleepUnlessAborted } from '#util/sleep.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { addVersion } from './add-version.ts'
 import { assertBaseIsCurrent } from './imports/replaced-base.ts'

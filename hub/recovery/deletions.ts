@@ -1,7 +1,7 @@
 // Persists deliberate EdgeModel deletions, so that the hub can tell obsolete versions from lost versions.
 import { join } from 'node:path'
 import * as z from 'zod'
-import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
 
 /** The oldest record is evicted first. A node that still has the evicted model keeps it for the grace period. */
 const MAX_DELETIONS = 1_000

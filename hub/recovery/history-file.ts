@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import * as z from 'zod'
 import { ImportEntry, VersionOrigin } from '#federation/artifact/origin.ts'
 import { VersionRecord } from '#federation/coordinator/store/records.ts'
-import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
 
 /** Only `digest` and `size` are set in records of 0.2.0. */
 const AdmittedSource = z.object({

@@ -1,10 +1,10 @@
 // Index of the signed versions stored on connected nodes. Only manifests signed with a key that is not retired are
 // indexed, so a node cannot forge a version. Each manifest is verified once, and all nodes share its entry.
 import type { KeyObject } from 'node:crypto'
-import { type Live, resolveLive } from '#lib/live.ts'
+import { type Live, resolveLive } from '#util/live.ts'
 import { EnvelopeError, findSigner } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 /** An agent reports at most 256 models, and stores two versions of each. */
 const MAX_ENVELOPES = 512

@@ -2,7 +2,7 @@
 import type { Logger } from 'pino'
 import { detectFormat } from '#federation/artifact/model-format.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import { addVersion } from '../models/add-version.ts'
 import { listImports } from '../models/imports/lineage.ts'
 import { type ManifestsContext, putManifest } from '../models/version-manifests.ts'

@@ -1,7 +1,7 @@
 // Schedules uploads of lost versions. Thousands of nodes may store the same file, so it is requested from one node at a
 // time. If that upload fails or does not start in time, the next node is tried.
 import type { UploadRequest } from '#federation/wire/generated/tributary.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { StoredVersion } from './inventory.ts'
 
 const MAX_CONCURRENT = 4

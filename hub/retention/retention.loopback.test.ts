@@ -1,6 +1,6 @@
 // spec.revisionHistoryLimit on a running hub. The fake nodes install whatever the hub sends.
 import { afterEach, describe, expect, it } from 'vitest'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { TestFleet } from '../recovery/testing/fleet.ts'
 import { changeSource, file, TAG } from '../recovery/testing/sources.ts'
 

@@ -1,7 +1,7 @@
 // Warns before the hub's volume is full. Pure. The message has no exact free space, so that it rarely changes.
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import type { VolumeUsage } from '#lib/files/volume-usage.ts'
-import { formatMiB } from '#lib/text/bytes.ts'
+import type { VolumeUsage } from '#util/files/volume-usage.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 
 type SizedVersion = Pick<VersionRecord, 'size' | 'tflite'>
 

@@ -1,7 +1,7 @@
 // Runs one model's planner and returns each node's target version. Persists a decision before notifying nodes.
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { RolloutPlan, RolloutState } from '#federation/wire/generated/tributary.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import { updateBaselines, type Baselines } from './gates/baselines.ts'
 import { buildDecision, getSwitchPolicy, keepsVersion, listAffectedNodes, type Decision } from './decision.ts'
 import { FleetView, type ServedModel } from './fleet-view.ts'

@@ -7,7 +7,7 @@ import type { Rules } from './rules.ts'
 import { buildRolloutState } from './status.ts'
 import { getInstalledVersion, isBlocked, type FleetNode } from './planner/step-nodes.ts'
 import { getMaxConcurrent, selectNodesToNotify, type NotifyOptions } from './concurrency.ts'
-import { findWindow, type TimeWindow } from '#lib/cron/windows.ts'
+import { findWindow, type TimeWindow } from '#util/cron/windows.ts'
 import type { SwitchPolicy } from './target.ts'
 
 export interface Decision {

@@ -1,7 +1,7 @@
 // Runs a rollout on a real file system that is full.
 import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { reclaimSpace } from '#lib/files/reclaim-space.ts'
+import { reclaimSpace } from '#util/files/reclaim-space.ts'
 import { SmallDisk } from '#federation/coordinator/testing/small-disk.ts'
 import { Scenario, until } from '../testing/scenario.ts'
 import { Agent, NODES, planWith } from './testing/agent.ts'

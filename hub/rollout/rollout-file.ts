@@ -1,8 +1,8 @@
 // rollout.json: the progress, the notified nodes and the rolled-back nodes. Written before any node is notified.
 import { join } from 'node:path'
 import * as z from 'zod'
-import { readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { readRecord, removeTree, writeRecord } from '#util/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 import { Baselines } from './gates/baselines.ts'
 import { Progress } from './planner/progress.ts'
 

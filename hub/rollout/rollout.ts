@@ -1,8 +1,8 @@
 // The rate-limited reconcile loop of one model's rollout. Runs the decider after changes and reports errors.
 import type { Logger } from 'pino'
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
-import { wakeAfter, type WallClock } from '#lib/clock.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { wakeAfter, type WallClock } from '#util/clock.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { hashRollout } from '#federation/rollout-digest.ts'

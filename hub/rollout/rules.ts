@@ -2,11 +2,11 @@
 import { Rollout, type Gate as WrittenGate } from '#crds/edge-model/rollout.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
 import { hashRollout } from '#federation/rollout-digest.ts'
-import { validateCronRule } from '#lib/cron/cron.ts'
+import { validateCronRule } from '#util/cron/cron.ts'
 import type { Gate } from './gates/gates.ts'
 import type { RolloutSpec } from './planner/types.ts'
 import type { CountOrPercent } from './planner/step-nodes.ts'
-import type { WindowRule } from '#lib/cron/windows.ts'
+import type { WindowRule } from '#util/cron/windows.ts'
 
 /** The fraction of requests that may exceed a p95 latency limit. */
 const ABOVE_P95 = 0.05

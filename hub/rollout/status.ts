@@ -12,7 +12,7 @@ import {
 } from './planner/progress.ts'
 import type { Rules } from './rules.ts'
 import { getInstalledVersion, type FleetNode } from './planner/step-nodes.ts'
-import type { TimeWindow } from '#lib/cron/windows.ts'
+import type { TimeWindow } from '#util/cron/windows.ts'
 
 /** Reported until the first reconcile. The operator would mistake a missing status for an older hub release. */
 export const INITIAL_STATE = RolloutState.fromPartial({})

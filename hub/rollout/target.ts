@@ -2,7 +2,7 @@
 import type { RolloutState, SwitchRules } from '#federation/wire/generated/tributary.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import type { TimeWindow } from '#lib/cron/windows.ts'
+import type { TimeWindow } from '#util/cron/windows.ts'
 
 export interface NodeTarget {
   readonly version: VersionRecord

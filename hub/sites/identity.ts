@@ -5,7 +5,7 @@ import type { CallContext } from '#federation/coordinator/server/grpc.ts'
 import { type ReviewedIdentity, mayReach } from '#federation/coordinator/server/identity.ts'
 import { peekDocument, verifyDocument } from '#federation/sites/documents.ts'
 import { findSiteToken } from '#federation/sites/token.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { Campaigns } from '../campaigns/campaigns.ts'
 import { type SiteRegistry, notAdmitted } from './registry.ts'
 

@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { type SiteAssignment, peekDocument } from '#federation/sites/documents.ts'
 import type { SitePlan, SiteState } from '#federation/wire/generated/tributary.ts'
-import { type WallClock, wakeAfter } from '#lib/clock.ts'
+import { type WallClock, wakeAfter } from '#util/clock.ts'
 
 const ADMISSION_MS = 50_000
 

@@ -1,7 +1,7 @@
 // A compiler worker that dies on its first run, as if OOM-killed. It uses the job's model path as a marker file.
 import { existsSync, writeFileSync } from 'node:fs'
-import { ownRole } from '#lib/process/role.ts'
-import { serveParent } from '#lib/process/serve-parent.ts'
+import { ownRole } from '#util/process/role.ts'
+import { serveParent } from '#util/process/serve-parent.ts'
 import type { CompilerWork } from '../compiler/jobs.ts'
 
 async function perform(work: unknown): Promise<unknown> {

@@ -1,7 +1,7 @@
 // Produces the text of pages and streams in small chunks. Between chunks a reader is only a position in the store, so
 // one that falls behind costs no memory: it later gets each twin's newest state and skips the ones in between.
 import { createHash } from 'node:crypto'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import { encodeKey, type TwinEncoder } from './encoder.ts'
 import type { EventName, PageQuery } from './schemas.ts'
 import { toTwinId, type TwinChange, type TwinReader, type TwinScope } from './store/twin.ts'

@@ -1,7 +1,7 @@
 // Authenticates by TokenReview and authorizes by SubjectAccessReview.
 import { decodeJwt, type JWTPayload } from 'jose'
 import { TWINS_AUDIENCE, TWINS_PERMISSION } from '#federation/wire/twins-api.ts'
-import { tryCall } from '#lib/attempt.ts'
+import { tryCall } from '#util/attempt.ts'
 import type { TwinsAccess, TwinsUser } from './access.ts'
 
 interface TokenReview {

@@ -1,5 +1,5 @@
 // The errors of the twins API. The OpenAPI description is generated from this table.
-import { ReasonedError } from '#lib/errors.ts'
+import { ReasonedError } from '#util/errors.ts'
 
 export const ERRORS = {
   BadRequest: { status: 400, when: 'A parameter is unknown, repeated or invalid.' },

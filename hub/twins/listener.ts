@@ -5,9 +5,9 @@ import { createServer, type Server } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Logger } from 'pino'
 import { TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
-import type { WallClock } from '#lib/clock.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import type { WallClock } from '#util/clock.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 import { Slots } from './slots.ts'
 
 const RELOAD_MS = 5_000

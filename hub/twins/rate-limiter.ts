@@ -1,6 +1,6 @@
 // A token bucket for each key. A bucket holds two seconds' worth of requests.
-import type { WallClock } from '#lib/clock.ts'
-import { LruMap } from '#lib/lru-map.ts'
+import type { WallClock } from '#util/clock.ts'
+import { LruMap } from '#util/lru-map.ts'
 
 export class RateLimiter {
   readonly #buckets = new LruMap<{ tokens: number; atMs: number }>()

@@ -1,7 +1,7 @@
 // Keeps a stream of server-sent events going: wakes it for changes, sends heartbeats, and verifies the caller again.
-import type { WallClock } from '#lib/clock.ts'
-import { Latch } from '#lib/latch.ts'
-import { sleep, sleepUnlessAborted } from '#lib/sleep.ts'
+import type { WallClock } from '#util/clock.ts'
+import { Latch } from '#util/latch.ts'
+import { sleep, sleepUnlessAborted } from '#util/sleep.ts'
 import { generateEvents, type Source } from './chunks.ts'
 import type { Pass } from './gate.ts'
 import type { TwinsApiMetrics } from './metrics.ts'

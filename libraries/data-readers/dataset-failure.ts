@@ -1,5 +1,5 @@
 import { type FailureReason, TrainingFailure } from '#federation/wire/training-failures.ts'
-import { suggestNames } from '#lib/text/close-matches.ts'
+import { suggestNames } from '#util/text/close-matches.ts'
 import type { Place } from './table/errors.ts'
 
 /** The data set at `path` cannot be used. Only the reason and the message leave the node. */

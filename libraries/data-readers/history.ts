@@ -1,8 +1,8 @@
 // What the campaigns of one model have trained on, so that a retraining never holds it out. Pure.
 // A Tail split of dated samples is recorded as ranges of time, which stay small and survive a change of the window or
 // the step. All other samples are recorded by a hash of their values, which survives a change of their order.
-import { findFirst, includesSorted } from '#lib/binary-search.ts'
-import { concat } from '#lib/typed-arrays.ts'
+import { findFirst, includesSorted } from '#util/binary-search.ts'
+import { concat } from '#util/typed-arrays.ts'
 
 import type { SampleIdentity, SplitIndices } from './sample-set.ts'
 import { listIndices, pickRows } from './windows/select.ts'

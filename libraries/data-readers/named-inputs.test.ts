@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import { product, sumBy } from '#lib/sum.ts'
+import { product, sumBy } from '#util/sum.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { DatasetConfiguration } from './configuration.ts'
 import { readDataset, toSamples } from './dataset.ts'

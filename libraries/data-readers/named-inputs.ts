@@ -1,6 +1,6 @@
 // Arranges a table's columns for a model with named inputs. Each column is read once, with the longest window. A sample
 // then picks its values from those rows, input by input, in the order of the compiled model.
-import { product, sumBy } from '#lib/sum.ts'
+import { product, sumBy } from '#util/sum.ts'
 import { listWindowValues, type WindowShape } from '#training/data/windows.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
 

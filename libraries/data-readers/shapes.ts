@@ -1,6 +1,6 @@
 // Compares the shape of a file's samples with the model's. Merging or splitting adjacent axes keeps every value in its
 // place, so it is allowed. Axes in another order scramble the values, which matters unless the model only flattens them.
-import { product } from '#lib/sum.ts'
+import { product } from '#util/sum.ts'
 import { FLATTENED_INPUT } from '#training/flattened-name.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
 

@@ -1,8 +1,8 @@
 // Presents a table as a SampleSet.
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { memoize } from '#lib/memoize.ts'
+import { computeDigest } from '#util/digest.ts'
+import { memoize } from '#util/memoize.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 

@@ -2,7 +2,7 @@
 // stops the deletion of every namespace in the cluster.
 import { LABELS } from '#crds/common/names.ts'
 import { API_GROUP, API_SERVICE_NAME, API_VERSION } from '#federation/wire/subresources.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { type NodeCondition, type Pod, pods } from '../kube/resources.ts'
 import { type KubeObject, type Logger, resourceType } from '../kube/types.ts'

@@ -10,7 +10,7 @@ import {
   MAX_TRANSFER_BYTES,
   SUBRESOURCES,
 } from '#federation/wire/subresources.ts'
-import { readStreamBounded } from '#lib/files/bounded.ts'
+import { readStreamBounded } from '#util/files/bounded.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { type KubeObject, resourceType } from '../kube/types.ts'
 import { failure, unavailable } from './errors.ts'

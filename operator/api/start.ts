@@ -1,6 +1,6 @@
 // Runs the aggregated API in every replica, leader or not. See docs/decisions/apis.md.
-import { getErrorMessage } from '#lib/errors.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 import type { ServerCertificates } from '../bootstrap/certificates.ts'
 import { configMaps, namespaces } from '../kube/resources.ts'
 import type { ForwardContext } from './forward.ts'

@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { duplexPair } from 'node:stream'
 import { connect, createSecureContext, TLSSocket } from 'node:tls'
 import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { isRoot, parseCertificates, parseKeyPair } from '#lib/pem.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { isRoot, parseCertificates, parseKeyPair } from '#util/pem.ts'
 
 type TlsEntries = Readonly<Partial<Record<'tls.crt' | 'tls.key' | 'ca.crt', string>>>
 

@@ -1,10 +1,10 @@
 // Every replica follows the keys' Secrets, which it cannot mount because it creates them. A missing or invalid Secret
 // keeps the last good keys, and is logged.
 import { Gauge, type Registry } from 'prom-client'
-import { tryCall } from '#lib/attempt.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { parseCertificates } from '#lib/pem.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { tryCall } from '#util/attempt.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { parseCertificates } from '#util/pem.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 import type { Secret } from '../kube/resources.ts'
 import type { Logger } from '../kube/types.ts'
 import { assertAccepted, listChain } from './chain.ts'

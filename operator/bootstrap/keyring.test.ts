@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseCertificates } from '#lib/pem.ts'
+import { parseCertificates } from '#util/pem.ts'
 import { assertAccepted } from './chain.ts'
 import {
   addKey,

@@ -23,8 +23,8 @@ import {
   toEntries,
 } from './keyring.ts'
 import type { TrustState } from '#federation/wire/generated/tributary.ts'
-import { tryCall } from '#lib/attempt.ts'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { tryCall } from '#util/attempt.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 
 export const CERTIFICATE_KEY_SECRET = 'tributary-certificate-key'
 export const TRUST_CONFIG_MAP = 'tributary-trust'

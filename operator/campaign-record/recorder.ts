@@ -1,7 +1,7 @@
 // Decides when a campaign's record is written: every 30 s while rounds finish, when the campaign ends, and before the
 // hub deletes its rounds. A failure becomes a Warning event, and never stops training or delays a deletion for long.
 import { getRecordName } from '#crds/campaign-record/identity.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { hasForeignStatus } from '../federated-round/restore/restore.ts'
 import { HubError } from '../hub-client/rpc.ts'
 import type { ReadonlyCache } from '../kube/cache.ts'

@@ -5,7 +5,7 @@ import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.t
 import { getRecordName } from '#crds/campaign-record/identity.ts'
 import { RECORD_FORMAT_VERSION } from '#crds/campaign-record/limits.ts'
 import { API_VERSION, CAMPAIGN_LABEL } from '#crds/common/names.ts'
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 import type { HubClient } from '../hub-client/hub-client.ts'
 import type { KubeClient } from '../kube/api.ts'
 import type { ReadonlyCache } from '../kube/cache.ts'

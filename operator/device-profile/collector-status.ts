@@ -3,7 +3,7 @@ import { type DeviceProfileStatus, MAX_PROBLEM_NODES } from '#crds/device-profil
 import { classifyReadiness } from '#crds/problems/nodes/classify.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
 import type { CollectionState, SourcesState } from '#federation/wire/generated/tributary.ts'
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
 import { countExpectedCollectors, listFailingPods } from './collecting-condition.ts'
 import type { CollectionView } from './observe.ts'

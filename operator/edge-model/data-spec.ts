@@ -14,7 +14,7 @@ import {
 } from '#crds/edge-model/resolve-padding.ts'
 import { listUnsupportedSourceFields } from './source.ts'
 import type { Observation } from './types.ts'
-import { sortKeys } from '#lib/sorted-json.ts'
+import { sortKeys } from '#util/sorted-json.ts'
 
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 

@@ -2,7 +2,7 @@
 // on the node. One team's new model can thus break another team's clients. Both models get a condition. Pure.
 import { modelProblem } from '#crds/problems/problems.ts'
 import { type NamedModel, qualifiedName } from '#federation/model-name.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { ConditionInput } from '../runtime/conditions.ts'
 import { selectNodes } from '../runtime/nodes.ts'
 import type { NodeView } from '../runtime/types.ts'

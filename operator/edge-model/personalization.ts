@@ -1,7 +1,7 @@
 // Counts the nodes that serve a personalized model and those that serve the global one. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import { nodesByName } from '../runtime/nodes.ts'
 import type { NodeView } from '../runtime/types.ts'
 import type { Observation } from './types.ts'

@@ -3,8 +3,8 @@
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
-import { tryParseJson } from '#lib/attempt.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { tryParseJson } from '#util/attempt.ts'
+import { computeDigest } from '#util/digest.ts'
 import {
   type HistoryState,
   type ModelState,
@@ -13,7 +13,7 @@ import {
 import { ModelHistory } from '#federation/wire/reports/model-history.ts'
 import type { ConditionState } from '../runtime/conditions.ts'
 import type { EdgeModel } from '../runtime/types.ts'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 import { findRejectedSource } from './source.ts'
 import type { Observation } from './types.ts'
 

@@ -1,5 +1,5 @@
 // Reports whether the agents compute on as many threads as spec.serving.threads requests. Pure.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import type { NodeView } from '../runtime/types.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'

@@ -1,6 +1,6 @@
 // Reports whether the versions of a model with a .tflite source have that form. Pure.
 import type { ModelState, ModelVersion } from '#federation/wire/generated/tributary.ts'
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 import { describeVerdict, QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 import type { ConditionInput } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'

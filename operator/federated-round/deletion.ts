@@ -3,7 +3,7 @@
 import { FINALIZER } from '#crds/common/names.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { buildCommonStatus, formatTimestamp } from '../runtime/conditions.ts'
 import type { PodView } from '../runtime/types.ts'
 import type { Action, Decision, Observation } from './types.ts'

@@ -2,7 +2,7 @@
 import { parseQuantity } from '#crds/common/quantity.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getContainerTrainer, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
-import { formatMemoryLimit, formatMemoryNeed } from '#lib/memory-quantity.ts'
+import { formatMemoryLimit, formatMemoryNeed } from '#util/memory-quantity.ts'
 import { checkAgentMemory } from '../runtime/agent-memory.ts'
 import type { ModelDataConfig } from './training-pod/dataset-config.ts'
 

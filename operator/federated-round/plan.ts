@@ -18,7 +18,7 @@ import { HoldoutSplit, LateUpdates } from '#federation/wire/generated/tributary.
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { getLocalObjective } from '#federation/aggregation/create-strategy.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import { getRevision } from './hub-support.ts'
 import { getPlanningLimit } from './memory.ts'
 import type { Observation } from './types.ts'

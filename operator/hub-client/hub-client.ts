@@ -1,9 +1,9 @@
 // Client for the hub's Control service. The change stream carries only object names and reconnects by itself.
 import { LoggedRound } from '#crds/round-summary/stored.ts'
-import { Backoff } from '#lib/backoff.ts'
+import { Backoff } from '#util/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import {
   Change_Kind,
   ControlClient,

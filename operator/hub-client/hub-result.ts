@@ -1,5 +1,5 @@
 // Turns a failed hub call into a value, so that reconcilers can observe an unreachable hub.
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { HubError } from './rpc.ts'
 
 export type HubResult<T> =

@@ -12,7 +12,7 @@ import {
   type ControlServer,
   type Piece,
 } from '#federation/wire/generated/tributary.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { joinPieces, splitIntoPieces } from '#federation/wire/pieces.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { operatorToken } from '#hub/testing/fakes.ts'

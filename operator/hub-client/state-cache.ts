@@ -1,5 +1,5 @@
 // Caches the hub's model and campaign states and fetches only changes. Requests for an object run serially.
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import {
   Change_Kind as Kind,
   type CampaignState,

@@ -2,7 +2,7 @@
 // state, and a comparison of the desired fields detects drift.
 
 import { createHash } from 'node:crypto'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 import type { KubeClient } from './api.ts'
 import { equalValues, findDifference } from './compare.ts'
 import { ApiError } from './errors.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { equalValues, findDifference } from './compare.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 
 describe('canonical JSON', () => {
   it('ignores key order and undefined fields', () => {

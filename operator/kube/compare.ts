@@ -1,7 +1,7 @@
 // Compares desired objects with those stored by the API server. Pure.
 
 import { parseQuantity } from '#crds/common/quantity.ts'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 
 /** Compares as JSON, ignoring key order and undefined fields. A status is large, so this stops at a difference. */
 export function equalValues(a: unknown, b: unknown): boolean {

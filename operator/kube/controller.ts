@@ -1,7 +1,7 @@
 // Workers that reconcile queued keys and retry errors with backoff. Report lasting problems as conditions.
 
-import { sleepUnlessAborted } from '#lib/sleep.ts'
-import type { Clock } from '#lib/clock.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
+import type { Clock } from '#util/clock.ts'
 import { ApiError, isConflict } from './errors.ts'
 import type { KubeMetrics } from './metrics.ts'
 import type { WorkQueue } from './queue.ts'

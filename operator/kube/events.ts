@@ -1,12 +1,12 @@
 // Records Kubernetes Events without blocking or throwing; an Event that cannot be written is eventually dropped. An
 // Event's name is a hash of its content, so a repeat increments the same series, even across restarts.
 
-import { retryIf } from '#lib/retry.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import type { Clock } from '#lib/clock.ts'
+import { retryIf } from '#util/retry.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import type { Clock } from '#util/clock.ts'
 import { createHash } from 'node:crypto'
-import { truncateBytes } from '#lib/text/shorten.ts'
+import { truncateBytes } from '#util/text/shorten.ts'
 import type { KubeClient } from './api.ts'
 import { ApiError } from './errors.ts'
 import { formatMicroTime } from './lease-record.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 import { toAcquiredLease, toReleasedLease, toRenewedLease } from './lease-record.ts'
 import { LineSplitter } from './line-splitter.ts'
 import { collectionPath, objectPath, withQuery } from './paths.ts'

@@ -1,7 +1,7 @@
 // An informer: a watch that feeds a cache until it is stopped. The cache stores only what `transform` returns.
 
-import { getErrorMessage } from '#lib/errors.ts'
-import type { Clock } from '#lib/clock.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import type { Clock } from '#util/clock.ts'
 import { Cache } from './cache.ts'
 import type { Transform, ReadonlyCache } from './cache.ts'
 import type { KubeClient, Selection } from './api.ts'

@@ -1,6 +1,6 @@
 // The package's index would add its WebSocket and tar clients to the bundles.
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 /** What the client library makes up if it finds no kubeconfig. */
 const FALLBACK_SERVER = 'http://localhost:8080'

@@ -3,9 +3,9 @@
 // so in-flight writes can finish. Clocks of different machines are never compared. The write guard also checks the
 // deadline, so a suspended process notices the loss before its next write.
 
-import { getErrorMessage } from '#lib/errors.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
-import type { Clock } from '#lib/clock.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
+import type { Clock } from '#util/clock.ts'
 import type { KubeClient, WriteGuard } from './api.ts'
 import { ApiError, isConflict } from './errors.ts'
 import { toAcquiredLease, getHolder, isHeldBy, toReleasedLease, toRenewedLease } from './lease-record.ts'

@@ -1,8 +1,8 @@
 // A deduplicating work queue. A key is queued at most once and goes to one worker at a time. Keys become ready at the
 // earliest requested time, back off after failures, and cool down between runs. Idle keys use no memory.
 
-import { backoffMs } from '#lib/backoff.ts'
-import type { Clock } from '#lib/clock.ts'
+import { backoffMs } from '#util/backoff.ts'
+import type { Clock } from '#util/clock.ts'
 import type { Key, Random } from './types.ts'
 
 export interface QueueOptions {

@@ -1,7 +1,7 @@
 // Decides when to relist despite a healthy watch. It relists soon after an outage, because a restored API server never
 // reports the changes that it lost. Otherwise it relists rarely: a list of 10,000 nodes is 100 MB.
 
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 import type { Random } from './types.ts'
 
 export interface RelistIntervals {

@@ -4,9 +4,9 @@
 import * as http from 'node:http'
 import * as https from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { ApiError } from './errors.ts'
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 
 export interface TransportRequest {
   method: string

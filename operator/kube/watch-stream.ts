@@ -2,7 +2,7 @@
 // ApiError on failure. The idle timer runs only inside `next`, so a slow reader does not trigger it.
 
 import type { IncomingMessage } from 'node:http'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { ApiError } from './errors.ts'
 import { LineSplitter } from './line-splitter.ts'
 import type { KubeObject } from './types.ts'

@@ -9,10 +9,10 @@
 // After a failure it falls back a state and retries with jittered exponential backoff, honoring Retry-After.
 // Resource versions are opaque: they are passed back to the server and never ordered.
 
-import { Backoff } from '#lib/backoff.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
-import type { Clock } from '#lib/clock.ts'
+import { Backoff } from '#util/backoff.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
+import type { Clock } from '#util/clock.ts'
 import type { ListPage } from './api.ts'
 import { ApiError } from './errors.ts'
 import { RelistSchedule } from './relist-schedule.ts'

@@ -2,7 +2,7 @@
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { Reason } from '#crds/problems/problems.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { EdgeModelResource } from '../runtime/custom-resources.ts'
 import type { ObjectSample } from './gauges.ts'
 import { findTopReasons, getReadyReason, type ReasonCount } from './labels.ts'

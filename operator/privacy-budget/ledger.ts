@@ -10,7 +10,7 @@ import { toObserved } from '../runtime/views.ts'
 import { getGuaranteeMechanism, inferRevision } from './mechanism.ts'
 import type { Reader } from './readers.ts'
 import type { AccountWrite, Budget, Ledger } from './types.ts'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 
 /** Closed entries that stay readable. With the open ones, an account has at most about 100 KB. */
 const MAX_CLOSED_ENTRIES = 64

@@ -1,5 +1,5 @@
 // Compares the size of a model's version with the agents' memory limit. Pure.
-import { formatMemoryLimit, formatMemoryNeed } from '#lib/memory-quantity.ts'
+import { formatMemoryLimit, formatMemoryNeed } from '#util/memory-quantity.ts'
 
 const MIB = 2 ** 20
 /** The chart's default for agent.resources.limits.memory. */

@@ -1,6 +1,6 @@
 // The operator's informer caches. Every replica keeps them warm, not only the leader.
 import { LABELS } from '#crds/common/names.ts'
-import { sleep } from '#lib/sleep.ts'
+import { sleep } from '#util/sleep.ts'
 import { type HubCertificate, markChangedKeys } from './changed-keys.ts'
 import type { Installation } from './deleted-campaigns.ts'
 import { SYSTEM_POD_SELECTOR, trimSystemPod } from './system-pods.ts'

@@ -2,7 +2,7 @@
 // observation produces an identical status and no write.
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Problem } from '#crds/problems/problems.ts'
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 
 export interface ConditionInput extends Problem {
   type: string

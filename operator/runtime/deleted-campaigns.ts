@@ -1,6 +1,6 @@
 // Persists the UIDs of deleted campaigns in a ConfigMap. The next pod on each node removes those campaigns'
 // directories. It keeps other directories, because they may contain updates that the hub does not have yet.
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { configMaps } from '../kube/resources.ts'
 import type { OwnerReference } from '../kube/types.ts'

@@ -3,7 +3,7 @@
 import type { z } from 'zod'
 import { NODE_PAGES, type NodePages, type NodeQuery } from '#federation/wire/node-pages.ts'
 import { VersionPage } from '#federation/wire/subresources.ts'
-import { ReasonedError } from '#lib/errors.ts'
+import { ReasonedError } from '#util/errors.ts'
 import { ApiError } from '../kube/errors.ts'
 import type { Transport } from '../kube/transport.ts'
 import {

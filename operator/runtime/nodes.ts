@@ -1,7 +1,7 @@
 // Memoized node lists: the same array or map is returned until a node changes.
 import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import type { NodeView } from './types.ts'
-import { memoize, memoizeLast } from '#lib/memoize.ts'
+import { memoize, memoizeLast } from '#util/memoize.ts'
 import { matchesSelector } from './selector.ts'
 
 export const nodesByName: (nodes: readonly NodeView[]) => ReadonlyMap<string, NodeView> = memoize(

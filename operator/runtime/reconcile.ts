@@ -9,8 +9,8 @@ import type { EventRecorder } from '../kube/events.ts'
 import type { KubeObject, ObjectRef, ResourceType } from '../kube/types.ts'
 import { parseKey } from '../kube/types.ts'
 import type { ObjectIdentity } from './types.ts'
-import { forEachConcurrent } from '#lib/for-each-concurrent.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { forEachConcurrent } from '#util/for-each-concurrent.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 export interface Outcome<Status, Action> {
   actions?: Action[]

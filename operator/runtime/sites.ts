@@ -3,7 +3,7 @@
 import { findCondition } from '#crds/common/find-condition.ts'
 import { SITE_LABEL } from '#crds/common/names.ts'
 import type { SiteCampaignStatus } from '#crds/site/site.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import { Cache, type ReadonlyCache } from '../kube/cache.ts'
 import type { Node } from '../kube/resources.ts'
 import type { SiteResource } from './custom-resources.ts'

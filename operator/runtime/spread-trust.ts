@@ -1,7 +1,7 @@
 // The leader's part of a rotation. It passes the hub's CAs to the pods in other namespaces, which cannot mount the trust
 // ConfigMap, and it reports who has which key.
 import { HUB_CA_ANNOTATION, LABELS } from '#crds/common/names.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { pollTasks } from '../bootstrap/follow-trust.ts'
 import type { TrustState } from '#federation/wire/generated/tributary.ts'
 import { TRUST_REPORT, type TrustReport } from '../bootstrap/trust.ts'

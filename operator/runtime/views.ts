@@ -9,7 +9,7 @@ import { equalValues } from '../kube/compare.ts'
 import { withoutManagedFields } from '../kube/informer.ts'
 import type { ContainerStatus, DaemonSet, Node, Pod, Taint } from '../kube/resources.ts'
 import type { DataProfile, EdgeControllerView, NodeView, Observed, PodView } from './types.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { CustomResource, DeviceProfileResource, FederatedRoundResource } from './custom-resources.ts'
 
 /** Trims a custom resource for the cache. Reuses the spec within a generation, so that memoization works. */

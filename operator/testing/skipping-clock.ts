@@ -1,5 +1,5 @@
 // A real clock that a test can move forward, so that it need not wait for long timers.
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 
 interface Timer {
   readonly dueMs: number

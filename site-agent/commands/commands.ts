@@ -1,7 +1,7 @@
 // Declares `join` and `site`, which both the CLI and the edge image have. Their code loads lazily.
 import { Command } from 'commander'
 import type { Dependencies } from '#edge-agent/actions/context.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import type { JoinFlags, SiteFlags } from './flags.ts'
 
 const STATE_FOLDER = [

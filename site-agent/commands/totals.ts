@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline'
 import { createReadStream, existsSync } from 'node:fs'
 import * as z from 'zod'
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 import type { SitePaths } from '../state.ts'
 
 const Line = z.object({

@@ -10,8 +10,8 @@ import {
   peekDocument,
   verifyDocument,
 } from '#federation/sites/documents.ts'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
-import { writeFileDurably } from '#lib/files/records.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
+import { writeFileDurably } from '#util/files/records.ts'
 import { Refusal } from '../refusal.ts'
 import type { SiteIdentity, SitePaths } from '../state.ts'
 

@@ -14,10 +14,10 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
 import { keepStreamOpen } from '#federation/wire/stream.ts'
-import { Backoff } from '#lib/backoff.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { readStreamBounded } from '#lib/files/bounded.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { Backoff } from '#util/backoff.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { readStreamBounded } from '#util/files/bounded.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import type { CenterDocuments } from './documents.ts'
 
 const TIMEOUT_MS = 30_000

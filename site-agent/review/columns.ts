@@ -1,8 +1,8 @@
 // Holds the center's settings to the columns that the policy lists. The type of USES demands a row for every setting,
 // so a new one cannot read a column unnoticed. Pure.
-import type { DatasetConfiguration } from '#datasets/configuration.ts'
-import { ALL_COLUMNS } from '#datasets/table/column-rules.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import type { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { ALL_COLUMNS } from '#data-readers/table/column-rules.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { Refusal } from '../refusal.ts'
 
 type Names = readonly (string | undefined)[]

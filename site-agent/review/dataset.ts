@@ -1,6 +1,6 @@
 // Combines the center's settings for reading a data set with the site's own paths and limits.
 import * as z from 'zod'
-import { DatasetConfiguration } from '#datasets/configuration.ts'
+import { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { type Terms, digestValue } from '#federation/sites/documents.ts'
 import { type DatasetPolicy, getFixedSettings } from '../policy.ts'
 import { Refusal } from '../refusal.ts'

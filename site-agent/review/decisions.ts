@@ -2,9 +2,9 @@
 import { join } from 'node:path'
 import * as z from 'zod'
 import { type SiteAssignment, type Terms, digestValue } from '#federation/sites/documents.ts'
-import { digestHex } from '#lib/digest.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { digestHex } from '#util/digest.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
 import { type DatasetPolicy, type SitePolicy, getFixedSettings } from '../policy.ts'
 import type { SitePaths } from '../state.ts'
 

@@ -1,7 +1,7 @@
 // Tells the owner what a campaign computes and what would leave the site. Pure.
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 import { describeTopics } from '../disclosure/topics.ts'
 import type { ReviewFacts } from './facts.ts'
 import { describePlace } from './files.ts'

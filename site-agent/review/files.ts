@@ -1,7 +1,7 @@
 // Finds the files that a data set of the policy stands for. `files` always narrows `path`.
 import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { splitPath } from '#datasets/files/split-path.ts'
+import { splitPath } from '#data-readers/files/split-path.ts'
 import { type DatasetPolicy, getFixedSettings } from '../policy.ts'
 
 export interface LocalFiles {

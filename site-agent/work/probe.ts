@@ -1,9 +1,9 @@
 // Answers `tributary preflight` within the limits of the policy.
 import { MAX_SITE_MESSAGE, type SiteProbe, type SiteProbeAnswer } from '#federation/sites/documents.ts'
 import { PreflightResult } from '#federation/wire/reports/preflight.ts'
-import { tryParseJson } from '#lib/attempt.ts'
-import type { ProcessExit } from '#lib/process/container-process.ts'
-import { truncate } from '#lib/text/shorten.ts'
+import { tryParseJson } from '#util/attempt.ts'
+import type { ProcessExit } from '#util/process/container-process.ts'
+import { truncate } from '#util/text/shorten.ts'
 import { limitText } from '../disclosure/wording.ts'
 import type { SitePolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'

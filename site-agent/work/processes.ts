@@ -4,15 +4,15 @@ import { readFile, rm } from 'node:fs/promises'
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 import { digestValue } from '#federation/sites/documents.ts'
 import {
   ContainerProcess,
   type ContainerRun,
   type ProcessExit,
   type StartedProcess,
-} from '#lib/process/container-process.ts'
-import { CHILD_ARGUMENT } from '#lib/process/role.ts'
+} from '#util/process/container-process.ts'
+import { CHILD_ARGUMENT } from '#util/process/role.ts'
 import type { SiteConnection } from '../link/endpoint.ts'
 import type { SiteJob, SiteWork } from './jobs.ts'
 

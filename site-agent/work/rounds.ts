@@ -3,8 +3,8 @@
 import { join } from 'node:path'
 import * as z from 'zod'
 import { ParticipantMessage } from '#federation/wire/generated/tributary.ts'
-import { readRecord, writeRecord } from '#lib/files/records.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 import { Refusal } from '../refusal.ts'
 import type { SitePaths } from '../state.ts'
 

@@ -1,8 +1,8 @@
 // Limits how many agents in a worker connect or download at once. Without the limit, thousands of agents in one process
 // would compete for the CPU, miss the hub's pings and reconnect forever.
 import { ConcurrencyLimiter } from '#federation/coordinator/server/concurrency-limiter.ts'
-import { Backoff } from '#lib/backoff.ts'
-import { sleep } from '#lib/sleep.ts'
+import { Backoff } from '#util/backoff.ts'
+import { sleep } from '#util/sleep.ts'
 import { keepStreamOpen, type StreamOptions } from '#federation/wire/stream.ts'
 import { pushbackMs } from '#federation/wire/pushback.ts'
 

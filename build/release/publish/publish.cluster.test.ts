@@ -8,7 +8,7 @@ import { startRegistry, type TestRegistry } from '#e2e/storage/registry.ts'
 import { createFetch } from '#federation/storage/http/client.ts'
 import { parseDockerConfig } from '#federation/storage/oci/docker-config.ts'
 import { IMAGE_MANIFEST, OciRepository } from '#federation/storage/oci/repository.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import packageDescription from '../../../package.json' with { type: 'json' }
 import { silentProgress } from '../../common/progress.ts'
 import { run } from '../../common/run.ts'

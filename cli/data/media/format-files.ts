@@ -1,6 +1,6 @@
 // Formats the inspection of one device's images or recordings for the terminal.
 import { describeLoss } from '#federation/wire/reports/data-report.ts'
-import { formatBinaryBytes, formatBytesIn } from '#lib/text/bytes.ts'
+import { formatBinaryBytes, formatBytesIn } from '#util/text/bytes.ts'
 import { formatMediaInput } from '../../output/media.ts'
 import { formatColumns, formatSections, formatSkipped, truncateList } from '../format.ts'
 import type { CacheNeed, FilesInspection } from './inspect-files.ts'

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { loadSharp } from '#datasets/media/sharp.ts'
+import { loadSharp } from '#data-readers/media/sharp.ts'
 import {
   AUDIO,
   IMAGES,

@@ -1,6 +1,6 @@
 // Summarizes the labels of images and recordings, and picks files that represent them.
-import type { EncodedFiles } from '#datasets/folders/encoded-files.ts'
-import { countMaskClasses } from '#datasets/folders/mask-classes.ts'
+import type { EncodedFiles } from '#data-readers/folders/encoded-files.ts'
+import { countMaskClasses } from '#data-readers/folders/mask-classes.ts'
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 import type { Target } from '../plan.ts'

@@ -1,7 +1,7 @@
 // Draws a contact sheet of what the model sees: a block of rows for each device, and a column for each sample.
 import { writeFile } from 'node:fs/promises'
-import { encodePng } from '#datasets/media/encode.ts'
-import { withFileErrors } from '#lib/files/bounded.ts'
+import { encodePng } from '#data-readers/media/encode.ts'
+import { withFileErrors } from '#util/files/bounded.ts'
 import type { Target } from '../plan.ts'
 import type { OpenedFiles } from './inspect-files.ts'
 import { listExamples, pickSamples } from './labels.ts'

@@ -1,7 +1,7 @@
 // Counts the formats and sizes of the files that a data set decodes, and names the first files that it skips.
-import type { OnSkip } from '#datasets/folders/encoded-files.ts'
-import type { Decoded } from '#datasets/media/preprocessor.ts'
-import { sniffFormat } from '#datasets/media/sniff.ts'
+import type { OnSkip } from '#data-readers/folders/encoded-files.ts'
+import type { Decoded } from '#data-readers/media/preprocessor.ts'
+import { sniffFormat } from '#data-readers/media/sniff.ts'
 
 export interface Range<Value> {
   readonly smallest: Value

@@ -2,8 +2,8 @@
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext, getCACertificates } from 'node:tls'
 import type { TlsOptions } from '#federation/storage/http/client.ts'
-import { describeDataFreeError } from '#lib/redact-errors.ts'
-import { readFileBounded } from '#lib/files/bounded.ts'
+import { describeDataFreeError } from '#util/redact-errors.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 type Read = (name: string) => string | undefined

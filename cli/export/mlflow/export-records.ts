@@ -1,7 +1,7 @@
 // Exports records one after the other and reports each. A record that MLflow rejects does not stop the others.
 import { RECORD_FORMAT_VERSION } from '#crds/campaign-record/limits.ts'
 import { type CampaignRecord, formatReference } from '#insights/campaign-source.ts'
-import { describeNewerFormat } from '#lib/files/format-version.ts'
+import { describeNewerFormat } from '#util/files/format-version.ts'
 import { MlflowApi } from './api.ts'
 import { describeExport, listNotes } from './format.ts'
 import { type RetryOptions, retryTransient, withRetries } from './retry.ts'

@@ -1,6 +1,6 @@
 // Retries transient failures, but never repeats a write that MLflow may already have applied and would apply again.
-import { backoffMs } from '#lib/backoff.ts'
-import { retry } from '#lib/retry.ts'
+import { backoffMs } from '#util/backoff.ts'
+import { retry } from '#util/retry.ts'
 import { type Call, MlflowError } from './transport.ts'
 
 const MAX_ATTEMPTS = 5

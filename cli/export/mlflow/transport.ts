@@ -2,9 +2,9 @@
 // server that the user named. It retries nothing: only the caller knows whether a repetition is safe.
 import * as z from 'zod'
 import type { HttpRequest, HttpResponse, Send } from '#federation/storage/http/client.ts'
-import { tryParseJson } from '#lib/attempt.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { truncate } from '#lib/text/shorten.ts'
+import { tryParseJson } from '#util/attempt.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { truncate } from '#util/text/shorten.ts'
 import type { Connection } from './connection.ts'
 
 const API_PATH = '/api/2.0/mlflow/'

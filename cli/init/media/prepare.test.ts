@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync, readlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { createFolder, aPng } from '#datasets/folders/testing/folder.ts'
+import { createFolder, aPng } from '#data-readers/folders/testing/folder.ts'
 import {
   AUDIO,
   AUTOENCODER,
@@ -14,7 +14,7 @@ import {
   writeFiles,
 } from '#simulation/testing/media-folder.ts'
 import { filled, modelBytes, node, x } from '#training/testdata/models.ts'
-import { aShard } from '#datasets/folders/testing/exports.ts'
+import { aShard } from '#data-readers/folders/testing/exports.ts'
 import { inspectFiles } from '../../data/media/inspect-files.ts'
 import { planInspection } from '../../data/plan.ts'
 import type { InitFlags } from '../flags.ts'

@@ -1,7 +1,7 @@
 // Lists the user's images or recordings, and returns the proposal with the data files of its folder.
 import { join, resolve, dirname } from 'node:path'
-import { sumBy } from '#lib/sum.ts'
-import { listExports } from '#datasets/folders/labels/label-studio.ts'
+import { sumBy } from '#util/sum.ts'
+import { listExports } from '#data-readers/folders/labels/label-studio.ts'
 import type { InitFlags } from '../flags.ts'
 import { type Request, withSettings } from '../settings.ts'
 import { checkSplit, nameSources } from '../sources.ts'

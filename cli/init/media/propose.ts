@@ -1,8 +1,8 @@
 // Proposes manifests for images or recordings. It does no I/O.
-import { product } from '#lib/sum.ts'
+import { product } from '#util/sum.ts'
 import type { MediaSettings } from '#training/data/media.ts'
 import { join } from 'node:path'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { NO_GROUP } from '../flags.ts'
 import {
   type Commented,

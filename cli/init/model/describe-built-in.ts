@@ -1,5 +1,5 @@
 // Adapts a proposal to the built-in model.
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 import type { Proposal } from '../proposal.ts'
 import { toNumber } from '../tables/profile.ts'
 import type { Table } from '../tables/table.ts'

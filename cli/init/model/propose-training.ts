@@ -1,6 +1,6 @@
 // Proposes the training settings that suit the size of the data.
 import { Survey } from '#crds/federated-round/survey.ts'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { type CampaignFields, type Commented, extendCampaign, type Proposal } from '../proposal.ts'
 
 const ROUNDS = 40

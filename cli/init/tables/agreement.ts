@@ -1,10 +1,10 @@
 // Finds nodes that write a column's classes or categories differently, such as yes and no against 1 and 0, and
 // a test set in another unit. The signs compare the nodes' numbers with each other.
-import { normalizeClass } from '#datasets/table/classes.ts'
+import { normalizeClass } from '#data-readers/table/classes.ts'
 import { DistantNodes } from '#federation/coordinator/summary/distant-nodes.ts'
 import { measure } from '#federation/coordinator/summary/moments.ts'
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { formatCells, formatNames, type Profile, toNumber } from './profile.ts'
 
 interface Part {

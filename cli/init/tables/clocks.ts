@@ -1,5 +1,5 @@
 // Finds a workbook's times of day. Excel stores 24:00 as a date or a duration, and a reader needs to be told what it is.
-import { parseTimeOfDay } from '#datasets/time/parse-time.ts'
+import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
 import { listSteps } from './profile.ts'
 import { type Cells, toCells } from './table.ts'
 

@@ -1,5 +1,5 @@
 // Finds repeated rows, which make a score too good.
-import { product, sum, sumBy } from '#lib/sum.ts'
+import { product, sum, sumBy } from '#util/sum.ts'
 import type { Profile } from './profile.ts'
 
 /** The share of rows that may be copies, beyond those that are equal by chance. */

@@ -1,8 +1,8 @@
 // Shows the proposal the cells as nodes will read them under `where`, `missing` and the conversions in `columns`.
-import { findReplacement, removeUnit } from '#datasets/table/column-rules.ts'
-import { toLooseName } from '#datasets/table/match-columns.ts'
-import { DeclaredMissing } from '#datasets/table/missing.ts'
-import { createMatcher } from '#datasets/table/row-filter.ts'
+import { findReplacement, removeUnit } from '#data-readers/table/column-rules.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
+import { DeclaredMissing } from '#data-readers/table/missing.ts'
+import { createMatcher } from '#data-readers/table/row-filter.ts'
 import type { Settings } from '../settings.ts'
 import { toNumber } from './profile.ts'
 import { type Cells, countValue, type Table } from './table.ts'

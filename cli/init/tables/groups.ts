@@ -1,5 +1,5 @@
 // Decides whether whole subjects are held out, and which columns are therefore no inputs.
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { NO_GROUP } from '../flags.ts'
 import type { Proposal } from '../proposal.ts'
 import { formatNames, type Profile } from './profile.ts'

@@ -1,5 +1,5 @@
 // Describes columns as the entries of an EdgeModel's `inputs`.
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 import type { ModelFields } from '../proposal.ts'
 import type { Profile } from './profile.ts'
 

@@ -1,8 +1,8 @@
 // Chooses one path and glob under which all nodes find their tables.
 import { join } from 'node:path'
 import { TABLE_EXTENSIONS } from '#crds/device-profile/dataset.ts'
-import { listFiles } from '#datasets/files/list-files.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { listFiles } from '#data-readers/files/list-files.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { DatasetFields } from '../proposal.ts'
 import { EXTENSION, type Source, withPath } from '../sources.ts'
 
@@ -65,7 +65,7 @@ async function listNames({ path }: Source): Promise<string[]> {
 
 /** In a database with several tables, takes the only one that has the label. */
 async function findSqliteTable(path: string, label = ''): Promise<Pick<Location, 'sqlite'>> {
-  const { queryDatabase } = await import('#datasets/formats/sqlite/sqlite.ts')
+  const { queryDatabase } = await import('#data-readers/formats/sqlite/sqlite.ts')
   const sql = `SELECT t.name, max(c.name = ? COLLATE NOCASE) AS hasLabel FROM sqlite_schema t, pragma_table_info(t.name) c
     WHERE t.type = 'table' AND t.name NOT GLOB 'sqlite_*' GROUP BY t.name`
   const tables = await queryDatabase(path, (database) => database.prepare(sql).all(label))

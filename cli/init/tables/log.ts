@@ -1,7 +1,7 @@
 // Describes a long table, which has one row per time and tag, if --label names one of its tags. It only sorts the cells
 // by tag. The nodes' reader makes the samples, and counts them.
-import { renameColumns, toLooseName } from '#datasets/table/match-columns.ts'
-import { VALUE_COLUMNS } from '#datasets/windows/infer-settings.ts'
+import { renameColumns, toLooseName } from '#data-readers/table/match-columns.ts'
+import { VALUE_COLUMNS } from '#data-readers/windows/infer-settings.ts'
 import type { DatasetFields } from '../proposal.ts'
 import { markKept } from './given.ts'
 import { describeOrder, findClock, findSeries, getQuantile, type Order, type OrderRequest } from './order.ts'

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { type Contents, createFolder } from '#datasets/folders/testing/folder.ts'
-import { toSheet, workbook } from '#datasets/formats/testing/workbook.ts'
+import { type Contents, createFolder } from '#data-readers/folders/testing/folder.ts'
+import { toSheet, workbook } from '#data-readers/formats/testing/workbook.ts'
 import { init } from '../init.ts'
 
 const ROWS = Array.from({ length: 90 }, (_, row) => ({

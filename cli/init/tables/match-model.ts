@@ -1,8 +1,8 @@
 // Fits columns and a label to the inputs and outputs of the user's model.
 import { TensorProto_DataType as DataType, type ValueInfoProto } from 'onnx-buf'
-import { toLooseName } from '#datasets/table/match-columns.ts'
-import { product } from '#lib/sum.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
+import { product } from '#util/sum.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { OutputKind } from '#training/data/output-kind.ts'
 import type { Node, ValueInfo } from '#training/graph/graph.ts'
 import { findBatchAxes } from '#training/onnx/batch-axis.ts'

@@ -1,6 +1,6 @@
 // Finds the columns that order rows in time and divide them into groups, and the window of a forecast.
-import { parseTimeOfDay } from '#datasets/time/parse-time.ts'
-import { sumBy } from '#lib/sum.ts'
+import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
+import { sumBy } from '#util/sum.ts'
 import { NO_GROUP } from '../flags.ts'
 import type { Commented, DatasetFields } from '../proposal.ts'
 import type { Settings } from '../settings.ts'

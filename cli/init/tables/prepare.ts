@@ -1,7 +1,7 @@
 // Reads the user's tables, and returns the proposal with the data files of its folder.
 import { basename, join, resolve } from 'node:path'
-import { quote } from '#datasets/table/diagnosis.ts'
-import { sum } from '#lib/sum.ts'
+import { quote } from '#data-readers/table/diagnosis.ts'
+import { sum } from '#util/sum.ts'
 import { describeSums, findSums } from '#simulation/signs/values.ts'
 import { buildModel } from '../model/build-model.ts'
 import type { DatasetFields, Proposal } from '../proposal.ts'

@@ -1,12 +1,12 @@
 // Decides what each column holds, from the cells of all nodes.
-import { normalizeClass } from '#datasets/table/classes.ts'
-import { quote } from '#datasets/table/diagnosis.ts'
-import { toLooseName } from '#datasets/table/match-columns.ts'
-import { isMissing } from '#datasets/table/missing.ts'
-import { parseNumber } from '#datasets/table/parse-cell.ts'
-import { parseTimeOfDay, TimeParser, type TimeSettings } from '#datasets/time/parse-time.ts'
-import { sum, sumBy } from '#lib/sum.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { normalizeClass } from '#data-readers/table/classes.ts'
+import { quote } from '#data-readers/table/diagnosis.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
+import { isMissing } from '#data-readers/table/missing.ts'
+import { parseNumber } from '#data-readers/table/parse-cell.ts'
+import { parseTimeOfDay, TimeParser, type TimeSettings } from '#data-readers/time/parse-time.ts'
+import { sum, sumBy } from '#util/sum.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { Cells, Table } from './table.ts'
 
 /** The kinds of columns, each with the reason to leave such a column out. */

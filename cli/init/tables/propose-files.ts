@@ -1,5 +1,5 @@
 // Brings the files' cells into the form that the model gets, by filters, conversions and tags, and proposes manifests for that.
-import { toLooseName } from '#datasets/table/match-columns.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { describeBuiltIn } from '../model/describe-built-in.ts'
 import type { Proposal } from '../proposal.ts'
 import { type Request, type Settings, withSettings } from '../settings.ts'

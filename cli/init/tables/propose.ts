@@ -1,7 +1,7 @@
 // Proposes manifests for tables. It does no I/O.
-import { isMissing } from '#datasets/table/missing.ts'
-import { sumBy } from '#lib/sum.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { isMissing } from '#data-readers/table/missing.ts'
+import { sumBy } from '#util/sum.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { type Commented, type DatasetFields, type ModelFields, type Proposal } from '../proposal.ts'
 import { countValues, describeColumn, explainColumn, hasCategories, type Input } from './inputs.ts'
 import { warnOfDisagreement, warnOfDistantTest } from './agreement.ts'

@@ -1,5 +1,5 @@
 // Proposes to keep only the good readings, if a column rates them.
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 import { formatCells, type Profile, toNumber } from './profile.ts'
 
 /** A name such as sleep_quality is that of a measurement. */

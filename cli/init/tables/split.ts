@@ -1,6 +1,6 @@
 // Splits one table among nodes.
-import { isMissing } from '#datasets/table/missing.ts'
-import { parseTimeOfDay } from '#datasets/time/parse-time.ts'
+import { isMissing } from '#data-readers/table/missing.ts'
+import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 import type { DatasetFields, Proposal } from '../proposal.ts'
 import { toNodeNames } from '../sources.ts'

@@ -1,5 +1,5 @@
 // Finds the columns that number patients, users or engines, by their values as well as their names.
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 import { hasIdName, type Profile, toNumber } from './profile.ts'
 
 export interface Subject {

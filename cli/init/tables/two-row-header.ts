@@ -1,8 +1,8 @@
 // Names the columns of a header with two rows, whose upper names span several columns. Nodes read only one header line.
 import { join } from 'node:path'
-import { listFiles } from '#datasets/files/list-files.ts'
-import { toLooseName } from '#datasets/table/match-columns.ts'
-import { isNumber } from '#datasets/table/parse-cell.ts'
+import { listFiles } from '#data-readers/files/list-files.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
+import { isNumber } from '#data-readers/table/parse-cell.ts'
 import type { DatasetFields } from '../proposal.ts'
 import type { Source } from '../sources.ts'
 import { listColumns, type ReadOptions, readLines } from './read-table.ts'

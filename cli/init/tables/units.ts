@@ -1,6 +1,6 @@
 // Finds a unit that follows every number of a column, as in the exports of Grafana.
-import { removeUnit } from '#datasets/table/column-rules.ts'
-import { isMissing } from '#datasets/table/missing.ts'
+import { removeUnit } from '#data-readers/table/column-rules.ts'
+import { isMissing } from '#data-readers/table/missing.ts'
 import { type Cells, countValue, type Table } from './table.ts'
 import type { Profile } from './profile.ts'
 import type { DatasetFields } from '../proposal.ts'

@@ -30,7 +30,7 @@ import type { FederatedRoundResource } from '#operator/runtime/custom-resources.
 import type { DetailReader } from '#operator/runtime/detail-reader.ts'
 import { startControllers, type OperatorOptions } from '#operator/controllers.ts'
 import { CollectorSettings } from '#operator/pods/collector-settings.ts'
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 import type { AgentSettings } from './agent-pod.ts'
 import { getClassNames } from './folder/campaign-model.ts'
 import { createLocalKubeClient } from './kube/client.ts'

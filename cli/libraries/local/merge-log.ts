@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 
 /** Limits the memory for the `starts` of a campaign. */
 export const MAX_START_BYTES = 2 ** 30

@@ -1,6 +1,6 @@
 // Recognizes training that is too brief for more than one thread. The number of threads never changes a result.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { countRows, type DeviceData } from './fleet/tables.ts'
 
 /** The model's bytes times the rows that it sees: for example, 10 kB and 10,000 rows over all rounds. */

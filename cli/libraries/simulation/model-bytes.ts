@@ -1,10 +1,10 @@
 // Loads an EdgeModel's local ONNX file and prepares it as the hub's admission would. Never downloads anything.
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import { readBounded } from '#lib/files/bounded.ts'
+import { readBounded } from '#util/files/bounded.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
 import { prepareForServing } from '#training/data/data.ts'
 import { toOnnx } from '#training/tflite/import.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { inField } from '#local/folder/finding.ts'

@@ -1,4 +1,4 @@
-import type { Roles } from '#lib/process/role.ts'
+import type { Roles } from '#util/process/role.ts'
 
 export const SIMULATION_ROLES: Roles = {
   devices: async () => import('./engine/thread.ts'),

@@ -1,8 +1,8 @@
 // Opens a test set for a compiled model, for uses outside the training threads.
-import { toTableSource } from '#datasets/dataset.ts'
-import { FileSet } from '#datasets/folders/file-set.ts'
-import type { FileStore } from '#datasets/folders/file-store.ts'
-import type { LabeledSource } from '#datasets/sample-set.ts'
+import { toTableSource } from '#data-readers/dataset.ts'
+import { FileSet } from '#data-readers/folders/file-set.ts'
+import type { FileStore } from '#data-readers/folders/file-store.ts'
+import type { LabeledSource } from '#data-readers/sample-set.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
 import { type ListedFiles, reopenFolders } from './fleet/listed-files.ts'

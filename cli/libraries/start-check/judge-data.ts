@@ -1,7 +1,7 @@
 // Judges the data that the nodes could read: whether it fits their pods, and whether it looks like what the user meant.
-import { BYTES_PER_VALUE } from '#datasets/table/memory.ts'
-import { formatMemoryLimit, formatMemoryNeed } from '#lib/memory-quantity.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { BYTES_PER_VALUE } from '#data-readers/table/memory.ts'
+import { formatMemoryLimit, formatMemoryNeed } from '#util/memory-quantity.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { locate } from '#local/folder/finding.ts'
 import { getPodLimit } from '#operator/federated-round/memory.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { expect, it, onTestFinished } from 'vitest'
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 import { waitForReadings, type Gate } from './campaign-gate.ts'
 import { NodeReadings } from './readings.ts'
 

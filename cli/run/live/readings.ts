@@ -1,8 +1,8 @@
 // Measures whether a node has collected enough for a campaign. Counting samples reads the whole data set, so it is done
 // rarely, and not while a backlog such as a replayed history is still arriving.
 import { DatabaseSync } from 'node:sqlite'
-import { DatasetFailure } from '#datasets/dataset-failure.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { DatasetFailure } from '#data-readers/dataset-failure.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 export interface ReadingsOptions {
   /** The sensor's database. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { STATE_TABLE } from '#datasets/formats/sqlite/readings-version.ts'
+import { STATE_TABLE } from '#data-readers/formats/sqlite/readings-version.ts'
 import { copyLinkedReadings } from './seed-readings.ts'
 
 let root: string

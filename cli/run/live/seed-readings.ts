@@ -4,8 +4,8 @@ import { chmod, copyFile, readdir, realpath, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import type { Sensor } from '#crds/device-profile/sensors.ts'
-import { STATE_TABLE } from '#datasets/formats/sqlite/readings-version.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { STATE_TABLE } from '#data-readers/formats/sqlite/readings-version.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 
 /** Replaces the links to the sensors' files in a directory of readings with copies. Returns notes for the user. */

@@ -1,5 +1,5 @@
 // The reasons that warn about a campaign's results. Their conditions exist only while they are False.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { critical, info, warning } from '../advice.ts'
 import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN, LIST_VERSIONS } from '../commands.ts'
 import type { Rows } from '../row.ts'

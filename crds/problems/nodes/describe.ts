@@ -1,5 +1,5 @@
 // Makes the message of a node's problem from its facts.
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import { TRAINER_CONTAINER } from '../../common/names.ts'
 import { type Cause, type NodeProblem, OBSERVED, type Wording } from './observed.ts'
 

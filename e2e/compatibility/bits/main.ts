@@ -1,6 +1,6 @@
 // Trains models with a release's compiler and trainer. Prints the digest of their parameters, and their loss.
 // node e2e/compatibility/bits/main.ts <sources>
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type * as Training from '#training/index.ts'
 
 import { MODELS } from '../behaviour/corpus/models.ts'

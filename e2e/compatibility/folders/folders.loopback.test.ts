@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { relativeDistance } from '#e2e/faults/tiers/distance.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
 import { PRESENT, RELEASES } from '../release.ts'

@@ -5,13 +5,13 @@ import { join } from 'node:path'
 
 import { expect, it } from 'vitest'
 
-import { FileIndex } from '#datasets/folders/file-index.ts'
-import { FileStore } from '#datasets/folders/file-store.ts'
+import { FileIndex } from '#data-readers/folders/file-index.ts'
+import { FileStore } from '#data-readers/folders/file-store.ts'
 import { InitialEvaluationFile } from '#edge-agent/trainer/participant/initial-evaluation.ts'
 import { StateLossFile } from '#edge-agent/trainer/participant/state-loss.ts'
 import { ClosedRecord } from '#federation/coordinator/store/results.ts'
 import { StatisticsFiles } from '#federation/coordinator/store/statistics-files.ts'
-import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
 
 const createDirectory = async () => await mkdtempDisposable(join(tmpdir(), 'tributary-marked-'))
 

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest'
 
 import { extractWeights } from '#cli/pull/weights.ts'
 import { trainAndPublish } from '#e2e/clients/tflite/train.ts'
-import { decodeSafetensors } from '#lib/safetensors/file.ts'
+import { decodeSafetensors } from '#util/safetensors/file.ts'
 import { readModel } from '#training/onnx/read.ts'
 import type * as Form from '#training/tflite/form.ts'
 import * as present from '#training/tflite/import.ts'

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
-import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#util/process/testing/bundles.ts'
 
 import { PRESENT } from '../release.ts'
 

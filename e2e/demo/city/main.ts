@@ -5,7 +5,7 @@ import { createProgress } from '#build/common/progress.ts'
 import { toolPath } from '#build/tools/tools.ts'
 import { CITY, startCity, trainCity } from '#e2e/city/on-cluster.ts'
 import { clusterUp, productUp } from '#e2e/product/up.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 const print = (text: string): boolean => process.stdout.write(`${text}\n`)
 const progress = createProgress()

@@ -8,7 +8,7 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import type { Ref } from '#e2e/product/campaign-status.ts'
 import type { ActiveAlert, Prometheus } from '#e2e/prometheus/server.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 const ALERT_TIMEOUT_MS = 300_000
 /** The alert already fires, so the cause must be known. */

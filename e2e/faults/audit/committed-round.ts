@@ -22,7 +22,7 @@ import { acceptSpooled, createUpdateCandidate } from '#federation/coordinator/up
 import { createUpdateCheck } from '#federation/coordinator/updates/check-cache.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 export interface NodeUpdate {
   readonly values: Float32Array

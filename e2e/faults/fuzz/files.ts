@@ -3,16 +3,16 @@ import { ok } from 'node:assert'
 import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { listEmbedded } from '#datasets/folders/embedded-files.ts'
-import { toAnnotations } from '#datasets/folders/labels/label-studio.ts'
-import { SkipLog } from '#datasets/folders/skip-log.ts'
-import { aColorMask, aShard, aTask } from '#datasets/folders/testing/exports.ts'
-import { readRows } from '#datasets/formats/read.ts'
-import { toSheet, workbook } from '#datasets/formats/testing/workbook.ts'
-import { decodeImage } from '#datasets/media/decode-image.ts'
-import { MediaError } from '#datasets/media/errors.ts'
-import { createPreprocessor } from '#datasets/media/media.ts'
-import { MismatchError, UnreadableError } from '#datasets/table/errors.ts'
+import { listEmbedded } from '#data-readers/folders/embedded-files.ts'
+import { toAnnotations } from '#data-readers/folders/labels/label-studio.ts'
+import { SkipLog } from '#data-readers/folders/skip-log.ts'
+import { aColorMask, aShard, aTask } from '#data-readers/folders/testing/exports.ts'
+import { readRows } from '#data-readers/formats/read.ts'
+import { toSheet, workbook } from '#data-readers/formats/testing/workbook.ts'
+import { decodeImage } from '#data-readers/media/decode-image.ts'
+import { MediaError } from '#data-readers/media/errors.ts'
+import { createPreprocessor } from '#data-readers/media/media.ts'
+import { MismatchError, UnreadableError } from '#data-readers/table/errors.ts'
 import type { Mutator } from './mutator.ts'
 import type { Target } from './target.ts'
 
@@ -65,7 +65,7 @@ const damageMedia =
   (...names: string[]) =>
   (mutator: Mutator) =>
     mutator.bytes(
-      readFileSync(new URL(import.meta.resolve(`#datasets/media/testdata/${mutator.pick(names)}`))),
+      readFileSync(new URL(import.meta.resolve(`#data-readers/media/testdata/${mutator.pick(names)}`))),
     )
 
 /** The checksums would catch most damage to the archive, so its parts are damaged too. */

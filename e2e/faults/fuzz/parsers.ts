@@ -20,7 +20,7 @@ import { DataSummary, EvaluationResult, IntermediateOffer } from '#federation/wi
 import { validateOffer } from '#hub/campaigns/zones/validate-offer.ts'
 import { uploadHeaders } from '#hub/testing/clients.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { COLUMN_STATISTICS, DIGEST, EVALUATIONS, REQUEST, SETTINGS, SUMMARY } from './samples.ts'
 import { assertFinite, type Target } from './target.ts'
 import { FILES } from './files.ts'

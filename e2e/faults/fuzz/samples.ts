@@ -9,7 +9,7 @@ import {
 import { StatisticsRequest } from '#federation/statistics/request.ts'
 import { encodeCounts } from '#federation/statistics/response.ts'
 import type { DataSummary, EvaluationResult } from '#federation/wire/generated/tributary.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 export const SETTINGS = { ...ALL_METRICS, anomalyQuantile: 0.9 }
 export const DIGEST = computeDigest(new Uint8Array(1))

@@ -13,7 +13,7 @@ import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { findFreePorts } from '#local/free-ports.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { HUB_TLS_SECRET, SIGNING_SECRET } from '#operator/bootstrap/keyring.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { resolveEntry } from '#util/process/testing/bundles.ts'
 
 const PARTS = ['operator', 'hub'] as const
 export type Part = (typeof PARTS)[number]

@@ -6,7 +6,7 @@ import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'
 import { getModel, type Ref } from '#e2e/product/campaign-status.ts'
 import { CHART, cloudNode, hubVolume, installRelease, NAMESPACE } from '#e2e/product/install.ts'
 import { createAndDeleteNamespace, createModel, runOnModel, waitForApi } from '#e2e/product/push-scenario.ts'
-import { computeFileDigest } from '#lib/digest.ts'
+import { computeFileDigest } from '#util/digest.ts'
 import { countServingNodes, type ResNet } from './resnet.ts'
 
 const IN_NAMESPACE = `--namespace=${NAMESPACE}`

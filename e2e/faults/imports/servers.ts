@@ -12,7 +12,7 @@ import { startRegistry } from '#e2e/storage/registry.ts'
 import { startS3Server } from '#e2e/storage/s3-server.ts'
 import { writeTrustedCertificate } from '#e2e/storage/server-process.ts'
 import { reply, serveFile, startFileServer } from '#federation/storage/http/testing/file-server.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { countServingNodes, type ResNet } from './resnet.ts'
 
 const [OWNER, STRANGER] = ['imports-owner', 'imports-stranger']

@@ -12,7 +12,7 @@ import { ModelStore } from '#edge-agent/model-server/store/store.ts'
 import { ModelThread } from '#edge-agent/model-server/runtime/model-thread.ts'
 import { ShadowTrials } from '#edge-agent/model-server/install/shadow-trials.ts'
 import { KEYS } from '#edge-agent/testing/published-models.ts'
-import { digestHex } from '#lib/digest.ts'
+import { digestHex } from '#util/digest.ts'
 
 const ENTRY = new URL('../../../edge-agent/model-server/runtime/worker.ts', import.meta.url)
 

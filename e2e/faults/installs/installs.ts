@@ -11,8 +11,8 @@ import type { InstallerContext, InstallTarget } from '#edge-agent/model-server/i
 import { installModels } from '#edge-agent/model-server/install/install.ts'
 import { restoreModels } from '#edge-agent/model-server/install/restore.ts'
 import { KEYS, type PublishOptions, publish } from '#edge-agent/testing/published-models.ts'
-import { COMPILE_CACHE_ENV } from '#lib/process/testing/bundles.ts'
-import { digestHex } from '#lib/digest.ts'
+import { COMPILE_CACHE_ENV } from '#util/process/testing/bundles.ts'
+import { digestHex } from '#util/digest.ts'
 
 import { type AgentDirs, createInstallerContext } from './agent.ts'
 import type { CrashingInstall } from './install-and-die.ts'

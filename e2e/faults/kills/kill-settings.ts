@@ -1,5 +1,5 @@
 // Settings of a kill test.
-import type { BackoffOptions } from '#lib/backoff.ts'
+import type { BackoffOptions } from '#util/backoff.ts'
 import type { VictimName } from './victim.ts'
 
 export interface KillSettings {

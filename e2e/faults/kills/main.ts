@@ -5,7 +5,7 @@
  */
 import { parseArgs } from 'node:util'
 import { report, row, type Row } from '#build/report/rows.ts'
-import { RECONNECT_BACKOFF } from '#lib/backoff.ts'
+import { RECONNECT_BACKOFF } from '#util/backoff.ts'
 import type { KillSettings } from './kill-settings.ts'
 import { killAtPoints } from './kills.ts'
 import type { KillPoint } from './kill-point.ts'

@@ -4,8 +4,8 @@
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { BackoffOptions } from '#lib/backoff.ts'
-import { computeDigest } from '#lib/digest.ts'
+import type { BackoffOptions } from '#util/backoff.ts'
+import { computeDigest } from '#util/digest.ts'
 import type { Sender } from '#federation/wire/transfer/http.ts'
 import { uploadUpdate, type Update, type UploadOutcome } from '#federation/wire/transfer/upload.ts'
 import type { Rng } from './rng.ts'

@@ -14,7 +14,7 @@ import {
   type RoundState,
   type TierNode,
 } from '#federation/wire/generated/tributary.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { blobPath } from '#federation/wire/protocol.ts'
 
 type Clients = ReturnType<typeof createClients>

@@ -6,7 +6,7 @@
  */
 import { parseArgs } from 'node:util'
 import { report, row } from '#build/report/rows.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { ZERO_COUNTS, type ChaosCounts, type ChaosResult, type ChaosSettings } from './counts.ts'
 import { runChaos } from './chaos-run.ts'
 

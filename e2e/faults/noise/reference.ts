@@ -12,7 +12,7 @@ import {
   protectedTraining,
 } from '#federation/coordinator/testing/protection.ts'
 import { splitNodesNoise } from '#federation/privacy/mechanism.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 export const NODES = ['a', 'b', 'c']
 export const PARAMETERS = 2000

@@ -9,7 +9,7 @@ import { parseQuantity } from '#crds/common/quantity.ts'
 import { sandboxImage } from '#e2e/cluster/netns/node-config.ts'
 import { hubAddress, listObjects } from '#e2e/product/install.ts'
 import type { PreflightSite } from '#e2e/product/preflight-scenario.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'
 
 type Step = (site: PreflightSite, node: string, printed: string) => Promise<unknown>

@@ -1,5 +1,5 @@
 // A clock with sped-up timers. Wall-clock time stays real, because it is compared with API server timestamps.
-import { createClock, type Clock } from '#lib/clock.ts'
+import { createClock, type Clock } from '#util/clock.ts'
 
 export function fastClock(times: number): Clock {
   const real = createClock({

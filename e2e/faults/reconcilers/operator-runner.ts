@@ -7,7 +7,7 @@ import { createHarness } from '#operator/kube/testing/harness.ts'
 import { startCaches } from '#operator/runtime/caches.ts'
 import { startControllers } from '#operator/controllers.ts'
 import type { OperatorOptions } from '#operator/controllers.ts'
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 import type { FaultyHubClient } from './faulty-hub-client.ts'
 
 export interface OperatorRunnerOptions {

@@ -1,5 +1,5 @@
 // Records fault-free (golden) runs and executes fault plans concurrently.
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import type { TestEnv, Lane } from './test-env.ts'
 import { intersectTraces, formatPlan, generatePlans } from './plan.ts'
 import type { Plan, Trace } from './plan.ts'

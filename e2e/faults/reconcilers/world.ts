@@ -16,7 +16,7 @@ import type {
   FederatedRoundResource,
 } from '#operator/runtime/custom-resources.ts'
 import { toPodView } from '#operator/runtime/views.ts'
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 
 export interface LiveCaches {
   rounds: ReadonlyCache<FederatedRoundResource>

@@ -14,7 +14,7 @@ import { installRelease } from '#e2e/product/install.ts'
 import { scanImageBinaries } from '#build/release/elf-architecture.ts'
 import { buildRelease, releaseFiles } from '#build/release/release.ts'
 import { makePortablePath } from '#build/release/testing/portable-path.ts'
-import { computeFileDigest } from '#lib/digest.ts'
+import { computeFileDigest } from '#util/digest.ts'
 import packageDescription from '../../../package.json' with { type: 'json' }
 import { trainAndServe } from '../installed-release.ts'
 import { runOnCluster } from '../on-cluster.ts'

@@ -12,7 +12,7 @@ import { AcceleratedClock } from '#edge-agent/testing/accelerated-clock.ts'
 import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
 import { runTraining } from '#edge-agent/trainer/trainer.ts'
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { resolveEntry } from '#util/process/testing/bundles.ts'
 import { TransferConfiguration, type TransferConfigurationInput } from '#federation/codecs/configuration.ts'
 import {
   type CompiledModel,

@@ -12,9 +12,9 @@ import { CAMPAIGN } from '#federation/coordinator/testing/plans.ts'
 import { type PlainUpdate, TestOperator } from '#federation/privacy/masking/testing/members.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import { computeDigest } from '#util/digest.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 
 export interface SyntheticPod {
   readonly node: string

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { encodeSafetensors } from '#lib/safetensors/file.ts'
+import { encodeSafetensors } from '#util/safetensors/file.ts'
 import { auditLedger, MAX_ROUNDS } from './ledger.ts'
 
 const history = { nodes: ['a', 'b'], rounds: 2 }

@@ -4,7 +4,7 @@
  * same weight, so the published tensor shows an update that was lost or counted twice, and a local state that was lost
  * or advanced twice.
  */
-import { decodeSafetensors, encodeSafetensors, type Tensor } from '#lib/safetensors/file.ts'
+import { decodeSafetensors, encodeSafetensors, type Tensor } from '#util/safetensors/file.ts'
 
 const LEDGER = 'ledger.running_mean'
 const PIXELS = 784

@@ -1,8 +1,8 @@
 // Sends the prediction for each new row to the row's device as a command. If predictions stop for any reason, the
 // device gets the fail-safe command. Stale and undated rows are counted but not used.
 import type { ActuatorReport, ActuatorState } from '#federation/wire/generated/tributary.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { LruMap } from '#lib/lru-map.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { LruMap } from '#util/lru-map.ts'
 
 import type { Actuator } from './settings.ts'
 import { MAX_DEVICES } from '../intake/row-builder.ts'

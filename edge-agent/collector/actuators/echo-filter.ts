@@ -1,6 +1,6 @@
 // Prevents a feedback loop by recognizing an actuator's own commands in a sensor's subscription. The broker address,
 // topic and payload must all match, so a device's readings on the same topic are kept.
-import { LruMap } from '#lib/lru-map.ts'
+import { LruMap } from '#util/lru-map.ts'
 
 /** A broker is assumed to echo a message within this time. */
 const ECHO_MS = 10_000

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 
-import { NewerReadingsError, checkReadingsFormat } from '#datasets/formats/sqlite/readings-version.ts'
+import { NewerReadingsError, checkReadingsFormat } from '#data-readers/formats/sqlite/readings-version.ts'
 import type { Sensor } from '../configuration.ts'
 import type { Row } from '../row.ts'
 

@@ -2,7 +2,7 @@
 // for completeness but never decoded, and are timestamped on arrival.
 import { hash } from 'node:crypto'
 
-import { LruMap } from '#lib/lru-map.ts'
+import { LruMap } from '#util/lru-map.ts'
 
 import type { Sensor } from '../configuration.ts'
 import type { SensorIntake } from '../intake/intake.ts'

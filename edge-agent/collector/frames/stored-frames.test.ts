@@ -6,10 +6,10 @@ import { DatabaseSync } from 'node:sqlite'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { DatasetConfiguration } from '#datasets/configuration.ts'
-import type { EncodedFiles } from '#datasets/folders/encoded-files.ts'
-import { FileSet } from '#datasets/folders/file-set.ts'
-import { listFrames } from '#datasets/frames/frames.ts'
+import { DatasetConfiguration } from '#data-readers/configuration.ts'
+import type { EncodedFiles } from '#data-readers/folders/encoded-files.ts'
+import { FileSet } from '#data-readers/folders/file-set.ts'
+import { listFrames } from '#data-readers/frames/frames.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import { readRecentRows } from '../actuators/recent-rows.ts'

@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { deserialize } from 'node:v8'
 
-import type { Totals } from '#datasets/readings/aggregate.ts'
+import type { Totals } from '#data-readers/readings/aggregate.ts'
 
 export interface LegacyStep {
   readonly device: string

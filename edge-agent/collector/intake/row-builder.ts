@@ -1,7 +1,7 @@
 // Builds one row per reading, or one row per device and step (an interval of stepSeconds). Each device's own timestamps
 // decide when its steps close. Slow clocks, batches and backlogs therefore cause no data loss.
 import { RunningMedian } from './running-median.ts'
-import { CarriedValues, type SavedValues } from '#datasets/readings/carry-forward.ts'
+import { CarriedValues, type SavedValues } from '#data-readers/readings/carry-forward.ts'
 import type { Sensor } from '../configuration.ts'
 import type { Reading, Withdrawal } from '../payloads/read.ts'
 import type { RowListener } from '../row.ts'

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 
-import { readSamples } from '#datasets/testing/read-file.ts'
+import { readSamples } from '#data-readers/testing/read-file.ts'
 import { Random } from '#training/random.ts'
 import { COUNTER, CollectorFixture } from '../../testing/collector-fixture.ts'
 import { readReadings } from '../../testing/collector-process.ts'

@@ -1,5 +1,5 @@
 // Aggregates one device's readings over one step. Late readings reopen a closed step and are merged into its row.
-import { Aggregate, reduceStep, type Totals } from '#datasets/readings/aggregate.ts'
+import { Aggregate, reduceStep, type Totals } from '#data-readers/readings/aggregate.ts'
 import type { Property } from '../configuration.ts'
 import type { Reading } from '../payloads/read.ts'
 import type { Row, StepOrigin } from '../row.ts'

@@ -1,5 +1,5 @@
 // Counts timestamps that lack an offset and are read as UTC. Uses arrival times to detect another time zone.
-import { LruMap } from '#lib/lru-map.ts'
+import { LruMap } from '#util/lru-map.ts'
 
 const MINUTE_MS = 60_000
 /** Time zones differ from UTC by 1 to 14 hours, in multiples of 15 minutes. */

@@ -1,7 +1,7 @@
 // Warns when a sensor stores different quantities in one column. Only the user knows which one is intended.
 import { createHash } from 'node:crypto'
 
-import { LruMap } from '#lib/lru-map.ts'
+import { LruMap } from '#util/lru-map.ts'
 import type { Property } from '../configuration.ts'
 import { getField } from './fields.ts'
 import type { Entry, Origin } from './decoder.ts'

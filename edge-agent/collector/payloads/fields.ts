@@ -1,5 +1,5 @@
 // Looks up fields in a decoded message and converts them to numbers. Error messages must not quote values.
-import { isOutOfRange, SWITCH_WORDS } from '#datasets/readings/rules.ts'
+import { isOutOfRange, SWITCH_WORDS } from '#data-readers/readings/rules.ts'
 import type { Property } from '../configuration.ts'
 
 const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/

@@ -1,5 +1,5 @@
 // Selects each message's decoder. If no format is configured, the format is detected, starting with JSON.
-import { SWITCH_WORDS } from '#datasets/readings/rules.ts'
+import { SWITCH_WORDS } from '#data-readers/readings/rules.ts'
 import { PayloadError, isNumber } from './fields.ts'
 import { type Decoder, type DecoderContext, type Entry, MAX_BYTES } from './decoder.ts'
 import { decodeInflux } from './influx.ts'

@@ -1,5 +1,5 @@
 // Decodes JSON payloads: one reading, a list of readings, or a single value.
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 import type { Sensor } from '../configuration.ts'
 import { PayloadError, getField, findFields, hasFields, hasPath } from './fields.ts'
 import type { Entry } from './decoder.ts'

@@ -1,5 +1,5 @@
 // Extracts readings (device, timestamp, values) from a message. Unusable messages and values are counted by reason.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { Property, Sensor } from '../configuration.ts'
 import { PayloadError, getField, hasFields, hasPath, toPropertyValue } from './fields.ts'
 import { AssumedUtcTracker } from './assumed-utc.ts'

@@ -1,6 +1,6 @@
 // Decodes Sparkplug B. Birth messages declare the aliases and datatypes that later data messages rely on. Data whose
 // birth is missing is counted as skipped and triggers a rebirth request.
-import { LruMap } from '#lib/lru-map.ts'
+import { LruMap } from '#util/lru-map.ts'
 import { PayloadError } from './fields.ts'
 import type { DecoderContext, Entry, Message } from './decoder.ts'
 import { type NamedValue, groupByTime, getSelectedNames } from './named-values.ts'

@@ -1,5 +1,5 @@
 // Reads the timestamp field of a message.
-import { TimeParser } from '#datasets/time/parse-time.ts'
+import { TimeParser } from '#data-readers/time/parse-time.ts'
 import { PayloadError } from './fields.ts'
 
 /** Larger numbers are read as ms, µs or ns. 1e11 seconds is the year 5138, and 1e11 ms is the year 1973. */

@@ -4,8 +4,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 import * as z from 'zod'
 
-import { ReasonedError } from '#lib/errors.ts'
-import { readStreamBounded } from '#lib/files/bounded.ts'
+import { ReasonedError } from '#util/errors.ts'
+import { readStreamBounded } from '#util/files/bounded.ts'
 import { OUTPUT_KINDS } from '#training/data/output-kind.ts'
 import type { RequestTensor } from '../../model-server/http/inference-request.ts'
 import type { ProblemReason, Problem } from '../problems.ts'

@@ -1,6 +1,6 @@
 // Turns one sensor's rows into samples and asks the agent for one model's predictions. A sample is inferred once,
 // however many consumers want it. Times are monotonic milliseconds.
-import { LruMap } from '#lib/lru-map.ts'
+import { LruMap } from '#util/lru-map.ts'
 
 import type { Sensor } from '../configuration.ts'
 import { MAX_DEVICES } from '../intake/row-builder.ts'

@@ -1,6 +1,6 @@
 // Buffers each device's newest rows and builds the same sample that training would build from stored rows.
-import { cutWindows } from '#datasets/windows/windows.ts'
-import { LruMap } from '#lib/lru-map.ts'
+import { cutWindows } from '#data-readers/windows/windows.ts'
+import { LruMap } from '#util/lru-map.ts'
 import type { Sensor } from '../configuration.ts'
 import { MAX_CLOCK_SKEW_MS, MAX_DEVICES } from '../intake/row-builder.ts'
 import type { Row } from '../row.ts'

@@ -1,7 +1,7 @@
 // Selects what a report may send of a model's output. Of an autoencoder it never takes the reconstruction, which would
 // give the readings away. Pure.
 import { TWIN_LIMITS } from '#federation/wire/reports/twins.ts'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 import { areProbabilities, type OutputKind } from '#training/data/output-kind.ts'
 

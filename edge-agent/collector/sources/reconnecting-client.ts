@@ -1,11 +1,11 @@
 // Base class for clients that reconnect with backoff until aborted. `problem` says why a client is offline.
 import type { Logger } from 'pino'
 
-import { Backoff } from '#lib/backoff.ts'
+import { Backoff } from '#util/backoff.ts'
 import { STABLE_STREAM_MS } from '#federation/wire/stream.ts'
 
-import { describeDataFreeError } from '#lib/redact-errors.ts'
-import { sleep } from '#lib/sleep.ts'
+import { describeDataFreeError } from '#util/redact-errors.ts'
+import { sleep } from '#util/sleep.ts'
 import type { Problem } from '../problems.ts'
 import { SECRET_KEYS, type Secret, readSecret } from './secret.ts'
 

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import { existsSync, renameSync, rmSync } from 'node:fs'
 import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite'
 
-import { STATE_TABLE, checkReadingsFormat } from '#datasets/formats/sqlite/readings-version.ts'
+import { STATE_TABLE, checkReadingsFormat } from '#data-readers/formats/sqlite/readings-version.ts'
 import type { Row, StepOrigin } from '../row.ts'
 import type { StateChange } from './state.ts'
 

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 
-import { STATE_TABLE } from '#datasets/formats/sqlite/readings-version.ts'
+import { STATE_TABLE } from '#data-readers/formats/sqlite/readings-version.ts'
 
 /** A key and its value as JSON; null deletes the key. */
 export type StateChange = readonly [key: string, json: string | null]

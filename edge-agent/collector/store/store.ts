@@ -1,6 +1,6 @@
 // Passes rows and state to the writer thread. A full buffer drops its oldest rows and counts them.
-import { redactError } from '#lib/redact-errors.ts'
-import { expectReply, RequestWorker } from '#lib/worker-requests.ts'
+import { redactError } from '#util/redact-errors.ts'
+import { expectReply, RequestWorker } from '#util/worker-requests.ts'
 import type { DatabaseSettings, StoredRow } from './database.ts'
 import type { Batch, BatchReply, StoreThreadSettings } from './messages.ts'
 import { SensorState, readState } from './state.ts'

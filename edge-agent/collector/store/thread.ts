@@ -2,7 +2,7 @@
 // file has no effect outside a worker with the `readings` role.
 import { parentPort, workerData } from 'node:worker_threads'
 
-import { serveRequests } from '#lib/worker-requests.ts'
+import { serveRequests } from '#util/worker-requests.ts'
 import type { Batch, BatchReply, StoreThreadSettings } from './messages.ts'
 import { Writer } from './writer.ts'
 

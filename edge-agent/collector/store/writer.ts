@@ -1,6 +1,6 @@
 // Writes one sensor's rows. Replaces a corrupt database, and returns SQLite errors instead of throwing.
-import { redactError } from '#lib/redact-errors.ts'
-import { NewerReadingsError } from '#datasets/formats/sqlite/readings-version.ts'
+import { redactError } from '#util/redact-errors.ts'
+import { NewerReadingsError } from '#data-readers/formats/sqlite/readings-version.ts'
 import { type DatabaseSettings, SensorDatabase, type StoredRow, isCorrupt, quarantine } from './database.ts'
 import type { Changes, WriteResult } from './messages.ts'
 import type { StateChange } from './state.ts'

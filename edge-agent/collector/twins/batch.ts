@@ -2,7 +2,7 @@
 import { type DatasetTwins, type DevicePrediction, TwinUpdate } from '#federation/wire/generated/tributary.ts'
 import { TWIN_LIMITS } from '#federation/wire/reports/twins.ts'
 
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import type { DeviceUpdate, Outgoing, ReportLoop } from './report-loop.ts'
 
 /** A field's tag and length. */

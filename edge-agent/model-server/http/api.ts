@@ -2,7 +2,7 @@
 import { type Context, type Handler, Hono } from 'hono'
 
 import { getWeightsPath, isWeightsOnly } from '#federation/artifact/model-format.ts'
-import { memoryLimit } from '#lib/process/memory.ts'
+import { memoryLimit } from '#util/process/memory.ts'
 import type { QuantizedPort } from '#training/tflite/quantized/record.ts'
 
 import type { BearerTokens } from './bearer-tokens.ts'

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import type { Logger } from 'pino'
 
-import { readFileBounded } from '#lib/files/bounded.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
 import { SettingsError } from '../../settings-error.ts'
 
 const SCOPES = ['inference', 'feedback'] as const

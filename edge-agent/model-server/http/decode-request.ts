@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 
 import type { Context } from 'hono'
 
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 
 import type { ActiveModel } from '../install/catalog.ts'

@@ -9,8 +9,8 @@ import { getRequestListener } from '@hono/node-server'
 import type { Hono } from 'hono'
 import type { Logger } from 'pino'
 
-import { followFiles } from '#lib/files/follow.ts'
-import { parseKeyPair } from '#lib/pem.ts'
+import { followFiles } from '#util/files/follow.ts'
+import { parseKeyPair } from '#util/pem.ts'
 import { limitConnections } from './connection-limit.ts'
 import { SettingsError } from '../../settings-error.ts'
 

@@ -1,5 +1,5 @@
 // Pads the lists of a table request as nodes pad those of their data, and derives their masks.
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 import type { DescribedColumn } from '#training/data/data-description.ts'
 
 import type { TensorDescription } from '../runtime/messages.ts'

@@ -6,7 +6,7 @@ import type { HttpBindings } from '@hono/node-server'
 import type { Context } from 'hono'
 import * as z from 'zod'
 
-import { sniffFormat } from '#datasets/media/sniff.ts'
+import { sniffFormat } from '#data-readers/media/sniff.ts'
 
 import { HttpError, warn } from './errors.ts'
 import { measureJson } from './json-size.ts'

@@ -3,9 +3,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
 
-import { collectGarbage, privateMemory } from '#lib/process/memory.ts'
+import { collectGarbage, privateMemory } from '#util/process/memory.ts'
 
-import { formatMiB } from '#lib/text/bytes.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 import { HttpError } from './errors.ts'
 
 const KIB = 1024

@@ -1,5 +1,5 @@
 // Works out how many values each column of a table request has per row. A column may be a whole array.
-import { product, sum } from '#lib/sum.ts'
+import { product, sum } from '#util/sum.ts'
 import type { DescribedColumn } from '#training/data/data-description.ts'
 
 import type { TensorDescription } from '../runtime/messages.ts'

@@ -1,9 +1,9 @@
 // Converts a table request to model inputs. KServe and MLServer clients send tables as one tensor per column.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { DescribedColumn } from '#training/data/data-description.ts'
 
-import { Classes } from '#datasets/table/classes.ts'
-import { isMissing } from '#datasets/table/missing.ts'
+import { Classes } from '#data-readers/table/classes.ts'
+import { isMissing } from '#data-readers/table/missing.ts'
 import { fromBinary } from './binary-tensors.ts'
 import type { RequestTensor } from './inference-request.ts'
 import {

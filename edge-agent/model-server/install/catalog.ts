@@ -5,8 +5,8 @@ import { qualifiedName } from '#federation/model-name.ts'
 import type { ServedDetails, ServedModel, Trust } from '#federation/wire/generated/tributary.ts'
 
 import { findSigner, keyId } from '#federation/artifact/dsse.ts'
-import { resolveLive } from '#lib/live.ts'
-import { memoizeLast } from '#lib/memoize.ts'
+import { resolveLive } from '#util/live.ts'
+import { memoizeLast } from '#util/memoize.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import { InferenceStats } from '../monitoring/inference-stats.ts'

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 
 import * as z from 'zod'
 
-import { writeRecord } from '#lib/files/records.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { readBootId } from '#lib/process/crash-journal.ts'
+import { writeRecord } from '#util/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { readBootId } from '#util/process/crash-journal.ts'
 
 import { readOptionalRecord } from '../store/optional-record.ts'
 import type { ModelStore } from '../store/store.ts'

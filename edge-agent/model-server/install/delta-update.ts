@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { type BlobReference, blobFile, partialFile } from '#federation/wire/blob-files.ts'
-import { getFileSize } from '#lib/files/records.ts'
+import { getFileSize } from '#util/files/records.ts'
 
 import { type LoadingContext, mapLoadErrors } from './load.ts'
 import { ModelRejectedError } from '../store/rejections.ts'

@@ -8,7 +8,7 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { encodeModelDelta } from '#federation/artifact/model-delta.ts'
-import { digestHex, computeDigest } from '#lib/digest.ts'
+import { digestHex, computeDigest } from '#util/digest.ts'
 
 import {
   KEYS,

@@ -1,8 +1,8 @@
 // Loads a verified model into a thread, and maps load errors to rejection reasons.
 import type { Logger } from 'pino'
 
-import { computeDigest } from '#lib/digest.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { computeDigest } from '#util/digest.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
-import { digestHex } from '#lib/digest.ts'
+import { digestHex } from '#util/digest.ts'
 
 import { publish } from '../../testing/published-models.ts'
 import type { InstallTarget } from './install-version.ts'

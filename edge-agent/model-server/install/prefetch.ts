@@ -2,7 +2,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { digestHex } from '#lib/digest.ts'
+import { digestHex } from '#util/digest.ts'
 
 import { type InstallerContext, BlobPendingError, type InstallTarget } from './install-version.ts'
 

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { encodeModelDelta } from '#federation/artifact/model-delta.ts'
 import { blobFile } from '#federation/wire/blob-files.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 import { AgentClient } from '../../collector/predictions/agent-client.ts'
 import { flip, KEYS, publish, type Published, publishWeights } from '../../testing/published-models.ts'

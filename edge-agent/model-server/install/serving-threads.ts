@@ -1,8 +1,8 @@
 // Applies a model's thread count. ONNX Runtime fixes it per session, so a change loads the active version again. A
 // failure never rejects the version: it keeps serving, and the report shows the threads that it really has.
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
-import { backoffMs } from '#lib/backoff.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { backoffMs } from '#util/backoff.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 import type { ModelRuntime } from '../runtime/no-runtime.ts'
 import { readThreads, writeThreads } from '../store/serving-settings.ts'

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 
 import { KEYS, publish, scalingModel } from '../../testing/published-models.ts'
 import { Catalog } from './catalog.ts'

@@ -1,8 +1,8 @@
 // Loads the previous or next version as a shadow model when the hub requests a comparison with the active version.
 // Shadow models are loaded from disk and are unloaded before an install.
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
-import type { SerialQueue } from '#lib/serial-queue.ts'
-import { computeDigest } from '#lib/digest.ts'
+import type { SerialQueue } from '#util/serial-queue.ts'
+import { computeDigest } from '#util/digest.ts'
 
 import type { HubSilence } from '../monitoring/hub-silence.ts'
 import type { InstallerContext, InstallTarget } from './install-version.ts'

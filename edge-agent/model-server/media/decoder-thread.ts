@@ -1,12 +1,12 @@
 // Entry point of the thread that decodes the files of requests, with the code that decodes them for training.
 import { type MessagePort, parentPort } from 'node:worker_threads'
 
-import { MediaError } from '#datasets/media/errors.ts'
-import { createPreprocessor } from '#datasets/media/media.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { collectGarbage } from '#lib/process/memory.ts'
-import { ownRole } from '#lib/process/role.ts'
-import { serveRequests } from '#lib/worker-requests.ts'
+import { MediaError } from '#data-readers/media/errors.ts'
+import { createPreprocessor } from '#data-readers/media/media.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { collectGarbage } from '#util/process/memory.ts'
+import { ownRole } from '#util/process/role.ts'
+import { serveRequests } from '#util/worker-requests.ts'
 
 import type { DecoderReply, DecoderRequest } from './messages.ts'
 

@@ -1,7 +1,7 @@
 import { pino } from 'pino'
 import { afterAll, describe, expect, it } from 'vitest'
 
-import { encodePng } from '#datasets/media/encode.ts'
+import { encodePng } from '#data-readers/media/encode.ts'
 
 import { colorModel, drawPixels, plainPng } from '../../testing/media-models.ts'
 import { publish } from '../../testing/published-models.ts'

@@ -3,9 +3,9 @@
 // tied to a model, because terminating a thread inside libvips could abort the process.
 import type { Logger } from 'pino'
 
-import { getErrorMessage } from '#lib/errors.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
-import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
+import { expectReply, type Failure, RequestWorker } from '#util/worker-requests.ts'
 import type { AudioDescription } from '#training/data/media.ts'
 
 import { HttpError } from '../http/errors.ts'

@@ -1,5 +1,5 @@
 // Describes the input of a model that takes images or recordings, from the description in the version's own file.
-import { MAX_PIXELS } from '#datasets/media/preprocessor.ts'
+import { MAX_PIXELS } from '#data-readers/media/preprocessor.ts'
 import { listInputs } from '#training/data/inputs.ts'
 import type { AudioDescription, MediaDescription } from '#training/data/media.ts'
 

@@ -1,5 +1,5 @@
 // Splits a multipart/form-data body, as curl -F and HTML forms send it. The parts are views of the body.
-import { sniffFormat } from '#datasets/media/sniff.ts'
+import { sniffFormat } from '#data-readers/media/sniff.ts'
 
 import { HttpError } from '../http/errors.ts'
 import { formatNames } from '../http/table-request.ts'

@@ -2,9 +2,9 @@
 // elements of a BYTES tensor. A file's own bytes decide its format, because clients send arbitrary content types.
 import type { Context } from 'hono'
 
-import { sniffFormat } from '#datasets/media/sniff.ts'
-import { isMissing } from '#datasets/table/missing.ts'
-import { parseNumber } from '#datasets/table/parse-cell.ts'
+import { sniffFormat } from '#data-readers/media/sniff.ts'
+import { isMissing } from '#data-readers/table/missing.ts'
+import { parseNumber } from '#data-readers/table/parse-cell.ts'
 
 import { splitElements } from '../http/binary-tensors.ts'
 import { HttpError } from '../http/errors.ts'

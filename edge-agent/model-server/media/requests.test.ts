@@ -3,7 +3,7 @@ import { crc32, gzipSync } from 'node:zlib'
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
-import { encodeJpeg, encodePng, encodeWav } from '#datasets/media/encode.ts'
+import { encodeJpeg, encodePng, encodeWav } from '#data-readers/media/encode.ts'
 
 import { colorModel, drawPixels, levelModel, maskModel, plainPng } from '../../testing/media-models.ts'
 import { scalingModel } from '../../testing/published-models.ts'

@@ -2,8 +2,8 @@
 // their counts never leave the node. A day is extended until it has at least 1,000 predictions.
 import * as z from 'zod'
 
-import { writeRecord } from '#lib/files/records.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { writeRecord } from '#util/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 

@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from 'node:util'
 
 import type { Logger } from 'pino'
 
-import { memoryLimit } from '#lib/process/memory.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { memoryLimit } from '#util/process/memory.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
-import { formatMiB } from '#lib/text/bytes.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 import type { InferenceStats } from './inference-stats.ts'
 import type { ActiveModel } from '../install/catalog.ts'
 import { estimateWorkingBytes } from '../runtime/input-checks.ts'

@@ -1,8 +1,8 @@
 // Child process that builds and smoke-tests a personalized model. The result is returned, never written, so that no
 // unsigned model is on disk and a full disk does not prevent a restore. In other processes, this file is inert.
-import { readFileBounded } from '#lib/files/bounded.ts'
-import { ownRole } from '#lib/process/role.ts'
-import { serveParent } from '#lib/process/serve-parent.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
+import { ownRole } from '#util/process/role.ts'
+import { serveParent } from '#util/process/serve-parent.ts'
 
 import type { PersonalizeJob } from '../runtime/messages.ts'
 import { Session } from '../runtime/session.ts'

@@ -4,7 +4,7 @@ import type { Logger } from 'pino'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import type { PersonalState } from '#federation/wire/generated/tributary.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 import type { IsolatedLoader } from '../runtime/loader.ts'
 import type { ModelThread } from '../runtime/model-thread.ts'

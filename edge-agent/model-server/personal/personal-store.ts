@@ -11,10 +11,10 @@ import {
   type PersonalFile,
 } from '#edge-agent/state-dir/personal-file.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { listDirectory } from '#lib/files/records.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { listDirectory } from '#util/files/records.ts'
 
 import { isObjectName, type ModelStore } from '../store/store.ts'
 import type { ModelName } from '../store/verify.ts'

@@ -9,7 +9,7 @@ import {
   type PersonalParameters,
 } from '#edge-agent/state-dir/personal-file.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 import { PersonalError } from './reasons.ts'
 

@@ -1,10 +1,10 @@
 // Applies a delta in a child process. The work takes seconds of CPU and several times the model's memory.
 import { applyModelDelta } from '#federation/artifact/model-delta.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { ownRole } from '#lib/process/role.ts'
-import { serveParent } from '#lib/process/serve-parent.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { readFileBounded } from '#lib/files/bounded.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { ownRole } from '#util/process/role.ts'
+import { serveParent } from '#util/process/serve-parent.ts'
+import { computeDigest } from '#util/digest.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
 import { MAX_BLOB_BYTES } from '#federation/wire/protocol.ts'
 
 import type { DeltaJob } from './messages.ts'

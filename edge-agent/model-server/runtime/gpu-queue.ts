@@ -1,8 +1,8 @@
 // Lets one model thread at a time use the process's WebGPU device, which is not thread-safe. The main thread starts all
 // model threads, so its queue orders them all. Web Locks (`locks` of node:worker_threads) cannot replace the queue:
 // Node.js 24 sometimes grants an exclusive lock to two threads at once.
-import { SerialQueue } from '#lib/serial-queue.ts'
-import type { Failure, RequestWorker } from '#lib/worker-requests.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
+import type { Failure, RequestWorker } from '#util/worker-requests.ts'
 
 import type { ModelReply, ModelRequest } from './messages.ts'
 

@@ -1,7 +1,7 @@
 // Moves a model to the GPU only if its output for a synthetic request matches the CPU's.
 import { gpuOptions, findGpuProblem } from '#training/runtime/gpu/provider.ts'
 import { InferenceSession } from '#training/onnx/onnx-runtime.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 /** The allowed difference, as a fraction of the output's largest absolute value. */
 const TOLERANCE = 1e-3

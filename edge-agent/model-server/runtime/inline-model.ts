@@ -1,6 +1,6 @@
 // A second session of a tiny model, on the HTTP thread. Waking the model's thread would cost more than the computation.
-import { getErrorMessage } from '#lib/errors.ts'
-import type { Failure } from '#lib/worker-requests.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import type { Failure } from '#util/worker-requests.ts'
 
 import { isSmallestSize } from './input-checks.ts'
 import type { ModelReply, ModelRequest } from './messages.ts'

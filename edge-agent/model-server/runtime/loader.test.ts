@@ -8,9 +8,9 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { ensureAddon } from '#kernels/native/build.ts'
-import { CrashJournal } from '#lib/process/crash-journal.ts'
+import { CrashJournal } from '#util/process/crash-journal.ts'
 import { modelBytes, node } from '#training/testdata/models.ts'
-import { digestHex } from '#lib/digest.ts'
+import { digestHex } from '#util/digest.ts'
 
 import { KEYS, type Published, publish } from '../../testing/published-models.ts'
 import { Catalog } from '../install/catalog.ts'

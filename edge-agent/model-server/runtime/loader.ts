@@ -1,8 +1,8 @@
 // Loads models without letting an oversized model crash the server. A new version is first smoke-tested in a child
 // process, which may use only the free memory. A version that has crashed the server twice is not loaded again.
-import { ChildProcessError, type ChildOptions, runInChild } from '#lib/process/child.ts'
-import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
-import { memoryKills } from '#lib/process/memory.ts'
+import { ChildProcessError, type ChildOptions, runInChild } from '#util/process/child.ts'
+import { type CrashJournal, QuarantinedError } from '#util/process/crash-journal.ts'
+import { memoryKills } from '#util/process/memory.ts'
 import type { BlobReference } from '#federation/wire/blob-files.ts'
 
 import type { DeltaJob, PersonalizeJob, SmokeTestJob } from './messages.ts'

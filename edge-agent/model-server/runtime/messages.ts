@@ -1,6 +1,6 @@
 // Tensor types, and the messages exchanged with model threads and child processes.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { ServedType } from '#training/onnx/served-types.ts'
 import type { DataDescription, DescribedColumn } from '#training/data/data-description.ts'
 import { getColumnIndex, type WindowShape } from '#training/data/windows.ts'

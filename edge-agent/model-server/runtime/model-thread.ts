@@ -1,8 +1,8 @@
 // Runs a model in its own worker thread, so that it cannot block other models, health checks or the hub stream. The
 // bounded queue lives on the main thread, so a request that times out or is aborted while queued never runs.
 // The main thread computes only single samples of a tiny model (tiny-model.ts).
-import { getErrorMessage } from '#lib/errors.ts'
-import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { expectReply, type Failure, RequestWorker } from '#util/worker-requests.ts'
 import '#training/onnx/no-telemetry.ts'
 import { type ModelWorker, requestOnGpu, stopOnGpu } from './gpu-queue.ts'
 import { InlineModel } from './inline-model.ts'

@@ -2,7 +2,7 @@
 import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
 import * as ort from '#training/onnx/onnx-runtime.ts'
 import { readRecord } from '#training/tflite/quantized/record.ts'
-import { tryCall } from '#lib/attempt.ts'
+import { tryCall } from '#util/attempt.ts'
 
 import {
   ELEMENT_ARRAYS,

@@ -1,7 +1,7 @@
 // Child process that smoke-tests a model before the server loads it. In other processes, this file is inert.
-import { ownRole } from '#lib/process/role.ts'
-import { serveParent } from '#lib/process/serve-parent.ts'
-import { readFileBounded } from '#lib/files/bounded.ts'
+import { ownRole } from '#util/process/role.ts'
+import { serveParent } from '#util/process/serve-parent.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
 
 import type { SmokeTestJob } from './messages.ts'
 import { Session } from './session.ts'

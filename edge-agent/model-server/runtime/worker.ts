@@ -1,10 +1,10 @@
 // Entry point of a model's worker thread, the decoder thread and the smoke-test process. Elsewhere, it does nothing.
 import { type MessagePort, isMainThread, parentPort, workerData } from 'node:worker_threads'
 
-import { getErrorMessage } from '#lib/errors.ts'
-import { collectGarbage, shrinkHeapSoon } from '#lib/process/memory.ts'
-import { ownRole } from '#lib/process/role.ts'
-import { serveRequests } from '#lib/worker-requests.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { collectGarbage, shrinkHeapSoon } from '#util/process/memory.ts'
+import { ownRole } from '#util/process/role.ts'
+import { serveRequests } from '#util/worker-requests.ts'
 
 import { estimateTensorBytes } from './input-checks.ts'
 import type { ModelReply, ModelRequest, ModelThreadSettings, SessionSettings } from './messages.ts'

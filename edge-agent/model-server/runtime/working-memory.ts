@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import * as z from 'zod'
 
-import { memoryLimit, privateMemory } from '#lib/process/memory.ts'
+import { memoryLimit, privateMemory } from '#util/process/memory.ts'
 
 /** Protobuf bytes of the loop operators. A model with loops is not profiled: its profile would be unbounded. */
 const LOOPS = ['\x22\x04Loop', '\x22\x04Scan']

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 
 import * as z from 'zod'
 
-import { readRecord, writeRecord } from '#lib/files/records.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 
 import type { ModelStore } from './store.ts'
 import type { OverrideCommand } from './override-commands.ts'

@@ -2,7 +2,7 @@
 import type { Logger } from 'pino'
 import type { z } from 'zod'
 
-import { readRecord } from '#lib/files/records.ts'
+import { readRecord } from '#util/files/records.ts'
 
 export type WarningLog = Pick<Logger, 'warn'>
 

@@ -1,6 +1,6 @@
 // All reasons why the agent may not have loaded a desired version. docs/reference/api.md shows the same list.
-import { isDiskUnusable } from '#lib/files/disk-errors.ts'
-import { getErrorMessage, ReasonedError } from '#lib/errors.ts'
+import { isDiskUnusable } from '#util/files/disk-errors.ts'
+import { getErrorMessage, ReasonedError } from '#util/errors.ts'
 
 export const REJECTION_REASONS = {
   DownloadFailed: 'The manifest or the model could not be downloaded from the hub. The agent retries.',

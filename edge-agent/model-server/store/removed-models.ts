@@ -1,8 +1,8 @@
 // Records the last version of each removed model, so that removing a model cannot bypass the downgrade check.
 import * as z from 'zod'
 
-import { writeRecord } from '#lib/files/records.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { writeRecord } from '#util/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 
 import { type WarningLog, readOptionalRecord } from './optional-record.ts'
 import type { SignedVersion } from './downgrade-check.ts'

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import * as z from 'zod'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
-import { writeRecord } from '#lib/files/records.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { writeRecord } from '#util/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 
 import { readOptionalRecord } from './optional-record.ts'
 import { type ModelStore, versionName } from './store.ts'

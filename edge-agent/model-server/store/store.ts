@@ -16,11 +16,11 @@ import {
   ModelFormat,
   WEIGHTS_DIR,
 } from '#federation/artifact/model-format.ts'
-import { getFileSize } from '#lib/files/records.ts'
-import { digestHex, computeDigest } from '#lib/digest.ts'
-import { isMissing } from '#lib/files/disk-errors.ts'
-import { fsyncPath, writeDurably } from '#lib/files/durable.ts'
-import { readFileBounded } from '#lib/files/bounded.ts'
+import { getFileSize } from '#util/files/records.ts'
+import { digestHex, computeDigest } from '#util/digest.ts'
+import { isMissing } from '#util/files/disk-errors.ts'
+import { fsyncPath, writeDurably } from '#util/files/durable.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
 import { MAX_BLOB_BYTES } from '#federation/wire/protocol.ts'
 
 import type { WarningLog } from './optional-record.ts'

@@ -3,7 +3,7 @@
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { extractTflite } from '#federation/artifact/tflite-form.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 
 import type { ModelStore, StoredDir } from './store.ts'
 import { checkManifest, checkModel, type TrustedKeys } from './verify.ts'

@@ -3,12 +3,12 @@
 import type { KeyObject } from 'node:crypto'
 import { open } from 'node:fs/promises'
 
-import { type Live, resolveLive } from '#lib/live.ts'
+import { type Live, resolveLive } from '#util/live.ts'
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
-import { computeDigest, computeFileDigest } from '#lib/digest.ts'
-import { readHeader } from '#lib/safetensors/file.ts'
-import { SafetensorsError } from '#lib/safetensors/header.ts'
+import { computeDigest, computeFileDigest } from '#util/digest.ts'
+import { readHeader } from '#util/safetensors/file.ts'
+import { SafetensorsError } from '#util/safetensors/header.ts'
 
 import { ModelRejectedError } from './rejections.ts'
 

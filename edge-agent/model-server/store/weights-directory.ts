@@ -7,8 +7,8 @@ import { chmod, link, mkdir, readlink, rename, rm, stat, symlink } from 'node:fs
 import { basename, dirname, join } from 'node:path'
 
 import { CURRENT_LINK } from '#federation/artifact/model-format.ts'
-import { fsyncPath, writeDurably } from '#lib/files/durable.ts'
-import { getFileSize, listDirectory } from '#lib/files/records.ts'
+import { fsyncPath, writeDurably } from '#util/files/durable.ts'
+import { getFileSize, listDirectory } from '#util/files/records.ts'
 
 import type { ModelIdentity, ModelName } from './verify.ts'
 

@@ -4,11 +4,11 @@ import { type FileHandle, open, readFile } from 'node:fs/promises'
 
 import { TensorDescriptor } from '#federation/trainer/descriptor.ts'
 import { requireField, TrainingFailure } from '#federation/wire/training-failures.ts'
-import { readExactly, readHeader } from '#lib/safetensors/file.ts'
-import { isFloatDtype, readFloats, writeFloats } from '#lib/safetensors/floats.ts'
-import { countBytes, DTYPE_BYTES, planFile, type StoredTensor } from '#lib/safetensors/header.ts'
+import { readExactly, readHeader } from '#util/safetensors/file.ts'
+import { isFloatDtype, readFloats, writeFloats } from '#util/safetensors/floats.ts'
+import { countBytes, DTYPE_BYTES, planFile, type StoredTensor } from '#util/safetensors/header.ts'
 
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import type { ModelFiles } from '../jobs.ts'
 
 /** A tensor in an open file. */

@@ -4,9 +4,9 @@ import { type FileHandle, open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { MAX_BLOB_BYTES } from '#federation/wire/protocol.ts'
-import { RunningDigest } from '#lib/digest.ts'
-import { fsyncPath } from '#lib/files/durable.ts'
-import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
+import { RunningDigest } from '#util/digest.ts'
+import { fsyncPath } from '#util/files/durable.ts'
+import { retryOnFullDisk } from '#util/files/reclaim-space.ts'
 
 import type { StateVector } from '../outbox/client-state.ts'
 import { describeStateFile } from '../outbox/write-update.ts'

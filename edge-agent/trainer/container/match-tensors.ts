@@ -1,10 +1,10 @@
 // Matches the tensors of a trainer's result with the model's by name and shape. A partial match is rejected, because the
 // published model would load and predict wrongly. Messages for the status quote only the model's own names.
 import type { TensorDescriptor } from '#federation/trainer/descriptor.ts'
-import { isFloatDtype } from '#lib/safetensors/floats.ts'
-import type { TensorInfo } from '#lib/safetensors/header.ts'
+import { isFloatDtype } from '#util/safetensors/floats.ts'
+import type { TensorInfo } from '#util/safetensors/header.ts'
 
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { InvalidResultError } from './failures.ts'
 
 export interface Match<Tensor> {

@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { MetricsReport } from '#federation/trainer/metrics.ts'
 import { selectWarnings, TRAINER_WARNINGS } from '#federation/trainer/report.ts'
 
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 import { InvalidResultError, toReportedFailure } from './failures.ts'
 import { listNames } from './match-tensors.ts'
 

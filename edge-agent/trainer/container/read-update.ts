@@ -2,9 +2,9 @@
 import type { FileHandle } from 'node:fs/promises'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { readHeader } from '#lib/safetensors/file.ts'
-import { isFloatDtype, readFloats, writeFloats } from '#lib/safetensors/floats.ts'
-import { SafetensorsError } from '#lib/safetensors/header.ts'
+import { readHeader } from '#util/safetensors/file.ts'
+import { isFloatDtype, readFloats, writeFloats } from '#util/safetensors/floats.ts'
+import { SafetensorsError } from '#util/safetensors/header.ts'
 
 import { InvalidResultError } from './failures.ts'
 import {

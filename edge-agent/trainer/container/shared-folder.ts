@@ -4,7 +4,7 @@ import { constants } from 'node:fs'
 import { type FileHandle, open, readdir, rename, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
+import { retryOnFullDisk } from '#util/files/reclaim-space.ts'
 
 import { InvalidResultError } from './failures.ts'
 

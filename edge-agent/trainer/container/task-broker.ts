@@ -4,8 +4,8 @@
 import type { Logger } from 'pino'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
-import { raceAbort, sleepUnlessAborted } from '#lib/sleep.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
+import { raceAbort, sleepUnlessAborted } from '#util/sleep.ts'
 
 import { InvalidResultError } from './failures.ts'
 import type { SharedFolder } from './shared-folder.ts'

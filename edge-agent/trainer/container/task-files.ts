@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises'
 import { basename } from 'node:path'
 
 import { VerifiedFiles } from '#federation/wire/verified-files.ts'
-import { computeDigest, digestHex } from '#lib/digest.ts'
+import { computeDigest, digestHex } from '#util/digest.ts'
 
 import type { GlobalModel } from './global-model.ts'
 import { copyFile } from './local-state.ts'

@@ -1,16 +1,16 @@
 // Loads a node's samples and splits them into training and held-out sets. Reads static data once, and growing data once
 // per round. A restarted round sees the same samples. A sample that was trained on is never held out.
-import { type LocalReport, toSentReport } from '#datasets/table/notes.ts'
+import { type LocalReport, toSentReport } from '#data-readers/table/notes.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { type DataReport, MAX_NOTES } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
-import type { DatasetConfiguration } from '#datasets/configuration.ts'
-import type { Dataset } from '#datasets/dataset.ts'
-import type { TableOptions } from '#datasets/read.ts'
-import { getRowsOptions } from '#datasets/row-protection.ts'
-import { applySplit, type SampleSet, type SplitOptions, type SplitSources } from '#datasets/sample-set.ts'
-import { toSampleSet } from '#datasets/table-set.ts'
+import type { DatasetConfiguration } from '#data-readers/configuration.ts'
+import type { Dataset } from '#data-readers/dataset.ts'
+import type { TableOptions } from '#data-readers/read.ts'
+import { getRowsOptions } from '#data-readers/row-protection.ts'
+import { applySplit, type SampleSet, type SplitOptions, type SplitSources } from '#data-readers/sample-set.ts'
+import { toSampleSet } from '#data-readers/table-set.ts'
 import type { DataJob, GraphJob, SurveyJob } from '../jobs.ts'
 import type { HistoryStore } from './history-store.ts'
 import { type Extent, type SampleRecord, SampleRecords } from './sample-record.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 
-import type { LabeledSource } from '#datasets/sample-set.ts'
+import type { LabeledSource } from '#data-readers/sample-set.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { toSource } from '#training/runtime/sample-source.ts'
 

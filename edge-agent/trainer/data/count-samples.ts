@@ -1,8 +1,8 @@
 // Counts the samples that a loss or an update really comes from.
-import type { LabeledSource } from '#datasets/sample-set.ts'
+import type { LabeledSource } from '#data-readers/sample-set.ts'
 import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { raiseFloor } from '#federation/statistics/held-floor.ts'
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { getSampleWeight, getTrainingWeight } from '#training/runtime/sample-weights.ts'
 import { newBatch } from '#training/runtime/samples.ts'

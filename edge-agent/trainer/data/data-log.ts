@@ -1,7 +1,7 @@
 // The log lines that a training pod writes after reading its data set. `tributary run` parses and prints them.
 import type { Logger } from 'pino'
 
-import { getNoteTexts, listUncovered, type LocalReport, toDetailed } from '#datasets/table/notes.ts'
+import { getNoteTexts, listUncovered, type LocalReport, toDetailed } from '#data-readers/table/notes.ts'
 import { describeData } from '#federation/wire/reports/data-report.ts'
 
 /** Message of the log line whose `data` field is a DataReport. */

@@ -2,7 +2,7 @@
 // leaves the node.
 import { createHash } from 'node:crypto'
 
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { SampleSource, TrainingManifest } from '#training/index.ts'
 import { newBatch, sequentialIndices } from '#training/runtime/samples.ts'
 

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import * as z from 'zod'
 
-import { addToHistory, applyHistory, type History, joinNumbers, NO_HISTORY } from '#datasets/history.ts'
-import type { Division, SampleIdentity, SplitIndices } from '#datasets/sample-set.ts'
+import { addToHistory, applyHistory, type History, joinNumbers, NO_HISTORY } from '#data-readers/history.ts'
+import type { Division, SampleIdentity, SplitIndices } from '#data-readers/sample-set.ts'
 import { NO_RECORD } from '#federation/wire/reports/released-messages.ts'
-import { readArrayFile, toFloat64s, writeArrayFile } from '#lib/files/array-file.ts'
+import { readArrayFile, toFloat64s, writeArrayFile } from '#util/files/array-file.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
 import { DirectoryLock } from '../../state-dir/lock.ts'

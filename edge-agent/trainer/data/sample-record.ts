@@ -2,9 +2,9 @@
 // held-out set begins, so that no sample is held out after it was trained on.
 import * as z from 'zod'
 
-import { writeDurably } from '#lib/files/durable.ts'
-import { describeNewerFormat } from '#lib/files/format-version.ts'
-import { tryReadRecord } from '#lib/files/records.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { describeNewerFormat } from '#util/files/format-version.ts'
+import { tryReadRecord } from '#util/files/records.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 

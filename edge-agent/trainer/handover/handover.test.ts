@@ -10,7 +10,7 @@ import { applyPersonalParameters } from '#edge-agent/model-server/personal/apply
 import { decodePersonalFile } from '#edge-agent/state-dir/personal-file.ts'
 import { blobFile } from '#federation/wire/blob-files.ts'
 import { TrainAssignment } from '#federation/wire/generated/tributary.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { compilePersonalized } from '#training/compiler/personalization.ts'
 import { localRanges } from '#training/local-ranges.ts'
 import {

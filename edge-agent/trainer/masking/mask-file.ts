@@ -4,10 +4,10 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { applyMasks, type Mask } from '#federation/privacy/masking/masks.ts'
 import { MaskingError } from '#federation/privacy/masking/messages.ts'
 import { type Encoding, Quantizer, sumSquares } from '#federation/privacy/masking/quantize.ts'
-import { RunningDigest } from '#lib/digest.ts'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
+import { RunningDigest } from '#util/digest.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
 
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import type { FinishedUpdate } from '../outbox/outbox.ts'
 
 export interface MaskJob {

@@ -23,7 +23,7 @@ import { serializeProtection } from '#federation/privacy/settings.ts'
 import type { MaskReady, MaskShares, MaskTask } from '#federation/wire/generated/tributary.ts'
 import { updatePath } from '#federation/wire/protocol.ts'
 import { digestTraining } from '#federation/wire/training-digest.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 import { ensureIdentityKey } from '../../state-dir/identity.ts'
 import { ENTRY } from '../../testing/edge-process.ts'

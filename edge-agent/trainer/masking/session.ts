@@ -7,8 +7,8 @@ import * as z from 'zod'
 
 import { Secrets } from '#federation/privacy/masking/member.ts'
 import { HeldShare, MaskingError, MemberKeys, Shares } from '#federation/privacy/masking/messages.ts'
-import { fsyncPath } from '#lib/files/durable.ts'
-import { readRecord, removeTemporaryFiles, writeRecord } from '#lib/files/records.ts'
+import { fsyncPath } from '#util/files/durable.ts'
+import { readRecord, removeTemporaryFiles, writeRecord } from '#util/files/records.ts'
 
 import { UNMASKED_FILE } from '../../state-dir/empty.ts'
 import { FinishedUpdate } from '../outbox/outbox.ts'

@@ -16,7 +16,7 @@ import {
   TestOperator,
 } from '#federation/privacy/masking/testing/members.ts'
 import type { MaskTask } from '#federation/wire/generated/tributary.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 import { emptyDir } from '../../state-dir/empty.ts'
 import type { FinishedUpdate } from '../outbox/outbox.ts'

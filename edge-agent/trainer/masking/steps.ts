@@ -17,8 +17,8 @@ import {
 import { Group, MaskingError, type Share } from '#federation/privacy/masking/messages.ts'
 import type { Encoding } from '#federation/privacy/masking/quantize.ts'
 import type { MaskTask, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
-import { computeFileDigest } from '#lib/digest.ts'
-import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
+import { computeFileDigest } from '#util/digest.ts'
+import { retryOnFullDisk } from '#util/files/reclaim-space.ts'
 
 import type { FinishedUpdate, Outbox } from '../outbox/outbox.ts'
 import { writeMaskedUpdate } from './mask-file.ts'

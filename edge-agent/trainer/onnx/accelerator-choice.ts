@@ -7,7 +7,7 @@ import { selectSource, toSource } from '#training/runtime/sample-source.ts'
 import { findGpuProblem } from '#training/runtime/gpu/provider.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
-import { redactGraphError } from '#lib/redact-errors.ts'
+import { redactGraphError } from '#util/redact-errors.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 export type TrialStart = Pick<TrainRequest, 'parameters' | 'samples' | 'learningRate' | 'signal'>

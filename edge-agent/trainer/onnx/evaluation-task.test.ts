@@ -4,8 +4,8 @@ import { join } from 'node:path'
 
 import { expect, it } from 'vitest'
 
-import { DatasetConfiguration } from '#datasets/configuration.ts'
-import { readDataset } from '#datasets/dataset.ts'
+import { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { readDataset } from '#data-readers/dataset.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { admit, compile } from '#training/compiler/labels/testing/cases.ts'
 import { filled, modelBytes, node, x } from '#training/testdata/models.ts'

@@ -12,7 +12,7 @@ import { type GpuHold, holdGpu } from '#training/runtime/gpu/provider.ts'
 import { LocalTrainer } from '#training/runtime/local-trainer.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
-import { describeDataFreeError } from '#lib/redact-errors.ts'
+import { describeDataFreeError } from '#util/redact-errors.ts'
 import { probeDevices, type TrialStart, runTrial, fallBackToCpu } from './accelerator-choice.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { GraphFiles, GraphJob, StepFiles, ThreadSettings } from '../jobs.ts'

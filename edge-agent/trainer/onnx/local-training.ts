@@ -1,5 +1,5 @@
 // Runs one round of local training and derives the update and the next client state. Deterministic per processor.
-import { concat } from '#lib/typed-arrays.ts'
+import { concat } from '#util/typed-arrays.ts'
 import { nextClientControl, nextDynamicGradient } from '#training/runtime/client-state.ts'
 import type { Constants, LocalTrainer, TrainRequest, TrainResult, TrainingManifest } from '#training/index.ts'
 import { clearRanges, localRanges } from '#training/local-ranges.ts'

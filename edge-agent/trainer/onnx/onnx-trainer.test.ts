@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 
-import type { SampleSet } from '#datasets/sample-set.ts'
+import type { SampleSet } from '#data-readers/sample-set.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { buildImageModel, CLASSES } from '#training/compiler/backbone/testing/models.ts'

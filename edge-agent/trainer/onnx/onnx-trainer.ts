@@ -1,5 +1,5 @@
 // Trains and evaluates with ONNX Runtime in the training thread. On one processor, a job always gives the same bits.
-import { type LocalReport, toSentReport } from '#datasets/table/notes.ts'
+import { type LocalReport, toSentReport } from '#data-readers/table/notes.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
@@ -16,7 +16,7 @@ import { CampaignSamples, type DividedSamples, type ReadData } from '../data/cam
 import { hasSamples, hasSparseOutput, hasTrainingSamples } from '../data/count-samples.ts'
 import { HistoryStore } from '../data/history-store.ts'
 import { digestHeldOut } from '../data/held-out-digest.ts'
-import { redactGraphError } from '#lib/redact-errors.ts'
+import { redactGraphError } from '#util/redact-errors.ts'
 import { writeUpdate } from '../outbox/write-update.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type {

@@ -1,6 +1,6 @@
 // A node can keep some parameters to itself (LocalParameters) or train a whole personal model (Ditto). Both start from
 // the global model. Both are part of the client state, so they change only when an update is accepted.
-import { concat } from '#lib/typed-arrays.ts'
+import { concat } from '#util/typed-arrays.ts'
 import type { LocalTrainer, TrainRequest, TrainingManifest } from '#training/index.ts'
 import { localRanges } from '#training/local-ranges.ts'
 

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 
 import * as z from 'zod'
 
-import { SerialQueue } from '#lib/serial-queue.ts'
-import { computeFileDigest } from '#lib/digest.ts'
-import { mkdir, readdir, rm } from '#lib/files/calls.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { tryReadRecord } from '#lib/files/records.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
+import { computeFileDigest } from '#util/digest.ts'
+import { mkdir, readdir, rm } from '#util/files/calls.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { tryReadRecord } from '#util/files/records.ts'
 
 const RECORD = 'state.json'
 

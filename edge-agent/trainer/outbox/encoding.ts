@@ -4,7 +4,7 @@ import { readTransferConfiguration } from '#federation/codecs/configuration.ts'
 import { updateLayout } from '#federation/codecs/layout.ts'
 import type { ParameterLayout } from '#federation/parameter-layout.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { memoizeText } from '#lib/memoize.ts'
+import { memoizeText } from '#util/memoize.ts'
 
 type Vectors = Readonly<Record<string, Float32Array>>
 

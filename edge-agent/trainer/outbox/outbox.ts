@@ -4,9 +4,9 @@ import { join } from 'node:path'
 
 import * as z from 'zod'
 
-import { computeFileDigest } from '#lib/digest.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { tryReadRecord } from '#lib/files/records.ts'
+import { computeFileDigest } from '#util/digest.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { tryReadRecord } from '#util/files/records.ts'
 
 import { StateVector } from './client-state.ts'
 

@@ -3,10 +3,10 @@
 import { link, mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { SerialQueue } from '#lib/serial-queue.ts'
-import { computeFileDigest } from '#lib/digest.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { tryReadRecord } from '#lib/files/records.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
+import { computeFileDigest } from '#util/digest.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { tryReadRecord } from '#util/files/records.ts'
 
 import { FinishedUpdate } from './outbox.ts'
 

@@ -1,10 +1,10 @@
 // Resends the updates that the hub requests after losing an edge controller. Uses a separate background connection to
 // the hub, because the pod usually talks to another controller by then.
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import type { ControllerReference, KeptUpdates } from '#federation/wire/generated/tributary.ts'
 import type { HubHttp } from '#federation/wire/transfer/http.ts'
 
-import type { JsonFile } from '#lib/json-file.ts'
+import type { JsonFile } from '#util/json-file.ts'
 import type { Outbox } from './outbox.ts'
 import { type SendContext, submitUpdate } from './submit-update.ts'
 import type { StoredUpdate, UnsettledUpdates } from './unsettled.ts'

@@ -2,11 +2,11 @@
 import { join } from 'node:path'
 
 import type { ParameterLayout } from '#federation/parameter-layout.ts'
-import { computeDigest, digestHex } from '#lib/digest.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
+import { computeDigest, digestHex } from '#util/digest.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { retryOnFullDisk } from '#util/files/reclaim-space.ts'
 
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import type { TrainJob, TrainJobResult } from '../jobs.ts'
 import type { StateVector } from './client-state.ts'
 import { encodeForUpload, type RawUpdate } from './encoding.ts'

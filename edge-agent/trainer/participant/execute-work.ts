@@ -13,7 +13,7 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 
 import type { Work } from './assignments.ts'
-import { describeDataFreeError } from '#lib/redact-errors.ts'
+import { describeDataFreeError } from '#util/redact-errors.ts'
 import { digestTraining } from '#federation/wire/training-digest.ts'
 import { requireField } from '#federation/wire/training-failures.ts'
 import { hasHeldOutChanged } from './held-out-file.ts'

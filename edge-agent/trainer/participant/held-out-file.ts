@@ -1,8 +1,8 @@
 // Detects that a node's held-out samples have changed during a campaign, also across restarts of the pod.
 import * as z from 'zod'
 
-import { formatVersion } from '#lib/files/format-version.ts'
-import { tryReadRecord, writeRecord } from '#lib/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { tryReadRecord, writeRecord } from '#util/files/records.ts'
 
 const HeldOutRecord = z.object({
   formatVersion,

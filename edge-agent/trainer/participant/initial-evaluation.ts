@@ -3,8 +3,8 @@
 import * as z from 'zod'
 
 import type { InitialEvaluation } from '#federation/wire/generated/tributary.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { tryReadRecord } from '#lib/files/records.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { tryReadRecord } from '#util/files/records.ts'
 
 import type { EvaluateJob, Trainer, TrainJob } from '../jobs.ts'
 

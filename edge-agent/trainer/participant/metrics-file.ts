@@ -2,8 +2,8 @@
 import * as z from 'zod'
 
 import { UpdateMetrics } from '#federation/trainer/report.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { tryReadRecord } from '#lib/files/records.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { tryReadRecord } from '#util/files/records.ts'
 
 import type { FinishedUpdate } from '../outbox/outbox.ts'
 

@@ -2,11 +2,11 @@
 // again. A job that is waiting for the network has no timeout; only a new assignment stops it.
 import type { Logger } from 'pino'
 
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import type { Assignment, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
 
 import { type WorkOutcome, type Work, decideReaction } from './assignments.ts'
-import { describeDataFreeError } from '#lib/redact-errors.ts'
+import { describeDataFreeError } from '#util/redact-errors.ts'
 import { toTrainingFailure } from '#federation/wire/training-failures.ts'
 
 /** Executes the work and returns the reply to send on the stream, if any. */

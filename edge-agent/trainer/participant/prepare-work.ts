@@ -14,7 +14,7 @@ import { listGraphBlobs } from '#federation/wire/graphs.ts'
 import { requireField, TrainingFailure } from '#federation/wire/training-failures.ts'
 import { downloadBlob } from '#federation/wire/transfer/download.ts'
 import type { VerifiedFiles } from '#federation/wire/verified-files.ts'
-import { describeDataFreeError } from '#lib/redact-errors.ts'
+import { describeDataFreeError } from '#util/redact-errors.ts'
 
 import type { Engine, ModelFiles } from '../jobs.ts'
 import { retryLogger, type SendContext } from '../outbox/submit-update.ts'

@@ -4,8 +4,8 @@ import * as z from 'zod'
 
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { LOCAL_STATE_LOST } from '#federation/wire/reports/released-messages.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { tryReadRecord, writeRecord } from '#lib/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { tryReadRecord, writeRecord } from '#util/files/records.ts'
 
 import type { StateVector } from '../outbox/client-state.ts'
 

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 
 import { type Logger, pino } from 'pino'
 
-import { describeDataFreeError } from '#lib/redact-errors.ts'
-import { LOG_FORMAT } from '#lib/log.ts'
+import { describeDataFreeError } from '#util/redact-errors.ts'
+import { LOG_FORMAT } from '#util/log.ts'
 
 import { LOCAL_LOG } from './disclosure.ts'
 

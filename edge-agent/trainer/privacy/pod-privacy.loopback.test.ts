@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 
 import { type Protection, type RowsGuarantee, serializeProtection } from '#federation/privacy/settings.ts'
 import { type Assignment, HoldoutSplit, type TrainAssignment } from '#federation/wire/generated/tributary.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { compileTraining, readModel, type TrainingConfigurationInput } from '#training/index.ts'
 
 import { ENTRY } from '../../testing/edge-process.ts'

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 
 import { type Protection, serializeProtection } from '#federation/privacy/settings.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { compileTraining, readModel } from '#training/index.ts'
 
 import { startEdgeProcess } from '../../testing/edge-process.ts'

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import * as z from 'zod'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
 
 import { RELEASES_FILE } from '../../state-dir/empty.ts'
 import type { SplitSizes } from '../jobs.ts'

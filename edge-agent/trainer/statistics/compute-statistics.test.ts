@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { DatasetConfiguration } from '#datasets/configuration.ts'
-import { readDataset } from '#datasets/dataset.ts'
+import { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { readDataset } from '#data-readers/dataset.ts'
 import { computeStatistics } from './compute-statistics.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'tributary-statistics-'))

@@ -1,6 +1,6 @@
 // Runs a Statistics task on the node's data set.
-import { type Dataset, toDataReport } from '#datasets/dataset.ts'
-import type { LocalReport } from '#datasets/table/notes.ts'
+import { type Dataset, toDataReport } from '#data-readers/dataset.ts'
+import type { LocalReport } from '#data-readers/table/notes.ts'
 import { countColumns } from '#federation/statistics/count.ts'
 import { StatisticsRequest } from '#federation/statistics/request.ts'
 import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import type { Logger } from 'pino'
 
 import { loadKernels } from '#kernels/native-kernels.ts'
-import type { CrashJournal } from '#lib/process/crash-journal.ts'
-import { memoryLimit } from '#lib/process/memory.ts'
+import type { CrashJournal } from '#util/process/crash-journal.ts'
+import { memoryLimit } from '#util/process/memory.ts'
 
 import { createDataLog } from '../data/data-log.ts'
 import type { Engine, GraphFiles } from '../jobs.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 
 import { expect, it } from 'vitest'
 
-import { type Contents, createFolder, toImages } from '#datasets/folders/testing/folder.ts'
+import { type Contents, createFolder, toImages } from '#data-readers/folders/testing/folder.ts'
 
 import { createDataReader } from './data-reader.ts'
 

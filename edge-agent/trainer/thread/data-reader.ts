@@ -1,12 +1,12 @@
 // Reads a pod's data set in the training thread: a table, or files with the caches in the campaign's directory.
 import { dirname, join } from 'node:path'
 
-import { DEFAULT_CACHE_BYTES, readDatasetConfiguration } from '#datasets/configuration.ts'
-import { readDataset } from '#datasets/dataset.ts'
-import { FileSet } from '#datasets/folders/file-set.ts'
-import { FileStore } from '#datasets/folders/file-store.ts'
-import { isFileDataset, listFiles } from '#datasets/folders/open.ts'
-import { RecordCache } from '#lib/cache/record-cache.ts'
+import { DEFAULT_CACHE_BYTES, readDatasetConfiguration } from '#data-readers/configuration.ts'
+import { readDataset } from '#data-readers/dataset.ts'
+import { FileSet } from '#data-readers/folders/file-set.ts'
+import { FileStore } from '#data-readers/folders/file-store.ts'
+import { isFileDataset, listFiles } from '#data-readers/folders/open.ts'
+import { RecordCache } from '#util/cache/record-cache.ts'
 
 import { getCacheDir, removeCaches } from '../../state-dir/cache-dir.ts'
 import type { ReadData } from '../data/campaign-samples.ts'

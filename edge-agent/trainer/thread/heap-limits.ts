@@ -2,7 +2,7 @@
 import type { ResourceLimits } from 'node:worker_threads'
 
 import * as z from 'zod'
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 
 const TakesFiles = z.union([z.object({ image: z.object({}) }), z.object({ audio: z.object({}) })])
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { CrashJournal } from '#lib/process/crash-journal.ts'
+import { CrashJournal } from '#util/process/crash-journal.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { EvaluateJobResult, EvaluateJob, TrainJobResult, TrainJob, Trainer } from '../jobs.ts'

@@ -2,11 +2,11 @@
 // on the CPU. Any other job is abandoned, and the failure sent to the hub names the remedy.
 import { basename } from 'node:path'
 
-import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
+import { type CrashJournal, QuarantinedError } from '#util/process/crash-journal.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { formatMiB } from '#lib/text/bytes.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 import type {
   EvaluateJobResult,
   EvaluateJob,

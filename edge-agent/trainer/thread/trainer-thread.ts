@@ -1,14 +1,14 @@
 // Runs the Trainer in a worker thread, so that training cannot block gRPC. Restarts the thread after a crash.
 import type { ResourceLimits } from 'node:worker_threads'
 
-import type { LocalReport } from '#datasets/table/notes.ts'
+import type { LocalReport } from '#data-readers/table/notes.ts'
 import '#training/onnx/no-telemetry.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 
-import { sleep } from '#lib/sleep.ts'
+import { sleep } from '#util/sleep.ts'
 
-import { redactError } from '#lib/redact-errors.ts'
-import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
+import { redactError } from '#util/redact-errors.ts'
+import { expectReply, type Failure, RequestWorker } from '#util/worker-requests.ts'
 import { FAILURE_REASONS, type FailureReason, TrainingFailure } from '#federation/wire/training-failures.ts'
 import type {
   DecodeNotice,

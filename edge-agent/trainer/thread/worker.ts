@@ -3,10 +3,10 @@
 import { dirname } from 'node:path'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 
-import type { LocalReport } from '#datasets/table/notes.ts'
-import { serveRequests } from '#lib/worker-requests.ts'
+import type { LocalReport } from '#data-readers/table/notes.ts'
+import { serveRequests } from '#util/worker-requests.ts'
 
-import { redactError } from '#lib/redact-errors.ts'
+import { redactError } from '#util/redact-errors.ts'
 import { toTrainingFailure } from '#federation/wire/training-failures.ts'
 import { reclaimCachesOnFullDisk } from '../../state-dir/cache-dir.ts'
 import type { DecodeNotice, Job, ReadNotice, ThreadReply, ThreadSettings, TrainerProgress } from '../jobs.ts'

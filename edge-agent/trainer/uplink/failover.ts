@@ -1,7 +1,7 @@
 // A pure state machine that selects a training pod's parent: the hub or an edge controller. The pod switches to a
 // controller as soon as it is introduced. After a timeout, the pod falls back to the hub and retries the controller
 // with exponential backoff. It ignores controllers with an outdated epoch for their zone.
-import { backoffMs } from '#lib/backoff.ts'
+import { backoffMs } from '#util/backoff.ts'
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 
 /** The pod fails over after its parent has been unresponsive for this long. */

@@ -2,7 +2,7 @@
 // parent changes, training continues. Transfers are aborted, and resume once the new parent assigns work.
 import type { Logger } from 'pino'
 
-import type { BackoffOptions } from '#lib/backoff.ts'
+import type { BackoffOptions } from '#util/backoff.ts'
 import { createHubClient, getErrorReason } from '#federation/wire/channel.ts'
 import { type HubEndpoint, controllerEndpoint } from '#federation/wire/endpoint.ts'
 import {
@@ -17,8 +17,8 @@ import type { HubHttp, HubRequest, Sender } from '#federation/wire/transfer/http
 import { EPOCH_FENCED } from '#federation/wire/protocol.ts'
 import { keepStreamOpen } from '#federation/wire/stream.ts'
 
-import { Latch } from '#lib/latch.ts'
-import type { JsonFile } from '#lib/json-file.ts'
+import { Latch } from '#util/latch.ts'
+import type { JsonFile } from '#util/json-file.ts'
 import { retryLogger } from '../outbox/submit-update.ts'
 import type { ParentRecord } from '../state-files.ts'
 import {

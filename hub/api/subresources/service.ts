@@ -7,7 +7,7 @@ import type { SubresourceRequest, SubresourcesServer } from '#federation/wire/ge
 import { ListingCache } from '#federation/wire/listing-cache.ts'
 import { NodeRoster } from '#federation/wire/node-roster.ts'
 import { findSubresource, type Resource, type Subresource } from '#federation/wire/subresources.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { Campaigns } from '../../campaigns/campaigns.ts'
 import type { Collectors } from '../../fleet/collectors.ts'
 import type { Models } from '../../models/models.ts'

@@ -4,9 +4,9 @@ import { createHash } from 'node:crypto'
 import { appendFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import type { WallClock } from '#lib/clock.ts'
-import { getFileSize, listDirectory, makeDirectory } from '#lib/files/records.ts'
-import { formatMiB } from '#lib/text/bytes.ts'
+import type { WallClock } from '#util/clock.ts'
+import { getFileSize, listDirectory, makeDirectory } from '#util/files/records.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 
 export const SPOOL_LIMITS = {
   uploads: 16,

@@ -3,8 +3,8 @@
 import { join } from 'node:path'
 import * as z from 'zod'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { readRecord, writeRecord } from '#util/files/records.ts'
 import { addAttempt } from './attempt-outcomes.ts'
 import { NodeHistory } from './history.ts'
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { sanitizeForm } from '#federation/coordinator/nodes/validate-evaluation.ts'
 import type { FormEvaluation } from '#federation/wire/generated/tributary.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { FormAggregator } from './form-results.ts'
 import { warnOfWithheldForm } from '../compile-settings.ts'

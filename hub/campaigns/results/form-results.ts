@@ -7,7 +7,7 @@ import { ActivationPool } from '#federation/metrics/statistics/activations.ts'
 import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { EvaluationAggregator } from '#federation/metrics/summarize.ts'
 import type { FormEvaluation } from '#federation/wire/generated/tributary.ts'
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import type { FormResults } from '#training/tflite/quantized/verdict.ts'
 
 const MAX_FORMS = 8

@@ -11,7 +11,7 @@ import { findNewestResults } from '#federation/coordinator/summary/finished-roun
 import { formatValue } from '#federation/coordinator/summary/largest-update.ts'
 import { findMetric, readEvaluationSettings } from '#federation/metrics/settings.ts'
 import type { Outliers } from '#federation/wire/generated/tributary.ts'
-import { memoizeLast } from '#lib/memoize.ts'
+import { memoizeLast } from '#util/memoize.ts'
 import { getLossActivation, listLosses } from '#training/configuration.ts'
 import { listNumberColumns, listSurveyedColumns } from '#training/data/learned-scales.ts'
 import { addOutliers, MAX_OUTLIERS } from './outliers.ts'

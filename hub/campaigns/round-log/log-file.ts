@@ -7,11 +7,11 @@ import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import * as z from 'zod'
 import { LoggedRound } from '#crds/round-summary/stored.ts'
-import { tryParseJson } from '#lib/attempt.ts'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
-import { fsyncPath } from '#lib/files/durable.ts'
-import { describeNewerFormat } from '#lib/files/format-version.ts'
-import { findFirst } from '#lib/binary-search.ts'
+import { tryParseJson } from '#util/attempt.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
+import { fsyncPath } from '#util/files/durable.ts'
+import { describeNewerFormat } from '#util/files/format-version.ts'
+import { findFirst } from '#util/binary-search.ts'
 
 const FORMAT_VERSION = 1
 const Header = z.object({ formatVersion: z.int() })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Logger } from 'pino'
 import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import { RoundLogFile } from './log-file.ts'
 import { summarizeForLog } from './summary.ts'
 

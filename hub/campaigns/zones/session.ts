@@ -26,7 +26,7 @@ import type { NodeLedger } from '../../fleet/node-ledger.ts'
 import { buildZonePlan } from './zone-plan.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 
 export interface AggregationContext extends CallContext {
   readonly campaigns: CampaignsByUid

@@ -1,5 +1,5 @@
 // Validates an edge controller's member list. Each member must meet the same limits as a direct update.
-import { isDigest } from '#lib/digest.ts'
+import { isDigest } from '#util/digest.ts'
 import type { IntermediateOffer, Member } from '#federation/wire/generated/tributary.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { MAX_METRIC, MAX_SAMPLES, MAX_STEPS } from '#federation/coordinator/updates/bounds.ts'

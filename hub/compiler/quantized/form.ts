@@ -2,7 +2,7 @@
 // one. Either is stored as a recipe without weights, so agents, exports and devices need not know the difference.
 import { readFile } from 'node:fs/promises'
 import type { FormSettings } from '#federation/coordinator/compiler.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { ModelError } from '#training/errors.ts'
 import { withMetadata } from '#training/onnx/proto/metadata.ts'
 import { describeSource } from '#training/tflite/quantized/describe.ts'

@@ -1,8 +1,8 @@
 // The job that decides whether an admitted file can replace the current version without failing its clients.
 import { readFile } from 'node:fs/promises'
 import type { CompareParts, Comparison } from '#federation/coordinator/compiler.ts'
-import { collectLargeGarbage } from '#lib/process/memory.ts'
-import { formatClauses } from '#lib/text/shorten.ts'
+import { collectLargeGarbage } from '#util/process/memory.ts'
+import { formatClauses } from '#util/text/shorten.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { listUnlearnedScales } from '#training/data/data.ts'
 import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'

@@ -1,5 +1,5 @@
 // Lists why the clients of one model file could not use another. Each difference describes the new file first. Pure.
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import type { DataDescription } from '#training/data/data-description.ts'
 import { formatPort, type SourceDescription } from '#training/tflite/quantized/record.ts'
 import type { Signature, TensorSignature } from './signature.ts'

@@ -1,8 +1,8 @@
 // Splits a model's tensors into the parameter vector and the constants, and describes both for the nodes.
 import { TENSOR_DESCRIPTOR, type TensorDescriptor } from '#federation/trainer/descriptor.ts'
-import type { Tensor } from '#lib/safetensors/file.ts'
-import { FloatDtype, readFloats } from '#lib/safetensors/floats.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import type { Tensor } from '#util/safetensors/file.ts'
+import { FloatDtype, readFloats } from '#util/safetensors/floats.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import { ModelError } from '#training/errors.ts'
 import { elementCount } from '#training/manifest.ts'
 import { type AssignedTensor, assignRoles, isInVector, listWarnings } from './roles.ts'

@@ -1,9 +1,9 @@
 // Converts an ONNX initializer to a safetensors tensor. Unlike the built-in engine, trainers may use 16-bit floats.
 import { type TensorProto, TensorProto_DataType as DataType } from 'onnx-buf'
-import type { Tensor } from '#lib/safetensors/file.ts'
-import { isFloatDtype } from '#lib/safetensors/floats.ts'
-import { countBytes, type Dtype, DTYPE_BYTES } from '#lib/safetensors/header.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import type { Tensor } from '#util/safetensors/file.ts'
+import { isFloatDtype } from '#util/safetensors/floats.ts'
+import { countBytes, type Dtype, DTYPE_BYTES } from '#util/safetensors/header.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import { ModelError } from '#training/errors.ts'
 import { describeTensor, externalDataError, isExternal } from '#training/onnx/proto/tensor-proto.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'

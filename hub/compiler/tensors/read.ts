@@ -1,7 +1,7 @@
 // Tells the formats of model files apart by their content. File names say nothing: the hub stores files by digest.
 import { open } from 'node:fs/promises'
 import type { TensorDescriptor } from '#federation/trainer/descriptor.ts'
-import { isSafetensors } from '#lib/safetensors/header.ts'
+import { isSafetensors } from '#util/safetensors/header.ts'
 import { ModelError } from '#training/errors.ts'
 import { readOnnxFile } from './onnx-file.ts'
 import { readSafetensorsFile } from './safetensors-file.ts'

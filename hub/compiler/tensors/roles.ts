@@ -1,8 +1,8 @@
 // Decides what a campaign does with each tensor of a container trainer's model.
 import { DEFAULT_RUNNING_STATE } from '#federation/trainer/settings.ts'
-import type { Tensor } from '#lib/safetensors/file.ts'
-import { type FloatDtype, isFloatDtype, readFloats } from '#lib/safetensors/floats.ts'
-import { DTYPE_BYTES } from '#lib/safetensors/header.ts'
+import type { Tensor } from '#util/safetensors/file.ts'
+import { type FloatDtype, isFloatDtype, readFloats } from '#util/safetensors/floats.ts'
+import { DTYPE_BYTES } from '#util/safetensors/header.ts'
 import { findNonFinite } from '#training/manifest.ts'
 import { matchesPattern } from '#training/onnx/framework-names.ts'
 import { listExamples } from '#training/onnx/tensor-record.ts'

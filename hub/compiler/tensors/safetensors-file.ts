@@ -1,8 +1,8 @@
 // Reads the tensors of a safetensors model, with their order and ties if the metadata has them in any known form.
 import * as z from 'zod'
-import { tryParseJson } from '#lib/attempt.ts'
-import { decodeSafetensors, listPieces } from '#lib/safetensors/file.ts'
-import { SafetensorsError } from '#lib/safetensors/header.ts'
+import { tryParseJson } from '#util/attempt.ts'
+import { decodeSafetensors, listPieces } from '#util/safetensors/file.ts'
+import { SafetensorsError } from '#util/safetensors/header.ts'
 import { ModelError } from '#training/errors.ts'
 import {
   assertStored,

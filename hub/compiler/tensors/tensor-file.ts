@@ -1,6 +1,6 @@
 // A model file as a container trainer sees it: named tensors, whatever the file's format.
 import type { TensorDescriptor } from '#federation/trainer/descriptor.ts'
-import type { Tensor } from '#lib/safetensors/file.ts'
+import type { Tensor } from '#util/safetensors/file.ts'
 import { ModelError } from '#training/errors.ts'
 import {
   findDuplicates,

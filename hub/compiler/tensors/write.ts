@@ -1,7 +1,7 @@
 // Writes a container campaign's parameters into its model. Everything else in the file stays as it is.
 import type { TensorDescriptor } from '#federation/trainer/descriptor.ts'
-import type { Tensor } from '#lib/safetensors/file.ts'
-import { writeFloats } from '#lib/safetensors/floats.ts'
+import type { Tensor } from '#util/safetensors/file.ts'
+import { writeFloats } from '#util/safetensors/floats.ts'
 import { ModelError } from '#training/errors.ts'
 import { quote } from '#training/graph/graph.ts'
 import { elementCount } from '#training/manifest.ts'

@@ -2,7 +2,7 @@
 // 2.8 (no referrers API), go-containerregistry 0.22 (referrers API), versitygw and rclone 1.73.
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type { HttpResponse, HttpRequest, Send } from '#federation/storage/http/client.ts'
 
 /** The method and path of a request, without the query. */

@@ -3,7 +3,7 @@
 import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 import type { HistoryRecord } from '../../recovery/history-file.ts'
 import { recordImports } from '../../recovery/imports.ts'
 import type { Recovery } from '../../recovery/recovery.ts'

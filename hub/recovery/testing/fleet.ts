@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import {
   type DesiredModels,
   type ModelPlan,

@@ -1,6 +1,6 @@
 // Anytime-valid confidence intervals for the rate of bad predictions. They hold at all sample sizes at once, so a gate
 // can be evaluated repeatedly (Robbins 1970; Howard, Ramdas, McAuliffe, Sekhon 2021). Pure.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 
 /** A node's number of bad predictions out of `total`. */
 export interface Count {

@@ -1,6 +1,6 @@
 // Evaluates a gate from the counts that a step's nodes report. Every gate limits the rate of bad predictions. A
 // prediction is bad if it fails, is too slow, is wrong, or disagrees with the stable version. Pure.
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import {
   ALPHA,
   computeInterval,

@@ -1,5 +1,5 @@
 // Input and output types of the planner, and list formatting for its messages.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { Gate, GateResult } from '../gates/gates.ts'
 import type { GateRecord, Progress } from './progress.ts'
 import type { FleetNode, CountOrPercent, Step } from './step-nodes.ts'

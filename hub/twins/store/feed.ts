@@ -1,7 +1,7 @@
 // The twins of one namespace, readable in the order of their IDs and in the order of their changes. Writes take
 // amortized constant time, and memory is linear in the number of twins, however often they change.
 import { type Twin, type TwinChange, type TwinChanges, type TwinKey, toTwinId } from './twin.ts'
-import { findFirst } from '#lib/binary-search.ts'
+import { findFirst } from '#util/binary-search.ts'
 
 /** A reader that misses more removals than this starts over. */
 export const MAX_REMOVALS = 10_000

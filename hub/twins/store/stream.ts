@@ -2,7 +2,7 @@
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { DatasetReport, TwinBatch, TwinCredit } from '#federation/wire/generated/tributary.ts'
 import { TWIN_LIMITS } from '#federation/wire/reports/twins.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { ProfileKey } from '../../fleet/collectors.ts'
 import type { Writer } from './profile-twins.ts'
 import type { Twins } from './twins.ts'

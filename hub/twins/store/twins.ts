@@ -1,7 +1,7 @@
 // All twins of the hub. The operator's plans decide which may exist, and the collectors' streams fill them.
 import type { Logger } from 'pino'
 import { type TwinBatch, TwinsState } from '#federation/wire/generated/tributary.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { ProfileKey } from '../../fleet/collectors.ts'
 import { STORE_LIMITS, type Storage, type StoreLimits } from './node-twins.ts'
 import type { ValidPlan } from './plan.ts'

@@ -1,7 +1,7 @@
 // Twins for tests and benchmarks, and a twins API on loopback that serves them.
 import { pino } from 'pino'
 import { Registry } from 'prom-client'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import { createTwinsCertificates } from '#operator/bootstrap/certificates.ts'
 import type { TwinsAccess } from '../access.ts'
 import { startTwinsApi, type TwinsApiSettings } from '../server.ts'

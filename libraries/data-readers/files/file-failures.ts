@@ -1,7 +1,7 @@
 // Combines the read errors of all files into one error. Tolerates a few files that have no usable rows.
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
-import { andMore } from '#lib/text/shorten.ts'
+import { andMore } from '#util/text/shorten.ts'
 import type { DataFile, DataFiles } from './list-files.ts'
 import { getBadRowLimit } from '../table/problems.ts'
 import { getPlaces, MismatchError, NoRowsError, UnreadableError } from '../table/errors.ts'

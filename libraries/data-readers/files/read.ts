@@ -1,8 +1,8 @@
 // Reads files into one table, whatever their format and column order. Reports all files' errors together.
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
-import { sumBy } from '#lib/sum.ts'
-import { andMore } from '#lib/text/shorten.ts'
+import { sumBy } from '#util/sum.ts'
+import { andMore } from '#util/text/shorten.ts'
 import { GroupNumbers, type RowKeys } from '../table/row-keys.ts'
 import { FileFailures } from './file-failures.ts'
 import { type DataFile, type DataFiles, listFiles } from './list-files.ts'

@@ -1,5 +1,5 @@
 // The counts and notes of a scan. They leave the node, so they consist of numbers and fixed texts.
-import type { CacheProblem } from '#lib/cache/record-cache.ts'
+import type { CacheProblem } from '#util/cache/record-cache.ts'
 
 import { listIndices } from '../windows/select.ts'
 import { hasMediaExtension } from './file-names.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import { RecordCache, getStoredBytes } from '#lib/cache/record-cache.ts'
+import { RecordCache, getStoredBytes } from '#util/cache/record-cache.ts'
 import { BINARY_LABEL } from '#training/manifest.ts'
 import type { SampleSource } from '#training/runtime/sample-source.ts'
 

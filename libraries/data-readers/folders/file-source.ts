@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 
 import { toTrainingFailure } from '#federation/wire/training-failures.ts'
-import { redactError } from '#lib/redact-errors.ts'
+import { redactError } from '#util/redact-errors.ts'
 import type { Labels, SampleContent, SampleRows, SampleSource } from '#training/runtime/sample-source.ts'
 
 import { DatasetFailure } from '../dataset-failure.ts'

@@ -2,8 +2,8 @@
 // their decoded records. It holds hashes of names, not names. If the disk fails, the first two are kept in memory.
 import { join } from 'node:path'
 
-import type { RecordCache } from '#lib/cache/record-cache.ts'
-import { readArrayFile, toFloat64s, writeArrayFile } from '#lib/files/array-file.ts'
+import type { RecordCache } from '#util/cache/record-cache.ts'
+import { readArrayFile, toFloat64s, writeArrayFile } from '#util/files/array-file.ts'
 
 import { FileIndex, IndexHeader } from './file-index.ts'
 

@@ -1,7 +1,7 @@
 // Splits files by a hash of their names, so that adding or deleting files leaves the others where they were. Identical
 // copies stay together. A name or content that was trained on is never held out.
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import { includesSorted } from '#lib/binary-search.ts'
+import { includesSorted } from '#util/binary-search.ts'
 
 import type { SplitIndices, SplitOptions } from '../sample-set.ts'
 import { countHeldOut } from '../split.ts'

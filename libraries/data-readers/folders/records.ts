@@ -1,8 +1,8 @@
 // Gets the records of a data set's files: from the cache, or else by decoding them into it.
 import { createHash } from 'node:crypto'
 
-import { type RecordCache, getStoredBytes } from '#lib/cache/record-cache.ts'
-import { collectGarbage } from '#lib/process/memory.ts'
+import { type RecordCache, getStoredBytes } from '#util/cache/record-cache.ts'
+import { collectGarbage } from '#util/process/memory.ts'
 
 import type { Decoded } from '../media/preprocessor.ts'
 import type { EncodedFiles } from './encoded-files.ts'

@@ -1,6 +1,6 @@
 // Splits files by time or group if they have one, and otherwise by name. Throws if the split does not suit them.
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import { includesSorted } from '#lib/binary-search.ts'
+import { includesSorted } from '#util/binary-search.ts'
 
 import { splitFilesIndependently } from '../independent-split.ts'
 import type { Division, SampleIdentity, SplitIndices, SplitOptions } from '../sample-set.ts'

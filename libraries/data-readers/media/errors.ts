@@ -1,4 +1,4 @@
-import { ReasonedError } from '#lib/errors.ts'
+import { ReasonedError } from '#util/errors.ts'
 
 export type MediaRejection =
   | 'NotMedia'

@@ -2,7 +2,7 @@
 // frame of many valid files.
 import { FLACDecoder } from '@wasm-audio-decoders/flac'
 
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { decodeMono, type Recording } from './recording.ts'
 import { corrupt } from './errors.ts'
 

@@ -1,8 +1,8 @@
 // Lets large images decode at the same time only while the process has memory to spare. It changes no result.
 import { setImmediate } from 'node:timers/promises'
 
-import { collectGarbage, memoryLimit, privateMemory } from '#lib/process/memory.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { collectGarbage, memoryLimit, privateMemory } from '#util/process/memory.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 
 /** Two such jobs fit into what a training pod's memory estimate allows for decoding. */
 const SMALL_BYTES = 16 * 2 ** 20

@@ -1,7 +1,7 @@
 // Reads MP3 files with mpg123. The frames' headers are read here, because the length must be known without decoding.
 import { MPEGDecoder } from 'mpg123-decoder'
 
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { decodeMono, type Recording, MAX_AMPLITUDE } from './recording.ts'
 import { corrupt } from './errors.ts'
 

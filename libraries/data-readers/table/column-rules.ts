@@ -1,5 +1,5 @@
 // Finds the rules of a column in the data set's `columns`.
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { ReadingRules } from '../readings/rules.ts'
 import { normalizeCell } from './classes.ts'
 import type { ColumnRules, Preparation } from './settings.ts'

@@ -1,5 +1,5 @@
 // Error messages for invalid cells. Messages leave the node, so they may quote manifest names but no cell.
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import { MISSING_MARKER } from './missing.ts'
 
 /** In all messages, "the data set" is the data set entry of the DeviceProfile. */

@@ -1,5 +1,5 @@
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
-import { redactError } from '#lib/redact-errors.ts'
+import { redactError } from '#util/redact-errors.ts'
 
 /** A place that a message cites by number. Lines and columns count from 1. */
 export interface Place {

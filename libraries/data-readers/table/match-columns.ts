@@ -1,5 +1,5 @@
 // Finds the columns that the manifests name, tolerating differences in case, spacing and Unicode form.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { Note } from './notes.ts'
 import { listKeyColumns } from './row-keys.ts'
 import type { ModelColumns, TableSettings } from './settings.ts'

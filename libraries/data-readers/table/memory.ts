@@ -1,6 +1,6 @@
 // Stops a read before the kernel kills the pod. It judges the memory that is really in use, so a table that fits is read.
-import { formatMemoryLimit, formatMemoryNeed } from '#lib/memory-quantity.ts'
-import { collectGarbage, memoryLimit, privateMemory } from '#lib/process/memory.ts'
+import { formatMemoryLimit, formatMemoryNeed } from '#util/memory-quantity.ts'
+import { collectGarbage, memoryLimit, privateMemory } from '#util/process/memory.ts'
 
 import { UnreadableError } from './errors.ts'
 

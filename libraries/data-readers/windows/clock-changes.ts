@@ -1,6 +1,6 @@
 // Resolves ambiguous local times by row order: when daylight saving ends, the times jump back exactly once. If order
 // matters, rows that remain ambiguous are skipped, because they would scramble windows.
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { Rows } from '../table/table.ts'
 import { dropRows } from './drop-rows.ts'
 import { withReport } from '../table/report.ts'

@@ -1,6 +1,6 @@
 // Pivots long form (time, tag, value) into a wide table. Each tag becomes a column, and each (group, time) pair becomes
 // a row. Missing values are NaN, unless the data set's columns hold them.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { Rows } from '../table/table.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { quote } from '../table/diagnosis.ts'

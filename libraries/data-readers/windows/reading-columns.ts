@@ -1,5 +1,5 @@
 // The rules of a table's inputs and labels, with their defaults, and the counts of what the rules did.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { type AggregateKind, isOutOfRange } from '../readings/rules.ts'
 import { ALL_COLUMNS, BAD_READING, combinesRows, createRuleFinder } from '../table/column-rules.ts'
 import { quote } from '../table/diagnosis.ts'

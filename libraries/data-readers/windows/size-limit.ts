@@ -1,9 +1,9 @@
 // Rejects pivots, labels and windows that would exhaust the pod's memory. They can be 1000 times larger than the file.
 import { totalmem } from 'node:os'
 
-import { memoryLimit } from '#lib/process/memory.ts'
+import { memoryLimit } from '#util/process/memory.ts'
 
-import { formatBytesIn } from '#lib/text/bytes.ts'
+import { formatBytesIn } from '#util/text/bytes.ts'
 import { UnreadableError } from '../table/errors.ts'
 
 /**

@@ -1,7 +1,7 @@
 // Reads files of little-endian float32 values. A truncated file is an error, never padded with zeros.
 import { close, fstat, open, read } from 'node:fs'
 import { promisify } from 'node:util'
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import type { OpenReader } from './reader.ts'
 
 const BYTES_PER_VALUE = Float32Array.BYTES_PER_ELEMENT

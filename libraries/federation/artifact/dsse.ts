@@ -3,8 +3,8 @@
 // library that cosign and in-toto use.
 import { createHash, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
 import * as z from 'zod'
-import { tryCall, tryParseJson } from '#lib/attempt.ts'
-import { requireEd25519 } from '#lib/pem.ts'
+import { tryCall, tryParseJson } from '#util/attempt.ts'
+import { requireEd25519 } from '#util/pem.ts'
 
 /** A typical manifest is a few hundred bytes, and its metrics are bounded. */
 export const MAX_ENVELOPE_BYTES = 256 * 1024

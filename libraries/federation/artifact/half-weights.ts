@@ -1,7 +1,7 @@
 // Lets the float32 delta codec encode 16-bit weights. Widening would add 16 bits that the codec cannot predict, so
 // each value is mapped to a float32 "code" instead: neighboring 16-bit values have codes that are one ulp apart.
-import { readFloats, writeFloats } from '#lib/safetensors/floats.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import { readFloats, writeFloats } from '#util/safetensors/floats.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 
 /** A delta stores the index of a weight's type in this list. */
 export const WEIGHT_DTYPES = ['F32', 'F16', 'BF16'] as const

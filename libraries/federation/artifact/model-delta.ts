@@ -8,7 +8,7 @@
 //
 // A safetensors file with 16-bit weights has "TRH1" instead, and each location ends with the weight's type.
 import { constants, zstdCompressSync } from 'node:zlib'
-import { describeNewerFormat } from '#lib/files/format-version.ts'
+import { describeNewerFormat } from '#util/files/format-version.ts'
 import { ByteReader, ByteWriter } from '../codecs/bytes.ts'
 import { EncodingError } from '../codecs/errors.ts'
 import { type Layout, buildLayout } from '../codecs/layout.ts'

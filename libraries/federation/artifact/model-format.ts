@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises'
 import * as z from 'zod'
 
-import { isSafetensors, LENGTH_BYTES } from '#lib/safetensors/header.ts'
+import { isSafetensors, LENGTH_BYTES } from '#util/safetensors/header.ts'
 
 export const ModelFormat = z.literal('safetensors')
 

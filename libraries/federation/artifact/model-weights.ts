@@ -2,7 +2,7 @@
 import { decodeModel } from '#training/onnx/read.ts'
 import { canBeTrainable, findConstantWeights } from '#training/onnx/proto/constant-weights.ts'
 import type { TensorProto } from 'onnx-buf'
-import { countBytes, isSafetensors, parseHeader } from '#lib/safetensors/header.ts'
+import { countBytes, isSafetensors, parseHeader } from '#util/safetensors/header.ts'
 import { WEIGHT_DTYPES, type WeightDtype } from './half-weights.ts'
 
 export const MAX_DIMENSIONS = 8

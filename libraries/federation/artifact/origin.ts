@@ -1,6 +1,6 @@
 // Where a version that no campaign trained comes from, and the list of files that a model has imported.
 import * as z from 'zod'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 const digest = z.string().regex(/^sha256:[0-9a-f]{64}$/, 'is not sha256:<64 hex>')
 const sourceId = z.string().min(1).max(32)

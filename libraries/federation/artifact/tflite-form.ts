@@ -1,5 +1,5 @@
 // A version's .tflite form is a fixed function of its ONNX file (training/tflite/recipe.ts), so only that file travels.
-import { isSafetensors } from '#lib/safetensors/header.ts'
+import { isSafetensors } from '#util/safetensors/header.ts'
 import { applyRecipe, FORM_KEY, readOmission } from '#training/tflite/recipe.ts'
 import { readRecord } from '#training/tflite/quantized/record.ts'
 import { describeVerdict } from '#training/tflite/quantized/verdict.ts'

@@ -1,6 +1,6 @@
 // Describes how a flat vector splits into tensors. Both sides know the layout, so it is never sent. Rows and columns
 // differ greatly in magnitude. Codecs save more than one bit per value by modeling these differences.
-import { product, sumBy } from '#lib/sum.ts'
+import { product, sumBy } from '#util/sum.ts'
 
 export interface Tensor {
   readonly shape: readonly number[]

@@ -1,5 +1,5 @@
 // Random-access update readers. Opening one checks the size; reading checks values. Both throw EncodingError.
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import type { UpdateReader } from '../aggregation/reader.ts'
 import { EncodingError } from './errors.ts'
 import type { ByteSource } from './source.ts'

@@ -1,7 +1,7 @@
 // Selects each group's k largest magnitudes without sorting. Float magnitudes have the same order as their bit
 // patterns, so two histograms (of the upper and lower 16 bits) give the exact threshold.
-import { concat } from '#lib/typed-arrays.ts'
-import { sumBy } from '#lib/sum.ts'
+import { concat } from '#util/typed-arrays.ts'
+import { sumBy } from '#util/sum.ts'
 import type { Layout } from './layout.ts'
 
 const HALF = 1 << 16

@@ -1,7 +1,7 @@
 // Errors that are safe to return to clients. Any other error is logged, and the client gets a generic message.
 import { status } from '@grpc/grpc-js'
 import type * as z from 'zod'
-import { isDiskFull } from '#lib/files/disk-errors.ts'
+import { isDiskFull } from '#util/files/disk-errors.ts'
 import { ModelRejectedError } from './compiler.ts'
 
 const CODES = {

@@ -1,6 +1,6 @@
 // Reads the container trainer from a campaign's plan.
 import { readTrainerSettings, type TrainerSettings } from '#federation/trainer/settings.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 
 interface Local {
   readonly trainer?: string | undefined

@@ -1,5 +1,5 @@
 // Turns a node's predictions into statistics, batch by batch. Only the statistics of the chosen metrics are collected.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import type { StatisticName, Target } from './metric.ts'
 import { UNDER_MIN_COUNT } from './min-count.ts'

@@ -1,5 +1,5 @@
 // The statistics of predictors that ignore the inputs, so that the model's metrics can be applied to them.
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { type ClassCounts, type ClassScores, countLabels, type Pooled } from './metric.ts'
 
 interface BaselineStatistics {

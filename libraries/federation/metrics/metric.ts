@@ -1,5 +1,5 @@
 // The Metric seam. Nodes send statistics that add up, and a metric turns their sum into one number.
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 
 /** Classes: one class per position. Labels: several independent yes/no labels. None: no labels or no predictions. */
 export const TARGET_KINDS = ['None', 'Classes', 'Labels', 'Numbers'] as const

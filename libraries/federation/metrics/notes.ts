@@ -1,5 +1,5 @@
 // Says why a metric is missing, or covers less than all nodes.
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { EvaluationDetails } from '../wire/generated/tributary.ts'
 import { METRICS } from './definitions/index.ts'
 import { finalizeAll, type Group } from './group.ts'

@@ -1,7 +1,7 @@
 // The metric names, and the settings that tell nodes which statistics to send. The CRD schemas import this file.
 import * as z from 'zod'
 
-import { memoizeText } from '#lib/memoize.ts'
+import { memoizeText } from '#util/memoize.ts'
 import { METRICS } from './definitions/index.ts'
 import type { Metric, Target } from './metric.ts'
 

@@ -25,7 +25,7 @@ import {
   listFromStatistics,
 } from './trainer.ts'
 import { readWeighted } from './weights.ts'
-import { sortKeys } from '#lib/sorted-json.ts'
+import { sortKeys } from '#util/sorted-json.ts'
 
 type Values = Record<string, number>
 

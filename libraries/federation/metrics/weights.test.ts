@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { compile, getCase, ROWS, toRequest, toSamples } from '#training/compiler/labels/testing/cases.ts'
 import { LocalTrainer } from '#training/index.ts'
 

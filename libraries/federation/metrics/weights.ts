@@ -1,5 +1,5 @@
 // Sample weights in a node's statistics: how they hide single rows, and how they travel.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { readDense, toDense, type Vectors } from './statistics/statistic.ts'
 
 /** Edge controllers of 0.3.0 accept only integer counts under the plain names, but relay vectors with other names. */

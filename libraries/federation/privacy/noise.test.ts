@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { addNoise, newNoiseKey, noiseDeviation, type NoiseOptions } from './noise.ts'
 
 const OPTIONS: NoiseOptions = {

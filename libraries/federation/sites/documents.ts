@@ -1,9 +1,9 @@
 // What the operator and a site tell each other. Each document is signed, so the hub can delay it but not change it.
 // The text form is `SIGNATURE.JSON`. Readers ignore unknown fields, except in the terms of an assignment.
 import * as z from 'zod'
-import { tryParseJson } from '#lib/attempt.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { tryParseJson } from '#util/attempt.ts'
+import { computeDigest } from '#util/digest.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 import { createSigner, isSignedBy } from '../privacy/masking/keys.ts'
 import { PreflightRequest, PreflightResult } from '../wire/reports/preflight.ts'
 

@@ -1,5 +1,5 @@
 // Computes a node's response to a Statistics task. Everything that it returns has passed the disclosure rules.
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import { raiseFloor } from './held-floor.ts'
 import {

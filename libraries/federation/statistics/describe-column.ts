@@ -1,5 +1,5 @@
 // Combines the counts of one column and derives its mean, deviation, histogram and quantiles.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { type ColumnCounts, type RequestedColumn, countCells } from './request.ts'
 
 /** The fields are documented in crds/federated-round/statistics.ts. */

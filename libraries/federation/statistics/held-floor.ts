@@ -1,5 +1,5 @@
 // A held value repeats one reading in many samples, so a floor on samples must rise to cover as many real readings.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 
 export interface HeldSamples {
   readonly count: number

@@ -1,5 +1,5 @@
 // Encodes, validates and decodes a node's response: one vector per reported group and column, plus the row count.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import type { Statistic, Statistics } from '../wire/generated/tributary.ts'
 import { type ColumnCounts, type StatisticsRequest, countCells, countGroups } from './request.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { Random } from '#training/random.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import { countColumns } from './count.ts'

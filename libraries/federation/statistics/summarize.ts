@@ -1,5 +1,5 @@
 // Combines the nodes' responses to a Statistics task, overall and per zone.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import { type ColumnResult, addCounts, createEmptyCounts, describeColumn } from './describe-column.ts'
 import { type ColumnCounts, type StatisticsRequest, countGroups } from './request.ts'

@@ -1,5 +1,5 @@
 // Disclosure rules that a node applies before it sends statistics. docs/kinds/federatedround.md has their limits.
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 
 export const DEFAULT_MIN_CELL_COUNT = 10
 

@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 import { sendFile } from '#federation/wire/transfer/send-file.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 /** Content-addressed bytes that can be written to a stream, repeatedly. */
 export interface Content {

@@ -1,6 +1,6 @@
 // Where an export keeps its parts. The hub writes this layout, and `tributary serve` reads it.
 import * as z from 'zod'
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 
 export const SIGNED_MANIFEST_FILE = 'manifest.dsse.json'
 export const TFLITE_FILE = 'model.tflite'

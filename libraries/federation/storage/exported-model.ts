@@ -3,8 +3,8 @@
 import { MAX_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import { getModelFileName, type HasFormat } from '#federation/artifact/model-format.ts'
 import type { ModelPointer } from '#federation/artifact/pointer.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { readStreamBounded } from '#lib/files/bounded.ts'
+import { computeDigest } from '#util/digest.ts'
+import { readStreamBounded } from '#util/files/bounded.ts'
 import {
   extractPointer,
   parseLocation,

@@ -1,6 +1,6 @@
 // Applies the Statistics task's disclosure rule to a surveyed column. The model still needs a scale, so a column that
 // fails the rule is reported coarsely: outliers then affect only the order of magnitude of the deviation.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { DEFAULT_MIN_CELL_COUNT, getMedian, isConcentrated } from '../statistics/suppress.ts'
 
 /** The cells of one column. No cell occurs twice, because a repeated outlier would not seem to dominate. */

@@ -2,8 +2,8 @@
 // model's file to the parameter vector. Each name is a parameter, a constant or tied to one of these.
 import * as z from 'zod'
 
-import { FloatDtype } from '#lib/safetensors/floats.ts'
-import { Dtype } from '#lib/safetensors/header.ts'
+import { FloatDtype } from '#util/safetensors/floats.ts'
+import { Dtype } from '#util/safetensors/header.ts'
 
 const name = z.string().min(1).max(1024)
 const shape = z.array(z.int().min(0)).max(32)

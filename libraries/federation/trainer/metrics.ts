@@ -2,7 +2,7 @@
 // name or text could contain data.
 import * as z from 'zod'
 
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { MAX_METRIC } from '../coordinator/updates/bounds.ts'
 import { withhold } from '../metrics/accumulator.ts'
 import type { EvaluationSettings } from '../metrics/settings.ts'

@@ -2,8 +2,8 @@
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { computeFileDigest, digestHex } from '#lib/digest.ts'
-import { ReasonedError } from '#lib/errors.ts'
+import { computeFileDigest, digestHex } from '#util/digest.ts'
+import { ReasonedError } from '#util/errors.ts'
 import { MAX_BLOB_BYTES } from './protocol.ts'
 import type { VerifiedFiles } from './verified-files.ts'
 

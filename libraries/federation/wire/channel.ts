@@ -11,7 +11,7 @@ import {
   status,
 } from '@grpc/grpc-js'
 
-import { RECONNECT_BACKOFF } from '#lib/backoff.ts'
+import { RECONNECT_BACKOFF } from '#util/backoff.ts'
 import { type HubEndpoint, formatHubAddress, serverIdentity } from './endpoint.ts'
 import { MAX_MESSAGE_BYTES, REASON_TRAILER } from './protocol.ts'
 import { proxyAddress } from './proxy.ts'

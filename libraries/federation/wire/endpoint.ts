@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import { type PeerCertificate, checkServerIdentity } from 'node:tls'
 
-import { tryCall } from '#lib/attempt.ts'
+import { tryCall } from '#util/attempt.ts'
 import type { Interceptor } from '@grpc/grpc-js'
 import type { Parent } from './generated/tributary.ts'
 import { CONTROLLER_SERVER_NAME, HUB_SERVER_NAME } from './protocol.ts'

@@ -1,7 +1,7 @@
 import { Metadata } from '@grpc/grpc-js'
 import { expect, it } from 'vitest'
 
-import { Backoff } from '#lib/backoff.ts'
+import { Backoff } from '#util/backoff.ts'
 import { PUSHBACK_TRAILER } from './protocol.ts'
 import { toRetryableError, pushbackMs } from './pushback.ts'
 

@@ -2,8 +2,8 @@
 // `onOpen` sends the initial messages of each new stream. Messages are delivered in order.
 import type { ClientDuplexStream } from '@grpc/grpc-js'
 
-import { Backoff, type BackoffOptions } from '#lib/backoff.ts'
-import { sleep } from '#lib/sleep.ts'
+import { Backoff, type BackoffOptions } from '#util/backoff.ts'
+import { sleep } from '#util/sleep.ts'
 import { addTlsHint } from './tls-hint.ts'
 import { pushbackMs } from './pushback.ts'
 

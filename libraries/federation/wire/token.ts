@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises'
 import { decodeJwt } from 'jose'
 import * as z from 'zod'
 
-import { tryCall } from '#lib/attempt.ts'
+import { tryCall } from '#util/attempt.ts'
 import { TOKEN_AUDIENCE } from './protocol.ts'
 
 const MAX_TOKEN_BYTES = 64 * 1024

@@ -1,7 +1,7 @@
 // Identifies all that the hub chooses about a training. The members of a group sign it with their keys, because a hub
 // that gave all but one of them a tiny learning rate, or other graphs, would get that one's update as the sum.
-import { computeDigest } from '#lib/digest.ts'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { computeDigest } from '#util/digest.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 
 import type { TrainAssignment } from './generated/tributary.ts'
 import { listGraphBlobs } from './graphs.ts'

@@ -1,6 +1,6 @@
 // All failure reasons that a training pod reports. docs/reference/api.md shows the same list.
-import { ReasonedError } from '#lib/errors.ts'
-import { isDiskUnusable } from '#lib/files/disk-errors.ts'
+import { ReasonedError } from '#util/errors.ts'
+import { isDiskUnusable } from '#util/files/disk-errors.ts'
 
 export const FAILURE_REASONS = {
   DatasetUnreadable:

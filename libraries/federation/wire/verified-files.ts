@@ -1,6 +1,6 @@
 // Caches files whose digest this process has verified. An entry is valid until the file's metadata changes.
-import { stat } from '#lib/files/calls.ts'
-import { LruMap } from '#lib/lru-map.ts'
+import { stat } from '#util/files/calls.ts'
+import { LruMap } from '#util/lru-map.ts'
 
 const MAX_ENTRIES = 64
 

@@ -1,5 +1,5 @@
 // Per-class weights for the training loss, so that the model also learns rare classes.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { getLossActivation, type TrainingConfiguration } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
 import { elementCount, type Label, type TrainingManifest } from '../manifest.ts'

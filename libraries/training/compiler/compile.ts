@@ -3,8 +3,8 @@
  * optimizer) and an evaluation graph. A frozen backbone becomes a third. The output is deterministic: the same model
  * and configuration give the same bytes.
  */
-import { concat } from '#lib/typed-arrays.ts'
-import { sum } from '#lib/sum.ts'
+import { concat } from '#util/typed-arrays.ts'
+import { sum } from '#util/sum.ts'
 import { computeBaseLayout, writeBase } from './frontend/base-weights.ts'
 import { insertAdapters } from './adapters/insert.ts'
 import type { CompiledBackbone } from './backbone/graph.ts'

@@ -1,5 +1,5 @@
 /* Warns if a model will train differently than in its original framework, and suggests export settings. */
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { isGeneratedName } from '../onnx/exporter-metadata.ts'
 import type { FrameworkNames } from '../onnx/framework-names.ts'
 import { quote, type TensorValue } from '../graph/graph.ts'

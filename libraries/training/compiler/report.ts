@@ -2,7 +2,7 @@
  * The compile report, as plain JSON: operator counts before and after compiling, the trainable parameters, and the
  * resources that a step needs. Estimates cover the model's own values, not runtime overhead.
  */
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import type { Fusion, Shape } from '../graph/builder.ts'
 import type { Graph, Node } from '../graph/graph.ts'
 import { countMultiplyAdds } from '../graph/multiply-adds.ts'

@@ -1,7 +1,7 @@
 /* Stores an EdgeModel's inputs and classes in an ONNX metadata entry. Runtimes ignore this entry. */
 import * as z from 'zod'
 
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 import { ModelError } from '../errors.ts'
 import { DATA_KEY, readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
 import { AudioDescription, ImageDescription } from './media.ts'

@@ -1,6 +1,6 @@
 /* Finds the model inputs that an entry of spec.inputs describes. */
-import { suggestNames } from '#lib/text/close-matches.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { suggestNames } from '#util/text/close-matches.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { ModelError } from '../errors.ts'
 import { quote, type ValueInfo } from '../graph/graph.ts'
 import { withBatchSize } from '../onnx/batch-axis.ts'

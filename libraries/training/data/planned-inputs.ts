@@ -1,5 +1,5 @@
 /* Reads the entries of spec.inputs from a plan, checks them against the model, and lists the values of each. */
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'

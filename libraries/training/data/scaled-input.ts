@@ -5,7 +5,7 @@
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { ModelError } from '../errors.ts'
 import { floatTensor, type Node, type ValueInfo, operator, quote } from '../graph/graph.ts'
 import { listDefinedValues } from '../onnx/proto/graph-values.ts'

@@ -1,5 +1,5 @@
 /* Reads the scales that a file already has, so that a published version can be the source of an EdgeModel. */
-import { tryCall } from '#lib/attempt.ts'
+import { tryCall } from '#util/attempt.ts'
 import {
   CENTERS,
   getScaleName,

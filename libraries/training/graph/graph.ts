@@ -1,4 +1,4 @@
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 
 /* The graph IR, as plain values. Value names are unique and nodes are topologically sorted. */
 /** The typed array that ONNX Runtime uses for each element type. float64 occurs only in compile-time constants. */

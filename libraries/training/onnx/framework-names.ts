@@ -2,7 +2,7 @@
  * Recovers the framework's parameter names, so that `body.*` selects the same weights as in the framework. If an
  * exporter renamed a weight (`val_0`), its name is found from the metadata or from the layer that uses it.
  */
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { isGeneratedName, parseLayerName } from './exporter-metadata.ts'
 import { type Node, quote, RECURRENT } from '../graph/graph.ts'
 import type { Model } from './read.ts'

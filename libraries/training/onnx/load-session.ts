@@ -1,5 +1,5 @@
 /* Loads a user's model into ONNX Runtime for inspection, and makes the runtime's errors readable. */
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { ModelError } from '../errors.ts'
 import * as ort from './onnx-runtime.ts'
 

@@ -1,7 +1,7 @@
 /* Checks whether nodes can serve a model. Admission ignores trainability, which depends on the campaign. */
 import { TensorProto_DataType } from 'onnx-buf'
 
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { SERVED_TYPES } from './served-types.ts'
 import { ModelError } from '../errors.ts'
 import { assertSelfContained } from './external-data.ts'

@@ -5,7 +5,7 @@
 import type { ModelProto } from 'onnx-buf'
 import * as z from 'zod'
 
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
 import { findLossGraph } from './loss-graph.ts'

@@ -12,7 +12,7 @@ import {
   TensorProtoSchema,
 } from 'onnx-buf'
 
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { ModelError } from '../errors.ts'
 import { int, ints, int64Tensor, type Attributes, type TensorValue } from '../graph/graph.ts'
 import { FreshNames } from '../graph/fresh-names.ts'

@@ -1,5 +1,5 @@
 /* Builds the quantized form of a round's parameters exactly as the hub will, and runs it as an ONNX graph. */
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { readManifest, type TrainingManifest } from '../manifest.ts'
 import { readMetadata } from '../onnx/proto/metadata.ts'
 import { listTrainedWeights } from '../onnx/trained-weights.ts'

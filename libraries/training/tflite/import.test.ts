@@ -2,7 +2,7 @@ import { toBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema } from 'onnx-buf'
 import { describe, expect, it } from 'vitest'
 
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { prepareForServing } from '../data/data.ts'
 import { warnAboutNormalization } from '../data/normalization-warnings.ts'
 import * as ort from '../onnx/onnx-runtime.ts'

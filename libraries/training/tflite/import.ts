@@ -1,5 +1,5 @@
 /* Imports a .tflite file as an ONNX file that remembers its origin, so that form.ts can write it back. */
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { getDataNeedingSurvey, listSurveyedColumns } from '../data/learned-scales.ts'
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod'
 
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
 import { readMetadata } from '../onnx/proto/metadata.ts'

@@ -3,7 +3,7 @@ import { classifyReadiness, hasJustStarted } from '#crds/problems/nodes/classify
 import { MAX_NODE_MESSAGE, toApiCause } from '#crds/problems/nodes/describe.ts'
 import { NO_ZONE } from '#federation/wire/node-pages.ts'
 import type { NodeCause, NodeFacts, NodeRoster } from '#federation/wire/node-roster.ts'
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import type { NodeView } from '../../runtime/types.ts'
 
 /** Messages often name a pod, so thousands of failing nodes would each need their own. */

@@ -6,7 +6,7 @@
 import { createIssuer, parseKeyReport } from '#federation/privacy/masking/certificate.ts'
 import { deriveKey, fromText, getPublicKey } from '#federation/privacy/masking/keys.ts'
 import { LABELS } from '#crds/common/names.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import { type Pod, pods } from '#operator/kube/resources.ts'

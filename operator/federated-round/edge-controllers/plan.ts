@@ -2,7 +2,7 @@
 import { getZoneDeadline, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import type { Zones } from '#crds/federated-round/hierarchy.ts'
 import type { TierNode } from '#federation/wire/generated/tributary.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { Observation } from '../types.ts'
 import type { Placement } from './placement.ts'
 

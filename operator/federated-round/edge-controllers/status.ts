@@ -2,7 +2,7 @@
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { campaignProblem } from '#crds/problems/problems.ts'
-import { formatList, truncate } from '#lib/text/shorten.ts'
+import { formatList, truncate } from '#util/text/shorten.ts'
 import type { ConditionInput, ConditionState } from '#operator/runtime/conditions.ts'
 import { hubUnreachable } from '#operator/runtime/conditions.ts'
 import type { Observation } from '../types.ts'

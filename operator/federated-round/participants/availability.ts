@@ -3,7 +3,7 @@
 import { classifyReadiness } from '#crds/problems/nodes/classify.ts'
 import type { NodeProblem } from '#crds/problems/nodes/observed.ts'
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import { findObstacle } from '#operator/pods/taints.ts'
 import type { Toleration } from '#operator/kube/resources.ts'
 import type { Observation } from '../types.ts'

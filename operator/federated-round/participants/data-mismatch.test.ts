@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { FileDataset } from '#crds/device-profile/readings.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import { readDatasetConfiguration } from '#datasets/configuration.ts'
+import { readDatasetConfiguration } from '#data-readers/configuration.ts'
 import { aCampaign, aHubState, anObservation, aProfile } from '#operator/testing/builders.ts'
 import type { Augmentation } from '#training/data/media.ts'
 import { decide } from '../decide.ts'

@@ -2,7 +2,7 @@
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
 import { nodesByName } from '#operator/runtime/nodes.ts'
-import { memoize, memoizeLast } from '#lib/memoize.ts'
+import { memoize, memoizeLast } from '#util/memoize.ts'
 import type { Observation } from '../types.ts'
 import { desiredConfigKey } from '../training-pod/profile-config.ts'
 import { findCandidates } from './participants.ts'

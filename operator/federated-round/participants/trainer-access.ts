@@ -1,6 +1,6 @@
 // Decides where a container trainer may run: the chart must allow it, and the node's data set must opt in. Pure.
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import { selectsNode } from '#operator/runtime/nodes.ts'
 import { explainNotAllowed } from '../allowed-trainers.ts'

@@ -2,7 +2,7 @@
 import type { Cause } from '#crds/problems/nodes/observed.ts'
 import { describeRejections } from '#federation/wire/reports/rejections.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { Candidate } from '../participants/participants.ts'
 import { getUsableNodes } from '../participants/pool.ts'
 import { findCompletion, findLastDoneRound, findOpenRound, listCarriedNodes } from '../progress.ts'

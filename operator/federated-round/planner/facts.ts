@@ -1,6 +1,6 @@
 // What the hub knows about each node, and which fields of a campaign need it. Pure.
 import type { NodeFacts } from '#federation/wire/generated/tributary.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { Observation } from '../types.ts'
 
 /** A campaign without these fields neither reads the facts nor needs a hub that has them. */

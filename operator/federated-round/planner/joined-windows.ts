@@ -1,6 +1,6 @@
 // Finds where recurring windows open and close if those that touch or overlap count as one. Pure.
-import { nextRunAfter } from '#lib/cron/cron.ts'
-import type { WindowRule } from '#lib/cron/windows.ts'
+import { nextRunAfter } from '#util/cron/cron.ts'
+import type { WindowRule } from '#util/cron/windows.ts'
 
 const MINUTE_MS = 60_000
 /** After a day of the shortest windows without a gap, the schedule counts as always open. */

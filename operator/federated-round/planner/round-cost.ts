@@ -4,7 +4,7 @@ import { resolveLink } from '#crds/device-profile/link.ts'
 import { getEncoding, type ModelSize, type SkippedRounds } from '#crds/estimate/bytes.ts'
 import type { RoundInput } from '#crds/estimate/round.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import { findLastDoneRound } from '../progress.ts'
 import type { Observation } from '../types.ts'
 

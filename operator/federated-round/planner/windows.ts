@@ -1,8 +1,8 @@
 // When spec.participants.windows allows a round to start. Pure. Windows that touch or overlap count as one.
-import { nextRunAfter, validateCronRule } from '#lib/cron/cron.ts'
-import type { WindowRule } from '#lib/cron/windows.ts'
+import { nextRunAfter, validateCronRule } from '#util/cron/cron.ts'
+import type { WindowRule } from '#util/cron/windows.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import { hasSurvey } from '../plan.ts'
 import type { Observation } from '../types.ts'
 import { findJoinedClosing, findOpeningAfter, measureWindow } from './joined-windows.ts'

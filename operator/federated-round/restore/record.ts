@@ -2,12 +2,12 @@
 // completion, its result. It derives from the status alone, so the operator can rewrite a lost record.
 import * as z from 'zod'
 import { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import { tryParseJson } from '#lib/attempt.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { tryParseJson } from '#util/attempt.ts'
+import { computeDigest } from '#util/digest.ts'
 import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
-import { memoize } from '#lib/memoize.ts'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { memoize } from '#util/memoize.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 
 /** Excludes fields that list nodes or grow with the data, because records have a size limit. */
 export const Result = FederatedRoundStatus.pick({

@@ -1,7 +1,7 @@
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { CampaignPlan } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue } from '#operator/runtime/conditions.ts'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 import type { Action, Observation } from '../types.ts'
 import { identifyCampaign, Result } from './record.ts'
 

@@ -13,7 +13,7 @@ import { StatisticsStatus } from '#crds/federated-round/statistics.ts'
 import { roundValue, toStatusMetrics } from '#crds/round-summary/rounding.ts'
 import type { CampaignState, EvaluationSummary, NodeValue } from '#federation/wire/generated/tributary.ts'
 import { EvaluationDetails, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import { formatList, truncate } from '#lib/text/shorten.ts'
+import { formatList, truncate } from '#util/text/shorten.ts'
 import { findBestRound, findPublishedResult } from '../progress.ts'
 import type { Observation } from '../types.ts'
 

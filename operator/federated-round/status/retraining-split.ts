@@ -1,7 +1,7 @@
 // Warns if a retraining keeps the split of its original. See data-readers/block-split.ts for its own split. Pure.
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { Problem } from '#crds/problems/problems.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { getParticipantStates } from '../progress.ts'
 import type { Observation } from '../types.ts'
 

@@ -1,6 +1,6 @@
 // Says where the result of a Statistics task differs from the statistics of the pooled rows.
 import type { StatisticsStatus } from '#crds/federated-round/statistics.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 
 type Column = StatisticsStatus['columns'][number]
 

@@ -1,7 +1,7 @@
 // Warns of nodes that were asked and never counted, because the metrics do not show how the model does on them. Pure.
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { Problem } from '#crds/problems/problems.ts'
-import { andMore } from '#lib/text/shorten.ts'
+import { andMore } from '#util/text/shorten.ts'
 import type { Observation } from '../types.ts'
 
 export function checkUncounted(

@@ -10,7 +10,7 @@ import {
   resolvePadding,
 } from '#crds/edge-model/resolve-padding.ts'
 import type { SurveyPlan } from '#federation/wire/generated/tributary.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import { mergeInputs } from '#training/data/inputs.ts'
 import type { WindowShape } from '#training/data/windows.ts'
 import type { Augmentation, MediaSettings } from '#training/data/media.ts'

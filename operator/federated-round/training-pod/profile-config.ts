@@ -1,7 +1,7 @@
 // The data set location and bandwidth limit from a DeviceProfile. A training pod is replaced if they change.
 import type { RateLimits } from '#crds/device-profile/link.ts'
 import type { EnvironmentVariable, Pod, PodSpec, Volume } from '#operator/kube/resources.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { TrainingPod } from '../types.ts'
 
 type ProfileConfig = Pick<TrainingPod, 'dataset' | keyof RateLimits>

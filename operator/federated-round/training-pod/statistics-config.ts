@@ -1,6 +1,6 @@
 // The columns that a pod reads for a Statistics task: the declared ones, with missing values and without a label.
 import type { StatisticsTask } from '#crds/federated-round/statistics.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { ModelDataConfig } from './dataset-config.ts'
 
 export const getStatisticsDataConfig = memoize(({ columns, groupBy }: StatisticsTask): ModelDataConfig => {

@@ -1,6 +1,6 @@
 // Finds the pods whose container trainer must stop: it lost its permission, or it hangs. Pure.
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { PodView } from '#operator/runtime/types.ts'
 import { getParticipantStates } from '../progress.ts'
 import { getPoolByName, isOutdated } from '../participants/pool.ts'

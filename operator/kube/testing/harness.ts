@@ -1,7 +1,7 @@
 // Test helpers: a recording logger, an isolated metrics registry, and polling with a timeout.
 
 import { Registry } from 'prom-client'
-import { createClock, type Clock } from '#lib/clock.ts'
+import { createClock, type Clock } from '#util/clock.ts'
 import { createKubeMetrics } from '../metrics.ts'
 import type { KubeMetrics } from '../metrics.ts'
 import type { Logger, Random } from '../types.ts'

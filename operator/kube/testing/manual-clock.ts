@@ -1,5 +1,5 @@
 // A clock that tests advance manually. Wall and monotonic time move together, except in `setWall`.
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 
 interface Timer {
   dueAt: number

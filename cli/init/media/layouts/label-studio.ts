@@ -1,6 +1,6 @@
 // An export of Label Studio as JSON, JSON-MIN or CSV, beside the files.
 import { join } from 'node:path'
-import { createUrlMatcher, listExports, toAnnotations } from '#datasets/folders/labels/label-studio.ts'
+import { createUrlMatcher, listExports, toAnnotations } from '#data-readers/folders/labels/label-studio.ts'
 import { toBoxes } from './boxes.ts'
 import { readCells } from './label-table.ts'
 import type { Layout, Listing } from './layout.ts'

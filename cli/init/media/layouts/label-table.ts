@@ -1,8 +1,8 @@
 // A table of file names and labels, at the top or in a directory of its own, as in UrbanSound8K and ESC-50.
 import { join } from 'node:path'
-import { hasMediaExtension } from '#datasets/folders/file-names.ts'
-import { FILE_COLUMNS } from '#datasets/folders/labels/table-labels.ts'
-import { sum } from '#lib/sum.ts'
+import { hasMediaExtension } from '#data-readers/folders/file-names.ts'
+import { FILE_COLUMNS } from '#data-readers/folders/labels/table-labels.ts'
+import { sum } from '#util/sum.ts'
 import type { Settings } from '../../settings.ts'
 import { convertCells } from '../../tables/given.ts'
 import { type Profile, profileColumns } from '../../tables/profile.ts'

@@ -1,8 +1,8 @@
 // What each reader of a layout gets and gives. A reader returns undefined for a directory that is laid out otherwise.
 import type { FileDataset } from '#crds/device-profile/readings.ts'
-import { removeMediaExtension } from '#datasets/folders/file-names.ts'
-import type { Files } from '#datasets/folders/labels/labeled-files.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { removeMediaExtension } from '#data-readers/folders/file-names.ts'
+import type { Files } from '#data-readers/folders/labels/labeled-files.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import type { Settings } from '../../settings.ts'
 import type { Table } from '../../tables/table.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { createFolder } from '#datasets/folders/testing/folder.ts'
+import { createFolder } from '#data-readers/folders/testing/folder.ts'
 import { profileColumns } from '../../tables/profile.ts'
 import { recognizeLayout } from './index.ts'
 import { guessLabel } from './label-table.ts'

@@ -1,9 +1,9 @@
 // Images or recordings inside Parquet files, as Hugging Face stores them.
 import { basename, join } from 'node:path'
-import { SkipLog } from '#datasets/folders/skip-log.ts'
-import type { Files } from '#datasets/folders/labels/labeled-files.ts'
-import type { Shard } from '#datasets/formats/parquet/embedded.ts'
-import { sniffFormat } from '#datasets/media/sniff.ts'
+import { SkipLog } from '#data-readers/folders/skip-log.ts'
+import type { Files } from '#data-readers/folders/labels/labeled-files.ts'
+import type { Shard } from '#data-readers/formats/parquet/embedded.ts'
+import { sniffFormat } from '#data-readers/media/sniff.ts'
 import { withPath } from '../../sources.ts'
 import { toCells } from '../../tables/table.ts'
 import { toBoxes } from './boxes.ts'
@@ -16,7 +16,7 @@ const PROBES = 10
 export async function readParquet({ dir, media, others }: Listing): Promise<Layout | undefined> {
   const shards = others.filter((name) => name.endsWith('.parquet'))
   if (media.length > shards.length || (shards.length === 0 && !dir.endsWith('.parquet'))) return undefined
-  const { openShard } = await import('#datasets/formats/parquet/embedded.ts')
+  const { openShard } = await import('#data-readers/formats/parquet/embedded.ts')
   const shard = await openShard(join(dir, shards[0] ?? '')).catch(() => undefined)
   for (const fileColumn of shard?.columns ?? []) {
     const layout = await describe(dir, shards, { ...(shard as Shard), fileColumn })
@@ -31,7 +31,7 @@ async function describe(
   { columns, classes, fileColumn }: Shard & { fileColumn: string },
 ): Promise<Layout | undefined> {
   const { files, notes } = chooseShards(shards)
-  const { listEmbedded } = await import('#datasets/folders/embedded-files.ts')
+  const { listEmbedded } = await import('#data-readers/folders/embedded-files.ts')
   const embedded = await withPath(dir, listEmbedded(join(dir, files ?? ''), fileColumn, new SkipLog()))
   // An ordinary table may also have a column of bytes.
   if (!(await startsWithMedia(embedded))) return undefined

@@ -1,7 +1,7 @@
 // Formats numbers, times and identifiers for the pages and the report. The locale is fixed, like their language.
 import { formatWithError } from '#crds/common/with-error.ts'
-import { formatBytes as formatKnownBytes } from '#lib/text/bytes.ts'
-import { formatDuration as formatKnownDuration } from '#lib/text/duration.ts'
+import { formatBytes as formatKnownBytes } from '#util/text/bytes.ts'
+import { formatDuration as formatKnownDuration } from '#util/text/duration.ts'
 
 /** Stands for a value that does not exist. */
 export const NONE = '–'

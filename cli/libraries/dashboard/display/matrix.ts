@@ -1,5 +1,5 @@
 // Lays out a confusion matrix for the campaign page and the report.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { formatCount, formatShare } from './format.ts'
 import { createTable, element, type Markup } from './markup.ts'
 

@@ -1,7 +1,7 @@
 // Renders what a campaign's model uses and where it errs, with the markup of the campaign page.
 import { formatCoverage } from '#crds/common/coverage.ts'
 import type { ComparedCampaign } from '#insights/comparison/comparison.ts'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import {
   createInputsFigure,
   createMatrixFigure,

@@ -1,6 +1,6 @@
 // Makes the sentence and the table of a verdict, for the terminal, the dashboard and the report. Pure.
 import { appendCoverage, type Coverage } from '#crds/common/coverage.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { formatDifference, formatResult, formatScore, formatValue, SAMPLES } from './format.ts'
 import type { Difference, NodeScores, NotCompared, Scores, ShownVerdict } from './verdict.ts'
 

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import type { Logger } from 'pino'
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import { pinToNode } from '#operator/federated-round/training-pod/training-pod.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { pods, type Container, type DaemonSet, type Pod } from '#operator/kube/resources.ts'

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { buildRecord } from '#crds/campaign-record/build.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { readCampaignFolder, type CampaignFolder } from './campaign-folder.ts'
 import { InvalidFolderError } from './errors.ts'
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeEach, expect, it } from 'vitest'
 import { createFetch } from '#federation/storage/http/client.ts'
 import { reply, startFileServer } from '#federation/storage/http/testing/file-server.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { readCampaignFolder } from './campaign-folder.ts'
 import { downloadModels } from './download-models.ts'
 

@@ -13,9 +13,9 @@ import {
 } from '#crds/validation/read.ts'
 import type { FieldError, Fields } from '#crds/validation/schema.ts'
 import { profileWarnings } from '#crds/device-profile/warnings.ts'
-import { readBounded, withFileErrors } from '#lib/files/bounded.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { suggestNames } from '#lib/text/close-matches.ts'
+import { readBounded, withFileErrors } from '#util/files/bounded.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { suggestNames } from '#util/text/close-matches.ts'
 import { InvalidFolderError } from './errors.ts'
 import { formatFinding, formatKindAndName, locate, withSource } from './finding.ts'
 

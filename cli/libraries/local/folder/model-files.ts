@@ -6,7 +6,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import { readBounded } from '#lib/files/bounded.ts'
+import { readBounded } from '#util/files/bounded.ts'
 import type { ConfigMap } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'

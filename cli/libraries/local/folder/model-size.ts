@@ -2,8 +2,8 @@
 import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import { computeFileDigest } from '#lib/digest.ts'
-import { withFileErrors } from '#lib/files/bounded.ts'
+import { computeFileDigest } from '#util/digest.ts'
+import { withFileErrors } from '#util/files/bounded.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 
 export const MAX_CONFIG_MAP_BYTES = 2 ** 20

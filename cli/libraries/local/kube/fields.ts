@@ -1,7 +1,7 @@
 // Tracks field ownership for server-side apply. If an apply omits a field that an earlier apply set, the field is
 // removed, unless another kind of write also set it. Lists are atomic.
 import { isFields } from '#crds/validation/schema.ts'
-import { toSortedJson } from '#lib/sorted-json.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
 

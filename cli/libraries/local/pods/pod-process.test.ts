@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { createClock } from '#lib/clock.ts'
+import { createClock } from '#util/clock.ts'
 import type { Pod } from '#operator/kube/resources.ts'
-import type { StartedProcess } from '#lib/process/container-process.ts'
+import type { StartedProcess } from '#util/process/container-process.ts'
 import { PodProcess } from './pod-process.ts'
 
 /** The sidecar's first `crashes` processes exit at once. Later ones run until they get a signal. */

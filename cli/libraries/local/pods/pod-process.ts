@@ -3,14 +3,14 @@ import { spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Pod } from '#operator/kube/resources.ts'
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 import type { Command } from './command.ts'
 import {
   ContainerProcess,
   type ContainerProcessOptions,
   type StartedProcess,
   type ContainerRun,
-} from '#lib/process/container-process.ts'
+} from '#util/process/container-process.ts'
 import { buildPodStatus } from './status.ts'
 
 export interface PodProcessOptions {

@@ -3,7 +3,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { appendFileSync, closeSync, openSync } from 'node:fs'
 import { constants } from 'node:os'
-import type { StartedProcess } from '#lib/process/container-process.ts'
+import type { StartedProcess } from '#util/process/container-process.ts'
 
 export interface GroupCommand {
   /** Program and arguments. */

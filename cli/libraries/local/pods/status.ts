@@ -1,7 +1,7 @@
 // Builds the status of a local pod as the kubelet would, so that the operator reads it as on a cluster.
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import type { ContainerState, ContainerStatus, Pod } from '#operator/kube/resources.ts'
-import type { ContainerRun, ProcessExit } from '#lib/process/container-process.ts'
+import type { ContainerRun, ProcessExit } from '#util/process/container-process.ts'
 
 type PodStatus = NonNullable<Pod['status']>
 

@@ -3,7 +3,7 @@ import { lstatSync, mkdirSync, mkdtempSync, readlinkSync, rmSync, statSync, writ
 import { join, resolve } from 'node:path'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { PodLocation } from './command.ts'
-import type { StartedProcess } from '#lib/process/container-process.ts'
+import type { StartedProcess } from '#util/process/container-process.ts'
 import { startProcessGroup } from './process-group.ts'
 import { buildProtocolEnvironment, findSidecar, getSidecarCommand } from './trainer-command.ts'
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { createClock } from '#lib/clock.ts'
+import { createClock } from '#util/clock.ts'
 import { startProgram } from './programs.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'tributary-programs-'))

@@ -1,9 +1,9 @@
 // Runs a folder's own programs with the user's permissions. One that fails is restarted with backoff, and all end with
 // this process, even if it is killed.
 import { join } from 'node:path'
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 import type { Program } from '../folder/programs.ts'
-import { ContainerProcess, type ContainerRun } from '#lib/process/container-process.ts'
+import { ContainerProcess, type ContainerRun } from '#util/process/container-process.ts'
 import { startProcessGroup, type GroupCommand } from '../pods/process-group.ts'
 import { LogFollower } from './follow-log.ts'
 

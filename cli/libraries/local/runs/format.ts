@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { type Finding, SEVERITIES } from '#insights/finding.ts'
 import { Verdict } from '#insights/verdict/verdict.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 
 const text = z.string()
 

@@ -3,10 +3,10 @@
 import { mkdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CampaignSource } from '#insights/campaign-source.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import { withFileErrors } from '#lib/files/bounded.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { listDirectory, readRecord } from '#lib/files/records.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { withFileErrors } from '#util/files/bounded.ts'
+import { writeDurably } from '#util/files/durable.ts'
+import { listDirectory, readRecord } from '#util/files/records.ts'
 import { KeptRun } from './format.ts'
 
 export const MAX_KEPT_RUNS = 50

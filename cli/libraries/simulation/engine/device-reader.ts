@@ -1,13 +1,13 @@
 // Opens the data of any virtual device in one thread. All devices share one disk cache of decoded files, so memory holds
 // only an index of each device's files.
-import { type EncodedFiles, selectFiles } from '#datasets/folders/encoded-files.ts'
-import { FileSet } from '#datasets/folders/file-set.ts'
-import { FileStore } from '#datasets/folders/file-store.ts'
-import type { Table } from '#datasets/read.ts'
-import type { SampleSet } from '#datasets/sample-set.ts'
-import { selectSamples } from '#datasets/windows/select.ts'
+import { type EncodedFiles, selectFiles } from '#data-readers/folders/encoded-files.ts'
+import { FileSet } from '#data-readers/folders/file-set.ts'
+import { FileStore } from '#data-readers/folders/file-store.ts'
+import type { Table } from '#data-readers/read.ts'
+import type { SampleSet } from '#data-readers/sample-set.ts'
+import { selectSamples } from '#data-readers/windows/select.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import type { RecordCache } from '#lib/cache/record-cache.ts'
+import type { RecordCache } from '#util/cache/record-cache.ts'
 import { type ListedFiles, reopenFolders } from '../fleet/listed-files.ts'
 import type { DeviceData } from '../fleet/tables.ts'
 

@@ -5,10 +5,10 @@ import { type WorkOutcome, decideReaction, type Work } from '#edge-agent/trainer
 import { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
 import { discloseMessage } from '#edge-agent/trainer/privacy/disclosure.ts'
 import { getSampling, serializeProtection } from '#federation/privacy/settings.ts'
-import { countHeldOut } from '#datasets/split.ts'
+import { countHeldOut } from '#data-readers/split.ts'
 import { digestTraining } from '#federation/wire/training-digest.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 import type { ParticipantHandler } from '#federation/coordinator/nodes/participant-handler.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type {

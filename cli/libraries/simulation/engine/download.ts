@@ -3,7 +3,7 @@
 import type { Work } from '#edge-agent/trainer/participant/assignments.ts'
 import type { Blob, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 
 export interface Download {
   readonly bytes: number

@@ -1,6 +1,6 @@
 // A discrete-event queue with a virtual clock. Time is frozen while an event runs and then jumps to the next event.
 // Event order depends only on time and name.
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 
 export interface Event {
   readonly atMs: number

@@ -7,7 +7,7 @@ import { federatedRoundReconciler } from '#operator/federated-round/reconciler.t
 import type { PodSettings } from '#operator/federated-round/training-pod/training-pod.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
-import type { Clock } from '#lib/clock.ts'
+import type { Clock } from '#util/clock.ts'
 import type { EventDraft } from '#operator/kube/events.ts'
 import { pods } from '#operator/kube/resources.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'

@@ -10,8 +10,8 @@ import type {
   TrainJobResult,
   TrainJob,
 } from '#edge-agent/trainer/jobs.ts'
-import { DEFAULT_CACHE_BYTES } from '#datasets/configuration.ts'
-import { removeLargeTree } from '#lib/files/remove.ts'
+import { DEFAULT_CACHE_BYTES } from '#data-readers/configuration.ts'
+import { removeLargeTree } from '#util/files/remove.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'

@@ -2,7 +2,7 @@
 import { parse } from 'yaml'
 import * as z from 'zod'
 import { parseQuantity } from '#crds/common/quantity.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { FLEET_FILE } from '#local/folder/manifests.ts'
 
 export const MAX_FLEET_BYTES = 64 * 1024

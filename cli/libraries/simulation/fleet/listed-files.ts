@@ -1,13 +1,13 @@
 // Describes folders of images or audio as plain data that can be sent to threads. Each thread lists the folders again.
 import { createHash } from 'node:crypto'
-import type { DatasetConfiguration } from '#datasets/configuration.ts'
-import type { EncodedFiles } from '#datasets/folders/encoded-files.ts'
-import { listFiles } from '#datasets/folders/open.ts'
-import { getNoteTexts, prefixNote } from '#datasets/table/notes.ts'
+import type { DatasetConfiguration } from '#data-readers/configuration.ts'
+import type { EncodedFiles } from '#data-readers/folders/encoded-files.ts'
+import { listFiles } from '#data-readers/folders/open.ts'
+import { getNoteTexts, prefixNote } from '#data-readers/table/notes.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { concat } from '#lib/typed-arrays.ts'
+import { concat } from '#util/typed-arrays.ts'
 
 /** Has the fields of a Table that are needed to share samples among devices. */
 export interface ListedFiles {

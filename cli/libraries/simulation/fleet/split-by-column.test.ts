@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { FORMATS } from '#datasets/formats/testing/files.ts'
-import { selectSamples } from '#datasets/windows/select.ts'
+import { FORMATS } from '#data-readers/formats/testing/files.ts'
+import { selectSamples } from '#data-readers/windows/select.ts'
 import { readByDevice } from './split-by-column.ts'
 
 let folder: string

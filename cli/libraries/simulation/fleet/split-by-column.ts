@@ -1,9 +1,9 @@
 // Assigns rows to devices by a column of the data file. The training pod's reader reads that column together with the
 // samples. Every file format therefore works, and a skipped row cannot shift the assignment.
 import { access } from 'node:fs/promises'
-import type { Table } from '#datasets/read.ts'
-import { KeyColumn } from '#datasets/table/key-column.ts'
-import { withFileErrors } from '#lib/files/bounded.ts'
+import type { Table } from '#data-readers/read.ts'
+import { KeyColumn } from '#data-readers/table/key-column.ts'
+import { withFileErrors } from '#util/files/bounded.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { FleetError, MAX_DEVICES } from './fleet.ts'
 import { readSharedTable } from './tables.ts'

@@ -2,7 +2,7 @@
 import { type Coverage, formatCoverage } from '#crds/common/coverage.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import { cutOffDiverged, findExtreme, type Point } from '#insights/cut-off.ts'
-import { truncate } from '#lib/text/shorten.ts'
+import { truncate } from '#util/text/shorten.ts'
 import { chooseCurves } from './curves.ts'
 import { getNotice } from './notice.ts'
 import type { RunResult } from '../engine/engine.ts'

@@ -1,6 +1,6 @@
 import { toCoverageCells, withCoverageColumn } from '#crds/common/coverage.ts'
 import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
-import { padColumns } from '#lib/text/columns.ts'
+import { padColumns } from '#util/text/columns.ts'
 import type { FinishedRound } from '../engine/simulation-run.ts'
 import type { RunResult } from '../engine/engine.ts'
 import { chooseCurves, hasPersonalModels } from './curves.ts'

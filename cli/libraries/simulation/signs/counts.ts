@@ -1,7 +1,7 @@
 // Signs that a node's samples are far more or fewer than its readings.
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { SKIP_REASONS, type SkipReason, WANTED_SKIPS } from '#federation/wire/reports/skipped.ts'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import type { NodeTable } from './node-table.ts'
 
 const MAX_PER_READING = 5

@@ -1,5 +1,5 @@
 // Finds a few columns that give the label away, such as a cancellation fee, flags for each kind of failure, or the parts of a sum.
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 
 /** Some rows of all nodes, in random order. */
 export interface Examples {

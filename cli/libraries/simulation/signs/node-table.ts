@@ -1,8 +1,8 @@
 // What the signs look at: one node's rows as its reader returned them, and the samples that they became.
-import type { Table } from '#datasets/read.ts'
-import { expandArrays } from '#datasets/table/arrays.ts'
-import { quote } from '#datasets/table/diagnosis.ts'
-import type { Rows } from '#datasets/table/table.ts'
+import type { Table } from '#data-readers/read.ts'
+import { expandArrays } from '#data-readers/table/arrays.ts'
+import { quote } from '#data-readers/table/diagnosis.ts'
+import type { Rows } from '#data-readers/table/table.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 
 export interface NodeTable {

@@ -1,9 +1,9 @@
 // General signs that the samples are not what the user meant. `init`, `check` and `data inspect` show them as advice.
 // They look at what the nodes' readers return, and may quote a cell, so only local commands may use them.
-import { listIndices } from '#datasets/windows/select.ts'
+import { listIndices } from '#data-readers/windows/select.ts'
 import { describeDistant, DistantNodes } from '#federation/coordinator/summary/distant-nodes.ts'
 import { measure } from '#federation/coordinator/summary/moments.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { Random } from '#training/random.ts'
 import { listCountSigns } from './counts.ts'
 import { findLeaks } from './leaks.ts'

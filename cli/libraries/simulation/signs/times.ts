@@ -1,6 +1,6 @@
 // Signs that the times of a table are misread.
-import type { Rows } from '#datasets/table/table.ts'
-import { TimeZone } from '#datasets/time/time-zone.ts'
+import type { Rows } from '#data-readers/table/table.ts'
+import { TimeZone } from '#data-readers/time/time-zone.ts'
 import type { NodeTable } from './node-table.ts'
 
 type Swap = (year: number, month: number, day: number) => readonly [year: number, month: number, day: number]

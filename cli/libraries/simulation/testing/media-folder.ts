@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
-import { encodePng, encodeWav } from '#datasets/media/encode.ts'
+import { encodePng, encodeWav } from '#data-readers/media/encode.ts'
 import { filled, modelBytes, type ModelParts, node, x } from '#training/testdata/models.ts'
 
 type Files = Readonly<Record<string, string | Uint8Array>>

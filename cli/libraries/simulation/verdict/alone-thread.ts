@@ -1,9 +1,9 @@
 // A worker thread that trains one node alone at a time. Importing this file has no effect unless the thread has the
 // `alone` role.
 import { parentPort, workerData } from 'node:worker_threads'
-import { getErrorMessage } from '#lib/errors.ts'
-import { markScratch } from '#lib/files/scratch.ts'
-import { serveRequests } from '#lib/worker-requests.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { markScratch } from '#util/files/scratch.ts'
+import { serveRequests } from '#util/worker-requests.ts'
 import { type AloneJob, type AloneReply, type AloneSettings, AloneTrainer } from './alone-trainer.ts'
 import type { ImportanceJob } from './importance.ts'
 

@@ -1,11 +1,11 @@
 // Measures permutation importance: how much worse the metric gets if one column is shuffled among the scored samples.
 // The work is limited by counts and not by time, so that the same run gives the same list.
-import { hasClassLabels } from '#datasets/label-notes.ts'
+import { hasClassLabels } from '#data-readers/label-notes.ts'
 import { findDirection } from '#federation/metrics/settings.ts'
 import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { type Inputs, MAX_LISTED_INPUTS, MAX_NAME_LENGTH } from '#insights/verdict/explanation.ts'
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 import { elementCount, type TrainingManifest } from '#training/manifest.ts'
 import { Random } from '#training/random.ts'
 import { selectRows, toSource } from '#training/runtime/sample-source.ts'

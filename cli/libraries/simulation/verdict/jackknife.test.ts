@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { Random } from '#training/random.ts'
 import { type Dependence, divideIntoBlocks, joinBlocks } from './blocks.ts'
 import { type Estimate, listSubsets, subtract, toEstimate } from './jackknife.ts'

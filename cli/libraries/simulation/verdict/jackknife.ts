@@ -1,7 +1,7 @@
 // Paired 95 % intervals from the delete-a-block jackknife. It needs only scores of pooled blocks, so it works for every
 // metric. For a mean over equal blocks, it is the paired t interval of the blocks' means.
 import type { Difference } from '#insights/verdict/verdict.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 
 /** A score is NaN if it is undefined. */
 export interface Estimate {

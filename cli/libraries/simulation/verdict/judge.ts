@@ -1,5 +1,5 @@
 // Answers whether federating helped in a completed campaign, for `run` and `simulate`.
-import { getRowsOptions } from '#datasets/row-protection.ts'
+import { getRowsOptions } from '#data-readers/row-protection.ts'
 import { resolveGraphFiles } from '#edge-agent/trainer/participant/graph-files.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { findFinishedRound, findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
@@ -14,7 +14,7 @@ import {
   type ShownVerdict,
 } from '#insights/verdict/verdict.ts'
 import { isBuiltinSpec, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
-import { formatBytes } from '#lib/text/bytes.ts'
+import { formatBytes } from '#util/text/bytes.ts'
 import { type LoggedCampaign, MAX_START_BYTES } from '#local/merge-log.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import type { TestSet } from '../test-set.ts'

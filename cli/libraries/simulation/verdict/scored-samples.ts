@@ -1,18 +1,23 @@
 // Opens the samples that the models are compared on, and evaluates a model on each of their blocks.
-import type { DatasetConfiguration } from '#datasets/configuration.ts'
-import { readDataset } from '#datasets/dataset.ts'
-import { FileSet } from '#datasets/folders/file-set.ts'
-import { FileStore } from '#datasets/folders/file-store.ts'
-import { isFileDataset, listFiles } from '#datasets/folders/open.ts'
-import type { Table } from '#datasets/read.ts'
-import { applySplit, type LabeledSource, type SampleSet, type SplitOptions } from '#datasets/sample-set.ts'
-import { toSampleSet } from '#datasets/table-set.ts'
-import { pickRows } from '#datasets/windows/select.ts'
+import type { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { readDataset } from '#data-readers/dataset.ts'
+import { FileSet } from '#data-readers/folders/file-set.ts'
+import { FileStore } from '#data-readers/folders/file-store.ts'
+import { isFileDataset, listFiles } from '#data-readers/folders/open.ts'
+import type { Table } from '#data-readers/read.ts'
+import {
+  applySplit,
+  type LabeledSource,
+  type SampleSet,
+  type SplitOptions,
+} from '#data-readers/sample-set.ts'
+import { toSampleSet } from '#data-readers/table-set.ts'
+import { pickRows } from '#data-readers/windows/select.ts'
 import { evaluateWithStatistics } from '#federation/metrics/evaluate.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { NodeEvaluation } from '#federation/metrics/summarize.ts'
 import { blurWeights, isRough } from '#federation/metrics/weights.ts'
-import type { RecordCache } from '#lib/cache/record-cache.ts'
+import type { RecordCache } from '#util/cache/record-cache.ts'
 import type { LocalTrainer, SampleSource, TrainingManifest } from '#training/index.ts'
 import { selectRows } from '#training/runtime/sample-source.ts'
 import { getSampleWeight } from '#training/runtime/sample-weights.ts'

@@ -9,7 +9,7 @@ import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/s
 import { readWeighted } from '#federation/metrics/weights.ts'
 import { chooseMetric } from '#insights/verdict/from-campaign.ts'
 import { MIN_HELD_OUT, type NodeScores, type Scores, type Verdict } from '#insights/verdict/verdict.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { AloneResult, Scored } from './alone-trainer.ts'
 import { joinBlocks } from './blocks.ts'
 import {

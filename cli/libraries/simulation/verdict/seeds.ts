@@ -1,6 +1,6 @@
 // Combines the verdicts of one campaign with several seeds. Pure.
 import type { Difference, NodeScores, Scores, ShownVerdict } from '#insights/verdict/verdict.ts'
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 import { T_QUANTILES } from './jackknife.ts'
 
 /** @param others undefined for a seed without a verdict */

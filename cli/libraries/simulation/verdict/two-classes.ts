@@ -3,7 +3,7 @@ import type { ClassScores } from '#federation/metrics/metric.ts'
 import { countScores, forEachThreshold } from '#federation/metrics/score-histogram.ts'
 import type { TwoClasses } from '#insights/verdict/explanation.ts'
 import { MIN_HELD_OUT } from '#insights/verdict/verdict.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 
 const MAX_CURVE_POINTS = 100
 const MAX_CALIBRATION_GROUPS = 10

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
 import { CommandError, run } from '#build/common/run.ts'
-import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#util/process/testing/bundles.ts'
 
 import type { CommandCase } from '../corpus/cases.ts'
 import { COMMAND_FILES, FIRST_TOOL } from '../corpus/commands.ts'

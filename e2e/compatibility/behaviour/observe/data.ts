@@ -3,9 +3,9 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import type { readDatasetConfiguration } from '#datasets/configuration.ts'
-import type { readDataset } from '#datasets/dataset.ts'
-import { gatherInputs } from '#datasets/windows/inputs.ts'
+import type { readDatasetConfiguration } from '#data-readers/configuration.ts'
+import type { readDataset } from '#data-readers/dataset.ts'
+import { gatherInputs } from '#data-readers/windows/inputs.ts'
 
 import { findPath, importFrom } from '../../release.ts'
 import type { DataCase } from '../corpus/cases.ts'

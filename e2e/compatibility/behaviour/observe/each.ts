@@ -1,5 +1,5 @@
 // Runs cases two at a time, because most of them start processes.
-import { forEachConcurrent } from '#lib/for-each-concurrent.ts'
+import { forEachConcurrent } from '#util/for-each-concurrent.ts'
 
 import type { Outcome, Outcomes } from '../outcome.ts'
 

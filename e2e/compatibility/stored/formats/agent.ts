@@ -11,7 +11,7 @@ import type * as Unsigned from '#edge-agent/standalone/unsigned-file.ts'
 import type * as Manifests from '#federation/artifact/manifest.ts'
 import type * as Pointers from '#federation/artifact/pointer.ts'
 import type * as Layout from '#federation/storage/export-layout.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type * as Runs from '#local/node-switches.ts'
 
 import { FILE, type Formats, type Load, MANIFEST, MODEL, STRICT_LOG } from '../format.ts'

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
-import type * as Frames from '#datasets/frames/frame-store.ts'
+import type * as Frames from '#data-readers/frames/frame-store.ts'
 import type * as Devices from '#edge-agent/collector/actuators/device-list.ts'
 import type * as Rows from '#edge-agent/collector/intake/row-builder.ts'
 import type * as Edits from '#edge-agent/collector/intake/sensor-edits.ts'

@@ -3,7 +3,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type * as LargeImages from '#training/compiler/blocked/large-images.ts'
 import type * as Lockstep from '#training/compiler/lockstep/format.ts'
 import type * as Training from '#training/index.ts'

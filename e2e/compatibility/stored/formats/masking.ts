@@ -12,7 +12,7 @@ import type * as Checks from '#federation/privacy/masking/group.ts'
 import type * as Keys from '#federation/privacy/masking/keys.ts'
 import type * as Members from '#federation/privacy/masking/member.ts'
 import type { HeldShare, Share } from '#federation/privacy/masking/messages.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 import type { Formats, Load } from '../format.ts'
 import { CAMPAIGN } from './values.ts'

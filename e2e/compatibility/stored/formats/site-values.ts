@@ -3,9 +3,9 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import type { SiteAssignment } from '#federation/sites/documents.ts'
-import type * as Refusals from '#site/refusal.ts'
-import type * as State from '#site/state.ts'
-import type * as Assignments from '#site/testing/assignments.ts'
+import type * as Refusals from '#site-agent/refusal.ts'
+import type * as State from '#site-agent/state.ts'
+import type * as Assignments from '#site-agent/testing/assignments.ts'
 
 import type { Load } from '../format.ts'
 

@@ -3,7 +3,7 @@
  * `mutants.ts?mutant=<name>`. Loading fails if the line to replace no longer exists.
  */
 import { registerHooks } from 'node:module'
-import { CHANGES_SOURCES } from '#lib/process/testing/bundles.ts'
+import { CHANGES_SOURCES } from '#util/process/testing/bundles.ts'
 
 export interface Mutant {
   /** Path suffix of the file to change. */

@@ -3,8 +3,8 @@
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 
-import { Backoff } from '#lib/backoff.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { Backoff } from '#util/backoff.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 
 import type { Sensor } from '../../configuration.ts'
 import { JpegScanner, isJpeg } from '../../frames/jpeg.ts'

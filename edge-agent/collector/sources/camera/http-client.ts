@@ -5,7 +5,7 @@ import { Agent, type IncomingMessage, request } from 'node:http'
 import { Agent as TlsAgent } from 'node:https'
 import { checkServerIdentity } from 'node:tls'
 
-import { redactError } from '#lib/redact-errors.ts'
+import { redactError } from '#util/redact-errors.ts'
 
 import type { Secret } from '../secret.ts'
 import { type Authorizer, createAuthorizer, encodeStrictly, isStale } from './authentication.ts'

@@ -3,7 +3,7 @@ import { Socket } from 'node:net'
 
 import { ErrorWithSubackPacket, type IClientOptions, type MqttClient, connect } from 'mqtt'
 
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 import type { Problem } from '../../problems.ts'
 import { toClientOptions } from './client-options.ts'

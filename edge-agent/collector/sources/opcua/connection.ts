@@ -2,8 +2,8 @@
 // responding. Import this file lazily: the library is as large as the rest of the collector.
 import { type ClientSession, type OPCUAClient, SecurityPolicy, UserTokenType } from 'node-opcua-client'
 
-import { getErrorMessage } from '#lib/errors.ts'
-import { sleep } from '#lib/sleep.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { sleep } from '#util/sleep.ts'
 
 import type { Problem } from '../../problems.ts'
 import { type ClientOptions, choosePolicy, createClient, resetConnection } from './client.ts'

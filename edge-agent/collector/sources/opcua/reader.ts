@@ -12,7 +12,7 @@ import {
   createMonitoredItemsLimit,
 } from 'node-opcua-client'
 
-import { sleep } from '#lib/sleep.ts'
+import { sleep } from '#util/sleep.ts'
 import type { Problem } from '../../problems.ts'
 import { decodeVariant, readNamespaces, resolveNode } from './nodes.ts'
 import { type Change, SILENT_MS, type SensorValues } from './values.ts'

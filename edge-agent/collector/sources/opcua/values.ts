@@ -1,6 +1,6 @@
 // Builds a sensor's readings from OPC UA notifications. Readings require a server confirmation, so they stop if the
 // server hangs. An unusable value is reported and recorded as missing; other nodes are unaffected.
-import { isOutOfRange } from '#datasets/readings/rules.ts'
+import { isOutOfRange } from '#data-readers/readings/rules.ts'
 import type { Property, Sensor } from '../../configuration.ts'
 import { PayloadError, toPropertyValue } from '../../payloads/fields.ts'
 import type { Reading } from '../../payloads/read.ts'

@@ -1,7 +1,7 @@
 // Campaigns with made-up rounds, and a clock that runs the export one pass at a time.
 import { EventEmitter, once } from 'node:events'
 import type { LoggedRound } from '#crds/round-summary/stored.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { RoundSource, SourceCampaign } from '../round-export.ts'
 
 const FIRST_DAY = Date.parse('2026-03-01T00:00:00Z')

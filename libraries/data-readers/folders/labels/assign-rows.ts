@@ -1,6 +1,6 @@
 // Gives each file its row of a label table. Rows without a file and files without a usable row are counted. A file
 // whose rows disagree is skipped.
-import { prefixNote, toDetailed } from '#datasets/table/notes.ts'
+import { prefixNote, toDetailed } from '#data-readers/table/notes.ts'
 import { type SkipReason, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { FeatureTable } from '../../named-inputs.ts'

@@ -1,5 +1,5 @@
 // Labels each file with the name of one of its directories. Names that are not classes are counted, never quoted.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { DatasetConfiguration } from '../../configuration.ts'
 import { Classes } from '../../table/classes.ts'
 import { quote } from '../../table/diagnosis.ts'

@@ -1,5 +1,5 @@
 // Pairs each image with its mask: a PNG with the same name, in another directory or with a suffix.
-import { noteGap } from '#datasets/table/notes.ts'
+import { noteGap } from '#data-readers/table/notes.ts'
 
 import type { DatasetConfiguration } from '../../configuration.ts'
 import { MismatchError } from '../../table/errors.ts'

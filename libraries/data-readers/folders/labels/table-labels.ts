@@ -1,7 +1,7 @@
 // Reads a table of file names and labels, in any format that data sets may have.
 import { join } from 'node:path'
 
-import { toDetailed } from '#datasets/table/notes.ts'
+import { toDetailed } from '#data-readers/table/notes.ts'
 
 import { readRows } from '../../formats/read.ts'
 import type { FeatureTable } from '../../named-inputs.ts'

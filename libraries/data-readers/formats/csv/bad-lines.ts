@@ -1,5 +1,5 @@
 // Classifies each unusable line below the header. Either the line is skipped or the file is rejected.
-import { type Note, noteAtLine } from '#datasets/table/notes.ts'
+import { type Note, noteAtLine } from '#data-readers/table/notes.ts'
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { CellReader } from '../../table/cell-reader.ts'

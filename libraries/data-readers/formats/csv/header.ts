@@ -1,6 +1,6 @@
 // Finds the CSV header and delimiter. The header is the first line that has every column named in the manifests. Titles
 // and comments may precede it. Messages never quote a candidate line, because it might be data.
-import { type Note, noteAtLine } from '#datasets/table/notes.ts'
+import { type Note, noteAtLine } from '#data-readers/table/notes.ts'
 import { type Delimiter, isNumber, splitCells } from '../../table/parse-cell.ts'
 import {
   type ColumnMatches,

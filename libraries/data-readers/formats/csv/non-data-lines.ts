@@ -1,5 +1,5 @@
 // Recognizes comments, repeated headers and unit lines. Applies only to lines that failed to parse as a row.
-import { type Note, noteAtLine } from '#datasets/table/notes.ts'
+import { type Note, noteAtLine } from '#data-readers/table/notes.ts'
 import type { SkipReason } from '#federation/wire/reports/skipped.ts'
 
 import { isBlank, isNumber } from '../../table/parse-cell.ts'

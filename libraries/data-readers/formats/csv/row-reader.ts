@@ -1,5 +1,5 @@
 // Reads CSV rows. The byte scanner reads simple rows (fast path); other rows are parsed as text (slow path).
-import type { Note } from '#datasets/table/notes.ts'
+import type { Note } from '#data-readers/table/notes.ts'
 import { type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { RowKeyReader } from '../../table/row-keys.ts'

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
-import { getNoteTexts } from '#datasets/table/notes.ts'
+import { getNoteTexts } from '#data-readers/table/notes.ts'
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { readText } from '../text.ts'

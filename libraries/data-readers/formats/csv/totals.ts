@@ -1,6 +1,6 @@
 // Detects totals lines by their first word. A word such as "average" can also be data. A valid row is therefore dropped
 // only if it is among the last lines, equals the sum of the rows above, or has an unambiguous keyword.
-import { type Note, noteAtLine } from '#datasets/table/notes.ts'
+import { type Note, noteAtLine } from '#data-readers/table/notes.ts'
 import { isBlank } from '../../table/parse-cell.ts'
 import type { SplitLine } from './non-data-lines.ts'
 

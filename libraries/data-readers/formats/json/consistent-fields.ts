@@ -1,6 +1,6 @@
 // The first lines of a file decide which field is which column. Under a Rows guarantee, each of these lines must lead to
 // the same decision, or one line could change the values of all others.
-import { type Gap, type Note, noteGap } from '#datasets/table/notes.ts'
+import { type Gap, type Note, noteGap } from '#data-readers/table/notes.ts'
 
 import { renameColumns, toLooseName } from '../../table/match-columns.ts'
 import type { TableSettings } from '../../table/settings.ts'

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib'
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
-import { getNoteTexts } from '#datasets/table/notes.ts'
+import { getNoteTexts } from '#data-readers/table/notes.ts'
 import { type TableOptions, readTable } from '../../read.ts'
 
 const LIMITS = { maximumBytes: 1024 * 1024, maximumRows: 3000 }

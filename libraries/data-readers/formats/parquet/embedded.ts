@@ -6,8 +6,8 @@ import { type ColumnMetaData, type FileMetaData, parquetSchema, type SchemaTree 
 import { parquetHeader } from 'hyparquet/src/column.js'
 import * as z from 'zod'
 
-import { memoryLimit } from '#lib/process/memory.ts'
-import { sumBy } from '#lib/sum.ts'
+import { memoryLimit } from '#util/process/memory.ts'
+import { sumBy } from '#util/sum.ts'
 import { UnreadableError } from '../../table/errors.ts'
 import { readBytes, withSafeErrors } from '../common/columnar.ts'
 import { readPages } from './pages.ts'

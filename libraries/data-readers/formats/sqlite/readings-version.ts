@@ -1,7 +1,7 @@
 // A readings database stores its format version in SQLite's user_version. The default, 0, means version 1.
 import type { DatabaseSync } from 'node:sqlite'
 
-import { describeNewerFormat } from '#lib/files/format-version.ts'
+import { describeNewerFormat } from '#util/files/format-version.ts'
 
 import { UnreadableError } from '../../table/errors.ts'
 

@@ -1,5 +1,5 @@
 // Reads a sensor's readings from the collector's database. The file may not exist before the first reading.
-import { getFileSize } from '#lib/files/records.ts'
+import { getFileSize } from '#util/files/records.ts'
 
 import type { Rows } from '../../table/table.ts'
 import type { Limits, TableSettings } from '../../table/settings.ts'

@@ -1,7 +1,7 @@
 // FedNova (Wang et al., NeurIPS 2020) normalizes each update by its number of local steps τ:
 // x ← x + (Σ pᵢτᵢ)·Σ pᵢΔᵢ/τᵢ, where pᵢ = samples/total.
 // This is the paper's rule for local SGD, where ‖a‖₁ = τ, and the usual approximation for other local optimizers.
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { meanBySamples, ruleDefaults } from './mean.ts'
 import type { CombineInput, Combinations, MergingRule, UpdateDescription } from '../strategy.ts'
 

@@ -2,7 +2,7 @@
 // 0 and stops when the relative drop in the sum of distances is below `tolerance`. Every iterate is a weighted mean, so
 // the Gram matrix gives the distances and each update is read only twice. Updates have equal weight, as in ByzFL. The
 // paper weights by samples, which lets a participant win by claiming many.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { forAllParameters, ruleDefaults } from './mean.ts'
 import type { CombineInput, MergingRule } from '../strategy.ts'
 

@@ -2,7 +2,7 @@
 // scales, expected magnitudes, frequency tables and block lengths. It is followed by one block of low-rank factors and
 // independently decodable blocks of 16,384 integers. Output is deterministic.
 import { constants, zstdCompressSync } from 'node:zlib'
-import { concat } from '#lib/typed-arrays.ts'
+import { concat } from '#util/typed-arrays.ts'
 import { ByteWriter } from '../bytes.ts'
 import { encodeBlock, type Tables, TokenCounter, UNIT_CLASS, writeTables } from './integers.ts'
 import type { Layout, Matrix } from '../layout.ts'

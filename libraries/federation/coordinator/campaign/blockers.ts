@@ -1,5 +1,5 @@
 // Transient problems that block a campaign. Failed operations are retried, so the problems clear on their own.
-import { reclaimSpace } from '#lib/files/reclaim-space.ts'
+import { reclaimSpace } from '#util/files/reclaim-space.ts'
 
 export interface Blocker {
   readonly reason: string

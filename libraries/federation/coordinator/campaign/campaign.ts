@@ -15,7 +15,7 @@ import {
 import { withNewestEpochs } from '../plan/zone-map.ts'
 import { EdgeControllers } from '../presence/edge-controllers.ts'
 import { Presence } from '../presence/presence.ts'
-import { listDirectory, makeDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+import { listDirectory, makeDirectory, readRecord, writeRecord } from '#util/files/records.ts'
 import { CampaignFailureRecord, StartRecord, type AttemptRecord } from '../store/records.ts'
 import { ChangeQueue } from './change-queue.ts'
 import { UpdateCodec } from './codec.ts'

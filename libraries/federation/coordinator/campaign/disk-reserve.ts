@@ -1,5 +1,5 @@
 // Limits the disk space that updates may use, so that records and merges still fit.
-import { formatMiB } from '#lib/text/bytes.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 import { toRequestError } from '../errors.ts'
 import { parseTransfer } from '../plan/plan.ts'
 import { type DiskSpace, freeBytes, RECORDS_RESERVE_BYTES, type SpaceRequest } from '../store/disk-space.ts'

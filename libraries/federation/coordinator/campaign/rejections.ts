@@ -3,9 +3,9 @@
 import { join } from 'node:path'
 import * as z from 'zod'
 import type { NodeRejections } from '#federation/wire/generated/tributary.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+import { computeDigest } from '#util/digest.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { listDirectory, readRecord, writeRecord } from '#util/files/records.ts'
 
 /** A node is expected to send one update per round. This bounds the writes that a hostile one can cause. */
 const MAX_PER_ROUND = 10

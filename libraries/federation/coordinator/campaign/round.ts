@@ -2,8 +2,8 @@
 import { rmSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import { memoize } from '#lib/memoize.ts'
-import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
+import { memoize } from '#util/memoize.ts'
+import { listDirectory, readRecord, removeTree, writeRecord } from '#util/files/records.ts'
 import { RoundGroups } from '../store/groups.ts'
 import { loadAll } from '../store/node-records.ts'
 import {

@@ -3,7 +3,7 @@
 import type { Logger } from 'pino'
 import { toRequestError } from '../errors.ts'
 import { observeRound, type HubMetrics } from '../server/metrics.ts'
-import { wakeAfter, type WallClock } from '#lib/clock.ts'
+import { wakeAfter, type WallClock } from '#util/clock.ts'
 import type { AttemptRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
 import { buildCommit } from './commit.ts'

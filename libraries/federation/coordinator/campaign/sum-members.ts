@@ -1,5 +1,5 @@
 // Helpers for the members of a zone sum, which are the nodes whose updates the sum contains.
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type { SumRecord, MemberRecord, UpdateRecord } from '../store/records.ts'
 
 /** A zone sum's key, which is also its directory name. It is unique within the round the sum was trained from. */

@@ -1,7 +1,7 @@
 // Layout of update files in a round's directory: one directory per sender, one file per digest.
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { listDirectory } from '#lib/files/records.ts'
+import { listDirectory } from '#util/files/records.ts'
 import type { SpareFiles } from '../store/spare-files.ts'
 
 /** Path of an update that was trained from the round in `roundDirectory`. */

@@ -7,7 +7,7 @@
 // Unmasking cannot be undone, and its members can join no other group. If it began too early, the remaining nodes might
 // be too few for a group and the round would stay below its quorum for good. So groups form only if they can reach the
 // quorum, are dissolved once they cannot, and unmask only when those that can do so now have enough updates.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 
 export interface MemberFacts {
   readonly node: string

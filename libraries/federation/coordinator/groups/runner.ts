@@ -2,7 +2,7 @@
 // never commits while one of its groups is being summed.
 import type { Logger } from 'pino'
 import { getGroupId, getThreshold } from '#federation/privacy/masking/group.ts'
-import { wakeAfter } from '#lib/clock.ts'
+import { wakeAfter } from '#util/clock.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { getProtection } from '../plan/protection.ts'

@@ -2,7 +2,7 @@
 import { getThreshold } from '#federation/privacy/masking/group.ts'
 import { MAX_GROUP_MEMBERS } from '#federation/privacy/settings.ts'
 import type { MaskingState } from '#federation/wire/generated/tributary.ts'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { listReady, listUngrouped } from '../campaign/grouped-nodes.ts'
 import type { Round } from '../campaign/round.ts'

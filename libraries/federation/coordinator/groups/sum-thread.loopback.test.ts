@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { applyMasks, type Mask } from '#federation/privacy/masking/masks.ts'
 import { Quantizer, TRAILER_WORDS } from '#federation/privacy/masking/quantize.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { resolveEntry } from '#util/process/testing/bundles.ts'
 import { MIN_THREAD_WORDS, runSum } from './sum-thread.ts'
 import type { SumJob } from './sum.ts'
 

@@ -1,7 +1,7 @@
 // Computes a large sum in a thread of its own, so that seconds of mask generation do not slow the hub's connections.
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
-import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
+import { retryOnFullDisk } from '#util/files/reclaim-space.ts'
 import { writeSum, type GroupSum, type SumJob } from './sum.ts'
 
 /** The words of all masks. Less work than this takes about as long as starting a thread. */

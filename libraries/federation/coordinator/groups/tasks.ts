@@ -1,7 +1,7 @@
 // Computes a pod's next step of secure aggregation, as a pure function of the campaign.
 import type { Share } from '#federation/privacy/masking/messages.ts'
 import type { Assignment, MaskTask } from '#federation/wire/generated/tributary.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import type { CheckedCampaignPlan } from '../plan/plan.ts'

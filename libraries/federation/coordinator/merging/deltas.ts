@@ -1,7 +1,7 @@
 // Computes exact or quantized parameter deltas for nodes that have older parameters. The quantization error is stored
 // and added back in the next merge (error feedback).
 import type { DownloadType } from '#federation/codecs/configuration.ts'
-import { digestHex, computeDigest } from '#lib/digest.ts'
+import { digestHex, computeDigest } from '#util/digest.ts'
 import type { CompilerOutput, ModelCompiler } from '../compiler.ts'
 import type { BlobStore } from '../store/blobs.ts'
 import type { AttemptRecord, Deltas, ResultRecord, StartRecord } from '../store/records.ts'

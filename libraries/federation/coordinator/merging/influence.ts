@@ -5,7 +5,7 @@
 // codec nor running state offers a way around it.
 import { clippingFactor } from '#federation/aggregation/clipping.ts'
 import type { ClippingState } from '#federation/wire/generated/tributary.ts'
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { getProtection, type ProtectedPlan } from '../plan/protection.ts'

@@ -1,5 +1,5 @@
 // Records what training pods report: evaluations, survey summaries and failures. Duplicates are harmless.
-import { isDigest } from '#lib/digest.ts'
+import { isDigest } from '#util/digest.ts'
 import type {
   AggregatorMessage,
   Conflict,

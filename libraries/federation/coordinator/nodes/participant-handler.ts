@@ -8,7 +8,7 @@ import type {
   ParticipantMessage,
 } from '#federation/wire/generated/tributary.ts'
 import { WAITING_IDLE_REASONS } from '#federation/wire/protocol.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { recordMaskMessage, type MaskMessage } from '../groups/messages.ts'
 import { RETAINED_ROUNDS } from '../placement.ts'

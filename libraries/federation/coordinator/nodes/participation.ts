@@ -7,7 +7,7 @@ import type {
   ParticipantMessage,
   ParticipationServer,
 } from '#federation/wire/generated/tributary.ts'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import { requireParticipant } from '../campaign/authorization.ts'
 import type { Campaign, CampaignsByUid } from '../campaign/campaign.ts'
 import { HUB, RequestError } from '../errors.ts'

@@ -4,8 +4,8 @@ import { clamp } from '#federation/aggregation/clipping.ts'
 import { serializeProtection, type Protection } from '#federation/privacy/settings.ts'
 import { keepWarnings } from '#federation/trainer/report.ts'
 import type { Assignment, EvaluationResult, ParticipantHello } from '#federation/wire/generated/tributary.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { memoize } from '#lib/memoize.ts'
+import { computeDigest } from '#util/digest.ts'
+import { memoize } from '#util/memoize.ts'
 import { getGuarantee, getProtection, isPrivate, type ProtectedPlan } from '../plan/protection.ts'
 
 const describe = memoize((protection: Protection) => {

@@ -2,7 +2,7 @@
 import { validateColumnStatistics } from '#federation/statistics/response.ts'
 import type { Assignment, EvaluationResult } from '#federation/wire/generated/tributary.ts'
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import type { CheckedCampaignPlan } from '../plan/plan.ts'

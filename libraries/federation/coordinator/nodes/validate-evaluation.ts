@@ -3,7 +3,7 @@ import { MEAN_METRICS } from '#federation/metrics/settings.ts'
 import { isActivationHistogram } from '#federation/metrics/statistics/activations.ts'
 import { validateStatistics } from '#federation/metrics/validate.ts'
 import type { TrainerSettings } from '#federation/trainer/settings.ts'
-import { isDigest } from '#lib/digest.ts'
+import { isDigest } from '#util/digest.ts'
 import type { EvaluationResult, FormEvaluation } from '../../wire/generated/tributary.ts'
 import { MAX_METRIC, MAX_SAMPLES } from '../updates/bounds.ts'
 

@@ -4,7 +4,7 @@ import { createStrategy } from '#federation/aggregation/create-strategy.ts'
 import { TransferConfiguration, type UploadCodec } from '#federation/codecs/configuration.ts'
 import type { Guarantee, NodesGuarantee, Protection } from '#federation/privacy/settings.ts'
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'
-import { memoize } from '#lib/memoize.ts'
+import { memoize } from '#util/memoize.ts'
 
 interface Training {
   readonly transfer: string

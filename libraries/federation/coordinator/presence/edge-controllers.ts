@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import * as z from 'zod'
 import type { Parent, ParticipantState, TierReport } from '#federation/wire/generated/tributary.ts'
 import type { PlannedZone } from '../plan/zones.ts'
-import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+import { listDirectory, readRecord, writeRecord } from '#util/files/records.ts'
 import { FallbackNodes } from './fallback-nodes.ts'
 
 /** A disconnected controller is treated as available for this long. Pods use the same timeout. */

@@ -1,6 +1,6 @@
 // Reports open and rejected connections as metrics. Logs rejections at most once a minute.
 import type { Logger } from 'pino'
-import type { WallClock } from '#lib/clock.ts'
+import type { WallClock } from '#util/clock.ts'
 import { DEFAULT_MAX_CONNECTIONS, type ConnectionLimits, type RejectionReason } from './connections.ts'
 import type { HubMetrics } from './metrics.ts'
 

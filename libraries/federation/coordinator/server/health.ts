@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import * as http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Registry } from 'prom-client'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 /** Returns undefined when healthy, otherwise a description of the problem. */
 export type HealthCheck = () => string | undefined

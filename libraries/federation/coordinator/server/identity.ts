@@ -3,8 +3,8 @@
 import { createHash } from 'node:crypto'
 import { RequestError } from '../errors.ts'
 import { ConcurrencyLimiter, type Limits } from './concurrency-limiter.ts'
-import { getErrorMessage } from '#lib/errors.ts'
-import type { WallClock } from '#lib/clock.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import type { WallClock } from '#util/clock.ts'
 import { addAbortListener } from 'node:events'
 
 /** The subject of a token issued for the hub's audience. */

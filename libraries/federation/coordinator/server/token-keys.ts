@@ -4,8 +4,8 @@ import { createLocalJWKSet, errors, jwtVerify, type JSONWebKeySet, type JWTPaylo
 import * as z from 'zod'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
-import { tryParseJson } from '#lib/attempt.ts'
-import type { WallClock } from '#lib/clock.ts'
+import { tryParseJson } from '#util/attempt.ts'
+import type { WallClock } from '#util/clock.ts'
 import type { ReviewedIdentity, TokenReviewer } from './identity.ts'
 
 const MAX_KEY_SET_LENGTH = 256 * 1024

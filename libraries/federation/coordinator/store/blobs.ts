@@ -5,12 +5,12 @@ import { readdirSync, rmSync } from 'node:fs'
 import { open, readFile, rename, rm, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { BlobReference } from '#federation/wire/blob-files.ts'
-import { fsyncPath } from '#lib/files/durable.ts'
+import { fsyncPath } from '#util/files/durable.ts'
 import { writeFully } from '#federation/wire/transfer/receive-body.ts'
-import { computeFileDigest } from '#lib/digest.ts'
+import { computeFileDigest } from '#util/digest.ts'
 import type { CompilerOutput } from '../compiler.ts'
-import { makeDirectory, getFileSize, temporaryPath } from '#lib/files/records.ts'
-import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
+import { makeDirectory, getFileSize, temporaryPath } from '#util/files/records.ts'
+import { retryOnFullDisk } from '#util/files/reclaim-space.ts'
 
 export type { BlobReference }
 

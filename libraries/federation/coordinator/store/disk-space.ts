@@ -2,12 +2,12 @@
 // more than it uses, so a disk filled by updates recovers on its own. The whole update must fit, so that started
 // uploads can finish. Idle partial uploads are evicted when space is short.
 import { dirname } from 'node:path'
-import { formatMiB } from '#lib/text/bytes.ts'
+import { formatMiB } from '#util/text/bytes.ts'
 import { RequestError } from '../errors.ts'
-import { getFileSize } from '#lib/files/records.ts'
-import { reclaimSpace } from '#lib/files/reclaim-space.ts'
-import { readVolumeUsage } from '#lib/files/volume-usage.ts'
-import type { WallClock } from '#lib/clock.ts'
+import { getFileSize } from '#util/files/records.ts'
+import { reclaimSpace } from '#util/files/reclaim-space.ts'
+import { readVolumeUsage } from '#util/files/volume-usage.ts'
+import type { WallClock } from '#util/clock.ts'
 
 /** Space reserved for records (plans, acceptances, commits), a few hundred bytes per node and round. */
 export const RECORDS_RESERVE_BYTES = 8 * 1024 * 1024

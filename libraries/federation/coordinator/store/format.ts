@@ -2,7 +2,7 @@
 // so it refuses to start on such a volume and explains the remedy.
 import { join } from 'node:path'
 import * as z from 'zod'
-import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+import { listDirectory, readRecord, writeRecord } from '#util/files/records.ts'
 
 /** Increment when the meaning of existing records changes. Version 2: updates are deltas. */
 export const VOLUME_FORMAT = 2

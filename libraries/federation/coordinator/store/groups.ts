@@ -11,9 +11,9 @@
 import { join } from 'node:path'
 import * as z from 'zod'
 import { Group, Shares, type Member } from '#federation/privacy/masking/messages.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
-import { memoize } from '#lib/memoize.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { listDirectory, readRecord, removeTree, writeRecord } from '#util/files/records.ts'
+import { memoize } from '#util/memoize.ts'
 
 const OPEN_STATES = ['Sharing', 'Sending', 'Unmasking'] as const
 const FINAL_STATES = ['Summed', 'Dissolved', 'NotOpened', 'Rejected'] as const

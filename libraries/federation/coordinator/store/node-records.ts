@@ -1,7 +1,7 @@
 // Loads a directory that has one record for each node.
 import { join } from 'node:path'
 import type { z } from 'zod'
-import { listDirectory, readRecord } from '#lib/files/records.ts'
+import { listDirectory, readRecord } from '#util/files/records.ts'
 
 export async function loadAll<T extends { participant: string }>(
   directory: string,

@@ -5,7 +5,7 @@ import { Coverage } from '#federation/wire/reports/coverage.ts'
 import { TrainerReport } from '#federation/trainer/report.ts'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 import { FormResults } from '#training/tflite/quantized/verdict.ts'
 
 const Metrics = z.record(z.string(), z.number())

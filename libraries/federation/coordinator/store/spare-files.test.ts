@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { MAX_CHUNK_BYTES } from '#federation/wire/protocol.ts'
-import { removeTemporaryFiles } from '#lib/files/records.ts'
+import { removeTemporaryFiles } from '#util/files/records.ts'
 import { SpareFiles } from './spare-files.ts'
 
 const SIZE = 100_000

@@ -3,9 +3,9 @@
 // spare. All spares are deleted when the disk is full and at startup.
 import { join } from 'node:path'
 import { MAX_CHUNK_BYTES } from '#federation/wire/protocol.ts'
-import { rename, rm } from '#lib/files/calls.ts'
-import { makeDirectory, getFileSize, temporaryPath } from '#lib/files/records.ts'
-import { registerReclaimer } from '#lib/files/reclaim-space.ts'
+import { rename, rm } from '#util/files/calls.ts'
+import { makeDirectory, getFileSize, temporaryPath } from '#util/files/records.ts'
+import { registerReclaimer } from '#util/files/reclaim-space.ts'
 
 /** Smaller files are not worth recycling. */
 const MIN_FILE_BYTES = 64 * 1024

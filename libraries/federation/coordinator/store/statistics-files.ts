@@ -3,10 +3,10 @@
 import { join } from 'node:path'
 import { EvaluationResult } from '#federation/wire/generated/tributary.ts'
 import { MAX_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
-import { readFileBounded } from '#lib/files/bounded.ts'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
-import { describeNewerFormat } from '#lib/files/format-version.ts'
-import { makeDirectory, removeTree, writeFileDurably } from '#lib/files/records.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
+import { describeNewerFormat } from '#util/files/format-version.ts'
+import { makeDirectory, removeTree, writeFileDurably } from '#util/files/records.ts'
 
 export type NodeStatistics = Pick<EvaluationResult, 'statistics' | 'initial' | 'form'>
 

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { formatVersion } from '#lib/files/format-version.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 import { failNext } from '#federation/wire/testing/failing-disk.ts'
 import { BlobStore, type BlobReference } from './blobs.ts'
-import { readRecord, removeTemporaryFiles, removeTree, writeRecord } from '#lib/files/records.ts'
+import { readRecord, removeTemporaryFiles, removeTree, writeRecord } from '#util/files/records.ts'
 import { SpareFiles } from './spare-files.ts'
 
 let root: string

@@ -1,6 +1,6 @@
 // Finds the nodes whose values lie far outside those of the others, as with a column in another unit. The pooled scale
 // hides this, and no loss or update stands out. Memory grows with the columns, not with the nodes.
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { EMPTY, getDeviation, type Moments, pool } from './moments.ts'
 
 interface NodeMoments extends Moments {

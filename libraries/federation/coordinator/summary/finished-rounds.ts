@@ -3,7 +3,7 @@
 import { isBetter } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { EvaluationDetails } from '#federation/wire/generated/tributary.ts'
-import { memoizeLast } from '#lib/memoize.ts'
+import { memoizeLast } from '#util/memoize.ts'
 import { getTrainer, type TrainerPlan } from '../planned-trainer.ts'
 import type { CommitRecord, ResultRecord } from '../store/records.ts'
 import type {

@@ -1,6 +1,6 @@
 // The count, mean and spread of a column, as a survey reports them.
 import type { ColumnSummary } from '#federation/wire/generated/tributary.ts'
-import { sum, sumBy } from '#lib/sum.ts'
+import { sum, sumBy } from '#util/sum.ts'
 
 export type Moments = Pick<ColumnSummary, 'count' | 'mean' | 'squares'>
 

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 
-import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#util/process/testing/bundles.ts'
 
 /** If the process exits before it is ready, the error quotes this many lines of its output. */
 const LAST_LINES = 20

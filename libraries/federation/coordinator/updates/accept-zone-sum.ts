@@ -1,7 +1,7 @@
 // Accepts a zone sum atomically, with one record for all members. The edge controller first offers the member list
 // (`answerOffer`). Acceptance repeats the checks under the campaign's lock.
 import { join } from 'node:path'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { fencedError } from '../campaign/authorization.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { offerDigest, sumKey } from '../campaign/sum-members.ts'
@@ -9,7 +9,7 @@ import type { Round } from '../campaign/round.ts'
 import { RequestError } from '../errors.ts'
 import { findExcludedMembers, placeUpdate, type ExcludedMembers } from '../placement.ts'
 import { getZoneMap } from '../plan/zone-map.ts'
-import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+import { listDirectory, readRecord, writeRecord } from '#util/files/records.ts'
 import { OfferRecord, type MemberRecord, type SumRecord } from '../store/records.ts'
 
 /** The limit applies per zone and round. Accepted offers are exempt, because each adds at least one new node. */

@@ -1,7 +1,7 @@
 // Decides which rejected updates are the node's fault, and records them before the node gets its answer. If the record
 // cannot be written, the node is told to retry instead, so no rejection goes uncounted.
 import type { MemberRejection } from '#federation/wire/generated/tributary.ts'
-import { isDigest } from '#lib/digest.ts'
+import { isDigest } from '#util/digest.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { RequestError } from '../errors.ts'
 import { getGuarantee } from '../plan/protection.ts'

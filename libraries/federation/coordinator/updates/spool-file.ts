@@ -3,8 +3,8 @@
 import { constants } from 'node:fs'
 import { open, rename, rm, type FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { fsyncPath, syncOrTruncate } from '#lib/files/durable.ts'
-import { getFileSize, temporaryPath } from '#lib/files/records.ts'
+import { fsyncPath, syncOrTruncate } from '#util/files/durable.ts'
+import { getFileSize, temporaryPath } from '#util/files/records.ts'
 import type { SpareFiles } from '../store/spare-files.ts'
 
 export interface SpoolOptions {

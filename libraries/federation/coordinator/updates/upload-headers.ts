@@ -1,6 +1,6 @@
 // Parses and validates the headers of an upload before its body is read.
 import type { IncomingHttpHeaders } from 'node:http'
-import { isDigest } from '#lib/digest.ts'
+import { isDigest } from '#util/digest.ts'
 import { MAX_BLOB_BYTES, MAX_CHUNK_BYTES, UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
 import { MAX_METRIC, MAX_SAMPLES, MAX_STEPS } from './bounds.ts'
 import { RequestError, type ErrorKind } from '../errors.ts'

@@ -1,4 +1,4 @@
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { countLabels, type Metric } from '../metric.ts'
 
 /** The share of correct positions. Each of several yes/no labels counts on its own. */

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { ActivationCollector, ActivationPool, isActivationHistogram } from './activations.ts'
 
 const repeat = (count: number, value: number): number[] => Array<number>(count).fill(value)

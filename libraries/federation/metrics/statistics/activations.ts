@@ -1,7 +1,7 @@
 // Histograms from which the hub calibrates a quantized form. Each side of each activation has one: it counts the samples
 // by how far the activation reaches from 0, in multiples of the source file's range. The bins are fixed, so the
 // histograms add up. Every bin that a node sends holds at least `minimum` samples, so no extreme sample shows.
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import type { Statistic } from '../../wire/generated/tributary.ts'
 import { addCounts, increment, toSparse } from './statistic.ts'
 

@@ -1,5 +1,5 @@
 // A histogram of anomaly scores with logarithmic bins, each 0.54 % wide, over the whole range of float32.
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { Statistic } from '../../wire/generated/tributary.ts'
 import { increment, isCountVector, toSparse } from './statistic.ts'
 

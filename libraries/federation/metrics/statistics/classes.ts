@@ -1,5 +1,5 @@
 // Counts of hits and misses per class, and the confusion matrix. Only classes that occur are sent.
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { Statistic } from '../../wire/generated/tributary.ts'
 import type { ClassCounts, Target } from '../metric.ts'
 import {

@@ -1,6 +1,6 @@
 // Histograms of each class's score among its positives and negatives. A score is the log-odds of the class, which
 // orders samples like its probability but does not saturate.
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import type { ClassScores, ScoreHistogram, Target } from '../metric.ts'
 import { coarsen, HistogramSum, RESOLUTION, toHistogram } from '../score-histogram.ts'
 import {

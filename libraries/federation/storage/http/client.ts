@@ -8,7 +8,7 @@ import { createSecureContext, getCACertificates, type SecureContext } from 'node
 import { createAgent } from '#federation/wire/transfer/agent.ts'
 import { exchange, abortOnStall } from '#federation/wire/transfer/http.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
-import { readStreamBounded } from '#lib/files/bounded.ts'
+import { readStreamBounded } from '#util/files/bounded.ts'
 import { denyLinkLocal } from './source-policy.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>

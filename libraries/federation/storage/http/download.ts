@@ -2,8 +2,8 @@
 // only if an expected digest or an equal strong ETag shows that they belong to the same file.
 import { pipeline, type Readable, type Transform } from 'node:stream'
 import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib'
-import { computeFileDigest } from '#lib/digest.ts'
-import { retry } from '#lib/retry.ts'
+import { computeFileDigest } from '#util/digest.ts'
+import { retry } from '#util/retry.ts'
 import { StorageError } from '../storage-error.ts'
 import type { HttpStream } from './client.ts'
 import { PartialFile } from './partial-file.ts'

@@ -1,7 +1,7 @@
 // The bytes of an unfinished download, in PATH.partial, and which file they belong to, in PATH.partial.json.
 import { open, rename, rm, writeFile } from 'node:fs/promises'
 import * as z from 'zod'
-import { getFileSize, tryReadRecord } from '#lib/files/records.ts'
+import { getFileSize, tryReadRecord } from '#util/files/records.ts'
 
 const FileIdentity = z.object({
   formatVersion: z.literal(1),

@@ -2,7 +2,7 @@
 // same bytes again, and the caller of a conditional write reads back what it finds.
 import type { IncomingHttpHeaders } from 'node:http'
 import { Readable } from 'node:stream'
-import { sleep } from '#lib/sleep.ts'
+import { sleep } from '#util/sleep.ts'
 import { StorageError } from '../storage-error.ts'
 import type { HttpRequest, HttpResponse, HttpStream } from './client.ts'
 

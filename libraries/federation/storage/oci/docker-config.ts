@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as z from 'zod'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
 import { StorageError } from '../storage-error.ts'
 
 export const DOCKER_HUB = 'registry-1.docker.io'

@@ -1,7 +1,7 @@
 // What the real registry in hub/export's tests cannot show: other hosts, and registries that misbehave.
 import { PassThrough, Readable } from 'node:stream'
 import { expect, it } from 'vitest'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type { Fetch } from '../http/client.ts'
 import { parseDockerConfig } from './docker-config.ts'
 import { OciRepository } from './repository.ts'

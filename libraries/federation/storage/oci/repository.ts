@@ -1,7 +1,7 @@
 // A client for one repository, following the OCI Distribution Specification 1.1. Every request, including redirects and
 // token requests, goes through the injected `fetch`. A credential goes only to its own registry and that registry's
 // token service, and plain HTTP is used only where the caller or the Docker config asks for it.
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import type { Content } from '../content.ts'
 import {
   type Fetch,

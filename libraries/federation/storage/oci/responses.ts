@@ -1,6 +1,6 @@
 // Interprets a registry's responses. Errors never quote a whole body.
 import * as z from 'zod'
-import { tryParseJson } from '#lib/attempt.ts'
+import { tryParseJson } from '#util/attempt.ts'
 import type { HttpResponse } from '../http/client.ts'
 import { StorageError, type StorageErrorKind } from '../storage-error.ts'
 

@@ -1,7 +1,7 @@
 // Reads keys from an AWS credentials file. Unlike variables, a file can be renewed while a program runs.
-import { getErrorMessage } from '#lib/errors.ts'
-import { readFileBounded } from '#lib/files/bounded.ts'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
 import { StorageError } from '../storage-error.ts'
 
 type Variables = Readonly<Record<string, string | undefined>>

@@ -1,6 +1,6 @@
 // Downloads the file that a storageUri names, for every remote scheme.
 import { toPublicUri } from '#federation/artifact/origin.ts'
-import { isDiskUnusable } from '#lib/files/disk-errors.ts'
+import { isDiskUnusable } from '#util/files/disk-errors.ts'
 import type { Fetch } from '../http/client.ts'
 import { type DownloadedFile, downloadFile } from '../http/download.ts'
 import { explainTlsErrors } from '../storage-error.ts'

@@ -1,8 +1,8 @@
 // A user's credentials for sources, from where each service's own tools look for them.
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { readFileBounded } from '#lib/files/bounded.ts'
-import { ignoreMissing } from '#lib/files/disk-errors.ts'
+import { readFileBounded } from '#util/files/bounded.ts'
+import { ignoreMissing } from '#util/files/disk-errors.ts'
 import { DOCKER_CONFIG_KEY } from './oci.ts'
 import { type CredentialKind, type SourceCredentials, SourceError, type Variables } from './source.ts'
 

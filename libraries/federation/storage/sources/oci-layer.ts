@@ -1,6 +1,6 @@
 // Decides which part of an OCI artifact is the model. It never guesses among several.
 import * as z from 'zod'
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { SourceError } from './source.ts'
 
 const Descriptor = z.object({

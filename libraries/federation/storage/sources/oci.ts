@@ -1,5 +1,5 @@
 // oci:// sources. The tag is resolved to a digest first, so a tag that moves cannot change a running download.
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { parseDockerConfig } from '../oci/docker-config.ts'
 import { OciRepository } from '../oci/repository.ts'
 import { selectModel } from './oci-layer.ts'

@@ -6,7 +6,7 @@ import { type TLSSocket, createServer as createTlsServer } from 'node:tls'
 
 import { Server as GrpcServer, ServerCredentials, type UntypedServiceImplementation } from '@grpc/grpc-js'
 
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { type HubEndpoint, formatHubAddress } from '../endpoint.ts'
 import {
   type CollectionServer,

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { digestHex } from '#lib/digest.ts'
+import { digestHex } from '#util/digest.ts'
 import { type DownloadOptions, downloadBlob } from './download.ts'
 import { HubHttp } from './http.ts'
 import { Pacer } from './pacer.ts'

@@ -7,7 +7,7 @@ import type { Writable } from 'node:stream'
 
 import * as z from 'zod'
 
-import { readStreamBounded } from '#lib/files/bounded.ts'
+import { readStreamBounded } from '#util/files/bounded.ts'
 import { type HubEndpoint, serverIdentity } from '../endpoint.ts'
 import { TRANSFER_LIMIT_HEADER } from '../protocol.ts'
 import { createAgent } from './agent.ts'

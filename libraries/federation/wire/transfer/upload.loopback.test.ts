@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { HubHttp } from './http.ts'
 import { updatePath } from '../protocol.ts'
 import { Pacer } from './pacer.ts'

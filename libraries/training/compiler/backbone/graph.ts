@@ -1,5 +1,5 @@
 /* Builds the backbone's ONNX file. Its weights are initializers, so ONNX Runtime optimizes it as for inference. */
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 
 import { GraphBuilder } from '../../graph/builder.ts'
 import { int, listValueNames } from '../../graph/graph.ts'

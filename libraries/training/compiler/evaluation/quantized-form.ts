@@ -1,5 +1,5 @@
 /* Compiles the graph with which nodes evaluate and calibrate the quantized form of a campaign's parameters. */
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import { getLossActivation, readConfiguration, type TrainingConfiguration } from '../../configuration.ts'
 import { elementCount, type TrainingManifest } from '../../manifest.ts'
 import { ActivationMatcher } from '../../onnx/final-activation.ts'

@@ -2,7 +2,7 @@
  * Decides what happens to nodes without a gradient rule. A node that no gradient passes through runs forward only.
  * Any other is a problem, whose message lists the parameters to freeze.
  */
-import { andMore } from '#lib/text/shorten.ts'
+import { andMore } from '#util/text/shorten.ts'
 import { describeNode, type Node, quote } from '../../graph/graph.ts'
 import type { FrameworkNames } from '../../onnx/framework-names.ts'
 import type { Model } from '../../onnx/read.ts'

@@ -1,5 +1,5 @@
 /* Builds one error message per untrainable operator type. Each message gives a location and a remedy. */
-import { andMore } from '#lib/text/shorten.ts'
+import { andMore } from '#util/text/shorten.ts'
 import { ModelError } from '../../errors.ts'
 import { describeNode, type Graph, type Node } from '../../graph/graph.ts'
 import { hasLinearForm } from '../../onnx/transforms/linear-operators.ts'

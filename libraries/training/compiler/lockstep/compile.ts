@@ -1,5 +1,5 @@
 /* Compiles a lockstep step (format.ts) if it gives the unsharded step's results, is faster, and fits in memory. */
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { ModelError } from '../../errors.ts'
 import { GraphBuilder } from '../../graph/builder.ts'
 import { type ElementType, type Graph, listAllValueNames } from '../../graph/graph.ts'

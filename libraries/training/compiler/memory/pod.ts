@@ -2,8 +2,8 @@
  * Estimates the memory of a whole training pod, and compiles a model so that it fits the pod's limit. The estimate
  * includes the process and its sample buffers, but not a table's rows, whose size only the node knows.
  */
-import { formatMemoryLimit, formatMemoryNeed } from '#lib/memory-quantity.ts'
-import { collectGarbage } from '#lib/process/memory.ts'
+import { formatMemoryLimit, formatMemoryNeed } from '#util/memory-quantity.ts'
+import { collectGarbage } from '#util/process/memory.ts'
 
 import type { Personalization, TrainingConfigurationInput } from '../../configuration.ts'
 import { ModelError } from '../../errors.ts'

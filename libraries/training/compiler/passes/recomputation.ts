@@ -3,7 +3,7 @@
  * backward pass recomputes the rest bit-identically. Checkpoints are multiplied by a 1 that depends on the incoming
  * gradient, so the runtime cannot merge or hoist the recomputation.
  */
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { GraphBuilder } from '../../graph/builder.ts'
 import {
   type Graph,

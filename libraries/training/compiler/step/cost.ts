@@ -2,7 +2,7 @@
  * Estimates a step's cost from its shapes and derives the steps per call. A call blocks its thread, so it must finish
  * within seconds even on a machine ten times slower than a server.
  */
-import { sumBy } from '#lib/sum.ts'
+import { sumBy } from '#util/sum.ts'
 import { type Graph, getInt, type Node } from '../../graph/graph.ts'
 import type { InferredType } from '../../onnx/shape-inference.ts'
 import { elementCount } from '../../manifest.ts'

@@ -1,5 +1,5 @@
 /* Builds the optimized step graph for a memory plan: gradients, local objective, clipping and optimizer. */
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { addBaseInputs } from '../adapters/base-inputs.ts'
 import type { Fusion } from '../../graph/builder.ts'
 import { emitClipping } from './clipping.ts'

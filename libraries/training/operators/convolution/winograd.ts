@@ -6,7 +6,7 @@
  * Values are laid out as [height, width, batch, channels]. The batch is split into chunks whose transformed tiles fit
  * in the CPU cache.
  */
-import { product } from '#lib/sum.ts'
+import { product } from '#util/sum.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { floatTensor, int, ints } from '../../graph/graph.ts'
 import { concat, slice } from './spatial-first.ts'

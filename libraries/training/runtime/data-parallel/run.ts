@@ -2,7 +2,7 @@
  * Splits each batch across threads. Shard gradients are weighted by their samples' weights and summed in a fixed order, so results
  * are bit-identical for a given number of shards.
  */
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { checkConstants } from '../objective-constants.ts'
 import { TrainingDiverged } from '../../errors.ts'
 import { buildHostStep, type HostStep } from '../../compiler/optimizers/host-step.ts'

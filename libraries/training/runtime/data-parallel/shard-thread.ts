@@ -1,7 +1,7 @@
 /* Parent-side handle for a shard that runs on a worker thread. */
 import { once } from 'node:events'
 
-import { expectReply, RequestWorker } from '#lib/worker-requests.ts'
+import { expectReply, RequestWorker } from '#util/worker-requests.ts'
 import '../../onnx/no-telemetry.ts'
 import type { ShardReply, ShardRequest, ShardSettings } from './worker-thread.ts'
 

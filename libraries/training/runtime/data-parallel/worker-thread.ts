@@ -1,7 +1,7 @@
 /* Worker entry for one shard. Importing it has no effect unless the thread was started with ShardSettings. */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 
-import { serveRequests } from '#lib/worker-requests.ts'
+import { serveRequests } from '#util/worker-requests.ts'
 import type { TrainingManifest } from '../../manifest.ts'
 import { Shard, type ShardMemory } from './shard.ts'
 

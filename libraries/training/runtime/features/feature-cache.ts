@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 
-import { type CacheLimits, type CacheProblem, RecordCache } from '#lib/cache/record-cache.ts'
+import { type CacheLimits, type CacheProblem, RecordCache } from '#util/cache/record-cache.ts'
 
 import type { SampleContent } from '../sample-source.ts'
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 
-import { getStoredBytes } from '#lib/cache/record-cache.ts'
+import { getStoredBytes } from '#util/cache/record-cache.ts'
 
 import { CLASSES, CLASSIFIER, smallWeight } from '../../compiler/backbone/testing/models.ts'
 import { type CompiledModel, compileTraining } from '../../compiler/compile.ts'

@@ -2,7 +2,7 @@
  * Keeps one graph loaded at a time. A model without an image or audio input has its frozen weights inside each graph,
  * as older nodes expect, and sessions cannot share them. Reloading a graph changes no result.
  */
-import { collectGarbage } from '#lib/process/memory.ts'
+import { collectGarbage } from '#util/process/memory.ts'
 
 import type { LoadedGraph } from '../loaded-graph.ts'
 

@@ -2,8 +2,8 @@
  * How a quantized .tflite file stores real numbers: as float16, or as integers q that mean scale * (q - zeroPoint).
  * An encoding holds views into its file, so writing to it changes the file.
  */
-import { product } from '#lib/sum.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import { product } from '#util/sum.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 
 export const STORED_ARRAYS = { int8: Int8Array, uint8: Uint8Array, int32: Int32Array, float16: Float16Array }
 

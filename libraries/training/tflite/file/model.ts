@@ -1,5 +1,5 @@
 /* A .tflite file with one subgraph, as plain values. Tensors are identified by reference; the writer numbers them. */
-import { isSafetensors } from '#lib/safetensors/header.ts'
+import { isSafetensors } from '#util/safetensors/header.ts'
 import { TENSOR_ARRAYS, type TensorData } from '../../graph/graph.ts'
 import type { Encoding } from './encoding.ts'
 import { IDENTIFIER, type TensorType } from './schema.ts'

@@ -2,8 +2,8 @@
  * Reads an untrusted .tflite file. Throws a ModelError, and nothing else, if it is damaged, too large or has an
  * unsupported operator. Quantized constants are decoded to float32. Other constants are views into the file.
  */
-import { sumBy } from '#lib/sum.ts'
-import { toBytes } from '#lib/typed-arrays.ts'
+import { sumBy } from '#util/sum.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import { ModelError } from '../../errors.ts'
 import { quote } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'

@@ -1,5 +1,5 @@
 /* Describes a quantized source for users and for the model's metadata. */
-import { formatList } from '#lib/text/shorten.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { quote } from '../../graph/graph.ts'
 import { readGrid } from '../file/encoding.ts'
 import { isScaled, listPorts, listTensors } from '../file/model.ts'

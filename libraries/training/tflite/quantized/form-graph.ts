@@ -1,7 +1,7 @@
 /* The file with which nodes build and evaluate each round's quantized form: an evaluation graph with this metadata. */
 import * as z from 'zod'
 
-import { formatVersion } from '#lib/files/format-version.ts'
+import { formatVersion } from '#util/files/format-version.ts'
 import { FormResults } from './verdict.ts'
 
 export const FORM_GRAPH_KEY = 'tributary.form'

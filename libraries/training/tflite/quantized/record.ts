@@ -1,9 +1,9 @@
 /* The metadata entry in which an ONNX file describes its quantized .tflite form. */
 import * as z from 'zod'
 
-import { tryCall, tryParseJson } from '#lib/attempt.ts'
-import { formatVersion } from '#lib/files/format-version.ts'
-import { isSafetensors } from '#lib/safetensors/header.ts'
+import { tryCall, tryParseJson } from '#util/attempt.ts'
+import { formatVersion } from '#util/files/format-version.ts'
+import { isSafetensors } from '#util/safetensors/header.ts'
 import { ModelError } from '../../errors.ts'
 import { readMetadata, withMetadata } from '../../onnx/proto/metadata.ts'
 import { FormResults, QuantizationVerdict } from './verdict.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest } from '#util/digest.ts'
 import { type Encoding, readGrid, readGrids, toRange, writeGrids } from '../file/encoding.ts'
 import { listTensors, readValues, type Tensor, type TfliteModel } from '../file/model.ts'
 import { readTflite } from '../file/read.ts'

@@ -3,7 +3,7 @@
  * change, so the size stays. The source's own weights give the source's bytes. Nodes and the hub must get the same bytes,
  * so this uses only arithmetic that IEEE 754 defines exactly.
  */
-import { toBytes } from '#lib/typed-arrays.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import {
   type Encoding,
   encodeValues,

@@ -1,6 +1,6 @@
 // A cluster as a source. Every request carries the user's own credentials, so the API server decides what is shown
 // and what may be changed.
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import { type KubeObject, resourceType, toKey } from '#operator/kube/types.ts'
 import { edgeModels } from '#operator/runtime/custom-resources.ts'

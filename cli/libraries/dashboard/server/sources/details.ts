@@ -1,6 +1,6 @@
 // Asks the hub for nodes and versions. A failure is an answer too, because pages can do without these.
-import type { Clock } from '#lib/clock.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import type { Clock } from '#util/clock.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import type { DetailReader } from '#operator/runtime/detail-reader.ts'
 import type { Detail } from '../../api.ts'
 import { RequestError } from '../failure.ts'

@@ -1,5 +1,5 @@
 // Turns failed requests into sentences for the pages.
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import type { WatchedKind } from './watched-kind.ts'

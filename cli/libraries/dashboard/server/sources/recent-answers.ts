@@ -1,8 +1,8 @@
 // Shares the answers of slow requests between polls and tabs. A poll never waits long for one, because a few waiting
 // polls would occupy all of the browser's connections.
-import type { Clock } from '#lib/clock.ts'
-import { LruMap } from '#lib/lru-map.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import type { Clock } from '#util/clock.ts'
+import { LruMap } from '#util/lru-map.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 
 const MAX_ENTRIES = 64
 const MAX_WAIT_MS = 300

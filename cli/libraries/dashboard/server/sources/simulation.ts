@@ -3,7 +3,7 @@
 import type { CampaignSource } from '#insights/campaign-source.ts'
 import { diagnose } from '#insights/diagnosis/diagnose.ts'
 import type { Campaign, Model, Profile } from '#insights/snapshot.ts'
-import { getErrorMessage } from '#lib/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import type { Event } from '#operator/kube/resources.ts'
 import type { Detail, Notice } from '../../api.ts'
 import { RequestError } from '../failure.ts'

@@ -1,8 +1,8 @@
 // An informer that also knows whether its objects may be shown, and whether they are current.
 import { Registry } from 'prom-client'
 import type { Metadata } from '#insights/snapshot.ts'
-import type { Clock } from '#lib/clock.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
+import type { Clock } from '#util/clock.ts'
+import { sleepUnlessAborted } from '#util/sleep.ts'
 import type { KubeClient, Selection } from '#operator/kube/api.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import { ApiError } from '#operator/kube/errors.ts'

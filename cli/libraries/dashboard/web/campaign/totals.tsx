@@ -11,7 +11,7 @@ import {
   formatNumber,
   NONE,
 } from '#dashboard/display/format.ts'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { Fraction, Stat, Stats } from '../components/layout.tsx'
 import { describeCounts } from '../components/reasons.tsx'
 import { getTone } from '../components/state.tsx'

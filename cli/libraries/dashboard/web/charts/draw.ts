@@ -23,7 +23,7 @@ import {
   type Series,
 } from '#dashboard/display/chart.ts'
 import { getSeriesColor, PALETTES, type Scheme } from '#dashboard/display/palette.ts'
-import { truncateMiddle } from '#lib/text/shorten.ts'
+import { truncateMiddle } from '#util/text/shorten.ts'
 import { ARROW_PIXELS, CUT_MARKS, findEdge } from './cut-marks.ts'
 import { ERROR_BARS, fitErrorBars } from './error-bars.ts'
 

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react'
 import { formatCount } from '#dashboard/display/format.ts'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 import { DataTable } from './data-table.tsx'
 import { Lines, Meter } from './layout.tsx'
 

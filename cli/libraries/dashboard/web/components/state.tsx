@@ -2,7 +2,7 @@
 import { Badge, Progress } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { formatCount, toWords } from '#dashboard/display/format.ts'
-import { sum } from '#lib/sum.ts'
+import { sum } from '#util/sum.ts'
 
 export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'neutral'
 

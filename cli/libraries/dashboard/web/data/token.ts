@@ -1,5 +1,5 @@
 import { TOKEN_PARAMETER } from '#dashboard/api.ts'
-import { tryCall } from '#lib/attempt.ts'
+import { tryCall } from '#util/attempt.ts'
 
 const KEY = 'tributary-token'
 
