@@ -27,6 +27,10 @@ const SPREAD_OBJECT = {
   selector: 'SpreadElement > ObjectExpression',
   message: 'Write the properties directly instead of spreading a literal.',
 }
+const PACKED_DECLARATION = {
+  selector: "VariableDeclarator[id.type='ArrayPattern'][init.type='ArrayExpression']",
+  message: 'Declare one name per statement, so that each value stands beside its name.',
+}
 // Outside the product, spread arrays keep each flag of a command line beside its value.
 const SPREAD_ARRAY = {
   selector: 'SpreadElement > ArrayExpression',
@@ -63,9 +67,9 @@ const PRODUCT = ['{crds,operator,hub,edge-agent,site-agent,libraries,cli}/**/*.{
 const TESTS = ['**/*.test.ts', '**/testing/**/*.ts', '**/*.case.ts', '**/contract.ts']
 const ENTRIES = ['**/main.{ts,tsx}']
 
-/** Replaces the restrictions of all earlier overrides. Spread object literals are rejected everywhere. */
+/** Replaces the restrictions of all earlier overrides. The first two apply everywhere. */
 const restrict = (...restrictions: Restriction[]): DummyRuleMap => ({
-  'tributary/no-restricted-syntax': ['error', SPREAD_OBJECT, ...restrictions],
+  'tributary/no-restricted-syntax': ['error', SPREAD_OBJECT, PACKED_DECLARATION, ...restrictions],
 })
 const IN_PRODUCT = [ENVIRONMENT, ...CLOCK, RANDOMNESS, SPREAD_ARRAY]
 

@@ -200,7 +200,8 @@ describe('helm template', () => {
     const objects = await renderChart(
       withAddress({ agent: { ...place, podAnnotations: { port: '8000' }, fetcher } }),
     )
-    const [serving, fetching] = [getPodSpec(objects, 'agent'), getPodSpec(objects, 'agent-fetcher')]
+    const serving = getPodSpec(objects, 'agent')
+    const fetching = getPodSpec(objects, 'agent-fetcher')
     for (const shared of ['nodeSelector', 'tolerations', 'hostNetwork', 'serviceAccountName'])
       expect(fetching[shared]).toEqual(serving[shared])
     expect(fetching.volumes).toEqual(expect.arrayContaining(serving.volumes.slice(1)))

@@ -150,7 +150,8 @@ describe('tributary model', () => {
   })
 
   it('`pack --size` gives dynamic dimensions a fixed size', async () => {
-    const [out, file] = [inFolder('packed-sizes.onnx'), inFolder('varying.onnx')]
+    const out = inFolder('packed-sizes.onnx')
+    const file = inFolder('varying.onnx')
     const packed = await tributary(
       'model',
       'pack',

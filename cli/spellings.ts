@@ -48,7 +48,8 @@ function forwardConnectionFlags(parent: Command): void {
   for (const option of options) parent.addOption(option.hideHelp(option.long !== '--namespace'))
   parent.hook('preSubcommand', (_, child) => {
     for (const option of options) {
-      const [name, flag = ''] = [option.attributeName(), option.long]
+      const name = option.attributeName()
+      const flag = option.long ?? ''
       const value: unknown = parent.getOptionValue(name)
       if (value === undefined) continue
       if (!hasFlag(child, flag)) parent.error(`error: \`${child.name()}\` does not take ${flag}; remove it`)

@@ -345,7 +345,8 @@ describe('agent', () => {
     try {
       const mirror = controller.parent('north', 1)
       const port = await findStablePort()
-      const [first, second] = [publish({ version: 1 }), publish({ version: 2 })]
+      const first = publish({ version: 1 })
+      const second = publish({ version: 2 })
       for (const bytes of [first.envelope, first.model, second.envelope, second.model])
         controller.addBlob(bytes)
       distribution.setDesired([{ ...first.wanted, mirror }])

@@ -38,7 +38,8 @@ export async function openExample(example: string): Promise<Campaign> {
   const dataset = datasets.find(({ name }) => name === spec.dataset)
   if (!dataset) throw new Error(`${example}: the device profile has no data set ${spec.dataset}`)
   const described = EdgeModelSpec.parse(readSpec(join(folder, 'manifests/edge-model.yaml')))
-  const [file, data] = [readFileSync(join(folder, 'model.onnx')), serializeDataSpec(described)]
+  const file = readFileSync(join(folder, 'model.onnx'))
+  const data = serializeDataSpec(described)
   const model = data === '' ? file : applyDataSettings(file, data)
   const columns = buildNodeDataset(dataset, getModelDataConfig(described), datasets)
   return { compiled: await compileCampaign(spec, model), columns }

@@ -30,7 +30,8 @@ export const getUnit = ({ path }: PreparedFile): string => (path.endsWith('.csv'
 
 /** Returns an example's directory. It is next to this file or, in a bundle, inside the `examples` directory. */
 export function getExampleDir(name: string): string {
-  const [here, below] = [import.meta.dirname, join(import.meta.dirname, 'examples')]
+  const here = import.meta.dirname
+  const below = join(import.meta.dirname, 'examples')
   return join(existsSync(below) ? below : here, name)
 }
 

@@ -17,7 +17,8 @@ beforeEach(async () => {
 afterEach(async () => scenario.stop())
 
 async function sendBoth(): Promise<void> {
-  const [a, b] = [scenario.participant('a'), scenario.participant('b')]
+  const a = scenario.participant('a')
+  const b = scenario.participant('b')
   const updates = [
     await scenario.buildUpdate(a, 'a', floats(1, 1, 1, 1), 1),
     await scenario.buildUpdate(b, 'b', floats(4, 4, 4, 4), 2),
@@ -134,7 +135,8 @@ describe('campaign', () => {
   it('carries accepted updates into the next attempt after a missed quorum', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
-    const [a, b] = [scenario.participant('a'), scenario.participant('b')]
+    const a = scenario.participant('a')
+    const b = scenario.participant('b')
     const update = await scenario.buildUpdate(a, 'a', floats(2, 2, 2, 2))
     await patch(scenario.endpoint, update, { token: podToken('a') })
     const { round } = await b.waitFor('train')
@@ -164,7 +166,8 @@ describe('campaign', () => {
   it('merges an update in the second attempt if the update arrived between the two attempts', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
-    const [a, b] = [scenario.participant('a'), scenario.participant('b')]
+    const a = scenario.participant('a')
+    const b = scenario.participant('b')
     const update = await scenario.buildUpdate(a, 'a', floats(2, 2, 2, 2))
     await b.waitFor('train')
     b.send({ kind: { $case: 'failure', value: { round: 1, reason: 'DatasetUnreadable', message: '' } } })
@@ -184,7 +187,8 @@ describe('campaign', () => {
   it("accepts a reconnected node's update from the previous attempt, even if the node was not selected again", async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
-    const [a, b] = [scenario.participant('a'), scenario.participant('b')]
+    const a = scenario.participant('a')
+    const b = scenario.participant('b')
     const update = await scenario.buildUpdate(a, 'a', floats(2, 2, 2, 2))
     a.cancel()
     const failure = { round: 1, reason: 'DatasetUnreadable', message: 'no such file' }

@@ -12,7 +12,8 @@ import { listTrustedKeys } from './models/signing-keys.ts'
 it('follows a signing.pub that did not exist at the start', async () => {
   await using dir = await mkdtempDisposable(join(tmpdir(), 'tributary-keys-'))
   const write = (name: string, text: string | Buffer) => writeFile(join(dir.path, name), text)
-  const [own, other] = [generateKeyPairSync('ed25519'), generateKeyPairSync('ed25519')]
+  const own = generateKeyPairSync('ed25519')
+  const other = generateKeyPairSync('ed25519')
   const { certificate, key } = await testCertificate()
   await write('tls.crt', certificate)
   await write('tls.key', key)

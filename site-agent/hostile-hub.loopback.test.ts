@@ -44,8 +44,10 @@ import { ROWS_SPEC, VISITS_DATA, anAssignment } from './testing/assignments.ts'
 import { checkAgainstProposal } from './work/guard.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'tributary-hostile-'))
-const [secret, tls] = [generateSecret(), await testCertificate()]
-const [sign, operatorKey] = [createDocumentSigner(secret), getPublicKey('Ed25519', secret)]
+const secret = generateSecret()
+const tls = await testCertificate()
+const sign = createDocumentSigner(secret)
+const operatorKey = getPublicKey('Ed25519', secret)
 const signingKeys = generateKeyPairSync('ed25519')
   .publicKey.export({ type: 'spki', format: 'pem' })
   .toString()

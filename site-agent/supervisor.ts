@@ -119,7 +119,8 @@ export class Supervisor {
     policy: SitePolicy,
     jobs: Map<string, SiteJob>,
   ): Promise<SiteProbeAnswer | undefined> {
-    const [name, job] = [`probe-${probe.id}`, await toProbeJob(probe, policy, this.#context.paths)]
+    const name = `probe-${probe.id}`
+    const job = await toProbeJob(probe, policy, this.#context.paths)
     if ('kind' in job) jobs.set(name, job)
     return toProbeAnswer(probe.id, job, this.#context.processes.getExit(name))
   }

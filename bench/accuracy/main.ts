@@ -78,12 +78,11 @@ function buildRows(setting: Setting, curves: readonly Curves[]): Row[] {
     ours: roundsTo(ours, setting.target),
     peer: roundsTo(peer, setting.target),
   }))
-  const [ourRounds, peerRounds] = [mean(rounds.map(({ ours }) => ours)), mean(rounds.map(({ peer }) => peer))]
+  const ourRounds = mean(rounds.map(({ ours }) => ours))
+  const peerRounds = mean(rounds.map(({ peer }) => peer))
   const roundsNoise = confidenceMargin(rounds.map(({ ours, peer }) => ours - peer))
-  const [ourEnd, peerEnd] = [
-    mean(curves.map((curve) => finalAccuracy(curve.ours))),
-    mean(curves.map((curve) => finalAccuracy(curve.peer))),
-  ]
+  const ourEnd = mean(curves.map((curve) => finalAccuracy(curve.ours)))
+  const peerEnd = mean(curves.map((curve) => finalAccuracy(curve.peer)))
   return [
     row({
       name: `accuracy after ${setting.rounds} rounds minus Flower with PyTorch, ${name}`,

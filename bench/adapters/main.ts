@@ -48,7 +48,8 @@ async function lossCurves(compiled: CompiledModel): Promise<Record<'Tributary' |
   const { batchSize } = TRAINING
   const rows = (await readRows('data/a/samples.csv')).slice(0, STEPS * batchSize)
   const parameters = new Float32Array(compiled.initialParameters.buffer)
-  const [learningRate, seed] = [LEARNING_RATES.adapters, 1]
+  const learningRate = LEARNING_RATES.adapters
+  const seed = 1
   const ours: number[] = []
   const trainer = await LocalTrainer.load(compiled)
   await trainer.trainEpochs({

@@ -35,7 +35,8 @@ export async function latencyRows({ python, folder, rounds }: MergingOptions): P
       python: async () => peer.seconds(),
     })
     const stock = await timeStockGrpcJs()
-    const [ours = Number.NaN, theirs = Number.NaN] = [best['ours'], best['python']]
+    const ours = best['ours'] ?? Number.NaN
+    const theirs = best['python'] ?? Number.NaN
     const rate = (bytes: number, seconds: number): string => `${(bytes / 1e6 / seconds).toFixed(1)} MB/s`
     const name = 'upload of 40 MB at 50 ms round trip'
     return [

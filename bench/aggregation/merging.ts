@@ -124,7 +124,8 @@ export async function robustRows({ python, folder, rounds }: MergingOptions): Pr
     const best = await measureBest(rounds, own)
     const theirs = await measureBest(Math.max(1, Math.floor(rounds / 3)), others)
     return COMPARISONS.map(({ name, ours: job, peer, peerName, goal }) => {
-      const [mine, other] = [best[job] ?? Number.NaN, theirs[peer] ?? Number.NaN]
+      const mine = best[job] ?? Number.NaN
+      const other = theirs[peer] ?? Number.NaN
       return row({
         name: `${name} of 50 × 10 MB against ${peerName}`,
         value: other / mine,

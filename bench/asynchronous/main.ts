@@ -37,7 +37,8 @@ for (const seed of seeds) {
   buffered.push(await runAsynchronous(fleet, { busy: CONCURRENCY, bufferSize: 10, ...rule }))
   await fleet.trainer.close()
 }
-const [slow, fast] = [mean(synchronous.map(timeToTarget)), mean(buffered.map(timeToTarget))]
+const slow = mean(synchronous.map(timeToTarget))
+const fast = mean(buffered.map(timeToTarget))
 report({
   rows: [
     row({

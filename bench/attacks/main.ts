@@ -112,7 +112,8 @@ for (const distribution of ['IID', 'non-IID'] as const) {
       clipping: { type: 'Adaptive' },
       maxSamples: SAMPLES * (attack?.cap ?? 1),
     })
-    const [clipped, plain] = [await run(data, attack, protection), attack ? await run(data, attack) : clean]
+    const clipped = await run(data, attack, protection)
+    const plain = attack ? await run(data, attack) : clean
     const measured = row({
       name: `accuracy lost, ${distribution}, ${describe(attack)}`,
       value: clean - clipped,

@@ -102,7 +102,8 @@ async function measureSimulation(): Promise<{ start: Figures; round: Figures }> 
     await writeSimulation(folder, rounds)
     return (await measure((name) => ['simulate', folder, '--csv', at(`${name}.csv`)])).seconds
   }
-  const [short, long] = [await simulate(1), await simulate(SIMULATION.rounds)]
+  const short = await simulate(1)
+  const long = await simulate(SIMULATION.rounds)
   const results = await forEachPackage((name) => readFile(at(`${name}.csv`), 'utf8'))
   if (results.today !== results['0.3.0']) throw new Error('the simulated results differ from those of 0.3.0')
   const round = await forEachPackage((name) => (long[name] - short[name]) / (SIMULATION.rounds - 1))

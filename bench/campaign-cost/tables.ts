@@ -36,7 +36,8 @@ interface Setup {
 export async function measureTables(setup: Setup): Promise<{ rows: Row[]; version: string }> {
   const { dir, python, program, repeats } = setup
   const tables = await writeTables(dir)
-  const [folder, out] = [join(dir, 'tables'), join(dir, 'tables', 'trained')]
+  const folder = join(dir, 'tables')
+  const out = join(dir, 'tables', 'trained')
   const lowest = { init: Infinity, simulate: Infinity, run: Infinity, script: Infinity }
   const measure = async (name: keyof typeof lowest, command: readonly string[]): Promise<void> => {
     lowest[name] = Math.min(lowest[name], (await measureUsage(python, command)).seconds)

@@ -25,8 +25,10 @@ export async function predictDay(folder: string, model: string, readings: Readin
   const session = await ort.InferenceSession.create(readFileSync(join(folder, `${model}.onnx`)), {
     intraOpNumThreads: 1,
   })
-  const [input = '', output = ''] = [session.inputNames[0], session.outputNames[0]]
-  const [devices, series] = [[...readings.keys()], [...readings.values()]]
+  const input = session.inputNames[0] ?? ''
+  const output = session.outputNames[0] ?? ''
+  const devices = [...readings.keys()]
+  const series = [...readings.values()]
   const predictions: Prediction[][] = Array.from({ length: rows - 1 }, () => [])
   for (let minute = rows - 1; minute < (series[0]?.length ?? 0); minute++) {
     const values = Float32Array.from(

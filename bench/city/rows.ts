@@ -32,7 +32,8 @@ export function buildRows(days: Days): Row[] {
 }
 
 function compare(days: Days, other: PlannerName, own: PlannerName = 'forecast') {
-  const [ours, theirs] = [getHours(days, own), getHours(days, other)]
+  const ours = getHours(days, own)
+  const theirs = getHours(days, other)
   const { mean, standardError } = summarize(theirs.map((seconds, hour) => seconds - (ours[hour] ?? NaN)))
   const total = summarize(theirs).mean
   const saved = `${mean.toFixed(1)} ± ${standardError.toFixed(1)} s saved`
@@ -47,7 +48,8 @@ function buildAlarmRows(days: Days): Row[] {
   const delays = alarms.flatMap((day) => day.delays).toSorted((one, other) => one - other)
   const incidents = sum(alarms.map((day) => day.incidents))
   const median = (delays[Math.floor(delays.length / 2)] ?? NaN).toFixed(1)
-  const [found, falseAlarms] = [alarms.map((day) => day.delays.length), alarms.map((day) => day.falseAlarms)]
+  const found = alarms.map((day) => day.delays.length)
+  const falseAlarms = alarms.map((day) => day.falseAlarms)
   return [
     row({
       name: 'blocked lanes found',

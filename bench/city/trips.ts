@@ -14,7 +14,8 @@ const MIN_DISTANCE_METERS = 1200
 const TRIPS_PER_MINUTE = 10
 const DEPARTURE_MINUTES = 10
 /** Trips are planned from 07:30 to 18:30, so that each has a full window and ends within the day. */
-const [FIRST_MINUTE, HOURS] = [30, 11]
+const FIRST_MINUTE = 30
+const HOURS = 11
 
 export interface TripSettings {
   /** The same seed gives the same trips. */
@@ -41,7 +42,8 @@ export function measureTrips(
   return Array.from({ length: HOURS }, (_, hour) => {
     let seconds = 0
     for (let minute = FIRST_MINUTE + 60 * hour; minute < FIRST_MINUTE + 60 * (hour + 1); minute++) {
-      const [known, departure] = [planner(minute), 60 * (minute + 1 + DEPARTURE_MINUTES)]
+      const known = planner(minute)
+      const departure = 60 * (minute + 1 + DEPARTURE_MINUTES)
       random.shuffle(order)
       for (const index of order.subarray(0, TRIPS_PER_MINUTE)) {
         const { segments } = planRoute(map, known, trips[index] as Trip)
@@ -62,9 +64,11 @@ export function drive(
   freeFlowSeconds: number,
   getSpeed: (minute: number) => number,
 ): number {
-  let [time, remaining] = [entered, freeFlowSeconds]
+  let time = entered
+  let remaining = freeFlowSeconds
   for (let minute = Math.floor(entered / 60); ; minute++) {
-    const [speed, end] = [getSpeed(minute), 60 * (minute + 1)]
+    const speed = getSpeed(minute)
+    const end = 60 * (minute + 1)
     if (remaining <= speed * (end - time)) return time + remaining / speed
     remaining -= speed * (end - time)
     time = end

@@ -34,7 +34,8 @@ const { values } = parseArgs({
     out: { type: 'string' },
   },
 })
-const [nodes, campaigns] = [Number(values.nodes), Number(values.campaigns)]
+const nodes = Number(values.nodes)
+const campaigns = Number(values.campaigns)
 const fleet = `${nodes.toLocaleString('en-US')} nodes`
 
 async function time(work: () => Promise<unknown>): Promise<number> {

@@ -29,7 +29,8 @@ export async function runCampaign(folder: string, campaign: Campaign): Promise<U
   await writeManifests(folder, campaign)
   const start = performance.now()
   const tool = startProcess(process.execPath, [TOOL, 'run', folder, '--skip-alone'], { env: {} })
-  let [podSeconds, podMegabytes] = [0, 0]
+  let podSeconds = 0
+  let podMegabytes = 0
   const pollTimer = setInterval(() => {
     podSeconds = Math.max(podSeconds, readCpuSeconds(tool.pid ?? NaN, 'train'))
     podMegabytes = Math.max(podMegabytes, readPeakMegabytes(tool.pid ?? NaN, 'train'))

@@ -78,7 +78,8 @@ async function measureFineTuning({ loop, cached }: z.infer<typeof Peer>): Promis
 async function measureMemory(): Promise<Row> {
   const measure = async (count: number): Promise<number> =>
     (await runCampaign(join(root, String(count)), { image: {}, rounds: 2 })).podMegabytes
-  const [few, many] = [await measure(5_000), await measure(50_000)]
+  const few = await measure(5_000)
+  const many = await measure(50_000)
   return row({
     name: 'peak memory of a pod with 50,000 images against 5,000',
     value: many / few,

@@ -62,7 +62,8 @@ function buildRow(seeds: readonly Comparison[]): Row[] {
   if (!first) return []
   const mean = (side: 'ours' | 'peer'): number =>
     seeds.reduce((sum, seed) => sum + seed[side], 0) / seeds.length
-  const [ours, peer] = [mean('ours'), mean('peer')]
+  const ours = mean('ours')
+  const peer = mean('peer')
   const name = `${first.job}: ${first.metric}`
   const note = `${Number(ours.toPrecision(4))} against ${Number(peer.toPrecision(4))}`
   const deviation = { name: `${name}, largest deviation`, value: ours, direction: 'atMost' as const }

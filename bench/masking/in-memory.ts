@@ -27,7 +27,9 @@ export async function measureInMemory(updates: Updates, length: number, rounds: 
 
 /** Returns the mean of the updates. */
 async function runRound(updates: Updates, parameters: Float32Array, round: number): Promise<Float32Array> {
-  const [operator, encoding, { length }] = [new TestOperator(), getEncoding(PROTECTION), parameters]
+  const operator = new TestOperator()
+  const encoding = getEncoding(PROTECTION)
+  const { length } = parameters
   const scope = { campaign: 'benchmark', round, parameters: 'digest', training: 'digest' }
   const members = [...updates].map(([node, values]) => ({ ...operator.createMember(scope, node), values }))
   if (!members.every((member) => hasSignedKeys(scope, member))) throw new Error('a member has invalid keys')
@@ -41,7 +43,8 @@ async function runRound(updates: Updates, parameters: Float32Array, round: numbe
     sent.set(member.node, transmit(sealed))
     joined.push({ ...membership, own })
   }
-  const [sum, nodes] = [new Int32Array(length + TRAILER_WORDS), [...updates.keys()]]
+  const sum = new Int32Array(length + TRAILER_WORDS)
+  const nodes = [...updates.keys()]
   const answers = joined.map((member) => {
     const held = openShares(member, member.own, transmit(routeShares(sent, member.node)))
     // The copies stand for the download and the upload, which are raw bytes.

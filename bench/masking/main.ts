@@ -25,7 +25,9 @@ const { values: options } = parseArgs({
     out: { type: 'string' },
   },
 })
-const [nodes, values, rounds] = [Number(options.nodes), Number(options.values), Number(options.rounds)]
+const nodes = Number(options.nodes)
+const values = Number(options.values)
+const rounds = Number(options.rounds)
 
 const python = await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
 const settings = [nodes, values, rounds, nodes, getThreshold(nodes)].map(String)
@@ -38,7 +40,8 @@ const whole = await measureWhole(updates, values, rounds)
 function compare(name: string, ours: Measured, goal: number): Row {
   if (!(Math.max(ours.error, theirs.error) < MAX_ERROR))
     throw new Error(`a mean is wrong: Tributary is off by ${ours.error}, Flower by ${theirs.error}`)
-  const [our, their] = [Math.min(...ours.seconds), Math.min(...theirs.seconds)]
+  const our = Math.min(...ours.seconds)
+  const their = Math.min(...theirs.seconds)
   const note =
     `${our.toFixed(1)} s against ${their.toFixed(1)} s, best of ${rounds} rounds; ` +
     `largest error ${ours.error.toExponential(1)} against ${theirs.error.toExponential(1)}`

@@ -71,7 +71,8 @@ async function alternate(cluster: Cluster, present: string, released: string): P
       const patch = `[{"op": "replace", "path": "/spec/template", "value": ${template}}]`
       await cluster.kubectl(['patch', ...AGENTS, '--type=json', `--patch=${patch}`])
     })
-  const [ours, theirs]: [Restart[], Restart[]] = [[], []]
+  const ours: Restart[] = []
+  const theirs: Restart[] = []
   for (let count = 0; count < RESTARTS; count++) {
     theirs.push(await switchTo(released))
     ours.push(await switchTo(present))

@@ -44,7 +44,8 @@ for (const { goal, hasCnn, ...fleet } of CASES) {
     ? `, the example’s CNN ${describe(await measure({ ...fleet, model: 'cnn', seed: 1 }))}`
     : ''
   const mean = (side: keyof Accuracies): number => runs.reduce((sum, run) => sum + run[side], 0) / runs.length
-  const [guaranteed, plain] = [mean('guaranteed'), mean('plain')]
+  const guaranteed = mean('guaranteed')
+  const plain = mean('plain')
   rows.push(
     row({
       name: `accuracy that softmax regression loses to ${fleet.type} at epsilon ${fleet.epsilon}, ${fleet.nodes} nodes`,

@@ -51,7 +51,8 @@ function percent(share: number): string {
 }
 
 async function measureImports(): Promise<Row[]> {
-  const [files, onnxFile] = [await readdir(models), join(root.path, 'imported.onnx')]
+  const files = await readdir(models)
+  const onnxFile = join(root.path, 'imported.onnx')
   const errors: z.infer<typeof Errors>[] = []
   let imported = 0
   for (const file of files) {
@@ -80,7 +81,8 @@ async function measureImports(): Promise<Row[]> {
 }
 
 async function measureCampaign(task: Task): Promise<Row[]> {
-  const [folder, out] = [join(root.path, task.data), join(root.path, task.data, 'out')]
+  const folder = join(root.path, task.data)
+  const out = join(root.path, task.data, 'out')
   await writeCampaign(folder, task, models)
   await execute(
     process.execPath,

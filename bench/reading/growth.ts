@@ -43,13 +43,15 @@ export function measureGrowth(dir: string): Row[] {
 }
 
 function compare(format: string, along: keyof Size, size: Size, measure: (size: Size) => Reading[]): Row[] {
-  const [small, large] = [measure(size), measure({ ...size, [along]: size[along] * FACTOR })]
+  const small = measure(size)
+  const large = measure({ ...size, [along]: size[along] * FACTOR })
   const figures = [
     { name: 'CPU time', unit: 'ms', of: ({ seconds }: Reading) => seconds * 1000 },
     { name: 'memory', unit: 'MB', of: ({ memory }: Reading) => memory / 1e6 },
   ]
   return figures.map(({ name, unit, of }) => {
-    const [before, after] = [median(small.map(of)), median(large.map(of))]
+    const before = median(small.map(of))
+    const after = median(large.map(of))
     return row({
       name: `${name} at ten times the ${along}, ${format}`,
       value: after / before,

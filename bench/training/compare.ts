@@ -127,7 +127,8 @@ export async function compareMemory(pair: Pair, testCase: Case, rules: CompareOp
   for (const name of [OURS, 'eager']) {
     results.set(name, await measureOnce(pair, { ...rules, ...testCase, name }, undefined))
   }
-  const [ours, peer] = [results.get(OURS), results.get('eager')]
+  const ours = results.get(OURS)
+  const peer = results.get('eager')
   const subject = {
     name: `peak memory, ${testCase.model}, ${testCase.optimizer}, batch ${testCase.batch}, against PyTorch`,
     goal: 2,

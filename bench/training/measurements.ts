@@ -13,7 +13,8 @@ export async function serveMeasurements<Request extends { steps: number }>(
     const run = prepared.get(key) ?? (await prepare(request))
     if (!prepared.has(key)) await run()
     prepared.set(key, run)
-    const [wall, cpu] = [performance.now(), process.cpuUsage()]
+    const wall = performance.now()
+    const cpu = process.cpuUsage()
     await run()
     const { user, system } = process.cpuUsage(cpu)
     return {

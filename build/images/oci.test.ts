@@ -32,7 +32,8 @@ it('gives every entry to root, and lets every user read it', async () => {
 })
 
 it('writes the same archive for any umask, time and path', async () => {
-  const [first, second] = [await stage('first', 0o077), await stage('second', 0o002)]
+  const first = await stage('first', 0o077)
+  const second = await stage('second', 0o002)
   await utimes(path.join(second, 'app/run'), 5, 5)
   expect((await readFile(await build(second))).equals(await readFile(await build(first)))).toBe(true)
 })

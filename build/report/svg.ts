@@ -21,7 +21,8 @@ const LINE_HEIGHT = 22
 export function renderLineChart({ title, x, y, lines: series }: Plot): string {
   const area = { left: 70, right: WIDTH - 230, top: 40, bottom: 300 }
   const points = series.flatMap(({ points: all }) => all)
-  const [xs, ys] = [points.map(([value]) => value), points.map(([, value]) => value)]
+  const xs = points.map(([value]) => value)
+  const ys = points.map(([, value]) => value)
   const scaleX = scale([Math.min(...xs), Math.max(...xs)], [area.left, area.right])
   const scaleY = scale([Math.min(...ys), Math.max(...ys)], [area.bottom, area.top])
   const drawn = series.map(({ points: all }, index) => {

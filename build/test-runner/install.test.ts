@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 
-const [INSTALLS, STOPS] = ['Installing the packages', 'Install micromamba']
+const INSTALLS = 'Installing the packages'
+const STOPS = 'Install micromamba'
 const OTHERS = ['weed', 'oras', 'duckdb']
 
 it.each([

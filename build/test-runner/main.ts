@@ -24,7 +24,8 @@ const unknown = positionals.filter((name) => !known.includes(name))
 if (unknown.length > 0)
   throw new Error(`unknown suite ${unknown.join(', ')}: expected one of ${known.join(', ')}`)
 
-const [startMs, startSeconds] = [performance.now(), readMachineSeconds()]
+const startMs = performance.now()
+const startSeconds = readMachineSeconds()
 mkdirSync(RESULTS, { recursive: true })
 const all = {
   files: listTestFiles(positionals.length > 0 ? positionals : known, values.path),

@@ -86,7 +86,8 @@ async function readInput(
     report(errors, warnings)
     files.push({ valid: valid.map((object) => ({ file, object })), others, hasErrors: errors.length > 0 })
   }
-  const [valid, others] = [files.flatMap((file) => file.valid), files.flatMap((file) => file.others)]
+  const valid = files.flatMap((file) => file.valid)
+  const others = files.flatMap((file) => file.others)
   return { path, valid, others, hasErrors: files.some(({ hasErrors }) => hasErrors) }
 }
 
@@ -159,7 +160,8 @@ async function checkModelSize(file: string, object: Fields): Promise<string[]> {
   const { source, serving } = object['spec'] as EdgeModelSpec
   if (!source) return []
   const { describeOversizedModel, findLocalDownload } = await import('#local/folder/model-size.ts')
-  const [inConfigMap, dirs] = [parseConfigMapUri(source.storageUri), listModelDirs(file)]
+  const inConfigMap = parseConfigMapUri(source.storageUri)
+  const dirs = listModelDirs(file)
   const model = inConfigMap
     ? dirs.map((place) => join(place, inConfigMap.key)).find(existsSync)
     : findLocalDownload(source, dirs)

@@ -13,7 +13,8 @@ import { checkFolder } from './folder.ts'
 import { HARMFUL, HARMLESS, type MutationName, writeMutated } from './testing/mutations.ts'
 
 const NOW = Date.parse('2030-01-01T00:00:00Z')
-const [harmless, harmful] = [Object.keys(HARMLESS) as MutationName[], Object.keys(HARMFUL) as MutationName[]]
+const harmless = Object.keys(HARMLESS) as MutationName[]
+const harmful = Object.keys(HARMFUL) as MutationName[]
 
 function createFolder(names: readonly MutationName[]) {
   const dir = mkdtempDisposableSync(join(tmpdir(), 'tributary-check-'))

@@ -39,7 +39,8 @@ export function checkPrivacy(valid: readonly Checked[]): string[] {
 
 /** For objects outside a complete campaign folder, where the operator's decision cannot be asked. */
 export function findPrivacyBlockers(valid: readonly Checked[]): Finding[] {
-  const [neighbors, budgets] = [listNeighbors(valid), listOfKind<PrivacyBudgetSpec>(valid, 'PrivacyBudget')]
+  const neighbors = listNeighbors(valid)
+  const budgets = listOfKind<PrivacyBudgetSpec>(valid, 'PrivacyBudget')
   return listOfKind<FederatedRoundSpec>(valid, 'FederatedRound').flatMap((campaign) =>
     [...listPrivacyConflicts(campaign, neighbors), ...listBudgetConflicts(campaign, budgets)].map(
       (conflict) => locate(campaign, 'spec.privacy', `the campaign would not start: ${conflict}`),

@@ -25,7 +25,8 @@ async function tributary(...args: string[]) {
 it('passes and trains a folder with one broken node, and warns of it', async () => {
   writeMutated(join(dir, 'wear'), ['one node with another header', 'a scaled column', 'class weights'])
   const warning = /model\.yaml:\d+: EdgeModel "wear": warning: a: DatasetMismatch: /
-  const [check, run] = [await tributary('check', '--strict'), await tributary('run', '--skip-alone')]
+  const check = await tributary('check', '--strict')
+  const run = await tributary('run', '--skip-alone')
   expect([check.status, run.status], run.errors).toEqual([0, 0])
   expect(check.output).toMatch(/\n`tributary run wear` would start\n$/)
   for (const { output } of [check, run]) expect(output).toMatch(warning)
@@ -33,7 +34,8 @@ it('passes and trains a folder with one broken node, and warns of it', async () 
 
 it('warns of a folder that cannot start, fails it with --strict, and does not run it', async () => {
   writeMutated(join(dir, 'wear'), ['a misspelled column'])
-  const [check, strict] = [await tributary('check'), await tributary('check', '--strict', '--json')]
+  const check = await tributary('check')
+  const strict = await tributary('check', '--strict', '--json')
   const run = await tributary('run')
   expect([check.status, strict.status, run.status]).toEqual([0, 2, 1])
   expect(check.output).toMatch(

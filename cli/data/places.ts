@@ -28,7 +28,8 @@ async function lookUpInFile(
   path: string,
   dataset: DatasetConfiguration,
 ): Promise<string[]> {
-  const [lines, columns] = [listNumbers(places, 'line'), listNumbers(places, 'column')]
+  const lines = listNumbers(places, 'line')
+  const columns = listNumbers(places, 'column')
   const names = columns.length > 0 ? await readColumnNames(path, dataset) : []
   return [
     ...(lines.length > 0 ? await readLines(path, lines, dataset).catch(() => []) : []),
@@ -54,7 +55,8 @@ async function readColumnNames(path: string, dataset: DatasetConfiguration): Pro
 async function readLines(path: string, numbers: number[], dataset: DatasetConfiguration): Promise<string[]> {
   const texts = new Map(numbers.map((number) => [number, '']))
   const decoder = new TextDecoder()
-  let [line, endsWithReturn] = [1, false]
+  let line = 1
+  let endsWithReturn = false
   for await (const { chunk } of readTextChunks(path, dataset.maximumBytes, dataset.csv?.encoding)) {
     const text = decoder.decode(chunk, { stream: true })
     // A CRLF may span two chunks.

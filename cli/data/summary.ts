@@ -128,7 +128,8 @@ function describeMatrix(values: Float32Array, names: readonly string[], role: Co
   const maxima = new Float32Array(width).fill(-Infinity)
   const missing = new Uint32Array(width)
   for (let at = 0; at < values.length; at++) {
-    const [value, column] = [values[at] as number, at % width]
+    const value = values[at] as number
+    const column = at % width
     if (Number.isNaN(value)) missing[column] = (missing[column] as number) + 1
     if (value < (minima[column] as number)) minima[column] = value
     if (value > (maxima[column] as number)) maxima[column] = value
@@ -172,7 +173,8 @@ function mayHaveClasses(
 
 export function takeExamples(table: Table, count: number, { time }: Pick<NodeDataset, 'time'>): Example[] {
   const { rows, labels, spans } = table
-  const [readInputs, width] = [createInputReader(table), labels.length / rows]
+  const readInputs = createInputReader(table)
+  const width = labels.length / rows
   return Array.from({ length: Math.min(count, rows) }, (_, row) => ({
     inputs: Array.from(readInputs(row), toShortestDecimal),
     labels: Array.from(labels.subarray(row * width, (row + 1) * width), toShortestDecimal),
@@ -182,10 +184,8 @@ export function takeExamples(table: Table, count: number, { time }: Pick<NodeDat
 
 export function findTimeRange({ times }: Rows): readonly [string, string] | null {
   if (!times?.length) return null
-  const [first, last] = [
-    times.reduce((one, other) => Math.min(one, other)),
-    times.reduce((one, other) => Math.max(one, other)),
-  ]
+  const first = times.reduce((one, other) => Math.min(one, other))
+  const last = times.reduce((one, other) => Math.max(one, other))
   return toTimeRange(first, last).times ?? null
 }
 

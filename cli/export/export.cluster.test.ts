@@ -76,7 +76,8 @@ describe('the command', () => {
     return { ...minimalRound(), kind: 'CampaignRecord', metadata: { name: `${name}-1`, namespace }, spec }
   }
   const items = range(0, 10).map((n) => {
-    const [name, status] = [`c${n}`, [{}, endedWith('Failed', 'DeadlineExceeded')][n] ?? COMPLETED]
+    const name = `c${n}`
+    const status = [{}, endedWith('Failed', 'DeadlineExceeded')][n] ?? COMPLETED
     const initial = { evaluations: 3, metrics: { loss: 2 } }
     const spec = aRecord(3, { ...status, initial }, minimalRound({ rounds: 3 + n }, name))
     return toManifest(name, n < 10 ? 'default' : 'kube-public', spec)
@@ -190,7 +191,8 @@ describe('exportRecords', () => {
     intercept?: Intercept,
     points: string[] = [],
   ) {
-    const [lines, writes]: [string[], string[]] = [[], []]
+    const lines: string[] = []
+    const writes: string[] = []
     let sending: string[] = []
     const base = createCall(
       await readConnection(mlflow.url, {}),
@@ -256,7 +258,8 @@ describe('exportRecords', () => {
   })
 
   it('resumes an export that stopped between two batches', async () => {
-    const [record, points] = [aRecord(80), [] as string[]]
+    const record = aRecord(80)
+    const points = [] as string[]
     const stop: Intercept = async (_route, send) => (points.length > 0 ? respond(503) : send())
     await expect(run('resumed', record, stop, points)).rejects.toThrow(
       '503 (5 attempts). Stopped after 0 of 1 campaigns; repeat the command to continue',

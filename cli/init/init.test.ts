@@ -110,7 +110,8 @@ it.each([
 })
 
 it('links the data, and writes a folder that every node can train on', async () => {
-  const [data, test] = [[write('north.csv', CHURN), write('south.data', CHURN)], write('held.csv', CHURN)]
+  const data = [write('north.csv', CHURN), write('south.data', CHURN)]
+  const test = write('held.csv', CHURN)
   const lines = await init(folder, { data, test, label: 'churned' })
   expect(lines.slice(0, 2)).toEqual([
     `${folder}: classification of churned (No, Yes)`,

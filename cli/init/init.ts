@@ -107,10 +107,8 @@ function summarize(folder: string, proposal: Proposal, flags: InitFlags): string
   const inputs = (model.fields.inputs ?? []).flatMap(
     ({ columns, image }) => columns?.map(({ name }) => name) ?? (image ? 'images' : 'audio'),
   )
-  const [{ groupBy }, isGrouped] = [
-    proposal.dataset.fields,
-    proposal.campaign.fields.evaluation?.split === 'Groups',
-  ]
+  const { groupBy } = proposal.dataset.fields
+  const isGrouped = proposal.campaign.fields.evaluation?.split === 'Groups'
   const nodes = [...rows].map(([node, count]) => `${node} (${count})`)
   return [
     `${folder}: ${task}${column === undefined ? '' : ` of ${column}`}${classes ? ` (${formatList(classes, 10)})` : ''}`,

@@ -266,10 +266,8 @@ it('writes a folder for kubectl apply -k, whose check compares the table with th
 it('warns of a node in another unit until a second profile converts it, which leaves the test set alone', async () => {
   const west = `a,b,y\n${lines((row) => cells(row).with(0, wave(row) * 1.8 + 32))}`
   const dir = createFolder({ 'north.csv': PLAIN, 'south.csv': PLAIN, 'west.csv': west })
-  const [folder, data] = [
-    join(dir, 'job'),
-    ['north', 'south', 'west'].map((node) => join(dir, `${node}.csv`)),
-  ]
+  const folder = join(dir, 'job')
+  const data = ['north', 'south', 'west'].map((node) => join(dir, `${node}.csv`))
   expect(await init(folder, { data, label: 'y' })).toContainEqual(
     expect.stringMatching(/^warning: west: .*column "a"/),
   )

@@ -5,10 +5,8 @@ import type { Pod } from '#operator/kube/resources.ts'
 import { buildTokenVolume } from '#operator/pods/edge-pod.ts'
 import { type Fleet, findGaps } from './gaps.ts'
 
-const [a, b] = [
-  { id: 'a', pem: '' },
-  { id: 'b', pem: '' },
-]
+const a = { id: 'a', pem: '' }
+const b = { id: 'b', pem: '' }
 const STATES = {
   added: { trusted: [a, b], active: a, next: b },
   switched: { trusted: [a, b], active: b, next: undefined },
@@ -94,7 +92,8 @@ it.each<[string, PodOptions & { state: keyof typeof STATES }, Partial<Trust> | u
 
 const first = await KEY_KINDS.hub.generate(0)
 const added = addKey(KEY_KINDS.hub, first, await KEY_KINDS.hub.generate(0))
-const [old = '', both = ''] = [first['ca.crt'], added['ca.crt']]
+const old = first['ca.crt'] ?? ''
+const both = added['ca.crt'] ?? ''
 
 it.each<[string, PodOptions, string]>([
   ['has been annotated', { variable: old, annotation: both }, ''],

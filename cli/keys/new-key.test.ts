@@ -4,7 +4,8 @@ import { planAddition, planReplacement } from './new-key.ts'
 
 const NOW = Date.parse('2030')
 const issue = await createIssuer('CN=root')
-const [issueNamesake, issueOther] = [await createIssuer('CN=root'), await createIssuer()]
+const issueNamesake = await createIssuer('CN=root')
+const issueOther = await createIssuer()
 const key = { name: 'hub', entries: await issue() } as const
 
 it.each([

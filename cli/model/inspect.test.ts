@@ -64,7 +64,8 @@ describe('a model with its own loss', () => {
 
   it('is packed so that it is served without labels, and can be packed again and compiled', async () => {
     const directory = await createDirectory()
-    const [first, second] = [path.join(directory, 'first.onnx'), path.join(directory, 'second.onnx')]
+    const first = path.join(directory, 'first.onnx')
+    const second = path.join(directory, 'second.onnx')
     const output = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
     onTestFinished(() => output.mockRestore())
     await packFile(focal, { out: first, labels: ['label'] })

@@ -21,7 +21,8 @@ export function writeEditorSchema(folder: string): void {
 
 /** An editor would mark the fields of a newer version as unknown. */
 export function describeOutdatedSchema(folder: string): string | undefined {
-  const [copy, shipped] = [join(folder, COPY), getShippedPath()]
+  const copy = join(folder, COPY)
+  const shipped = getShippedPath()
   if (!existsSync(copy)) return undefined
   const current = readFileSync(shipped)
   if (statSync(copy).size === current.length && current.equals(readFileSync(copy))) return undefined

@@ -94,7 +94,8 @@ function planCodec(input: RoundInput, deadlineSeconds: number): Omit<CodecPlan, 
   const { upload, download } = input.encoding
   const { downBytesPerSecond, bytesPerDay } = input.link
   const hasLink = Number.isFinite(downBytesPerSecond)
-  const [first, next] = [estimateRound(input, 'First'), estimateRound(input, 0)]
+  const first = estimateRound(input, 'First')
+  const next = estimateRound(input, 0)
   const toPlan = ({ seconds, bytes, downBytes, upBytes, evaluationBytes }: RoundEstimate): RoundPlan => ({
     ...(hasLink && { seconds: Number(seconds.toFixed(3)) }),
     bytes,

@@ -476,7 +476,8 @@ describe('the command', () => {
   })
 
   it('gives a model without named columns all columns but the kept ones', async () => {
-    const [model, path] = [modelBytes(echo(2)), write('table', 'id,p,q\n7,1,2\n')]
+    const model = modelBytes(echo(2))
+    const path = write('table', 'id,p,q\n7,1,2\n')
     await expect(run(model, path)).rejects.toThrow('name the other columns with --keep')
     expect((await run(model, path, { keep: ['id'] })).lines[1]).toBe('7,1,2,')
   })
@@ -494,7 +495,8 @@ describe('the command', () => {
       write('table', `p,q\n${'1.5,2.5\n'.repeat(200_000)}`),
     ]
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] })
-    const [errors, exit] = [readText(child.stderr), once(child, 'exit')]
+    const errors = readText(child.stderr)
+    const exit = once(child, 'exit')
     const [start] = (await once(child.stdout, 'data')) as [Buffer]
     child.stdout.destroy()
     expect([start.toString('utf8', 0, 13), await errors, await exit]).toEqual([

@@ -120,7 +120,8 @@ class Predictor {
 
   #formatRows(first: number, end: number, cells: Iterator<string, undefined>): string {
     const { kept, reasons } = this.#samples
-    const [names, texts] = [this.#columns?.names ?? [], [...kept.values()]]
+    const names = this.#columns?.names ?? []
+    const texts = [...kept.values()]
     const own = [...names, 'reason']
     const header = [...[...kept.keys()].map((name) => (own.includes(name) ? `${name}_input` : name)), ...own]
     let text = first === 0 ? `${header.map(formatText).join()}\n` : ''

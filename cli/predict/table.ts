@@ -122,10 +122,12 @@ function checkValues(
   const { features, numbers } = rows
   const names = toArrayNames(rows.featureColumns, rows.arrays)
   const optional = new Set(optionalColumns)
-  const [filled, width] = [new Map<string, number>(), names.length]
+  const filled = new Map<string, number>()
+  const width = names.length
   for (let at = 0; at < features.length; at++) {
     if (!Number.isNaN(features[at])) continue
-    const [name = '', row] = [names[at % width], Math.floor(at / width)]
+    const name = names[at % width] ?? ''
+    const row = Math.floor(at / width)
     const number = numbers?.[row] ?? row
     if (reasons.has(number) || padding?.[name]) continue
     if (optional.has(name)) increment(filled, name)
@@ -155,7 +157,8 @@ function checkWindows({ rows, times, ends }: RowOrder, form: WindowSpec, reasons
   for (const end of ends) {
     const whole = cutWindows(times.subarray(first, end), form)
     for (let at = first, lastBad = -Infinity; at < end; at++) {
-      const [number, start] = [rows[at] as number, at + 1 - form.rows]
+      const number = rows[at] as number
+      const start = at + 1 - form.rows
       if (reasons.has(number)) lastBad = at
       else if (start < first) reasons.set(number, `fewer than the ${form.rows} rows of a window end here`)
       else if (!includesSorted(whole, start - first))

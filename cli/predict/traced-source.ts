@@ -88,7 +88,8 @@ export class TracedSource extends DataSource {
     const extraKeys = this.#keep.map((name) => new TextColumn(name))
     const table = await super.readWide(path, { ...settings, extraKeys, keepsBadRows: true }, limits)
     for (const { name, texts } of extraKeys) {
-      const [all, constant] = [kept.get(name) as string[], settings.partitionValues?.get(name)]
+      const all = kept.get(name) as string[]
+      const constant = settings.partitionValues?.get(name)
       for (let row = 0; row < table.rows; row++) all.push(constant ?? texts[row] ?? '')
     }
     for (const [row, { problem, isStray }] of table.badRows ?? []) {

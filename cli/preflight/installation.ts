@@ -30,7 +30,8 @@ async function readInstallation(reader: Session['reader']): Promise<Installation
   const { items, problem } = await reader.listIfAvailable(configMaps, selection)
   const authority = items[0]?.data?.['ca.crt']
   if (problem ?? (authority && !pods)) return { system }
-  const [operator, hub] = [findReady(pods as Pod[], 'operator'), findReady(pods as Pod[], 'hub')]
+  const operator = findReady(pods as Pod[], 'operator')
+  const hub = findReady(pods as Pod[], 'hub')
   if (typeof operator === 'string') return operator
   if (typeof hub === 'string' || !authority) return typeof hub === 'string' ? hub : TRUST_CONFIG_MAP
   const variables = operator.spec?.containers[0]?.env?.map(({ name, value = '' }) => [name, value] as const)

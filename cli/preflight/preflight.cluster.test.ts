@@ -42,7 +42,8 @@ function aNode(name: string, site: string, ready: string): object {
 
 /** Lets `user` do everything with these resources. */
 function grant(user: string, ...resources: string[]): object[] {
-  const [apiVersion, metadata] = [`${RBAC}/v1`, { name: user }]
+  const apiVersion = `${RBAC}/v1`
+  const metadata = { name: user }
   const rules = [
     {
       apiGroups: ['*'],

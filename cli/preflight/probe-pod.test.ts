@@ -18,7 +18,8 @@ it('differs from the training pod only in its command, its lifetime, its priorit
     { name: 'x', node: 'pi', dataset: subject.dataset },
     settings,
   )
-  const [[init], [container]] = [spec?.initContainers ?? [], spec?.containers ?? []]
+  const [init] = spec?.initContainers ?? []
+  const [container] = spec?.containers ?? []
   const request = { name: 'TRIBUTARY_PREFLIGHT', value: '{"depth":"Samples","model":{}}' }
   expect(probe.spec).toEqual({
     ...spec,

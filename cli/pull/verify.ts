@@ -35,7 +35,8 @@ export function verifyVersion(
   const manifest = verifySignature(signed, keys)
   const describe = ({ namespace, name, version = signed.version }: typeof wanted, uid?: string): string =>
     `version ${version} of ${namespace}/${name} (UID ${uid ?? signed.signedUid})`
-  const [found, expected] = [describe(manifest, manifest.uid), describe(wanted)]
+  const found = describe(manifest, manifest.uid)
+  const expected = describe(wanted)
   if (found !== expected) throw new Error(`the signed manifest is for ${found}; expected ${expected}`)
   return manifest
 }

@@ -52,7 +52,8 @@ async function upload(
   const chunks = new ChunkSize()
   let state = await api.json('push', PushState, () => ({ query: file, body: EMPTY }))
   if (state.received > 0) bar.note(`resuming at ${formatMiB(state.received)} of ${formatMiB(size)}`)
-  let [restarts, progressMs] = [0, performance.now()]
+  let restarts = 0
+  let progressMs = performance.now()
   while (!state.result) {
     const { uid, after, received: offset } = state
     bar.update(offset < size ? 'uploading' : 'checking', offset, size)

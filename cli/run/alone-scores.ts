@@ -27,7 +27,8 @@ export async function formatTestScores(
   if (!test?.table || alone.size === 0) return []
   const devices = join(root, 'devices')
   const rejected = logs.filter((log) => log.rejection && isOfCampaign(log, campaign))
-  const [skipped, trained]: [string[], string[]] = [[], []]
+  const skipped: string[] = []
+  const trained: string[] = []
   for (const [node, { dataset }] of getCandidates(folder, round)) {
     const result = alone.get(node)
     if (result !== undefined) trained.push(`  ${node}: ${describeResult(result)}`)

@@ -103,7 +103,8 @@ function introduceLog(log: string, tail: readonly string[]): string {
 }
 
 function describeProblem({ exits }: TrainerRecord, reason = ''): string | undefined {
-  const [count, code] = [exits.length, exits.at(-1)?.code]
+  const count = exits.length
+  const code = exits.at(-1)?.code
   if (code === undefined) return /^Train(er|ingDiverged)/.test(reason) ? `failed with ${reason}` : undefined
   const exited = count === 1 ? `exited with code ${code}` : `exited ${count} times, last with code ${code}`
   return code === 0 ? `${exited}, but it must keep asking for tasks` : exited

@@ -160,7 +160,8 @@ describe('simulated jobs', () => {
     const stopping = { rounds: 20, until: { metric: 'loss', patience: 2 }, publish: 'BestRound' }
     const rounds = { best: { ...train('MeanSquaredError', 0.01), ...stopping } }
     const { runs, output } = await simulateJob({ ...REGRESSION, row, rounds })
-    const [all, final] = [runs[0]?.rounds ?? [], runs[0]?.final]
+    const all = runs[0]?.rounds ?? []
+    const final = runs[0]?.final
     expect([all.length, final?.round]).toEqual([3, 1])
     expect(output).toContain('Results of best, round 1 ')
     const [prediction = NaN] = await predict(final?.model, [0, 0])
@@ -173,7 +174,8 @@ describe('simulated jobs', () => {
       index % 1000 < 96 ? { p: 1, q: 0, label: 5 } : { p: 4e18, q: 0, label: 0 }
     const rounds = { grow: { ...train('MeanSquaredError', 0.01), rounds: 5 } }
     const { runs, output } = await simulateJob({ ...REGRESSION, row, rounds })
-    const [all, final] = [runs[0]?.rounds ?? [], runs[0]?.final]
+    const all = runs[0]?.rounds ?? []
+    const final = runs[0]?.final
     const finite = all.filter(({ metrics }) => 'loss' in metrics)
     expect([all.length, finite.length < 5, final?.round]).toEqual([5, true, finite.length])
     expect(final?.model).toBeDefined()

@@ -15,7 +15,8 @@ export function createSimulationKeeper(
   startMs: number,
   signal: AbortSignal,
 ): { keeper: RunKeeper; onEnd: (observation: Observation) => void; repeats: EndedCampaign[] } {
-  const [ended, repeats]: [EndedCampaign[], EndedCampaign[]] = [[], []]
+  const ended: EndedCampaign[] = []
+  const repeats: EndedCampaign[] = []
   // The folder's own campaigns come last, because `compare` shows the last ones.
   const listCampaigns = () => Promise.resolve([...repeats, ...ended])
   return {

@@ -150,7 +150,8 @@ async function simulateSeeds(
   for (const { name, warnings } of repeated)
     for (const warning of warnings) if (!warned.has(warning)) print(`warning: ${name}: ${warning}`)
   for (const { round, name } of runs) {
-    const [first, further] = [verdicts.get(name), repeated.filter(({ original }) => original === name)]
+    const first = verdicts.get(name)
+    const further = repeated.filter(({ original }) => original === name)
     if (first && further.length > 0)
       onVerdict(
         round,

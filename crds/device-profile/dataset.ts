@@ -10,10 +10,8 @@ import { SqliteSettings } from './sqlite.ts'
 import { CellValue, PREPARATION_FIELDS, PREPARATION_RULES } from './reading-rules.ts'
 import { toSegment } from './path-segment.ts'
 
-const [CSV, SQLITE] = [
-  ['csv', 'tsv', 'txt'],
-  ['sqlite', 'sqlite3', 'db'],
-]
+const CSV = ['csv', 'tsv', 'txt']
+const SQLITE = ['sqlite', 'sqlite3', 'db']
 const OTHERS = ['jsonl', 'ndjson', 'parquet', 'npy', 'npz']
 const ARROW = ['arrow', 'arrows', 'feather', 'ipc']
 export const TABLE_EXTENSIONS = [...CSV, ...OTHERS, ...ARROW, ...SQLITE, 'xlsx']

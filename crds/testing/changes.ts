@@ -30,10 +30,8 @@ const hierarchyChange = (name: string, hierarchy: unknown): Change & { says: str
   says: 'hierarchy.type and hierarchy.zones.nodeLabel cannot be changed',
 })
 
-const [AGE, WARD] = [
-  { name: 'age', binEdges: [0, 50] },
-  { name: 'ward', categories: ['a', 'b'] },
-]
+const AGE = { name: 'age', binEdges: [0, 50] }
+const WARD = { name: 'ward', categories: ['a', 'b'] }
 const LISTS = {
   columns: [AGE, WARD],
   groupBy: { column: 'sex', categories: ['f', 'm'] },

@@ -18,7 +18,8 @@ export function pruneAndDefault(
     Object.entries(fields).flatMap(([name, part]) => {
       const fieldSchema = getFieldSchema(schema, name)
       if (fieldSchema) return [[name, pruneAndDefault(fieldSchema, part, joinPath(path, name), unknown)]]
-      const [field, choices] = [joinPath(path, name), Object.keys(schema.properties ?? {})]
+      const field = joinPath(path, name)
+      const choices = Object.keys(schema.properties ?? {})
       unknown.push({ path: field, text: `unknown field "${field}"`, unknown: { name, choices } })
       return []
     }),

@@ -243,6 +243,12 @@ const REJECTED: readonly (Case & { rule: string })[] = [
     rule: 'tributary/no-restricted-syntax',
   },
   {
+    name: 'a packed declaration, even in a test',
+    file: 'operator/packed.test.ts',
+    source: 'export const [a, b] = [1, 2]\n',
+    rule: 'tributary/no-restricted-syntax',
+  },
+  {
     name: 'a spread array literal',
     file: 'operator/spread-array.ts',
     source: 'export const a = [...[1, 2], 3]\n',

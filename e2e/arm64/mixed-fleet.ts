@@ -142,7 +142,8 @@ async function compareAnswers({ agents }: LocalCampaign): Promise<number> {
     await waitFor({ what: `predictions from node ${node}`, timeoutMs: PREDICTION_TIMEOUT_MS }, async () =>
       (await predictOutput(agents.get(node) ?? '', MODEL, images, 'scores')).rows.flat(),
     )
-  const [x64, arm64] = [await answer('x64'), await answer('arm64')]
+  const x64 = await answer('x64')
+  const arm64 = await answer('arm64')
   if (new Set(x64).size < 2) throw new Error(`the scores do not vary: ${x64.join(', ')}`)
   return Math.max(...x64.map((score, index) => Math.abs(score - (arm64[index] ?? NaN))))
 }

@@ -17,7 +17,8 @@ interface Kubeconfig {
 /** Creates `object` if it is given. Otherwise reads, and returns undefined if nothing is there. */
 export async function callApi<T>(kubeconfig: string, path: string, object?: object): Promise<T | undefined> {
   const { clusters, users } = parse(await readFile(kubeconfig, 'utf8')) as Kubeconfig
-  const [[{ cluster }], [{ user }]] = [clusters, users]
+  const [{ cluster }] = clusters
+  const [{ user }] = users
   const options = {
     ca: Buffer.from(cluster['certificate-authority-data'], 'base64'),
     cert: Buffer.from(user['client-certificate-data'], 'base64'),

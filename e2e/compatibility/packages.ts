@@ -56,7 +56,8 @@ export async function installAllPackages(sources: string): Promise<void> {
 function linkPackage(from: string, to: string, isRoot = true): void {
   mkdirSync(to, { recursive: true })
   for (const entry of readdirSync(from, { withFileTypes: true })) {
-    const [source, target] = [join(from, entry.name), join(to, entry.name)]
+    const source = join(from, entry.name)
+    const target = join(to, entry.name)
     if (!entry.isDirectory()) linkOrCopy(source, target)
     else if (!isRoot || entry.name !== 'node_modules') linkPackage(source, target, false)
   }

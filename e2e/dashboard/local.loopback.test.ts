@@ -22,7 +22,8 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }))
 
 it('a local run shows its curve, nodes and versions until Ctrl-C', async () => {
-  const [campaign, ref] = [join(folder, 'campaign'), toRef('forecast')]
+  const campaign = join(folder, 'campaign')
+  const ref = toRef('forecast')
   writeCampaign(campaign, { rounds: 12 })
   using command = await startDashboardCommand(['run', campaign, '--dashboard'], { TMPDIR: folder })
   const { process, client } = command
@@ -53,7 +54,8 @@ it('a local run shows its curve, nodes and versions until Ctrl-C', async () => {
 it('a simulation shows each campaign, and has the same results as without the dashboard', async () => {
   const rounds = { short: {}, long: { rounds: 12 } }
   writeTestFolder(folder, { rounds, data: { a: 30, b: 30 }, fleet: 'devices: 4' })
-  const [shown, plain] = [join(folder, 'shown.out'), join(folder, 'plain.out')]
+  const shown = join(folder, 'shown.out')
+  const plain = join(folder, 'plain.out')
   using command = await startDashboardCommand(['simulate', folder, '--dashboard-port=0', `--csv=${shown}`])
   const { process, client } = command
   await expect.poll(() => process.output).toContain(ENDED)

@@ -131,7 +131,8 @@ export class DashboardSession implements AsyncDisposable {
 
   /** Looks at the model as a user who has Kubernetes' role `view` in its namespace, and nothing else. */
   async visitAsViewer(): Promise<ViewerResult> {
-    const [cluster, ref] = [this.#cluster, this.#ref]
+    const cluster = this.#cluster
+    const ref = this.#ref
     const inNamespace = `--namespace=${ref.namespace}`
     const hidden = minimalProfile({}, 'hidden')
     const input = JSON.stringify(hidden)

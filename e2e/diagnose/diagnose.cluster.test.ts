@@ -226,7 +226,8 @@ describe('why', () => {
   it('looks for problems of the hub in all namespaces, or says that it could not', async () => {
     const lost = { conditions: [condition('Admitted', 'False', 'HubDataLost')] }
     await create(edgeModels, 'city', minimalModel({}, 'lost'), lost)
-    const [admin, viewer] = [await tributary('why', 'hub'), await tributary('why', 'hub', ...VIEWER)]
+    const admin = await tributary('why', 'hub')
+    const viewer = await tributary('why', 'hub', ...VIEWER)
     await reader.client.delete(edgeModels, { namespace: 'city', name: 'lost' })
     expect(admin.out).toContain('Critical: HubDataLost in hub')
     expect(viewer.errors).toContain('only namespace plant was checked')

@@ -33,7 +33,8 @@ export function generateLoad({ random, site, rows }: Site): Row[] {
 /** Two hidden causes explain all four signals. An anomaly breaks that relation. */
 export function generatePumps({ random, site, rows, isTest }: Site): Row[] {
   return range(rows).map((row) => {
-    const [demand, heat] = [normal(random) + 0.5 * site, normal(random)]
+    const demand = normal(random) + 0.5 * site
+    const heat = normal(random)
     const anomaly = Number(isTest && row % 10 === 0)
     return {
       flow: 120 + 15 * demand + normal(random),
@@ -75,7 +76,8 @@ export function generateMasks({ random, site, rows }: Site): Row[] {
   return range(rows).map(() => {
     const disks = [1, 2].map((label) => ({ label, x: random.below(SIDE), y: random.below(SIDE) }))
     const labels = range(SIDE * SIDE).map((pixel) => {
-      const [column, row] = [pixel % SIDE, Math.floor(pixel / SIDE)]
+      const column = pixel % SIDE
+      const row = Math.floor(pixel / SIDE)
       return disks.find(({ x, y }) => Math.hypot(column - x, row - y) < 2.5 + 0.5 * site)?.label ?? 0
     })
     return {
@@ -101,7 +103,8 @@ export function generateSentences({ random, site, rows }: Site): Row[] {
 
 export function generateBiopsies({ random, site, rows }: Site): Row[] {
   const all = range(rows).map(() => {
-    const [size, roughness] = [normal(random) + 0.4 * (site - 1), normal(random)]
+    const size = normal(random) + 0.4 * (site - 1)
+    const roughness = normal(random)
     return {
       radius: 14 + 3 * size,
       texture: 19 + 4 * roughness,
@@ -114,14 +117,17 @@ export function generateBiopsies({ random, site, rows }: Site): Row[] {
 
 export function generateHouses({ random, site, rows }: Site): Row[] {
   return range(rows).map(() => {
-    const [area, age] = [120 + 15 * site + 30 * normal(random), random.below(60)]
+    const area = 120 + 15 * site + 30 * normal(random)
+    const age = random.below(60)
     return { area, age, price: Math.round(1e6 + 25_000 * area - 12_000 * age + 150_000 * normal(random)) }
   })
 }
 
 export function generatePayments({ random, site, rows }: Site): Row[] {
   return range(rows).map(() => {
-    const [size, distance, channel] = [normal(random) + 0.2 * site, normal(random), random.below(3)]
+    const size = normal(random) + 0.2 * site
+    const distance = normal(random)
+    const channel = random.below(3)
     const risk = sigmoid(1.5 * size + 1.5 * distance + 1.5 * Number(channel === 1) - 6.5)
     return {
       amount: 45 * Math.exp(0.6 * size),
@@ -135,7 +141,8 @@ export function generatePayments({ random, site, rows }: Site): Row[] {
 /** Each site has ten of the users. */
 export function generateRatings({ random, site, rows }: Site): Row[] {
   return range(rows).map(() => {
-    const [user, item] = [10 * site + random.below(10), random.below(40)]
+    const user = 10 * site + random.below(10)
+    const item = random.below(40)
     return { user, item, rating: 3 + 1.5 * Math.cos(2.4 * user - 1.3 * item) + 0.3 * normal(random) }
   })
 }
@@ -154,7 +161,8 @@ export function generatePoints({ random, site, rows }: Site): Row[] {
 
 export function generateSpectra({ random, site, rows }: Site): Row[] {
   return range(rows).map(() => {
-    const [first, second] = [normal(random) + 0.3 * (site - 1), normal(random)]
+    const first = normal(random) + 0.3 * (site - 1)
+    const second = normal(random)
     return {
       spectrum: range(8).map((bin) => first * Math.cos(bin) + second * Math.sin(bin) + 0.3 * normal(random)),
     }

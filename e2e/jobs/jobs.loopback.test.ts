@@ -42,7 +42,8 @@ describe('recipes', () => {
 })
 
 it('finds the faults of the machines example, with few false alarms', async () => {
-  const [folder, out] = [join(root, 'machines'), join(root, 'machines-out')]
+  const folder = join(root, 'machines')
+  const out = join(root, 'machines-out')
   await promisify(execFile)(process.execPath, [fileURLToPath(ENTRY), 'new', 'machines', folder])
   await promisify(execFile)(process.execPath, [tool, 'simulate', folder, '--out', out, '--skip-alone'])
   const { anomalies } = JSON.parse(readFileSync(join(out, 'machines.test.json'), 'utf8')) as {

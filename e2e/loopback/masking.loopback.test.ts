@@ -38,7 +38,8 @@ async function record(protection: Protection): Promise<Recording> {
     transfer: { protection },
   })
   const { directory, hub, authority } = campaign.hub
-  const [disk, updates]: [Buffer[], Update[]] = [[], []]
+  const disk: Buffer[] = []
+  const updates: Update[] = []
   const proxy = await startRecordingProxy({ port: hub.port, authority }, (response) => {
     if (response.includes('HTTP/1.1 201')) disk.push(...readTree(directory))
   })

@@ -67,7 +67,8 @@ async function run(variant: Variant, disturbed: boolean): Promise<Outcome> {
     if (current) rounds.push(current)
   }
   const { initialParameters } = await campaign.compileReference()
-  const [kept, sent]: [Outcome['kept'], Outcome['sent']] = [{}, {}]
+  const kept: Outcome['kept'] = {}
+  const sent: Outcome['sent'] = {}
   for (const node of NODES) {
     kept[node] = await readStoredVectors(campaign.workFolder(node))
     sent[node] = await readFile(join(campaign.workFolder(node), 'outbox', `${ROUNDS}.update`))
@@ -135,7 +136,8 @@ describe('a personalized campaign', () => {
       objective: { type: 'FedDyn', alpha: 0.5 },
     },
   ])('gives bit-identical results when the hub and a pod restart in every round: $name', async (variant) => {
-    const [baseline, disturbed] = [await runBaseline(variant), await run(variant, true)]
+    const baseline = await runBaseline(variant)
+    const disturbed = await run(variant, true)
     expect(toComparable(disturbed)).toEqual(toComparable(baseline))
     const name = variant.personalization === DITTO ? 'personalModel' : 'localParameters'
     const own = NODES.map((node) => baseline.kept[node]?.[name]?.toString('hex'))

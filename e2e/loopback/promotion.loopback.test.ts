@@ -82,7 +82,8 @@ async function waitFor(ref: typeof STAGING, status: Partial<EdgeModelStatus>): P
 /** Imports a model with the original's names, whose predictions have nothing to do with the data. */
 async function importNonsense(name: string, outputCount: number, spec: object = {}): Promise<void> {
   const { inputs, outputs } = readModel(original)
-  const [input = '', output = ''] = [inputs[0]?.name, outputs[0]?.name]
+  const input = inputs[0]?.name ?? ''
+  const output = outputs[0]?.name ?? ''
   const graph = {
     inputs,
     outputs: [{ name: output, type: 'float32' as const, shape: ['batch', outputCount] }],

@@ -41,7 +41,8 @@ const weighted = (results: readonly NodeResult[]): Vector => {
 
 function fedAdam(): ReferenceStrategy {
   const { beta1, beta2, tau } = { beta1: 0.9, beta2: 0.99, tau: 0.001 }
-  let [m, v]: [Vector, Vector] = [new Float64Array(0), new Float64Array(0)]
+  let m: Vector = new Float64Array(0)
+  let v: Vector = new Float64Array(0)
   return {
     merge: (parameters, results, round) => {
       const change = weighted(results)

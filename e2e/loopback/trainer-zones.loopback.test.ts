@@ -105,7 +105,8 @@ async function train(parent: Parent, node: string, pod: TestParticipant): Promis
   const { parameters, training } = await pod.waitFor('train')
   expect(training?.rounds).toBe(5)
   expect(training?.deadlineSeconds).toBeLessThanOrEqual(ZONE.deadlineSeconds)
-  const [bytes, path] = [floats(1, 2, 3, 4), join(folder, node)]
+  const bytes = floats(1, 2, 3, 4)
+  const path = join(folder, node)
   await writeFile(path, bytes)
   const http = new HubHttp(controllerEndpoint(parent, async () => await getToken(node)))
   const update = {
@@ -151,7 +152,9 @@ it('relays settings and ratios across a restart, and fails a pod without a train
     tiers: [ZONE],
   })
   const parent = await startController()
-  const [a, b, old] = [await connect(parent, 'a'), await connect(parent, 'b'), await connect(parent, 'old')]
+  const a = await connect(parent, 'a')
+  const b = await connect(parent, 'b')
+  const old = await connect(parent, 'old')
   await train(parent, 'a', a)
   await train(parent, 'b', b)
   await evaluate(a, 1, 1)

@@ -30,7 +30,8 @@ async function startZoned(
 ): Promise<ZonedCampaign> {
   const zones = await Zones.begin(settings)
   cleanups.push(async () => await zones.end())
-  const [east, west] = [zones.zone('east', [A, B], { minimumUpdates: 2 }), zones.zone('west', [C])]
+  const east = zones.zone('east', [A, B], { minimumUpdates: 2 })
+  const west = zones.zone('west', [C])
   const { campaign } = zones
   zones.planWith(east, west)
   await campaign.apply(campaign.buildPlan(1, { round: undefined }))

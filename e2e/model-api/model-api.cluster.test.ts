@@ -181,7 +181,8 @@ describe('push', () => {
 
 describe('pull', () => {
   it('writes the verified file, its manifest and the key', async () => {
-    const [out, key] = [file('pulled.onnx'), file('signing.pub')]
+    const out = file('pulled.onnx')
+    const key = file('signing.pub')
     const { output } = await as(
       'editor',
       'pull',

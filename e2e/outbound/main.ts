@@ -47,7 +47,8 @@ const api = await startFakeApiServer({
     },
   },
 })
-const [registry, bucket] = [await startEmptyServer(), await startEmptyServer()]
+const registry = await startEmptyServer()
+const bucket = await startEmptyServer()
 const ports = {
   hub: await findStablePort(),
   controller: await findStablePort(),

@@ -41,7 +41,8 @@ export class TracedProgram {
   ): Promise<TracedProgram> {
     const home = join(folder, 'home')
     await mkdir(home, { recursive: true })
-    const [file, log] = [join(folder, 'trace'), join(folder, 'log')]
+    const file = join(folder, 'trace')
+    const log = join(folder, 'log')
     // -D runs strace detached, so signals sent to the child reach the program itself.
     const strace = ['-D', '--follow-forks', '--seccomp-bpf', `--output=${file}`, `--trace=${CALLS}`]
     const output = openSync(log, 'a')

@@ -120,7 +120,8 @@ async function train(
 
 async function copyPhotos(cluster: Cluster, nodes: readonly string[]): Promise<void> {
   await using dir = await mkdtempDisposable(path.join(tmpdir(), 'tributary-photos-'))
-  const [photos, archive] = [path.join(dir.path, 'photos'), path.join(dir.path, 'photos.tar')]
+  const photos = path.join(dir.path, 'photos')
+  const archive = path.join(dir.path, 'photos.tar')
   await writePhotos(photos)
   await run('tar', ['--create', '--mode=a+rX', `--file=${archive}`, `--directory=${photos}`, '.'])
   const unpack = `mkdir -p ${PHOTOS_DIR}; tar xpf ${PHOTOS_DIR}.tar -C ${PHOTOS_DIR}`

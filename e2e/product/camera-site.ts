@@ -34,7 +34,8 @@ export const LAMP_MODEL = modelBytes({
 /** The first row is the marker. The last has the serial number, so that consecutive images differ. */
 function drawLamp(color: Color, serial: number) {
   const data = new Uint8Array(SIZE * SIZE * 3).map((_, at) => {
-    const [row, column] = [Math.floor(at / 3 / SIZE), Math.floor(at / 3) % SIZE]
+    const row = Math.floor(at / 3 / SIZE)
+    const column = Math.floor(at / 3) % SIZE
     if (row === 0) return MARKER.charCodeAt(column)
     if (row === SIZE - 1) return 200 * ((serial >> column) & 1)
     return at % 3 === (color === 'red' ? 0 : 1) ? 230 : 20

@@ -46,7 +46,8 @@ export class PreflightSite implements AsyncDisposable {
     const site = new PreflightSite(cluster, namespace, await mkdtemp(path.join(tmpdir(), 'tributary-site-')))
     for (const name of ['manifests', 'model.onnx'])
       await cp(path.join(exampleFolder(EXAMPLE), name), path.join(site.folder, name), { recursive: true })
-    const [profile, table] = [`${site.folder}/manifests/device-profile.yaml`, `${site.folder}/table.csv`]
+    const profile = `${site.folder}/manifests/device-profile.yaml`
+    const table = `${site.folder}/table.csv`
     await writeFile(profile, (await readFile(profile, 'utf8')).replace(/\/srv\/.*/, site.dataFile))
     await writeFile(table, TABLE)
     for (const node of edgeNodes(cluster)) {

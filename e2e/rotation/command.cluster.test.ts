@@ -34,7 +34,8 @@ import { parseOperatorEnvironment } from '#operator/settings.ts'
 import { type RunningOperator, startOperator } from '#operator/start.ts'
 
 const harness = createHarness()
-const [issue, issueNext] = [await createIssuer(), await createIssuer()]
+const issue = await createIssuer()
+const issueNext = await createIssuer()
 let server: ApiServer
 let client: KubeClient
 let operator: Promise<RunningOperator>
@@ -144,8 +145,10 @@ it("waits for the issuer's Secret, and follows its renewal", async () => {
 })
 
 it('continues a rotation of both keys, updates running pods, and names an offline node that lacks the CA', async () => {
-  const [own, next] = [await KEY_KINDS.signing.generate(), await issueNext()]
-  const [file, before = ''] = [join(server.folder, 'own.pem'), (await readPublished())?.['ca.crt']]
+  const own = await KEY_KINDS.signing.generate()
+  const next = await issueNext()
+  const file = join(server.folder, 'own.pem')
+  const before = (await readPublished())?.['ca.crt'] ?? ''
   await writeFile(file, own['signing.key'] ?? '')
   await writeIssued(next)
   await createKubectl(server)(['create', 'serviceaccount', 'edge', '-n', NAMESPACE])

@@ -42,8 +42,10 @@ it(
     site = await Site.open()
     const read = async (name: string) => [name, await readFile(join(site.secrets, name), 'utf8')] as const
     const first = Object.fromEntries(await Promise.all(['signing.key', 'tls.crt', 'tls.key'].map(read)))
-    const [newKey, newCertificate] = [await signing.generate(), await (await createIssuer())()]
-    const [keyId, caId] = [signing.identify(newKey).id, hub.identify(newCertificate).id]
+    const newKey = await signing.generate()
+    const newCertificate = await (await createIssuer())()
+    const keyId = signing.identify(newKey).id
+    const caId = hub.identify(newCertificate).id
     const port = await findStablePort()
     await mount({ 'signing.pub': site.signingKey, 'ca.crt': site.authority })
     await site.startHub(PRESENT)

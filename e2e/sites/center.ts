@@ -79,10 +79,8 @@ async function startProgram(
 export async function startCenter(): Promise<Center> {
   const server = await startApiServer()
   const { folder, kubeconfig } = server
-  const [kubectl, client] = [
-    createKubectl(server),
-    createKubeClient(loadKubeConfig(kubeconfig), createHarness()),
-  ]
+  const kubectl = createKubectl(server)
+  const client = createKubeClient(loadKubeConfig(kubeconfig), createHarness())
   const [port = 0] = await findFreePorts(1)
   const chart = await renderChart({
     hub: { address: `127.0.0.1:${port}` },

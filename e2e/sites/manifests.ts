@@ -12,7 +12,8 @@ export const WARD_PATH = '/srv/tributary/ward/visits.csv'
 
 export function createVisits(seed: number): string {
   const rows = Array.from({ length: 200 + 20 * seed }, (_, row) => {
-    const [age, dose] = [Math.sin(row * 1.7 + seed), Math.cos(row * 0.9 * (seed + 1))]
+    const age = Math.sin(row * 1.7 + seed)
+    const dose = Math.cos(row * 0.9 * (seed + 1))
     return `${age.toFixed(3)},${dose.toFixed(3)},${age + dose > 0.3 ? 'ill' : 'well'}`
   })
   return ['age,dose,outcome', ...rows, ''].join('\n')

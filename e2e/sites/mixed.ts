@@ -90,7 +90,8 @@ export async function startMixedFederation(cluster: Cluster): Promise<MixedFeder
         wardModel(name, scale, { serving: { nodeSelector, includeSites: true } }),
         ...others,
       ])
-      const [ref, file] = [{ namespace: NAMESPACE, name }, join(folder, `${name}.onnx`)]
+      const ref = { namespace: NAMESPACE, name }
+      const file = join(folder, `${name}.onnx`)
       const { status } = await waitForCompletion(cluster, ref, TIMEOUT_MS)
       await waitForRollout(cluster, ref, TIMEOUT_MS, 'v2')
       await cli('pull', name, `--namespace=${NAMESPACE}`, `--out=${file}`)
@@ -105,7 +106,8 @@ export async function startMixedFederation(cluster: Cluster): Promise<MixedFeder
 }
 
 async function trainOnNodes(folder: string, name: string, manifests: readonly object[]): Promise<Trained> {
-  const [campaign, out] = [join(folder, 'campaign'), join(folder, name)]
+  const campaign = join(folder, 'campaign')
+  const out = join(folder, name)
   await mkdir(join(campaign, 'manifests'), { recursive: true })
   await writeFile(
     join(campaign, 'manifests/all.yaml'),
@@ -142,7 +144,8 @@ async function removeObjects(cluster: Cluster): Promise<void> {
 /** Adds a network namespace to the cluster's bridge, and returns the command that enters it. */
 async function addNamespace(cluster: Cluster, stack: AsyncDisposableStack): Promise<string[]> {
   const { bridge, netnsPrefix, vethPrefix } = netnsLayout(cluster.name)
-  const [netns, veth] = [`${netnsPrefix}bare`, `${vethPrefix}s`]
+  const netns = `${netnsPrefix}bare`
+  const veth = `${vethPrefix}s`
   const ip = (line: string) => run('ip', line.split(' '))
   const remove = async (): Promise<void> => {
     await Promise.allSettled([ip(`link delete dev ${veth}`), ip(`netns delete ${netns}`)])
@@ -163,7 +166,8 @@ async function installSiteChart(cluster: Cluster, center: object, data: string):
   const node = edgeNodes(cluster).at(-1) ?? ''
   await cluster.execOnNode(node, ['sh', '-ec', `rm -rf ${VOLUMES}; install -d -o 65532 ${VOLUMES}/state`])
   await cluster.copyToNode(node, data, `${VOLUMES}/data/visits.csv`)
-  const [accessModes, size] = [['ReadWriteOnce'], { storage: '10Gi' }]
+  const accessModes = ['ReadWriteOnce']
+  const size = { storage: '10Gi' }
   const core = (kind: string, metadata: object, spec = {}): object => ({
     apiVersion: 'v1',
     kind,

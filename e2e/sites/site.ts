@@ -45,7 +45,8 @@ export async function startSite({
   prefix = [],
 }: TestSiteOptions): Promise<TestSite> {
   const paths = getSitePaths(join(folder, name), {})
-  const [state, policyFile] = [`--state-folder=${paths.root}`, join(folder, `${name}.yaml`)]
+  const state = `--state-folder=${paths.root}`
+  const policyFile = join(folder, `${name}.yaml`)
   const setPolicy = (value: object) => writeDurably(policyFile, JSON.stringify(value))
   if (policy) await setPolicy(policy)
   const [port = 0] = await findFreePorts(1)

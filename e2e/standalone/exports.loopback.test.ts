@@ -52,7 +52,8 @@ it('loads the image decoder in that root file system', async () => {
     ({ create: { width: 1, height: 1, channels: 3, background: 'red' } }).raw().toBuffer()
     .then((pixel) => process.stdout.write(pixel.toString('hex')))`
   await writeFile(join(root, 'decode.cjs'), script)
-  const [command, ...args] = [...inRoot, '/opt/any place/libexec/node', '/decode.cjs']
+  const commandLine = [...inRoot, '/opt/any place/libexec/node', '/decode.cjs']
+  const [command = '', ...args] = commandLine
   expect(await run(command, args, { environment: { LD_LIBRARY_PATH: '/opt/any place/lib' } })).toBe('ff0000')
 })
 

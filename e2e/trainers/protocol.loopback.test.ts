@@ -418,7 +418,8 @@ describe('the shared directory', () => {
 describe('restarts', () => {
   it("give the task a new ID and reject the old one's result", async () => {
     const trained = harness.train()
-    const [first, second] = [await take(), await take()]
+    const first = await take()
+    const second = await take()
     expect((await finish(first, replace(floats('l.1.weight', [9])))).status).toBe(410)
     expect((await finish(second)).status).toBe(200)
     expect((await trained).tensors['l.1.weight']).toEqual([4])

@@ -13,7 +13,8 @@ import { createTwinsCertificates } from '#operator/bootstrap/certificates.ts'
 const python = await ensureTwinsPython()
 const folder = await mkdtemp(join(tmpdir(), 'tributary-twins-'))
 const tls = await createTwinsCertificates('tributary-system', Date.now())
-const [caFile, tokenFile] = [join(folder, 'ca.crt'), join(folder, 'token')]
+const caFile = join(folder, 'ca.crt')
+const tokenFile = join(folder, 'token')
 await writeFile(caFile, tls.authority)
 await writeFile(tokenFile, 'reader\n')
 

@@ -111,7 +111,8 @@ describe('BlobCache', () => {
   })
 
   it('protects published models from garbage collection, and protects campaign blobs only while they are referenced', async () => {
-    const [named, model] = [hub.addBlob(bytes), hub.addBlob(Buffer.from('model'))]
+    const named = hub.addBlob(bytes)
+    const model = hub.addBlob(Buffer.from('model'))
     referenced.set(named.digest, named.size)
     await getBlob(named.digest)
     await getBlob(model.digest)

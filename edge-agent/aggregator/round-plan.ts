@@ -102,7 +102,8 @@ function selectRoster(
   basis: Pick<RoundBasis, 'counted' | 'failed'>,
   known: Round | undefined,
 ): Roster {
-  const [counted, failed] = [new Set(basis.counted), new Set(basis.failed)]
+  const counted = new Set(basis.counted)
+  const failed = new Set(basis.failed)
   const left = participants.filter((node) => !counted.has(node) || known?.updates.has(node))
   return {
     participants: left.filter((node) => !failed.has(node) || known?.updates.has(node)),

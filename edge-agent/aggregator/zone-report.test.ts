@@ -66,7 +66,8 @@ const getRejections = (hub: Campaign): Pick<CampaignState, 'conflicts'> & { drop
 
 describe('permanently rejected updates', () => {
   it('records each rejection once at the hub, despite restarts and resends', async () => {
-    const [zone, hub] = [await createCampaign('zone'), await createCampaign('hub')]
+    const zone = await createCampaign('zone')
+    const hub = await createCampaign('hub')
     const first = zone.rounds.get(1)!
     await recordLateUpdates(zone, first, 'b')
     await saveConflict(zone, first, {
@@ -86,7 +87,8 @@ describe('permanently rejected updates', () => {
   })
 
   it('stops reporting an update as dropped once it reaches the hub by another route', async () => {
-    const [zone, hub] = [await createCampaign('zone'), await createCampaign('hub', 1)]
+    const zone = await createCampaign('zone')
+    const hub = await createCampaign('hub', 1)
     await recordLateUpdates(zone, zone.rounds.get(1)!, 'b')
     await replayMessages(zone, hub, 5_000)
     expect(buildCampaignState(hub, undefined).current?.late).toEqual({ counted: 0, dropped: 1 })

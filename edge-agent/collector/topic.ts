@@ -27,7 +27,8 @@ export function parseTopicTemplate(text: string, node: string, { hasLabel = fals
 }
 
 export function matchesFilter(filter: string, topic: string): boolean {
-  const [filterLevels, levels] = [stripShareGroup(filter.split('/')), topic.split('/')]
+  const filterLevels = stripShareGroup(filter.split('/'))
+  const levels = topic.split('/')
   const isOpenEnded = filterLevels.at(-1) === '#'
   const fixed = isOpenEnded ? filterLevels.slice(0, -1) : filterLevels
   if (isOpenEnded ? levels.length < fixed.length : levels.length !== fixed.length) return false

@@ -19,7 +19,8 @@ async function writeSupplies(dir: string, supplies: readonly string[]): Promise<
 }
 
 const createDir = async () => await mkdtempDisposable(join(tmpdir(), 'tributary-power-'))
-const [PLUGGED, UNPLUGGED] = ['type=Mains,online=1', 'type=Mains,online=0']
+const PLUGGED = 'type=Mains,online=1'
+const UNPLUGGED = 'type=Mains,online=0'
 const mains = (chargePercent: number) => ({ onMains: true, chargePercent })
 const battery = (chargePercent: number) => ({ onMains: false, chargePercent })
 

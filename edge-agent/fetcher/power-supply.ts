@@ -98,7 +98,8 @@ function getPercent(supply: Supply): number | undefined {
 }
 
 function toPercent(now: string | undefined, full: string | undefined): number | undefined {
-  const [part, whole] = [toNumber(now), toNumber(full)]
+  const part = toNumber(now)
+  const whole = toNumber(full)
   return part === undefined || !whole ? undefined : (100 * part) / whole
 }
 

@@ -30,7 +30,8 @@ export async function runFetcher(options: FetcherOptions): Promise<never> {
   try {
     // Connect only once the server is ready. An agent of another release may still be reporting for this node.
     await node.ready(signal)
-    const [uploads, power] = [new VersionUploads(options), new PowerMonitor(options)]
+    const uploads = new VersionUploads(options)
+    const power = new PowerMonitor(options)
     return await new HubFollower({ ...options, node, uploads, power }).run()
   } finally {
     source.destroy()

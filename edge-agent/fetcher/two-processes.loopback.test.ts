@@ -145,7 +145,8 @@ describe('server and fetcher as separate processes', () => {
   })
 
   it('builds a new version from the previous version when the hub offers a delta', async () => {
-    const [base, next] = [largeModel(1), largeModel(2)]
+    const base = largeModel(1)
+    const next = largeModel(2)
     distribution.rollOut({ version: 1, model: base })
     await fetchModels()
     serve()

@@ -77,8 +77,10 @@ function answer(request: ParsedPacket, find: FindFile): Packet {
 function answerWithBlock(request: ParsedPacket, { digest, bytes }: OfferedFile, format: number): Packet {
   const [block = encodeInteger(MAX_EXPONENT), ...others] = getValues(request, 'Block2')
   if (block.length > 3 || others.length > 0) return { code: CODES.badOption }
-  const [number, exponent] = [decodeInteger(block) >> 4, decodeInteger(block) & 7]
-  const [start, end] = [number * 2 ** (exponent + 4), (number + 1) * 2 ** (exponent + 4)]
+  const number = decodeInteger(block) >> 4
+  const exponent = decodeInteger(block) & 7
+  const start = number * 2 ** (exponent + 4)
+  const end = (number + 1) * 2 ** (exponent + 4)
   if (exponent > MAX_EXPONENT || start >= bytes.length) return { code: CODES.badRequest }
   const etag = Buffer.from(digestHex(digest), 'hex').subarray(0, ETAG_BYTES)
   const options: Option[] = [{ name: 'ETag', value: etag }]

@@ -29,7 +29,8 @@ export async function openCoapPort({
 }: FileServerOptions): Promise<() => void> {
   const socket = createSocket(isIpv6 ? 'udp6' : 'udp4')
   const budget = new SendBudget()
-  let [messageId, dropped] = [0, 0]
+  let messageId = 0
+  let dropped = 0
   socket.on('message', (datagram, peer) => {
     messageId = (messageId + 1) & 0xffff
     const response = respondToCoap(datagram, find, messageId)

@@ -33,7 +33,8 @@ import { publishTflite } from '../testing/tflite-versions.ts'
 
 const WAIT = { timeout: 90_000 }
 const MODEL = { namespace: 'city', name: 'traffic' }
-const [first, second] = [randomBytes(5000), randomBytes(37_000)]
+const first = randomBytes(5000)
+const second = randomBytes(37_000)
 const catalog = new Catalog()
 const allowed = ['city/other', 'town/*']
 const reports: CollectorReport[] = []

@@ -11,7 +11,8 @@ const NAMES = { depth: 'Names' } as const
 const FITS = { access: 'Readable', fits: true }
 
 function check(files: Contents, request: PreflightRequest, changes: object = {}) {
-  const [dir, settings] = [createFolder(files), { ...TABLE, ...changes }]
+  const dir = createFolder(files)
+  const settings = { ...TABLE, ...changes }
   return checkData(JSON.stringify({ ...settings, path: `${dir}/${settings.path}` }), dir, request)
 }
 
@@ -66,7 +67,8 @@ it('compares the number of features with the model', async () => {
 describe('a folder of images', () => {
   const model = aManifest({ input: [1, SIDE, SIDE], label: [], classes: 2 })
   const settings = { ...IMAGES, featureColumns: undefined, labelClasses: ['red', 'green'] }
-  const [good, broken] = [{ 'red/smith.png': aPng(1) }, { 'red/smith.png': 'not an image' }]
+  const good = { 'red/smith.png': aPng(1) }
+  const broken = { 'red/smith.png': 'not an image' }
 
   it.each([
     ['fits', good, { depth: 'Samples', model }, FITS],

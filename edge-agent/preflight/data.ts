@@ -25,7 +25,9 @@ type Found = Pick<PreflightResult, 'access' | 'fits' | 'tableBytes' | 'missingCo
 const DECODED_FILES = 32
 const SIZE_STEP = 8 * 2 ** 20
 /** These keep the result within the 4,096 bytes of a termination message. */
-const [MAX_COLUMNS, MAX_NAME, MAX_MESSAGE] = [8, 80, 600]
+const MAX_COLUMNS = 8
+const MAX_NAME = 80
+const MAX_MESSAGE = 600
 
 export async function checkData(dataset: string, dir: string, request: PreflightRequest): Promise<Found> {
   let access: Found['access']

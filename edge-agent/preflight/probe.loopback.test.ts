@@ -10,7 +10,8 @@ import { runProbe } from './probe.ts'
 const HOUR_MS = 3_600_000
 
 async function probe(change: (hub: TestHub) => unknown, now = () => Date.now()): Promise<PreflightResult> {
-  const [hub, dir] = [await TestHub.start(), createFolder({ 'rows.csv': 'x,y\n1,0\n' })]
+  const hub = await TestHub.start()
+  const dir = createFolder({ 'rows.csv': 'x,y\n1,0\n' })
   onTestFinished(() => hub.close())
   await change(hub)
   const terminationLog = join(dir, 'result')

@@ -33,7 +33,8 @@ export async function runProbe(
 
 /** Requests a blob that does not exist. The hub responds with 404 only after it has accepted the token. */
 async function checkHub(hub: HubEndpoint, now: () => number) {
-  const [http, signal] = [new HubHttp(hub), AbortSignal.timeout(HUB_TIMEOUT_MS)]
+  const http = new HubHttp(hub)
+  const signal = AbortSignal.timeout(HUB_TIMEOUT_MS)
   try {
     const path = blobPath(`sha256:${'0'.repeat(64)}`)
     const { statusCode, headers } = await http.send({ method: 'GET', path, signal })

@@ -8,7 +8,8 @@ import { pointTo } from '../testing/pointers.ts'
 import { KEYS, publish } from '../testing/published-models.ts'
 import { PointerGuard, type PointerGuardOptions } from './pointer-guard.ts'
 
-const [V1, V2] = [publish({ version: 1 }), publish({ version: 2 })]
+const V1 = publish({ version: 1 })
+const V2 = publish({ version: 2 })
 const SIGNED_MS = Date.parse(V2.manifest.created)
 const NEW_KEYS = generateKeyPairSync('ed25519')
 const warn = vi.fn()

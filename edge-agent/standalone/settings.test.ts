@@ -8,7 +8,8 @@ import { KEYS, SIGNING } from '../testing/published-models.ts'
 import { readSettings, type ServeFlags } from './settings.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'serve-settings-'))
-const [PUBLIC, PRIVATE] = [join(dir, 'public.pem'), join(dir, 'private.pem')]
+const PUBLIC = join(dir, 'public.pem')
+const PRIVATE = join(dir, 'private.pem')
 writeFileSync(PUBLIC, SIGNING.TRIBUTARY_SIGNING_PUBLIC_KEY.repeat(2))
 writeFileSync(PRIVATE, KEYS.privateKey.export({ type: 'pkcs8', format: 'pem' }))
 afterAll(() => rmSync(dir, { recursive: true }))

@@ -46,7 +46,8 @@ async function tryReadSecret(folder: string): Promise<string | undefined> {
 }
 
 async function createSecret(folder: string, owner: number | undefined): Promise<string> {
-  const [secret, temporary] = [generateSecret(), join(folder, `.${FILE}.writing`)]
+  const secret = generateSecret()
+  const temporary = join(folder, `.${FILE}.writing`)
   await rm(temporary, { force: true })
   await using file = await open(temporary, 'wx', 0o600)
   await file.writeFile(`tributary-identity-secret-v1:${secret}\n`)

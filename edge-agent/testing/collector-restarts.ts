@@ -24,7 +24,9 @@ export interface RestartResult {
   readonly sums: Errors
 }
 
-const [SEND_INTERVAL_MS, STEP_MS, DEVICES] = [3, 2_000, 3]
+const SEND_INTERVAL_MS = 3
+const STEP_MS = 2_000
+const DEVICES = 3
 const TIMEOUT_MS = 90_000
 
 export async function restartUnderTraffic(

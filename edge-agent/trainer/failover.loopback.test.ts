@@ -291,7 +291,8 @@ describe('an update accepted by an edge controller', () => {
     hub.hub.close()
     controller.hub.close()
     await startParents({ type: 'FedDyn', alpha: 0.5 })
-    const [, , baseline] = [...(await twoRounds()), await thirdRound(controller)]
+    await twoRounds()
+    const baseline = await thirdRound(controller)
     await killPods()
     await rm(join(folder, 'work'), { recursive: true })
     hub.hub.uploads.clear()

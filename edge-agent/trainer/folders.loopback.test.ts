@@ -35,8 +35,11 @@ function writeRecordings(dir: string, count: number): void {
 }
 
 it('trains on a changing folder without revealing a name, and deletes its cache at the end', async () => {
-  const [campaign, dataFolder, workFolder] = [await ScriptedCampaign.start(), createFolder(), createFolder()]
-  const [stop, log] = [new AbortController(), [] as string[]]
+  const campaign = await ScriptedCampaign.start()
+  const dataFolder = createFolder()
+  const workFolder = createFolder()
+  const stop = new AbortController()
+  const log = [] as string[]
   const pod = runTraining({
     hub: campaign.hub.endpoint,
     campaign: 'f0000000-0000-4000-8000-00000000000c',

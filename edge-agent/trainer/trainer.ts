@@ -174,7 +174,8 @@ function createConnector({ bytesPerSecond, downloadBytesPerSecond }: TrainOption
 async function openStores({ workFolder, campaign, handover, log }: TrainOptions) {
   const outbox = new Outbox(join(workFolder, 'outbox'))
   await outbox.open()
-  const [stateFolder, blobFolder] = [join(workFolder, 'state'), join(workFolder, 'blobs')]
+  const stateFolder = join(workFolder, 'state')
+  const blobFolder = join(workFolder, 'blobs')
   const state = handover
     ? new HandoverState({ ...handover, campaign, stateFolder, blobFolder, log })
     : new ClientState(stateFolder, campaign)

@@ -40,7 +40,8 @@ it("places the junctions where the simulation's segments end", () => {
   expect([places.size, lines.length]).toEqual([25, 80])
   for (const line of lines) {
     const [, from = '', to = '', , , , x, y] = line.split(',')
-    const [start, end] = [places.get(from)!, places.get(to)!]
+    const start = places.get(from)!
+    const end = places.get(to)!
     expect(Math.hypot((start.x + end.x) / 2 - Number(x), (start.y + end.y) / 2 - Number(y))).toBeLessThan(5)
   }
 })

@@ -24,7 +24,8 @@ import { readSpec, storeMessages } from './testing/store-messages.ts'
 
 const END_MS = Date.UTC(2026, 0, 1)
 /** The city center has the most blocked lanes. */
-const [NODE, DISTRICT] = [NODES[1], 'northeast']
+const NODE = NODES[1]
+const DISTRICT = 'northeast'
 const SEGMENTS = readSegments().flatMap(({ name, district }) => (district === DISTRICT ? [name] : []))
 const TIMEOUT_MS = 60_000
 
@@ -89,7 +90,8 @@ describe('the history', () => {
 })
 
 it('labels the live day late, but never wrongly', { timeout: TIMEOUT_MS }, async () => {
-  const [day, blocked] = [openDay(NODES), listBlockedMinutes(LIVE_DAY)]
+  const day = openDay(NODES)
+  const blocked = listBlockedMinutes(LIVE_DAY)
   const messages: Message[] = []
   const sample = (minute: number, label: number): string => `${minute}: ${label}`
   const last = blocked[0]! + 20

@@ -20,13 +20,12 @@ afterAll(() => {
 })
 
 it('turns the raw log into the samples and labels of the traffic example', async () => {
-  const [counts, traffic] = [await openExample('counts'), await openExample('traffic')]
+  const counts = await openExample('counts')
+  const traffic = await openExample('traffic')
   const log = prepare({ nodes: NODES, outDir: join(folder, 'counts'), seed: 1 })
   const prepared = prepareTraffic({ nodes: NODES, outDir: join(folder, 'traffic'), seed: 1 })
-  const [own, other] = [
-    await readSamples(counts, log.test.path),
-    await readSamples(traffic, prepared.test.path),
-  ]
+  const own = await readSamples(counts, log.test.path)
+  const other = await readSamples(traffic, prepared.test.path)
   expect(own.count).toBe(other.count)
   const differ = [...own.y].filter((label, sample) => label !== other.y[sample])
   expect(differ).toEqual([])

@@ -71,7 +71,8 @@ describe('detection example', () => {
   })
 
   it('labels boxes inside the images, and shows the first node only cars', () => {
-    const [own, all] = [readBoxes(nodes.get('a')?.path ?? ''), readBoxes(test.path)]
+    const own = readBoxes(nodes.get('a')?.path ?? '')
+    const all = readBoxes(test.path)
     expect(new Set(own.map(([label]) => label))).toEqual(new Set([0]))
     expect(new Set(all.map(([label]) => label))).toEqual(new Set([0, 1]))
     const edges = [...own, ...all].flatMap(([, x = NaN, y = NaN, width = NaN, height = NaN]) => [

@@ -30,9 +30,14 @@ const SITES: readonly Site[] = [
   { ...LIGHTINGS.night, ambient: [0.5, 0.5, 0.6], noise: 12, pedestrians: 0.4 },
   { ...LIGHTINGS.fog, haze: 0.4, pedestrians: 0.5 },
 ]
-const [HEIGHT, WIDTH, HORIZON] = [120, 160, 48]
-const [CAR, PEDESTRIAN] = [0, 1]
-const [FILES_PER_NODE, TEST_FILES_PER_SITE, MAX_OBJECTS] = [150, 5, 4]
+const HEIGHT = 120
+const WIDTH = 160
+const HORIZON = 48
+const CAR = 0
+const PEDESTRIAN = 1
+const FILES_PER_NODE = 150
+const TEST_FILES_PER_SITE = 5
+const MAX_OBJECTS = 4
 const DARK: Rgb = [20, 20, 24]
 
 /** Rectangles, as fractions of the object's box. Those without a color get the object's own. */
@@ -66,7 +71,8 @@ function placeObjects({ pedestrians }: Site, random: Random): SceneObject[] {
     const bottom = drawBetween(random, HORIZON + 18, HEIGHT)
     const scale = (bottom / HEIGHT) * drawBetween(random, 0.9, 1.1)
     const [width, height] = label === CAR ? [56 * scale, 27 * scale] : [17 * scale, 44 * scale]
-    const [left, top] = [drawBetween(random, 0, WIDTH - width), bottom - height]
+    const left = drawBetween(random, 0, WIDTH - width)
+    const top = bottom - height
     const isFree = objects.every(
       ({ box: [x, y, w, h] }) => left > x + w || x > left + width || top > y + h || y > bottom,
     )
@@ -87,7 +93,8 @@ function composeScene(objects: readonly SceneObject[], random: Random): (readonl
     const height = between(12, 44)
     return [[between(-10, WIDTH), HORIZON - height, between(14, 40), height], drawColor(70, 140)] as const
   })
-  const [offset, lane] = [between(-30, 0), between(80, 100)]
+  const offset = between(-30, 0)
+  const lane = between(80, 100)
   const markings = Array.from(
     { length: 6 },
     (_, at) =>
@@ -123,7 +130,8 @@ function drawScene(objects: readonly SceneObject[], site: Site, random: Random):
   const colors = new Array<Rgb>(HEIGHT * WIDTH).fill(sky)
   for (const [[left, top, width, height], [red, green, blue]] of composeScene(objects, random)) {
     const lit: Rgb = [red * ambient[0], green * ambient[1], blue * ambient[2]]
-    const [from, to] = [Math.max(0, Math.round(left)), Math.min(WIDTH, Math.round(left + width))]
+    const from = Math.max(0, Math.round(left))
+    const to = Math.min(WIDTH, Math.round(left + width))
     for (let y = Math.round(top); y < Math.min(HEIGHT, Math.round(top + height)); y++)
       colors.fill(lit, y * WIDTH + from, y * WIDTH + to)
   }

@@ -81,7 +81,8 @@ function sampleDirichlet(count: number, random: Random): number[] {
 
 /** Samples a standard normal variable (Box-Muller transform). */
 export function normal(random: Random): number {
-  const [a, b] = [sampleUniform(random), sampleUniform(random)]
+  const a = sampleUniform(random)
+  const b = sampleUniform(random)
   return Math.sqrt(-2 * Math.log(1 - a)) * Math.cos(2 * Math.PI * b)
 }
 

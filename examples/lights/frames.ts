@@ -27,7 +27,8 @@ export const LIGHTINGS = {
   fog: { sky: [185, 190, 195], ambient: [1, 1, 1], haze: 0.55, noise: 8 },
 } as const satisfies Record<string, Lighting>
 
-const [HEIGHT, WIDTH] = [48, 40]
+const HEIGHT = 48
+const WIDTH = 40
 const LAMPS: Record<Color, Rgb> = { red: [255, 50, 40], yellow: [255, 190, 40], green: [40, 240, 150] }
 const HOUSING: Rgb = [40, 40, 42]
 const LEAVES: Rgb = [60, 115, 55]
@@ -52,7 +53,9 @@ function composeScene(lit: Color, { ambient }: Lighting, random: Random): Shape[
     green * ambient[1] * factor,
     blue * ambient[2] * factor,
   ]
-  const [centerX, centerY, pitch] = [between(13, 27), between(20, 28), between(8, 12)]
+  const centerX = between(13, 27)
+  const centerY = between(20, 28)
+  const pitch = between(8, 12)
   const lamps = COLORS.map((color, index) =>
     disc(
       centerX,

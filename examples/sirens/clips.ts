@@ -28,13 +28,15 @@ const PITCHES: Record<Sound, (time: number) => number> = {
 
 function synthesizeClip(sound: Sound, { level, rumble }: Street, random: Random): Float32Array {
   const between = (from: number, to: number): number => drawBetween(random, from, to)
-  const [start, doppler] = [between(0, 12), between(0.92, 1.08)]
+  const start = between(0, 12)
+  const doppler = between(0.92, 1.08)
   const isQuiet = sound === 'street' && random.below(2) === 0
   const loudness = isQuiet ? 0 : between(0.03, 0.25)
   const noiseLevel = level * between(0.5, 1.5) * Math.sqrt(1 - rumble ** 2)
   const clip = new Float32Array(RATE)
   random.fillUniform(clip)
-  let [phase, noise] = [0, 0]
+  let phase = 0
+  let noise = 0
   return clip.map((uniform, index) => {
     phase += (2 * Math.PI * doppler * PITCHES[sound](start + index / RATE)) / RATE
     noise = rumble * noise + noiseLevel * (2 * uniform - 1)

@@ -29,7 +29,8 @@ import { generateReports } from './reports.ts'
 import { generateLog, HEADER } from './samples.ts'
 
 /** Use one day and one district to keep the test fast. All days and districts have the same structure. */
-const [DAY, DISTRICT] = [1, 'northwest']
+const DAY = 1
+const DISTRICT = 'northwest'
 const BEGIN = Date.UTC(2026, 2, 1, 7)
 const HOUR_MS = 3_600_000
 /** Rounding error of the example's files. */
@@ -58,7 +59,8 @@ it('yields the prepared samples from one message per minute and road segment', a
   collect(spec, path)
 
   const table = await readDataset(DatasetConfiguration.parse({ path, ...part }))
-  const [features, labels] = [gatherInputs(table), table.labels]
+  const features = gatherInputs(table)
+  const labels = table.labels
   const prepared = await readSamples(await openExample('traffic'), writeLog())
   expect(prepared.count).toBe(700)
   expect([...labels]).toEqual([...prepared.y])

@@ -41,7 +41,8 @@ async function readMetric(name: string): Promise<string | undefined> {
 
 it('rejects agents until a connection slot is free, but always admits the operator', async () => {
   await scenario.modelReady()
-  const [first, second] = [connectAgent('a'), connectAgent('b')]
+  const first = connectAgent('a')
+  const second = connectAgent('b')
   expect([await first.answer, await second.answer]).toEqual([undefined, undefined])
   const third = connectAgent('c')
   const rejection = await third.answer

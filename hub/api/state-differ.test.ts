@@ -53,7 +53,8 @@ describe('StateDiffer', () => {
 
   it("includes an attempt's node list only in the first response", () => {
     const differ = new StateDiffer('hub')
-    const [asked, others] = [['a'], ['b']]
+    const asked = ['a']
+    const others = ['b']
     const first = differ.diff(MODEL, '', { states: [], asked })
     expect(first.asked).toEqual(['a'])
     const second = differ.diff(MODEL, first.version, { states: [], asked })

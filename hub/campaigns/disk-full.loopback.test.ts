@@ -54,7 +54,8 @@ async function waitForMerge(): Promise<Float32Array> {
 describe('full disk', () => {
   it('rejects an update while there is still space for records, and reports the free and required space', async () => {
     await scenario.applyCampaign(plan())
-    const [a, b] = [await buildUpdate('a', 1), await buildUpdate('b', 3)]
+    const a = await buildUpdate('a', 1)
+    const b = await buildUpdate('b', 3)
     expect((await send(a)).status).toBe(201)
     await disk.fillLeaving(10.5 * MIB)
     const rejected = await send(b)

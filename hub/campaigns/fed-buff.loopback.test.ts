@@ -107,7 +107,9 @@ async function firstRoundWithoutC(
   options: PlanOptions = {},
 ): Promise<Record<'a' | 'b' | 'c', TestParticipant>> {
   await scenario.applyCampaign(plan(options))
-  const [a, b, c] = [scenario.participant('a'), scenario.participant('b'), scenario.participant('c')]
+  const a = scenario.participant('a')
+  const b = scenario.participant('b')
+  const c = scenario.participant('c')
   await waitForTrain(c, 1)
   await submit('a', a, 1, 1)
   await submit('b', b, 1, 3)
@@ -140,7 +142,9 @@ describe('FedBuff round', () => {
 
   it('accepts a stale update during evaluation and counts it once in the next round', async () => {
     await scenario.applyCampaign(plan({}))
-    const [a, b, c] = [scenario.participant('a'), scenario.participant('b'), scenario.participant('c')]
+    const a = scenario.participant('a')
+    const b = scenario.participant('b')
+    const c = scenario.participant('c')
     const old = await waitForTrain(c, 1)
     await submit('a', a, 1, 1)
     await submit('b', b, 1, 3)
@@ -195,7 +199,8 @@ describe('FedBuff round', () => {
   })
 
   it('accepts a stale update from a round that would have been deleted under the default retention', async () => {
-    const [maxStaleness, rounds] = [12, 20]
+    const maxStaleness = 12
+    const rounds = 20
     const { a, b, c } = await firstRoundWithoutC({ maxStaleness, rounds })
     for (let round = 2; round <= 12; round++) {
       await scenario.applyCampaign(plan({ maxStaleness, rounds, round }))
@@ -254,7 +259,9 @@ it('keeps variances non-negative when it merges stale running statistics', async
   scenario.test.files.set(MODEL_URI, tinyModel(Float32Array.of(0, 0, 1, 1)))
   await scenario.modelReady()
   await scenario.applyCampaign(plan({}))
-  const [a, b, c] = [scenario.participant('a'), scenario.participant('b'), scenario.participant('c')]
+  const a = scenario.participant('a')
+  const b = scenario.participant('b')
+  const c = scenario.participant('c')
   const old = await waitForTrain(c, 1)
   // Every node measures variances of 0.25 and 0.5.
   const found = [1, 1, -0.75, -0.5]

@@ -94,7 +94,8 @@ export class HubStages implements Stages {
     })
     const compiled = await this.#compile(campaign, base, { ...settings, configuration })
     if (compiled) {
-      const [graphs, parameters] = [await putGraphs(blobs, compiled), await blobs.put(compiled.parameters)]
+      const graphs = await putGraphs(blobs, compiled)
+      const parameters = await blobs.put(compiled.parameters)
       setEarlySizes(campaign, { ...compiled, graphs, parameters })
     }
     campaign.changed()

@@ -102,7 +102,9 @@ interface Pods {
 /** Completes round 1, in which nodes a and b move the model by 2 while node c is disconnected. */
 async function firstRoundWithoutC(late: LateUpdates): Promise<Pods> {
   await scenario.applyCampaign(plan(late, 1, 1))
-  const [a, b, c] = [scenario.participant('a'), scenario.participant('b'), scenario.participant('c')]
+  const a = scenario.participant('a')
+  const b = scenario.participant('b')
+  const c = scenario.participant('c')
   const old = await c.waitFor('train', 1)
   c.cancel()
   await until(async () =>
@@ -182,7 +184,8 @@ describe.each([
     expect((await deliver('c', old, 8)).status).toBe(201)
     expect((await deliver('c', old, 9)).status).toBe(409)
     expect((await scenario.campaign()).current).toMatchObject({ round: 2, received: 1, wanted: 3 })
-    const [a, b] = [scenario.participant('a'), scenario.participant('b')]
+    const a = scenario.participant('a')
+    const b = scenario.participant('b')
     await submit('a', a, 2, 4)
     await submit('b', b, 2, 6)
     await evaluateAll(a, b, scenario.participant('c', 1))
@@ -212,7 +215,9 @@ describe.each([
 
   it('lets a slow pod keep training after its round closes, without asking it to evaluate', async () => {
     await scenario.applyCampaign(plan(late, 1, 1))
-    const [a, b, c] = [scenario.participant('a'), scenario.participant('b'), scenario.participant('c')]
+    const a = scenario.participant('a')
+    const b = scenario.participant('b')
+    const c = scenario.participant('c')
     await c.waitFor('train', 1)
     await submit('a', a, 1, 1)
     await submit('b', b, 1, 3)
@@ -252,7 +257,8 @@ describe.each([
 
   it('drops an update that arrives after the last round has closed', async () => {
     await scenario.applyCampaign({ ...plan(late, 1, 1), round: { ...plan(late, 1, 1).round!, rounds: 1 } })
-    const [a, c] = [scenario.participant('a'), scenario.participant('c')]
+    const a = scenario.participant('a')
+    const c = scenario.participant('c')
     const old = await c.waitFor('train', 1)
     await submit('a', a, 1, 1)
     nowMs += 61_000

@@ -390,7 +390,8 @@ describe('a group that has begun to unmask', () => {
 
   it('is GroupNotOpened if the round ends without its shares', async () => {
     const members = await start(6, { minimumUpdates: 3 })
-    const [stuck, other] = [members.slice(0, 3), members.slice(3)]
+    const stuck = members.slice(0, 3)
+    const other = members.slice(3)
     await each(stuck, (member) => member.ready())
     await waitForReady(3)
     advance(300)

@@ -88,7 +88,8 @@ describe('parameter deltas', () => {
 describe('quantized downloads', () => {
   it('starts the next round from the quantized parameters and carries the residual forward', async () => {
     const calls: (Pick<QuantizeParts, 'type' | 'seed'> & { base: Buffer; carry: Buffer | undefined })[] = []
-    const [carry, rounded] = [floats(0.5, 0, 0, 0), [floats(9, 9, 9, 9), floats(8, 8, 8, 8)]]
+    const carry = floats(0.5, 0, 0, 0)
+    const rounded = [floats(9, 9, 9, 9), floats(8, 8, 8, 8)]
     const quantize: ModelCompiler['quantize'] = async ({ type, seed, base, carry: carried }) => {
       const found = carried === undefined ? undefined : await readFile(carried)
       calls.push({ type, seed, base: await readFile(base), carry: found })

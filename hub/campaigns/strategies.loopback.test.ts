@@ -31,7 +31,8 @@ const campaignUid = (index: number): string =>
 /** A node's update for a round. The last node is Byzantine; the others roughly agree. */
 function buildUpdate(node: string, round: number): NodeUpdate {
   const index = NODES.indexOf(node)
-  const [common, own] = [new Float32Array(2 * PARAMETERS), new Float32Array(2 * PARAMETERS)]
+  const common = new Float32Array(2 * PARAMETERS)
+  const own = new Float32Array(2 * PARAMETERS)
   new Random(round).fillUniform(common)
   new Random(100 * round + index).fillUniform(own)
   const factor = index === NODES.length - 1 ? -20 : 1

@@ -48,7 +48,8 @@ afterEach(async () => {
 
 /** Opens the hub's campaigns with a fake compiler that records its calls. */
 async function open() {
-  const [blobs, spares] = [new BlobStore(directory), new SpareFiles(directory)]
+  const blobs = new BlobStore(directory)
+  const spares = new SpareFiles(directory)
   await blobs.open()
   await spares.open()
   const model = await blobs.put(Buffer.from('model'))

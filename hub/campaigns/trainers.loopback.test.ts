@@ -320,7 +320,8 @@ describe('results', () => {
   it('runs an Evaluation task', async () => {
     const task = { kind: { $case: 'evaluation', value: { version: 0 } } } as const
     await scenario.applyCampaign(plan(1, { task, training: declaring('bleu') }))
-    const [a, b] = [connect('a'), connect('b')]
+    const a = connect('a')
+    const b = connect('b')
     const { training } = await a.waitFor('evaluate')
     expect(training).toMatchObject({
       trainer: expect.stringContaining('bleu') as unknown,
@@ -343,7 +344,8 @@ describe('evaluators', () => {
     { reason: 'TrainerHung', loss: 1 },
   ])('gives the loss $loss if the harder node fails its training with $reason', async ({ reason, loss }) => {
     await scenario.applyCampaign(plan(1))
-    const [a, b] = [connect('a'), connect('b')]
+    const a = connect('a')
+    const b = connect('b')
     await b.waitFor('train')
     b.send({ kind: { $case: 'failure', value: failure(reason) } })
     await upload('a', await a.waitFor('train'))
@@ -355,7 +357,8 @@ describe('evaluators', () => {
 
   it('does not wait for a trainer that missed the deadline', async () => {
     await scenario.applyCampaign(plan(1))
-    const [a, b] = [connect('a'), connect('b')]
+    const a = connect('a')
+    const b = connect('b')
     await b.waitFor('train')
     await upload('a', await a.waitFor('train'))
     nowMs += 61_000
@@ -371,7 +374,9 @@ describe('evaluators', () => {
     const open = async (round: number) =>
       await scenario.applyCampaign(plan(round, { training }, ['a', 'b', 'c']))
     await open(1)
-    const [a, b, c] = [connect('a'), connect('b'), connect('c')]
+    const a = connect('a')
+    const b = connect('b')
+    const c = connect('c')
     const stale = await c.waitFor('train')
     await upload('a', await a.waitFor('train'))
     await upload('b', await b.waitFor('train'))
@@ -460,7 +465,8 @@ describe('merging', () => {
     },
   ])('counts a late update with $name', async ({ changes, closesEarly }) => {
     await scenario.applyCampaign(plan(1, changes))
-    const [a, b] = [connect('a'), connect('b')]
+    const a = connect('a')
+    const b = connect('b')
     const stale = await b.waitFor('train', 1)
     await upload('a', await a.waitFor('train', 1))
     if (!closesEarly) nowMs += 61_000

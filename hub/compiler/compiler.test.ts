@@ -83,7 +83,8 @@ describe('model compiler', () => {
   })
 
   it('computes a parameter delta that reproduces the parameters bit for bit', async () => {
-    const [base, next] = [Float32Array.of(1, 2, 3, 4), Float32Array.of(1.5, 2, -3, 4e-40)]
+    const base = Float32Array.of(1, 2, 3, 4)
+    const next = Float32Array.of(1.5, 2, -3, 4e-40)
     const tensors = [{ shape: [4], trainable: true }]
     const delta = await compiler.delta({ base: await writeTemp(base), next: await writeTemp(next), tensors })
     expect(
@@ -97,7 +98,8 @@ describe('model compiler', () => {
     const parts = { manifest: getPath(compiled.manifest), parameters: await writeTemp(parameters) }
     const next = getPath(await compiler.publish({ model: mlp, ...parts }))
     const delta = await compiler.modelDelta({ base: mlp, next })
-    const [base, expected] = [await readFile(mlp), await readFile(next)]
+    const base = await readFile(mlp)
+    const expected = await readFile(next)
     const rebuilt = await applyModelDelta(base, await readFile(getPath(delta!)), expected.length)
     expect(expected.equals(rebuilt)).toBe(true)
     expect(await compiler.modelDelta({ base: next, next: await writeTemp(scalar) })).toBeUndefined()
@@ -118,7 +120,8 @@ describe('model compiler', () => {
   })
 
   it('quantizes parameters to the values that a node decodes, and returns the residual', async () => {
-    const [base, next] = [Float32Array.of(1, 2, 3, 4), Float32Array.of(1.5, 2, -3, 4.25)]
+    const base = Float32Array.of(1, 2, 3, 4)
+    const next = Float32Array.of(1.5, 2, -3, 4.25)
     const tensors = [{ shape: [4], trainable: true }]
     const parts = { base: await writeTemp(base), next: await writeTemp(next), tensors }
     const carry = await writeTemp(Float32Array.of(0, 0, 1, 0))

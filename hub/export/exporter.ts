@@ -57,7 +57,8 @@ async function openRegistry(
   { host, segments }: StorageLocation,
   signal: AbortSignal,
 ): Promise<Destination> {
-  const [config, name] = [await credentials.registries(), segments.join('/')]
+  const config = await credentials.registries()
+  const name = segments.join('/')
   if (!findEntry(config, host, name)) {
     const remedy = 'add one (without a user for anonymous access), and check that the chart value is set'
     throw new ExportError('CredentialsMissing', `${REGISTRY_SECRET} has no entry for ${host}: ${remedy}`)

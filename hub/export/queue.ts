@@ -201,7 +201,8 @@ export class ExportQueue {
   }
 
   async #movePointer(storageUri: string): Promise<void> {
-    const [current, goal] = [findCurrentVersion(this.#model), this.#getGoal()]
+    const current = findCurrentVersion(this.#model)
+    const goal = this.#getGoal()
     const destination = this.#getDesired().find((each) => each.storageUri === storageUri)
     if (!current) this.#errors.delete(toKey(storageUri, POINTER))
     if (!current || !destination || destination.pending.includes(current.version)) return

@@ -106,7 +106,8 @@ export class AgentStates {
   }
 
   of(node: string): AgentView {
-    const [record, details] = [this.#records.get(node), this.#details.get(node)]
+    const record = this.#records.get(node)
+    const details = this.#details.get(node)
     return {
       record,
       isConnected: this.#connected.has(node),

@@ -150,7 +150,8 @@ describe('Collectors', () => {
   })
 
   it('keeps the last reports of disconnected collectors, and drops the oldest at its size limit', () => {
-    const [collectors, connection] = [new Collectors(() => 7), {}]
+    const collectors = new Collectors(() => 7)
+    const connection = {}
     const [sensor] = collectorReport({ problemMessage: 'x'.repeat(512) }).sensors
     const report = validateCollectorReport(
       collectorReport({}, { sensors: Array.from({ length: 16 }, () => sensor!) }),
@@ -170,7 +171,8 @@ describe('Collectors', () => {
 
   it("keeps a node's report when its older connection closes after a newer one has opened", () => {
     const collectors = new Collectors()
-    const [older, newer] = [{}, {}]
+    const older = {}
+    const newer = {}
     const report = validateCollectorReport(collectorReport({ devices: 1 }))
     collectors.report(profile, 'a', older, report)
     collectors.report(profile, 'a', newer, report)

@@ -48,7 +48,8 @@ export class Fleet {
 
   /** Replaces a model's serving nodes and returns the nodes that were added or removed. */
   setServingNodes(model: Model, before: readonly string[], now: readonly string[]): string[] {
-    const [old, current] = [new Set(before), new Set(now)]
+    const old = new Set(before)
+    const current = new Set(now)
     const added = now.filter((node) => !old.has(node))
     const removed = before.filter((node) => !current.has(node))
     for (const node of added) this.#modelsByNode.set(node, new Set(this.#modelsByNode.get(node)).add(model))

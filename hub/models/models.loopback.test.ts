@@ -114,7 +114,8 @@ describe('signing key rotation', () => {
 describe('agent whose current manifest has a signing time in the future', () => {
   it('receives a re-signed manifest that other agents do not get', async () => {
     await scenario.modelReady()
-    const [ahead, other] = [scenario.follow('a'), scenario.follow('b')]
+    const ahead = scenario.follow('a')
+    const other = scenario.follow('b')
     await until(() => ahead.desired.length === 1 && other.desired.length === 1)
     const floorUnixMs = Date.now() + 86_400_000
     const rejection = { failureReason: 'VersionRollback', failureMessage: '', failedVersion: 1 }

@@ -24,7 +24,8 @@ const DIGEST = computeDigest(MODEL)
 const { signal } = new AbortController()
 const certificateDir = await mkdtemp(join(tmpdir(), 'sources-'))
 const tls = await writeTrustedCertificate(certificateDir, '127.0.0.1')
-const [server, cdn] = [await startFileServer(tls), await startFileServer(tls)]
+const server = await startFileServer(tls)
+const cdn = await startFileServer(tls)
 const [registry, s3] = await Promise.all([startRegistry({ auth: 'token' }), startS3Server()])
 afterAll(async () => {
   for (const each of [server, cdn]) each.close()
@@ -70,7 +71,8 @@ const failure = (name: string) => (reason: string, says: string) => ({
   reason,
   message: expect.stringContaining(says) as string,
 })
-const [retried, rejected] = [failure('SourceUnreachableError'), failure('ModelRefused')]
+const retried = failure('SourceUnreachableError')
+const rejected = failure('ModelRefused')
 const listAuthorizations = ({ requests }: typeof server) =>
   requests.map(({ headers }) => headers.authorization)
 

@@ -200,7 +200,8 @@ export class Model {
    * that nothing starts to use them. Call inside `BlobStore.hold`, to keep their files until the move is durable.
    */
   async pruneVersions(records: readonly VersionRecord[]): Promise<void> {
-    const [from, to] = [join(this.directory, 'versions'), join(this.directory, 'pruned')]
+    const from = join(this.directory, 'versions')
+    const to = join(this.directory, 'pruned')
     const pending = new Set(records)
     moveVersions(pending, this.versions, this.pruned)
     try {

@@ -11,7 +11,8 @@ import { validateModelPlan } from '#federation/coordinator/plan/plan.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { modelPlan } from '../testing/scenario.ts'
 
-const [first, second] = [generateKeyPairSync('ed25519'), generateKeyPairSync('ed25519')]
+const first = generateKeyPairSync('ed25519')
+const second = generateKeyPairSync('ed25519')
 const logger = pino({ level: 'silent' })
 
 let directory: string

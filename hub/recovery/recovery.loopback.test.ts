@@ -161,7 +161,8 @@ describe('recovery from an older backup', () => {
 
   it('lets agents keep a version that the hub lost and cannot recover, even if the status and volume are stale', async () => {
     fleet = await TestFleet.start()
-    const [backup, status] = [await fleet.backUp(), fleet.history]
+    const backup = await fleet.backUp()
+    const status = fleet.history
     await fleet.waitUntilServing(await fleet.train())
     for (const node of fleet.nodes) node.canUpload = false
     await fleet.restore(backup)

@@ -138,6 +138,7 @@ export function listAffectedNodes(
     catchingUp,
     rules.heldNodes,
   ]
-  const [old, fresh] = [sets(before), sets(now)]
+  const old = sets(before)
+  const fresh = sets(now)
   return all.filter((node) => old.some((set, i) => set.has(node) !== fresh[i]?.has(node)))
 }

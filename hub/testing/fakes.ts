@@ -64,7 +64,8 @@ export const tinyCompiler: ModelCompiler = {
   memoryBytes: 1024,
   admit: async (model) => ({ parameterCount: extractParameters(await readFile(model)).byteLength / 4 }),
   compare: async ({ current, next }) => {
-    const [before, after] = [await readFile(current), await readFile(next)]
+    const before = await readFile(current)
+    const after = await readFile(next)
     return before.length === after.length ? {} : { differences: 'the input has another size' }
   },
   compile: async (model, { configuration, trainer }) => {

@@ -146,7 +146,8 @@ export class Scenario {
   /** Runs a one-round campaign and publishes the model's next version. */
   async publishNext(): Promise<void> {
     await this.applyCampaign()
-    const [a, b] = [this.participant('a'), this.participant('b')]
+    const a = this.participant('a')
+    const b = this.participant('b')
     for (const update of [
       await this.buildUpdate(a, 'a', floats(1, 1, 1, 1)),
       await this.buildUpdate(b, 'b', floats(3, 3, 3, 3)),

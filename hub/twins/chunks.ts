@@ -40,7 +40,8 @@ function* generateTwins(
   { limit, continue: afterId }: PageQuery,
   format: (json: string, index: number) => string,
 ): Generator<string, string> {
-  let [lastId, count] = [afterId, 0]
+  let lastId = afterId
+  let count = 0
   while (count < limit) {
     const twins = store.list(scope, lastId, Math.min(BATCH, limit - count))
     const nowMs = clock.now()

@@ -14,7 +14,8 @@ export class RateLimiter {
 
   /** Returns false if the key has used up its requests. */
   take(key: string): boolean {
-    const [nowMs, capacity] = [this.#clock.now(), 2 * this.#perSecond]
+    const nowMs = this.#clock.now()
+    const capacity = 2 * this.#perSecond
     const bucket = this.#buckets.getOrCreate(key, () => ({ tokens: capacity, atMs: nowMs }))
     const elapsedSeconds = Math.max(0, nowMs - bucket.atMs) / 1000
     bucket.tokens = Math.min(capacity, bucket.tokens + elapsedSeconds * this.#perSecond)

@@ -13,7 +13,8 @@ const TWINS = '/v1/namespaces/city/twins'
 const EVENTS = `${TWINS}/events`
 
 async function start(settings: Parameters<typeof startTestApi>[1] = {}, count = 3) {
-  const [store, clock] = [createStore(count), new ManualClock()]
+  const store = createStore(count)
+  const clock = new ManualClock()
   const api = await startTestApi(store, { clock, ...settings })
   onTestFinished(() => api.close())
   const readMetric = async (name: string): Promise<number | undefined> =>

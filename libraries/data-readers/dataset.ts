@@ -272,7 +272,8 @@ function checkIntegers(
 
 /** Returns the first value that is not an integer, or else the lowest and the highest. */
 function findExtremes(values: Float32Array, ignores: boolean): number[] {
-  let [lowest, highest] = [Infinity, -Infinity]
+  let lowest = Infinity
+  let highest = -Infinity
   for (const value of values) {
     if (ignores && Number.isNaN(value)) continue
     if (!Number.isInteger(value)) return [value]

@@ -20,7 +20,8 @@ const WINDOW = { window: { rows: 2, order: 'RowsFirst' } }
 /** The label is the patient's number. Later visits spell the id differently. */
 function toVisits(patients: number, visits = 4): string[] {
   return Array.from({ length: patients * visits }, (_, at) => {
-    const [patient, visit] = [Math.floor(at / visits), at % visits]
+    const patient = Math.floor(at / visits)
+    const visit = at % visits
     return `${visit < 2 ? 'zoe' : 'ZOE'}${patient},2026-01-0${visit + 1},${visit},${patient}`
   })
 }

@@ -19,7 +19,9 @@ type Sides = Pick<SplitIndices, 'training' | 'heldOut'>
 
 export const NO_HISTORY: History = { ranges: new Float64Array(), keys: new Float64Array() }
 
-const [NEW, HELD_OUT, TRAINED] = [0, 1, 2]
+const NEW = 0
+const HELD_OUT = 1
+const TRAINED = 2
 /** Earlier times are row numbers, or count from the start of a recording, so new rows can have them again. */
 const FIRST_DATE_MS = Date.UTC(2000, 0)
 /** A range ends at a longer pause. Otherwise one row with a wrong clock could cover the whole future. */
@@ -64,7 +66,8 @@ function findStates(
     )
     const trained = unite(ranges, pickRows(spans, count, windows))
     for (let sample = 0; sample < count; sample++) {
-      const [start, end] = [spans[2 * sample] as number, spans[2 * sample + 1] as number]
+      const start = spans[2 * sample] as number
+      const end = spans[2 * sample + 1] as number
       const next = findFirst(trained, (time) => time >= start)
       if (next % 2 === 1 || (trained[next] ?? Infinity) <= end) states[sample] = TRAINED
     }
@@ -125,7 +128,8 @@ function listRuns(spans: Float64Array, training: Uint32Array): Float64Array {
   const { step } = measureTimes(spans.filter((_, at) => at % 2 === 0))
   const runs: number[] = []
   training.forEach((sample, at) => {
-    const [start, end] = [spans[2 * sample] as number, spans[2 * sample + 1] as number]
+    const start = spans[2 * sample] as number
+    const end = spans[2 * sample + 1] as number
     const last = runs.at(-1) ?? -Infinity
     const continues = training[at - 1] === sample - 1 && start - last <= MAX_PAUSE_STEPS * step
     if (continues && start >= (runs.at(-2) as number)) runs[runs.length - 1] = Math.max(last, end)

@@ -60,7 +60,8 @@ function hashSamples(table: Table): Float64Array {
 /** Mixes in each sample's occurrence number among equal samples. A table may have only a few distinct rows. */
 function numberCopies(hashes: Float64Array): Float64Array {
   const numbered = new Float64Array(hashes.length)
-  let [previous, occurrence] = [-1, 0]
+  let previous = -1
+  let occurrence = 0
   for (const sample of sortByValue(hashes)) {
     occurrence = at(hashes, sample) === previous ? occurrence + 1 : 0
     previous = at(hashes, sample)

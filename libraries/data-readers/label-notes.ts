@@ -46,7 +46,8 @@ export function noteUnusedWeights(
 }
 
 function computeRootMeanSquare(labels: Table['labels']): number {
-  let [squares, count] = [0, 0]
+  let squares = 0
+  let count = 0
   for (const label of labels) {
     if (Number.isNaN(label)) continue
     squares += label * label
@@ -78,7 +79,8 @@ export function noteUnevenSplit(
   const heldLabels = selectRows(labels, all, heldOut)
   if (!isOneClassEach(heldLabels, heldOut.length)) return []
   const trained = countByClass(selectRows(labels, all, training))
-  let [distance, noise] = [0, 0]
+  let distance = 0
+  let noise = 0
   for (const [label, count] of countByClass(heldLabels)) {
     const share = (trained.get(label) ?? 0) / training.length
     distance += Math.max(0, count / heldOut.length - share)

@@ -138,7 +138,8 @@ function describeLabels(
 /** A format without lists is accepted only if its arrays already have the size. */
 function checkPadded({ arrays }: Rows, settings: ModelColumns): void {
   for (const name of listNamedColumns(settings)) {
-    const [found, size] = [arrays?.get(name)?.length ?? 1, settings.padding?.[name]?.size]
+    const found = arrays?.get(name)?.length ?? 1
+    const size = settings.padding?.[name]?.size
     if (size === undefined || found === size) continue
     throw new MismatchError(
       `column ${quote(name)} has padding.size ${size}, but holds no lists to pad; store them as JSON lines, Parquet or Arrow`,

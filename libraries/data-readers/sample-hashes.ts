@@ -7,10 +7,13 @@ type Samples = TableInputs & Pick<Table, 'labels' | 'spans' | 'timeFormat'>
 /** Identical samples are interchangeable, so each also hashes how many came before it. */
 export function hashSamples(table: Samples): Float64Array {
   const { rows, labels, spans, timeFormat } = table
-  const [inputs, width] = [table.featureColumns.length, labels.length / rows]
+  const inputs = table.featureColumns.length
+  const width = labels.length / rows
   const words = new Uint32Array(2 + inputs + width)
-  const [time, values] = [new Float64Array(words.buffer, 0, 1), new Float32Array(words.buffer, 8)]
-  const [hashes, index] = [new Float64Array(rows), new Uint32Array(1)]
+  const time = new Float64Array(words.buffer, 0, 1)
+  const values = new Float32Array(words.buffer, 8)
+  const hashes = new Float64Array(rows)
+  const index = new Uint32Array(1)
   // Open addressing over `hashes`, which needs less memory than a HashMap. A slot has the first copy's index.
   const firsts = new Uint32Array(Math.ceil(1.4 * rows) + 1)
   const copies = new Uint32Array(firsts.length)
@@ -33,7 +36,8 @@ export function hashSamples(table: Samples): Float64Array {
 
 /** Returns an integer below 2^53. It follows cyrb53, which is in the public domain, but takes whole words. */
 function hashWords(words: Uint32Array): number {
-  let [low, high] = [0xdeadbeef, 0x41c6ce57]
+  let low = 0xdeadbeef
+  let high = 0x41c6ce57
   for (const word of words) {
     // Multiplying moves differences only upward, and round numbers differ only in their highest bits.
     low = Math.imul(low ^ (low >>> 15) ^ word, 2654435761)

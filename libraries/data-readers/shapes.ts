@@ -56,7 +56,8 @@ function compare(
 }
 
 function isPlainReshape(one: Shape, other: Shape): boolean {
-  const [ones, others] = [listBoundaries(one), listBoundaries(other)]
+  const ones = listBoundaries(one)
+  const others = listBoundaries(other)
   return ones.isSubsetOf(others) || others.isSubsetOf(ones)
 }
 

@@ -87,7 +87,8 @@ function noteHeldLabels(
   { training, heldOut, report }: SplitIndices,
 ): string[] {
   if (!readingRows || groups || report?.skipped.betweenBlocks) return []
-  const [unused, wanted] = [rows - training.length - heldOut.length, countHeldOut(rows, fraction)]
+  const unused = rows - training.length - heldOut.length
+  const wanted = countHeldOut(rows, fraction)
   return [
     ...(unused > 0
       ? [`${unused} samples are not used, because their window or held label crosses the split`]

@@ -21,7 +21,8 @@ export function testElementwise(kernels: Kernels): void {
     }
 
     it('runs the instructions for each element', () => {
-      const [first, second] = [f32(1, 2, 3), f32(7, 6, 15)]
+      const first = f32(1, 2, 3)
+      const second = f32(7, 6, 15)
       kernels.runElementwise(program, f32(2), [first, second], 1)
       expect([...first]).toEqual([4, 4, 6])
       expect([...second]).toEqual([7, 6, 15])
@@ -52,7 +53,8 @@ export function testElementwise(kernels: Kernels): void {
           return vectors[0]!
         }
         const want = Float32Array.from({ length }, (_, i) => {
-          const [a, b] = [Math.fround(Math.cos(i) + 1), Math.fround(Math.cos(i * 2) + 1)]
+          const a = Math.fround(Math.cos(i) + 1)
+          const b = Math.fround(Math.cos(i * 2) + 1)
           return Math.sqrt(Math.fround(Math.fround(a + b) * Math.fround(0.3)))
         })
         for (const threads of [1, 2, 3]) expect(sameBits(run(threads), want)).toBe(true)
@@ -65,7 +67,8 @@ function evaluateElement(code: Int32Array, vectors: number[], scalars: Float32Ar
   const places = [...vectors, 0, 0]
   const at = (place: number): number => (place < 0 ? scalars[-1 - place]! : places[place]!)
   for (let i = 0; i < code.length; i += INSTRUCTION_WORDS) {
-    const [a, b] = [at(code[i + 2]!), at(code[i + 3]!)]
+    const a = at(code[i + 2]!)
+    const b = at(code[i + 3]!)
     const results = [
       a + b,
       a - b,

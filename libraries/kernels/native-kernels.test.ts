@@ -41,8 +41,10 @@ describe('native kernels', () => {
     const rows = updates(n, length)
     const weights = Float64Array.from(rows, (_, k) => 1 / (k + 3))
     const results = [...compiled, referenceKernels].map((one) => {
-      const [sums, gram] = [new Float64Array(length), new Float64Array(n * n)]
-      const [median, around] = [new Float32Array(length), new Float32Array(length)]
+      const sums = new Float64Array(length)
+      const gram = new Float64Array(n * n)
+      const median = new Float32Array(length)
+      const around = new Float32Array(length)
       one.accumulate(sums, rows, weights)
       one.addGram(gram, rows)
       one.sortedMean(median, rows, { lo: n >> 2, hi: n - (n >> 2) })

@@ -17,7 +17,10 @@ export class Random {
   /** An integer, uniform over [0, 2^32). */
   uint32(): number {
     const s = this.state
-    const [a, b, c, d] = [s[0] ?? 0, s[1] ?? 0, s[2] ?? 0, s[3] ?? 0]
+    const a = s[0] ?? 0
+    const b = s[1] ?? 0
+    const c = s[2] ?? 0
+    const d = s[3] ?? 0
     const result = Math.imul(rotateLeft(Math.imul(b, 5), 7), 9) >>> 0
     s[0] = a ^ d ^ b
     s[1] = b ^ c ^ a

@@ -1,6 +1,7 @@
 /** Returns the index of the first match, or the length if there is none. All items after a match must match too. */
 export function findFirst<Item>(items: ArrayLike<Item>, matches: (item: Item) => boolean): number {
-  let [low, high] = [0, items.length]
+  let low = 0
+  let high = items.length
   while (low < high) {
     const middle = (low + high) >>> 1
     if (matches(items[middle] as Item)) high = middle

@@ -27,7 +27,9 @@ describe('memoization', () => {
   it('recomputes when an input or the key changes', () => {
     let computed = 0
     const keep = memoizeLast<number>()
-    const [key, nodes, others] = [{}, ['a'], ['a']]
+    const key = {}
+    const nodes = ['a']
+    const others = ['a']
     const inputs = [[nodes, 1], [nodes, 1], [others, 1], [others, 2], [others], [nodes, 1]]
     expect(inputs.map((each) => keep(key, each, () => ++computed))).toEqual([1, 1, 2, 3, 4, 5])
     expect(keep({}, [nodes, 1], () => ++computed)).toBe(6)

@@ -9,7 +9,9 @@ function failWith(...errors: Error[]): () => Promise<string> {
   }
 }
 
-const [LOST, LOST_AGAIN, FATAL] = [new RangeError('lost'), new RangeError('lost again'), new Error('fatal')]
+const LOST = new RangeError('lost')
+const LOST_AGAIN = new RangeError('lost again')
+const FATAL = new Error('fatal')
 const isLost = (error: unknown): boolean => error instanceof RangeError
 
 it('retry reports each failure with the number of its attempt', async () => {

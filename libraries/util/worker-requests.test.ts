@@ -45,7 +45,8 @@ describe('RequestWorker', () => {
 
   it('runs requests in order, reports progress, and cancels running and queued requests', async () => {
     start()
-    const [running, queued] = [new AbortController(), new AbortController()]
+    const running = new AbortController()
+    const queued = new AbortController()
     const events: unknown[] = []
     const onProgress = (progress: string) => {
       events.push(progress)

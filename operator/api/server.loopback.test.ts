@@ -13,10 +13,8 @@ import { startSubresourceServer, type SubresourceServer } from './server.ts'
 
 const HOST = 'tributary-api.test.svc'
 const certificates = await createServerCertificates({ name: 'test', host: HOST }, Date.now())
-const [before, after] = [
-  await CertificateAuthority.create('before'),
-  await CertificateAuthority.create('after'),
-]
+const before = await CertificateAuthority.create('before')
+const after = await CertificateAuthority.create('after')
 /** Reuses connections and TLS sessions, which must not keep their trust. */
 const agent = new Agent({ keepAlive: true, ca: certificates.authority, servername: HOST })
 const { log } = createHarness()

@@ -16,7 +16,9 @@ const NOW = Date.parse('2030')
 const { hub, signing } = KEY_KINDS
 
 describe.each(Object.entries(KEY_KINDS))('the %s key', async (_, kind) => {
-  const [a, b, c] = [await kind.generate(NOW), await kind.generate(NOW), await kind.generate(NOW)]
+  const a = await kind.generate(NOW)
+  const b = await kind.generate(NOW)
+  const c = await kind.generate(NOW)
   const names = new Map(Object.entries({ a, b, c }).map(([name, key]) => [kind.identify(key).id, name]))
   const added = addKey(kind, a, b)
   const switched = switchKey(kind, added)
@@ -55,8 +57,11 @@ it('needs only the private part of a signing key', async () => {
 })
 
 describe("an issuer's certificate", async () => {
-  const [issue, issueOther] = [await createIssuer(), await createIssuer()]
-  const [first, second, other] = [await issue(), await issue(), await issueOther()]
+  const issue = await createIssuer()
+  const issueOther = await createIssuer()
+  const first = await issue()
+  const second = await issue()
+  const other = await issueOther()
   const [leaf = '', intermediate = ''] = parseCertificates(first['tls.crt'] ?? '').map(String)
 
   it.each<[string, Entries, string]>([

@@ -21,7 +21,8 @@ const profile = aSensorProfile(spec)
 
 /** What the hub makes of one report from each node. */
 function reported(...offers: Partial<OfferReport>[]): CollectionView {
-  const [collectors, key] = [new Collectors(), { namespace: 'city', uid: 'uid' }]
+  const collectors = new Collectors()
+  const key = { namespace: 'city', uid: 'uid' }
   for (const [index, offer] of offers.entries()) {
     const report = CollectorReport.fromPartial({
       profile: 'uid',

@@ -58,7 +58,8 @@ export function summarizeAgents(
   const behind: AgentIssue[] = []
   const disconnected: AgentIssue[] = []
   const byLabel = new Set(heldByLabel)
-  let [updated, held] = [0, 0]
+  let updated = 0
+  let held = 0
   for (const node of serving) {
     const agent = agents.get(node.name)
     if (agent?.heldSinceUnixMs || byLabel.has(node.name)) held++

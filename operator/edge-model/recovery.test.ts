@@ -116,7 +116,8 @@ describe('EdgeModel name conflicts', () => {
     ['city', 'digits', false],
     ['plant', 'traffic', false],
   ])('%s/%s conflicts with city/digits: %s', (namespace, name, expected) => {
-    const [one, other] = [{ namespace, name }, aModel('city', 'north')]
+    const one = { namespace, name }
+    const other = aModel('city', 'north')
     expect([hasNameConflict(one, other), hasNameConflict(other, one)]).toEqual([expected, expected])
   })
 

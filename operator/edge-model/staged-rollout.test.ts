@@ -27,7 +27,8 @@ const [V4, V5] = [4, 5].map((version) =>
 
 const CANARY = { matchLabels: { canary: 'yes' } }
 const STEPS = [{ nodes: 1, nodeSelector: CANARY }, { nodes: '50%' }]
-const [EDGE, HELD] = [{ site: 'north' }, { site: 'north', 'tributary.dev/hold': '' }]
+const EDGE = { site: 'north' }
+const HELD = { site: 'north', 'tributary.dev/hold': '' }
 
 const modelWith = (rollout: object | undefined, changes: Partial<EdgeModel> = {}): EdgeModel => ({
   namespace: 'city',

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { AllowedTrainer, explainNotAllowed } from './allowed-trainers.ts'
 import { IMAGE_PATTERN, matchesImage } from './image-pattern.ts'
 
-const [A, B] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`]
+const A = `sha256:${'a'.repeat(64)}`
+const B = `sha256:${'b'.repeat(64)}`
 
 describe('image patterns', () => {
   it.each([

@@ -28,7 +28,8 @@ interface Parts {
 export function matchesImage(pattern: string, image: string): boolean {
   if (pattern === '*' || pattern === image) return true
   if (!REFERENCE.test(image)) return false
-  const [wanted, actual] = [split(pattern), split(image)]
+  const wanted = split(pattern)
+  const actual = split(image)
   return (
     wanted.segments.length === actual.segments.length &&
     wanted.segments.every((segment, index) => matchesGlob(segment, actual.segments[index] ?? '')) &&

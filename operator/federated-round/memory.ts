@@ -30,7 +30,8 @@ export function getPlanningLimit(
 }
 
 export function checkMemory(spec: FederatedRoundSpec, needs: MemoryNeeds): MemoryWarning | undefined {
-  const [pods, agents] = [checkPods(spec, needs), checkAgents(spec, needs)]
+  const pods = checkPods(spec, needs)
+  const agents = checkAgents(spec, needs)
   if (pods === undefined)
     return agents === undefined ? undefined : { reason: 'AgentMemoryLow', message: agents }
   return { reason: 'PodMemoryLow', message: agents === undefined ? pods : `${pods}; ${agents}` }

@@ -132,7 +132,8 @@ describe('plan and pods', () => {
   })
 
   it('compile DP-SGD only for Rows, and rank rounds by the released metric', () => {
-    const [forRows, forNodes] = [buildPlan(observe(Rows)), buildPlan(observe(Nodes))]
+    const forRows = buildPlan(observe(Rows))
+    const forNodes = buildPlan(observe(Nodes))
     expect(parseTraining(validateCampaignPlan(forRows).training).privacy).toMatchObject({ clippingNorm: 1 })
     expect(forNodes.training?.training).not.toContain('privacy')
     expect(forNodes.bestBy).toBe('accuracy')

@@ -16,7 +16,8 @@ export function federatedRoundReconciler(
   sources: Sources,
   context: ActContext,
 ): Reconciler<Observation, FederatedRoundStatus, Action> {
-  const [pods, accounts] = [new Rejections(), new Rejections()]
+  const pods = new Rejections()
+  const accounts = new Rejections()
   return {
     type: federatedRounds,
     observe: async (ref) => {

@@ -49,7 +49,8 @@ describe('change stream', () => {
 
 describe('a hub with a certificate of another CA', () => {
   it('is reported as untrusted, with the remedy', async () => {
-    const [ours, theirs] = [await createHubCertificates(Date.now()), await createHubCertificates(Date.now())]
+    const ours = await createHubCertificates(Date.now())
+    const theirs = await createHubCertificates(Date.now())
     await using hub = createSecureServer({ cert: theirs.certificate, key: theirs.key })
     await once(hub.listen(0, '127.0.0.1'), 'listening')
     const { port } = hub.address() as AddressInfo

@@ -13,7 +13,8 @@ it('sends a single follow-up request for all callers that arrive during a runnin
     StateChanges.fromPartial({ version: 'x', whole: true, model: { parameterCount } })
   const first = states.model('a')
   await Promise.resolve()
-  const [second, third] = [states.model('a'), states.model('a')]
+  const second = states.model('a')
+  const third = states.model('a')
   expect(requests).toHaveLength(1)
   requests[0]?.resolve(response(1))
   expect((await first).parameterCount).toBe(1)

@@ -35,7 +35,8 @@ export class Incidents {
 }
 
 function findRejection(before: EdgeModelResource, after: EdgeModelResource): Rollback['labels'] | undefined {
-  const [previous, current] = [before.status?.rollout, after.status?.rollout]
+  const previous = before.status?.rollout
+  const current = after.status?.rollout
   // A rollout status that appears with rejections was restored; they are not new.
   if (!previous || !current) return undefined
   const known = new Set([...(previous.refusedVersions ?? []), ...listRequestedRejections(after)])

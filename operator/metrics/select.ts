@@ -21,7 +21,8 @@ export function selectObjects<T extends KubeObject>(
 }
 
 function byAge({ metadata: a }: KubeObject, { metadata: b }: KubeObject): number {
-  const [first = '', second = ''] = [a.creationTimestamp, b.creationTimestamp]
+  const first = a.creationTimestamp ?? ''
+  const second = b.creationTimestamp ?? ''
   if (first !== second) return first > second ? -1 : 1
   return toKey(a) < toKey(b) ? -1 : 1
 }

@@ -38,7 +38,8 @@ describe('the handover directory of a training pod', () => {
         hostPath: { path: '/srv/agent/personal/city/digits/uid-campaign', type: 'DirectoryOrCreate' },
       },
     ])
-    const [[prepare] = [], [train] = []] = [spec?.initContainers, spec?.containers]
+    const [prepare] = spec?.initContainers ?? []
+    const [train] = spec?.containers ?? []
     for (const container of [prepare, train])
       expect(container?.volumeMounts).toContainEqual({ name: 'handover', mountPath: '/handover' })
     expect(prepare?.args).toContain('--handover-folder=/handover')

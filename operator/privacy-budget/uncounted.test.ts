@@ -4,7 +4,9 @@ import type { EdgeModelResource } from '../runtime/custom-resources.ts'
 import { describeUncounted } from './uncounted.ts'
 
 const SPEC = { dataset: 'scans', protects: 'Nodes', epsilon: 8, delta: 1e-6 } as const
-const [BEFORE, PUBLISHED, AFTER] = ['2026-01-01T00:00:00Z', '2026-01-02T00:00:00Z', '2026-01-03T00:00:00Z']
+const BEFORE = '2026-01-01T00:00:00Z'
+const PUBLISHED = '2026-01-02T00:00:00Z'
+const AFTER = '2026-01-03T00:00:00Z'
 
 const version = (number: number, dataset: string, rounds: number) => ({
   version: number,

@@ -41,7 +41,8 @@ export function withSiteNodes(
   const merged = new Cache<Node>(onError)
   const keep = (node: Node): Node => node
   const update = ({ key }: { key: string }): void => {
-    const [site, before] = [sites.get(key), merged.get(key)]
+    const site = sites.get(key)
+    const before = merged.get(key)
     const object = nodes.get(key) ?? (site && toSiteNode(site))
     if (object) merged.receive({ type: 'applied', object }, keep)
     else if (before) merged.receive({ type: 'deleted', object: before }, keep)

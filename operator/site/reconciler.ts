@@ -28,7 +28,8 @@ export function siteReconciler(
   sources: Caches & { now: () => number },
   { hub, secret, trust }: SiteSettings,
 ): Reconciler<SiteObservation, SiteStatus, SiteAction> {
-  const [sign, operatorKey] = [createDocumentSigner(secret), getPublicKey('Ed25519', secret)]
+  const sign = createDocumentSigner(secret)
+  const operatorKey = getPublicKey('Ed25519', secret)
   const serials = new Map<string, { content: string; serial: number }>()
   /** `held` is what the site has. It is higher than the time if an operator's clock was ahead. */
   const withSerial = <Content>(key: string, document: Content, held = 0): Content & { serial: number } => {

@@ -79,7 +79,8 @@ export async function joinFederation(
     getAuthorities: () => documents.trust?.authorities ?? '',
     wording: toWording(policy, paths),
   })
-  const [link, http] = [new HubLink({ ...shared, hub: endpoint, signal }), new HubHttp(endpoint)]
+  const link = new HubLink({ ...shared, hub: endpoint, signal })
+  const http = new HubHttp(endpoint)
   const clock = createClock({ now: dependencies.now, monotonic: () => performance.now() })
   const processes = new SiteProcesses({ ...shared, connection, clock })
   const parts = { link, http, account, processes, serving, compilations: new SerialQueue() }

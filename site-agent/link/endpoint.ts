@@ -68,7 +68,8 @@ export function createSiteEndpoint(options: EndpointOptions): HubEndpoint {
       if (method !== 'PATCH') return
       checkUpload(headers, options.wording)
       const [, round, group] = /\/rounds\/(\d+)(\/groups\/)?/.exec(path) ?? []
-      const [bytes, offset] = [Number(headers['content-length']), Number(headers[UPLOAD_HEADERS.offset])]
+      const bytes = Number(headers['content-length'])
+      const offset = Number(headers[UPLOAD_HEADERS.offset])
       record({
         kind: group ? 'maskedUpdate' : 'update',
         round: Number(round),
@@ -82,7 +83,8 @@ export function createSiteEndpoint(options: EndpointOptions): HubEndpoint {
 
 /** A full disk or a power cut may have left half a line, which must not swallow this one. */
 function appendLine(path: string, line: string): void {
-  const [file, last] = [openSync(path, 'a+'), Buffer.from('\n')]
+  const file = openSync(path, 'a+')
+  const last = Buffer.from('\n')
   try {
     readSync(file, last, 0, 1, Math.max(0, fstatSync(file).size - 1))
     appendFileSync(file, `${last.toString() === '\n' ? '' : '\n'}${line}\n`)

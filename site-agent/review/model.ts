@@ -77,7 +77,8 @@ export async function reviewModel(
   signal: AbortSignal,
 ): Promise<ReviewedModel> {
   const root = join(context.paths.reviews, offer.uid)
-  const [downloads, dir] = [join(root, 'downloads'), join(root, 'graphs')]
+  const downloads = join(root, 'downloads')
+  const dir = join(root, 'graphs')
   await makeDirectory(downloads)
   const download = (blob: Blob) =>
     downloadBlob(blob, downloads, { ...context, signal, maxStalledAttempts: Infinity })
@@ -117,7 +118,8 @@ function toSettings({ plan }: Proposal, classes: readonly number[]): CompileSett
 
 async function compileOnce(job: ReviewJob, entry: URL, signal: AbortSignal): Promise<OwnModel> {
   signal.throwIfAborted()
-  const [path, key] = [join(job.dir, 'compiled.json'), digestValue([job, softwareVersion])]
+  const path = join(job.dir, 'compiled.json')
+  const key = digestValue([job, softwareVersion])
   const stored = await tryReadRecord(path, CompiledRecord)
   if (stored?.key === key) return stored.model
   await removeTree(job.dir)

@@ -14,7 +14,8 @@ export async function keepOpenThrottled<Request, Response>(
 ): Promise<never> {
   const backoff = new Backoff(stream.random)
   for (;;) {
-    const [responded, failed] = [Promise.withResolvers<undefined>(), Promise.withResolvers<Error>()]
+    const responded = Promise.withResolvers<undefined>()
+    const failed = Promise.withResolvers<Error>()
     const abort = new AbortController()
     await AGENT_LIMITER.run(async () => {
       const onMessage = (message: Response): void => {

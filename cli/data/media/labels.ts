@@ -43,7 +43,8 @@ export async function countClasses(
       counts[label] = (counts[label] ?? 0) + 1
     return counts
   }
-  const [all, held] = [count(sequentialIndices(files.count)), heldOut && count(heldOut)]
+  const all = count(sequentialIndices(files.count))
+  const held = heldOut && count(heldOut)
   return names.map((name, label) => ({
     name,
     samples: all[label] ?? 0,
@@ -63,7 +64,8 @@ async function countPixels(
 }
 
 export function listExamples(files: EncodedFiles, count: number, target: Labeled): FileExample[] {
-  const [names, width] = [getClassNames(target), files.labelColumns.length]
+  const names = getClassNames(target)
+  const width = files.labelColumns.length
   return pickSamples(files, count, target).map((sample) => ({
     file: files.getName(sample),
     labels: Array.from(

@@ -60,7 +60,9 @@ export class FileTally {
 
 function findRange<Value>(values: readonly Value[], measure: (value: Value) => number): Range<Value> | null {
   const sorted = values.toSorted((one, other) => measure(one) - measure(other))
-  const [smallest, median, largest] = [sorted[0], sorted[sorted.length >> 1], sorted.at(-1)]
+  const smallest = sorted[0]
+  const median = sorted[sorted.length >> 1]
+  const largest = sorted.at(-1)
   return smallest === undefined || median === undefined || largest === undefined
     ? null
     : { smallest, median, largest }

@@ -15,11 +15,9 @@ const SIDES = { smallest: 96, largest: 224 }
 const WAVEFORM = { width: 128, height: 64 }
 const GAP = 4
 const BACKGROUND = 0x80
-const [INK, PAPER, CLIPPED] = [
-  [0, 60, 140],
-  [255, 255, 255],
-  [220, 0, 0],
-]
+const INK = [0, 60, 140]
+const PAPER = [255, 255, 255]
+const CLIPPED = [220, 0, 0]
 
 /** 16-bit images are stretched to their own range, which is often a small part of the scale. */
 export function drawImage(values: Float32Array, image: ImageDescription): Tile {
@@ -61,7 +59,8 @@ export function drawWaveform(values: Float32Array, peak: number): Tile {
 }
 
 export function findRange(values: Float32Array): [number, number] {
-  let [low, high] = [Infinity, -Infinity]
+  let low = Infinity
+  let high = -Infinity
   for (const value of values) [low, high] = [Math.min(low, value), Math.max(high, value)]
   return [low, high]
 }
@@ -69,7 +68,8 @@ export function findRange(values: Float32Array): [number, number] {
 /** Stacks blocks of rows, with a wider gap between blocks. */
 export function arrangeTiles(blocks: readonly (readonly (readonly Tile[])[])[]): Tile {
   const placed: { tile: Tile; x: number; y: number }[] = []
-  let [width, y] = [0, GAP]
+  let width = 0
+  let y = GAP
   for (const rows of blocks) {
     for (const row of rows) {
       let x = GAP
@@ -96,7 +96,8 @@ export function arrangeTiles(blocks: readonly (readonly (readonly Tile[])[])[]):
 function drawScaled({ height, width }: ImageDescription, getColor: (pixel: number) => Color): Tile {
   const longer = Math.max(height, width)
   const scale = longer > SIDES.largest ? SIDES.largest / longer : Math.ceil(SIDES.smallest / longer)
-  const [columns, rows] = [Math.ceil(width * scale), Math.ceil(height * scale)]
+  const columns = Math.ceil(width * scale)
+  const rows = Math.ceil(height * scale)
   return paint(columns, rows, (x, y) =>
     getColor(Math.floor((y * height) / rows) * width + Math.floor((x * width) / columns)),
   )

@@ -135,7 +135,8 @@ function ignoreCode(code: string): (error: unknown) => undefined {
 }
 
 function* splitIntoBatches<Item>(items: readonly Item[], maxItems: number): Generator<Item[]> {
-  let [batch, bytes]: [Item[], number] = [[], 0]
+  let batch: Item[] = []
+  let bytes = 0
   for (const item of items) {
     const size = Buffer.byteLength(JSON.stringify(item))
     if (batch.length === maxItems || (batch.length > 0 && bytes + size > MAX_BATCH_BYTES)) {

@@ -69,7 +69,8 @@ function parseAddress(address: string): URL {
 
 /** As in MLflow's client, a password takes precedence over a token. */
 function readAuthorization(read: Read): { authorization?: string; secrets: string[] } {
-  const [user, password] = [read('MLFLOW_TRACKING_USERNAME'), read('MLFLOW_TRACKING_PASSWORD')]
+  const user = read('MLFLOW_TRACKING_USERNAME')
+  const password = read('MLFLOW_TRACKING_PASSWORD')
   if (user !== undefined && password !== undefined) {
     const encoded = Buffer.from(`${user}:${password}`).toString('base64')
     return { authorization: `Basic ${encoded}`, secrets: [encoded, password] }

@@ -74,7 +74,8 @@ const toMap = (entries: readonly Entry[]) => new Map(entries.map(({ key, value }
 
 async function writeRun({ api, report }: SyncTarget, run: Run, planned: PlannedRun): Promise<void> {
   const { run_id: runId, status, end_time: endMs } = run.info
-  const [params, tags] = [toMap(run.data.params), toMap(run.data.tags)]
+  const params = toMap(run.data.params)
+  const tags = toMap(run.data.tags)
   await api.logEntries(
     runId,
     'params',

@@ -120,7 +120,8 @@ it('times out if the body of a response never ends', async () => {
 })
 
 it('verifies the server with the given CA, and presents a client certificate', async () => {
-  const [own, client] = [await selfSignedCertificate('127.0.0.1'), await selfSignedCertificate('ada')]
+  const own = await selfSignedCertificate('127.0.0.1')
+  const client = await selfSignedCertificate('ada')
   const dir = await mkdtemp(join(tmpdir(), 'mlflow-tls-'))
   onTestFinished(async () => rm(dir, { recursive: true }))
   const ca = { MLFLOW_TRACKING_SERVER_CERT_PATH: join(dir, 'ca.pem') }

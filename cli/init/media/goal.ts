@@ -28,7 +28,8 @@ export const listDeclared = (layouts: readonly Layout[]): string[] => [
 
 /** A model that was trained on these files scores the classes in the order that they declare. */
 function withDeclaredOrder(goal: Goal, layouts: readonly Layout[]): Goal {
-  const [{ target }, classes] = [goal, listDeclared(layouts)]
+  const { target } = goal
+  const classes = listDeclared(layouts)
   if (!target.classes || classes.length < 2 || layouts[0]?.output?.column !== target.label?.name) return goal
   return { ...goal, target: { ...target, classes, output: { ...target.output, classes } } }
 }

@@ -28,7 +28,8 @@ function setUp({ model, makeFiles }: Job) {
   const root = createFolder({ 'model.onnx': modelBytes(model) })
   for (const [seed, name] of ['north', 'south', 'test'].entries())
     writeFiles(join(root, 'all', name), makeFiles(seed))
-  const [folder, north] = [join(root, 'campaign'), join(root, 'all/north')]
+  const folder = join(root, 'campaign')
+  const north = join(root, 'all/north')
   const run = (flags: Partial<InitFlags> = {}): Promise<string[]> =>
     init(folder, { data: [join(root, 'all')], model: join(root, 'model.onnx'), ...flags })
   const readModelSpec = (): unknown =>

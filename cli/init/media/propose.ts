@@ -168,7 +168,8 @@ function listLayoutNotes({ nodes, test }: Media, { task }: TargetFlags): string[
 }
 
 function describeMasks(layouts: readonly Layout[]): ModelFields {
-  const [output, classes] = [layouts[0]?.output, listDeclared(layouts)]
+  const output = layouts[0]?.output
+  const classes = listDeclared(layouts)
   return output ? { outputs: [{ ...output, ...(classes.length > 0 && { classes }) }] } : {}
 }
 

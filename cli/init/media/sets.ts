@@ -142,7 +142,8 @@ export function rejectUnsupported(dir: string): void {
 /** Returns the most frequent medium. For audio, returns the median sample rate and a length that fits most files. */
 export async function guessMedium({ files }: MediaSet): Promise<MediaSettings | undefined> {
   const probe = createPreprocessor({ audio: { sampleRate: 8000, samples: 2 } })
-  const [rates, lengths] = [[] as number[], [] as number[]]
+  const rates = [] as number[]
+  const lengths = [] as number[]
   let images = 0
   for (const index of spreadIndices(files.count, PROBES)) {
     const bytes = await files.read(index)

@@ -52,7 +52,9 @@ async function predict(model: Uint8Array, values: readonly number[], shape: numb
 describe('the built-in model', () => {
   it('learns classes that no line separates, with categories and missing values', async () => {
     const makeRow: MakeRow = (draw, row) => {
-      const [size, noise, isNorth] = [draw(), draw(), draw() > 0]
+      const size = draw()
+      const noise = draw()
+      const isNorth = draw() > 0
       return [
         500 + 100 * size,
         row % 10 === 0 ? '' : noise,
@@ -66,7 +68,8 @@ describe('the built-in model', () => {
 
   it('learns a curved function in large units', async () => {
     const makeRow: MakeRow = (draw) => {
-      const [a, b] = [draw(), draw()]
+      const a = draw()
+      const b = draw()
       return [a, b, 1e6 * (3 + a * a + a * b)]
     }
     const { metrics } = await train('a,b,price', 300, makeRow, { label: 'price' })

@@ -7,7 +7,8 @@ const MAX_COPIES = 0.1
 
 /** @param groups Equal rows of two groups are no copies, and those of one group stay on one side of a node's split. */
 export function warnOfCopies(used: readonly Profile[], groups: readonly Profile[]): string[] {
-  const [columns, isGrouped] = [[...used, ...groups], groups.length > 0]
+  const columns = [...used, ...groups]
+  const isGrouped = groups.length > 0
   const join = (cells: readonly (readonly string[])[]): string[] =>
     cells[0]?.map((_, row) => cells.map((column) => column[row]).join('\0')) ?? []
   const rows = (columns[0]?.cells ?? []).flatMap((_, node) =>

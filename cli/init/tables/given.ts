@@ -12,7 +12,8 @@ import { findColumn } from './target.ts'
 export function markKept(table: Table, { where = {} }: Settings): boolean[] | undefined {
   const all = [...table.columns].map(([name, cells]) => ({ name, cells }))
   const tests = Object.entries(where).map(([name, values]) => {
-    const [{ cells }, isKept] = [findColumn('--set where', name, all), createMatcher(values)]
+    const { cells } = findColumn('--set where', name, all)
+    const isKept = createMatcher(values)
     const kept = new Set([...new Set(cells.first)].filter(isKept))
     if (kept.size === 0 && cells.first.length === table.rows)
       throw new Error(

@@ -90,7 +90,8 @@ function findGrouping(columns: readonly Profile[], request: GroupRequest): Group
 }
 
 function describeDoubt(best: Subject, all: readonly Subject[]): Pick<Grouping, 'warnings' | 'doubt'> {
-  const [chosen, others] = [formatNames([best.column]), all.slice(1).map(({ column }) => column)]
+  const chosen = formatNames([best.column])
+  const others = all.slice(1).map(({ column }) => column)
   if (best.isNamed && others.length === 0) return { warnings: [] }
   const rivals = others.length > 0 ? `, but ${formatNames(others)} could also be meant` : ''
   const warning = `column ${chosen} seems to number subjects, so it is no input and whole subjects are held out${rivals}; to change that, start again with --group COLUMN or --group ${NO_GROUP}`
@@ -136,7 +137,8 @@ function warnOfStems(columns: readonly Profile[]): string[] {
 
 /** Whether the label changes far less often within a group than between any two rows. */
 function decidesLabel(group: Profile, label: Profile | undefined): boolean {
-  const [keys, labels] = [group.cells.flat(), label?.cells.flat() ?? []]
+  const keys = group.cells.flat()
+  const labels = label?.cells.flat() ?? []
   const countChanges = (all: readonly string[]): number =>
     sumBy(all.keys(), (at) => Number(at > 0 && all[at] !== all[at - 1]))
   const groups = Map.groupBy(labels, (_label, row) => keys[row]).values()

@@ -100,7 +100,8 @@ export function matchInputs(
     if (found) return found
   }
   const [columns = []] = choices
-  const [plain, encoded] = [countValues(columns, 'index'), countValues(columns, 'oneHot')]
+  const plain = countValues(columns, 'index')
+  const encoded = countValues(columns, 'oneHot')
   const names = formatList(listNames(columns), 20)
   const lists = columns.some(({ name, size }) => ELEMENT.test(name) || size !== undefined)
     ? '. Lists of different lengths and their masks need manifests written by hand: see docs/kinds/edgemodel.md#padding'

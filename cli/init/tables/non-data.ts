@@ -8,7 +8,8 @@ import { type Cells, countValue } from './table.ts'
 
 /** Removes these lines from the columns, and counts them. `isWhole` says that the cells reach to the end of the file. */
 export function dropNonData(columns: ReadonlyMap<string, Cells>, isWhole: boolean): Skipped {
-  const [all, names] = [[...columns.values()], [...columns.keys()]]
+  const all = [...columns.values()]
+  const names = [...columns.keys()]
   const reasons = (all[0]?.first ?? []).map((_, row) => findReason(all, names, row))
   if (isWhole) markNotes(all, reasons)
   const hasHeaders = [...columns].every(([name, { counts }]) => counts.has(name))

@@ -40,7 +40,8 @@ export interface Clock {
 
 const HOUR_NAME = /^(?:hr|hour)$/i
 const MAX_GROUP_COLUMNS = 3
-const [MAX_SMOOTHED, MIN_SMOOTHING] = [2000, 3]
+const MAX_SMOOTHED = 2000
+const MIN_SMOOTHING = 3
 const DAY_MS = 86_400_000
 const DEFAULT_WINDOW = 24
 

@@ -265,7 +265,8 @@ function describeModel(
   found: { tables: readonly Table[]; dropped: readonly string[] },
 ): Commented<ModelFields> {
   const { tables, dropped } = found
-  const [rows, isPartial] = [sumBy(tables, (table) => table.rows), tables.some((table) => table.isPartial)]
+  const rows = sumBy(tables, (table) => table.rows)
+  const isPartial = tables.some((table) => table.isPartial)
   const comments: Record<string, string> = {
     inputs: [
       'Standard scales a number by its mean and deviation over all nodes.',
@@ -315,7 +316,8 @@ function noteDoubts(used: readonly Profile[], label: Profile | undefined): strin
   const count = (counts: Profile['counts']): number =>
     sumBy(counts, (own) => sumBy(label?.missing.keys() ?? [], (text) => own.get(text)))
   const nodes = label?.cells.length
-  const [rows, tested] = [count(label?.counts.slice(0, nodes) ?? []), count(label?.counts.slice(nodes) ?? [])]
+  const rows = count(label?.counts.slice(0, nodes) ?? [])
+  const tested = count(label?.counts.slice(nodes) ?? [])
   const ofTest = tested > 0 ? `, and ${tested} in the test set` : ''
   const codes = used.filter((column) => column !== label && mayBeCode(column))
   const note = `check ${formatNames(codes)}: these numbers are taken as quantities; if they are codes or identifiers, start again with --ignore`

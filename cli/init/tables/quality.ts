@@ -13,7 +13,9 @@ const RULES = {
 /** In an OPC UA status code, one of the two highest bits marks an uncertain or bad value. */
 const UA_UNCERTAIN = 2 ** 30
 /** In an OPC DA quality, these bits are the status and substatus. A good value is plain or locally overridden. */
-const [DA_STATUS, DA_GOOD, DA_OVERRIDE] = [0xfc, 0xc0, 0xd8]
+const DA_STATUS = 0xfc
+const DA_GOOD = 0xc0
+const DA_OVERRIDE = 0xd8
 
 export interface Quality {
   /** Absent if the good values are unknown. */

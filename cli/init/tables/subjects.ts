@@ -63,7 +63,8 @@ export function findSubjects(columns: readonly Profile[]): Subject[] {
 
 function rate(column: Profile, columns: readonly Profile[]): (Subject & { score: number }) | undefined {
   const { name, cells } = column
-  const [isPerson, isNamed] = [PERSON.test(toPlain(name)), isNamedLikeSubject(name)]
+  const isPerson = PERSON.test(toPlain(name))
+  const isNamed = isNamedLikeSubject(name)
   if (!isNamed && QUANTITY.test(toPlain(name))) return undefined
   const layout = describeLayout(column)
   const fewest = Math.min(...layout.sizes.map(({ size }) => size))
@@ -77,7 +78,8 @@ function rate(column: Profile, columns: readonly Profile[]): (Subject & { score:
 
 function rateNamed({ column, isPerson, fewest }: Subject, layout: Layout): number | undefined {
   const isWord = isPerson || THING.test(toPlain(column.name))
-  const [isApart, isRun] = [areApart(layout), isContiguous(layout)]
+  const isApart = areApart(layout)
+  const isRun = isContiguous(layout)
   if (!isWord && !isApart && isCounter(column)) return undefined
   const isNumbering = (isRun || isPerson) && fewest >= FEW_SUBJECTS && isNumbered(column)
   if (fewest < MANY_SUBJECTS && !isApart && !isNumbering) return undefined
@@ -90,7 +92,8 @@ function rateUnnamed(
   layout: Layout,
   columns: readonly Profile[],
 ): number | undefined {
-  const [isApart, isRun] = [areApart(layout), isContiguous(layout)]
+  const isApart = areApart(layout)
+  const isRun = isContiguous(layout)
   const isRising =
     isRun && isNumbered(column) && layout.sizes.every((sizes) => isAscending([...sizes.keys()]))
   if (fewest < FEW_SUBJECTS || layout.distinct < 2 * FEW_SUBJECTS || !(isApart || isRising)) return undefined
@@ -139,7 +142,8 @@ function areApart({ sizes, distinct }: Layout): boolean {
 /** Whether most rows add 1. With `within`, any rise will do, if it starts again when that column changes. */
 function isCounter({ cells }: Profile, within?: Profile): boolean {
   const fitting = cells.map((first, node) => {
-    const [numbers, keys = []] = [first.slice(0, MAX_COUNTED).map(toNumber), within?.cells[node]]
+    const numbers = first.slice(0, MAX_COUNTED).map(toNumber)
+    const keys = within?.cells[node] ?? []
     const getStep = (row: number): number => (numbers[row] as number) - (numbers[row - 1] ?? NaN)
     const starts = [...numbers.keys()].filter((row) => row > 0 && keys[row] !== keys[row - 1])
     const rises = sumBy(numbers.keys(), (row) => Number(within ? getStep(row) > 0 : getStep(row) === 1))

@@ -42,7 +42,8 @@ export class LocalAgents {
   }
 
   async start(): Promise<void> {
-    const [folder, { client, agents: settings }] = [this.#folder, this.#plane]
+    const folder = this.#folder
+    const { client, agents: settings } = this.#plane
     const withAgent = folder.nodes.filter(
       (node) => needsCharge(folder) || this.#isServing(node) || this.#collectorNodes?.has(node.metadata.name),
     )

@@ -31,7 +31,8 @@ it.each([
     dataset: { hostPath: '/srv/traffic', files: 'day-*.csv' },
   },
 ])('creates a link at the path that the pod reads: $name', ({ file, dataset }) => {
-  const [dataDir, disk] = [join(root, 'device-1'), join(root, 'disk')]
+  const dataDir = join(root, 'device-1')
+  const disk = join(root, 'disk')
   mkdirSync(dirname(join(dataDir, file)), { recursive: true })
   writeFileSync(join(dataDir, file), file)
   expect(linkDatasets(disk, dataDir, [dataset, { hostPath: '/srv/other.csv' }])).toEqual(['/srv/other.csv'])

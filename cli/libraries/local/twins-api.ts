@@ -15,7 +15,8 @@ export interface LocalTwinsApi {
 export async function prepareTwinsApi(dir: string, now: number): Promise<LocalTwinsApi> {
   const { authority, key, certificate } = await createTwinsCertificates('tributary-system', now)
   const token = randomBytes(32).toString('base64url')
-  const [caFile, tokenFile] = [join(dir, 'twins-ca.crt'), join(dir, 'twins-token')]
+  const caFile = join(dir, 'twins-ca.crt')
+  const tokenFile = join(dir, 'twins-token')
   await writeFile(caFile, authority)
   await writeFile(tokenFile, token, { mode: 0o600 })
   const digest = (text: string): Buffer => hash('sha256', text, 'buffer')

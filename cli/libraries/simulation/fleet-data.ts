@@ -166,7 +166,8 @@ export function buildDevices(
   const speeds = drawSpeeds(fleet.seed, settings)
   const selects = campaign.rounds.some(({ spec }) => spec.participants.selection)
   return names.flatMap((name, index) => {
-    const [deviceData, speed] = [data.get(name), speeds[index]]
+    const deviceData = data.get(name)
+    const speed = speeds[index]
     if (!deviceData || !speed) return []
     return [
       {

@@ -27,7 +27,8 @@ export async function loadSourceBytes(
   model: Manifest<EdgeModelSpec>,
 ): Promise<Uint8Array> {
   const { metadata, spec } = model
-  const [storageUri, digest] = [getLocalUri(model), spec.source?.digest]
+  const storageUri = getLocalUri(model)
+  const digest = spec.source?.digest
   const fail = (field: string, text: string): never => {
     throw new InvalidFolderError([inField(model, `spec.source.${field}`, text)])
   }

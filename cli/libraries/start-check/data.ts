@@ -56,7 +56,8 @@ export async function checkData(
   { isQuick, onJudged }: DataOptions,
 ): Promise<StartFinding[]> {
   const { folder, round, observed, manifest } = campaign
-  const [plan, { eligible }] = [planCampaign(observed), assessNodes(observed)]
+  const plan = planCampaign(observed)
+  const { eligible } = assessNodes(observed)
   const { guarantee } = resolveProtection(round.spec) ?? {}
   const { columns = 0, classes = 0, labels } = plan.training.survey ?? {}
   const survey = new SurveyAggregator(columns, classes, labels)
@@ -97,7 +98,8 @@ function judge(
   survey: SurveyAggregator | undefined,
 ): StartFinding[] {
   const { round, observed } = campaign
-  const [{ length }, { minUpdates }] = [assessNodes(observed).eligible, round.spec.completion]
+  const { length } = assessNodes(observed).eligible
+  const { minUpdates } = round.spec.completion
   const groups = Map.groupBy(failures, ({ error }) => getProblem(error))
   const findings = [...groups.values()].flatMap((group) => describeFailures(campaign, group))
   const able = length - failures.length
@@ -113,7 +115,8 @@ function judge(
 }
 
 function checkSurvey({ folder, round, observed }: Campaign, survey: SurveyAggregator): StartFinding[] {
-  const [plan, model] = [planCampaign(observed), findCampaignModel(folder, round)]
+  const plan = planCampaign(observed)
+  const model = findCampaignModel(folder, round)
   if (!model || !plan.training.survey) return []
   const unlearnt = getDataNeedingSurvey(serializeDataSpec(model.spec))
   const problem = validateSurvey({ plan }, survey.statistics(), { unlearnt })

@@ -57,10 +57,8 @@ export class DataJudge {
   #judgeMemory(): StartFinding[] {
     if (this.#tooLarge.size === 0) return []
     const rows = Math.max(...this.#tooLarge.values())
-    const [need, limit] = [
-      formatMemoryNeed(this.#podBytes + rows),
-      formatMemoryLimit(getPodLimit(this.#round.spec) ?? 0),
-    ]
+    const need = formatMemoryNeed(this.#podBytes + rows)
+    const limit = formatMemoryLimit(getPodLimit(this.#round.spec) ?? 0)
     const message = `${formatList([...this.#tooLarge.keys()], 3)}: on a cluster, a pod needs up to ${need} with the rows of its table, but template.resources.limits.memory is ${limit}; raise it`
     return [{ ...toBlocker(locate(this.#round, 'spec.template', message)), reason: MEMORY_LIMIT_LOW }]
   }

@@ -60,7 +60,8 @@ async function prepareSamples(
     return undefined
   }
   const { local, survey } = plan.training
-  const [samples, split] = [new CampaignSamples(read), getSplitSettings(local)]
+  const samples = new CampaignSamples(read)
+  const split = getSplitSettings(local)
   const summary = survey && (await samples.survey({ kind: 'survey', ...split, ...survey }))
   const rows = guarantee?.type === 'Rows' ? { guarantee, secret: new Uint8Array() } : undefined
   if (manifest) {

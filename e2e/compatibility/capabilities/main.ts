@@ -32,6 +32,7 @@ const sections = [...releases].toReversed().map(([since, rows]) => {
 })
 
 const page = readFileSync(PAGE, 'utf8')
-const [start, end] = [page.indexOf(START), page.indexOf(END)]
+const start = page.indexOf(START)
+const end = page.indexOf(END)
 if (start < 0 || end < start) throw new Error(`${PAGE.pathname} must contain ${START} and then ${END}`)
 writeFileSync(PAGE, [page.slice(0, start) + START, ...sections, page.slice(end)].join('\n\n'))

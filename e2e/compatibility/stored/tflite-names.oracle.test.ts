@@ -35,7 +35,8 @@ it(
     const configuration = { frozen: ['conv2d_1.kernel.2'] }
     const { onnx } = await trainAndPublish(stored, { configuration }, join(folder.path, 'model'))
 
-    const [before, after] = [readModel(stored).initializers, readModel(onnx).initializers]
+    const before = readModel(stored).initializers
+    const after = readModel(onnx).initializers
     expect(listKernels(after.keys())).toEqual(KERNELS)
     const isChanged = (name: string): boolean =>
       String(before.get(name)?.data) !== String(after.get(name)?.data)

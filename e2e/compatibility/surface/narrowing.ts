@@ -23,7 +23,8 @@ export function checkPattern(before: Schema, after: Schema): string[] {
 }
 
 export function checkRules(before: Schema, after: Schema): string[] {
-  const [released, present] = [getRules(before), getRules(after)]
+  const released = getRules(before)
+  const present = getRules(after)
   const replaced = released.filter((rule) => !present.includes(rule))
   return present
     .filter((rule) => !released.includes(rule) && !needsNewField(rule, before, after))
@@ -140,7 +141,8 @@ function getRules(schema: Schema): string[] {
 function shareFields(one: string, other: string): boolean {
   const fieldsIn = (rule: string): string[] =>
     [...rule.matchAll(/\bself\.(\w+)\b(?!\()/g)].map(([, name = '']) => name)
-  const [first, second] = [fieldsIn(one), fieldsIn(other)]
+  const first = fieldsIn(one)
+  const second = fieldsIn(other)
   return first.length === 0 || second.length === 0 || first.some((name) => second.includes(name))
 }
 

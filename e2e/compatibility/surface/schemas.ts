@@ -84,7 +84,8 @@ function checkAlternatives(before: Schema, after: Schema): string[] {
 }
 
 function checkDefault(before: Schema, after: Schema): string[] {
-  const [from, to] = [before['default'], after['default']]
+  const from = before['default']
+  const to = after['default']
   return from === undefined || isDeepStrictEqual(from, to)
     ? []
     : [`the default was ${JSON.stringify(from)} and is ${JSON.stringify(to)}`]
@@ -117,7 +118,8 @@ function checkSubschema(
   after: Schema,
   { keyword, path }: { keyword: string; path: string },
 ): string[] {
-  const [from, to] = [before[keyword], after[keyword]]
+  const from = before[keyword]
+  const to = after[keyword]
   if (to === undefined || to === true) return []
   if (to === false) return from === false ? [] : [`${path}: nothing is accepted here any more`]
   return findBreakingChanges(typeof from === 'object' ? (from as Schema) : {}, to as Schema, path)

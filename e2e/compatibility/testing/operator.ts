@@ -18,7 +18,8 @@ import type {
 import { CAMPAIGN, MODEL } from './campaign.ts'
 
 const NAMES = { namespace: 'city', name: 'traffic' }
-const [TYPE_META, FINALIZERS] = [{ apiVersion: API_VERSION }, [FINALIZER]]
+const TYPE_META = { apiVersion: API_VERSION }
+const FINALIZERS = [FINALIZER]
 const CREATED = { generation: 1, resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z' }
 
 export interface Decisions {
@@ -63,10 +64,8 @@ export async function computeDecisions(hub: HubClient, rollout?: object): Promis
     hub,
     now: () => Date.now(),
   }
-  const [modelView, campaignView] = [
-    await observeModel(sources, NAMES),
-    await observeCampaign(sources, NAMES),
-  ]
+  const modelView = await observeModel(sources, NAMES)
+  const campaignView = await observeCampaign(sources, NAMES)
   if (!modelView || !campaignView) throw new Error('unreachable: both are in the caches')
   const { status, actions } = decideCampaign(campaignView)
   return {

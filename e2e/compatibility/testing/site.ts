@@ -86,7 +86,8 @@ export class Site {
   /** @param unixMs the time at which the programs' clocks start; defaults to the real time */
   static async open(unixMs?: number): Promise<Site> {
     const root = await mkdtemp(join(tmpdir(), 'tributary-site-'))
-    const [folder, secrets] = [join(root, 'kept'), join(root, 'secrets')]
+    const folder = join(root, 'kept')
+    const secrets = join(root, 'secrets')
     for (const each of [folder, secrets]) await mkdir(each)
     const [cluster, port] = await Promise.all([startCluster(secrets), findStablePort()])
     const preloads = unixMs === undefined ? [] : [clockAt(unixMs)]

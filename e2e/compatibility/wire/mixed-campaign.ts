@@ -10,7 +10,8 @@ import { type NodeName, buildPlan } from '../testing/campaign.ts'
 import { describeRelease } from '../testing/describe-release.ts'
 import { Site } from '../testing/site.ts'
 
-const [ZONE_NODE, DIRECT_NODE] = ['edge-a', 'edge-e'] as const
+const ZONE_NODE = 'edge-a'
+const DIRECT_NODE = 'edge-e'
 const MEMBERS: readonly NodeName[] = [ZONE_NODE, DIRECT_NODE]
 
 let site: Site

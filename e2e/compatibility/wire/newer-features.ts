@@ -27,7 +27,9 @@ import { buildPlan, generateSamples, type NodeName } from '../testing/campaign.t
 import { describeRelease, type GetSources, TIMEOUT_MS } from '../testing/describe-release.ts'
 import { Site } from '../testing/site.ts'
 
-const [ZONE_NODE, OLD_NODE, NEW_NODE] = ['edge-a', 'edge-e', 'edge-f'] as const
+const ZONE_NODE = 'edge-a'
+const OLD_NODE = 'edge-e'
+const NEW_NODE = 'edge-f'
 const EVALUATION = JSON.stringify({ minimumSamples: 1 })
 const SCALED = { columns: ['a', 'b', 'c', 'd'].map((name) => ({ name, center: 0, width: 1 })) }
 
@@ -118,7 +120,7 @@ function testCampaigns(released: GetSources): void {
     await site.apply({ ...planned, tracksNodes: true, round: round && { ...round, ...updates } })
     await site.startController(released(), 'east')
     await site.startPod(released(), OLD_NODE)
-    for (const node of [ZONE_NODE, NEW_NODE]) await site.startPod(PRESENT, node)
+    for (const node of [ZONE_NODE, NEW_NODE] as const) await site.startPod(PRESENT, node)
     await site.waitForRound(1)
     const { current } = await site.campaign()
     expect(current).toMatchObject({ evaluations: 3, details: { nodes: 1, withheld: { NotSupported: 2 } } })

@@ -11,7 +11,9 @@ import type { Program } from '../testing/program.ts'
 import { describeRelease } from '../testing/describe-release.ts'
 import { Site } from '../testing/site.ts'
 
-const [ZONE_NODE, OLD_NODE, FLAGGED_NODE] = ['edge-a', 'edge-e', 'edge-f'] as const
+const ZONE_NODE = 'edge-a'
+const OLD_NODE = 'edge-e'
+const FLAGGED_NODE = 'edge-f'
 
 const PROTECTION: Protection = {
   clipping: { type: 'Fixed', maximumNorm: 1 },

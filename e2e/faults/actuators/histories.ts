@@ -91,7 +91,8 @@ function evaluateDevice(
 /** Kills and restarts broker and collector at random. Returns the time of the collector's last recovery. */
 async function injectPlantOutages(plant: Plant, rng: Rng, stormMs: number): Promise<number> {
   for (let leftMs = stormMs; leftMs > 0;) {
-    const [uptimeMs, outageMs] = [rng.between(0.1, 0.4) * stormMs, rng.between(0.05, 0.25) * stormMs]
+    const uptimeMs = rng.between(0.1, 0.4) * stormMs
+    const outageMs = rng.between(0.05, 0.25) * stormMs
     const away = rng.pick({ broker: 2, collector: 2, both: 1 })
     leftMs -= uptimeMs + outageMs
     await delay(uptimeMs)

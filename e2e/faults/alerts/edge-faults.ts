@@ -67,7 +67,8 @@ export async function failGate(observer: Observer): Promise<void> {
 /** The operator stops meanwhile. That must neither resolve nor restart the agents' alert. */
 export async function breakAgentsAndStopOperator(observer: Observer): Promise<void> {
   const { cluster } = observer
-  const [fault, alert] = ['missing agent image', 'TributaryRolloutStuck'] as const
+  const fault = 'missing agent image'
+  const alert = 'TributaryRolloutStuck'
   const daemonSet = ['daemonset/tributary-agent', `--namespace=${NAMESPACE}`]
   const containers = [{ name: 'agent', image: 'tributary/missing', imagePullPolicy: 'Never' }]
   await cluster.kubectl([

@@ -33,7 +33,8 @@ const READING = {
 
 export async function silenceSensor(observer: Observer): Promise<void> {
   const { cluster } = observer
-  const [fault, alert] = ['silent sensor', 'TributaryActuatorFailSafe'] as const
+  const fault = 'silent sensor'
+  const alert = 'TributaryActuatorFailSafe'
   const broker = await startBroker(cluster, NODE)
   const client = await connectAsync(broker.address)
   try {

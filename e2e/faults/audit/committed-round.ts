@@ -94,8 +94,10 @@ export class CommittedRound implements AsyncDisposable {
    * a Nodes guarantee with a zero base, and the caller should compare some of its results with those of `merge`.
    */
   async load(): Promise<(noiseKey: Uint8Array) => Promise<MergedRound>> {
-    const [campaign, round] = [this.#campaign, this.#round]
-    const [prepared, { start }] = [await prepareNoise(campaign, round), campaign]
+    const campaign = this.#campaign
+    const round = this.#round
+    const prepared = await prepareNoise(campaign, round)
+    const { start } = campaign
     if (!prepared || !start) throw new Error('the campaign has no Nodes guarantee')
     const updates: TestUpdate[] = []
     for (const { open, ...update } of updatesToMerge(campaign, round, { blobs: this.#blobs, kernels }))
@@ -144,8 +146,10 @@ export class CommittedRound implements AsyncDisposable {
 
   /** An update that the hub rejects is left out. */
   async #submit(participant: string, { values, samples }: NodeUpdate): Promise<void> {
-    const [round, bytes] = [this.#round, toBytes(values)]
-    const [directory, digest] = [round.uploadDirectory(participant), computeDigest(bytes)]
+    const round = this.#round
+    const bytes = toBytes(values)
+    const directory = round.uploadDirectory(participant)
+    const digest = computeDigest(bytes)
     const transfer = { offset: 0, length: bytes.length, digest, parameters: round.attempt.base.digest }
     const target = { campaign: this.#campaign, round, participant, directory }
     const candidate = createUpdateCandidate(target, { ...transfer, samples, steps: 1, loss: 0 })

@@ -101,7 +101,8 @@ export class World {
   /** The returned pass reconciles the cached campaigns and budgets for which `isDue` is true, concurrently. */
   startOperator(faults: Faults): (isDue?: (object: KubeObject) => boolean) => Promise<boolean> {
     const life = { hasCrashed: false }
-    const [client, hub] = [withFaults(this.client, faults, life), withFaults(this.hub, faults, life)]
+    const client = withFaults(this.client, faults, life)
+    const hub = withFaults(this.hub, faults, life)
     const sources = {
       campaigns: this.#getCache(federatedRounds),
       budgets: this.#getCache(privacyBudgets),

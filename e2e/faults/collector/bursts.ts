@@ -21,7 +21,8 @@ export async function sendBursts(sent: number): Promise<{ sent: number; stored: 
         ),
       )
     }
-    let [stored, lastRowAt] = [0, performance.now()]
+    let stored = 0
+    let lastRowAt = performance.now()
     while (stored < sent && performance.now() - lastRowAt < QUIET_MS) {
       await delay(250)
       const { length } = fixture.counts()

@@ -107,7 +107,8 @@ async function checkMlflow(cluster: Cluster): Promise<Row[]> {
       const printed = await run(process.execPath, [...command, `--kubeconfig=${cluster.kubeconfig}`])
       return printed.split('\n').filter((line) => line.includes(`: ${result} run `)).length
     }
-    const [created, unchanged] = [await countRuns('created'), await countRuns('unchanged')]
+    const created = await countRuns('created')
+    const unchanged = await countRuns('unchanged')
     return [
       row({ name: 'runs created in MLflow', value: created, goal: ROUNDS.length, unit: 'runs' }),
       row({

@@ -15,7 +15,8 @@ import { reply, serveFile, startFileServer } from '#federation/storage/http/test
 import { computeDigest } from '#util/digest.ts'
 import { countServingNodes, type ResNet } from './resnet.ts'
 
-const [OWNER, STRANGER] = ['imports-owner', 'imports-stranger']
+const OWNER = 'imports-owner'
+const STRANGER = 'imports-stranger'
 const AUTHORITY = 'imports-servers'
 const AUTHORIZATION = 'Bearer imports'
 
@@ -31,7 +32,8 @@ export async function downloadFromServers(cluster: Cluster, resnet: ResNet): Pro
   const address = cluster.nodeAddress(cloudNode(cluster)).replace(/\d+$/, '1')
   const tls = await writeTrustedCertificate(dirname(resnet.file), address)
   const bytes = await readFile(resnet.file)
-  const [front, storage] = [await startFileServer(tls, address), await startFileServer(tls, address)]
+  const front = await startFileServer(tls, address)
+  const storage = await startFileServer(tls, address)
   const [registry, s3] = await Promise.all([
     startRegistry({ auth: 'token', address }),
     startS3Server({ address }),
@@ -81,10 +83,8 @@ async function importAll(cluster: Cluster, resnet: ResNet, routes: Route[], dige
   const rows: Row[] = []
   let denied = 0
   for (const { name, route, storageUri, secret } of routes) {
-    const [ref, source] = [
-      { namespace: OWNER, name },
-      { storageUri, digest },
-    ]
+    const ref = { namespace: OWNER, name }
+    const source = { storageUri, digest }
     await createSecret(cluster, OWNER, name, secret)
     const startedMs = performance.now()
     await createModel(cluster, ref, { source })

@@ -132,7 +132,8 @@ class ChaosRun {
 
   async #plan(round: number): Promise<void> {
     const { settings, operator, topology } = this.#context
-    const [rounds, minimumUpdates] = [settings.rounds, Math.ceil(settings.participants / 2)]
+    const rounds = settings.rounds
+    const minimumUpdates = Math.ceil(settings.participants / 2)
     await operator.plan({ round, rounds, nodes: this.#nodes, minimumUpdates, zones: topology.zones })
   }
 

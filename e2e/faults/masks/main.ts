@@ -23,10 +23,8 @@ const SCENARIOS = [
 // A run mostly waits, so all share the machine.
 const results = await Promise.all(
   SCENARIOS.map(async (scenario, index) => {
-    const [seed, rounds] = [
-      `${String(values.seed)} ${index}`,
-      Math.ceil(scenario.rounds * Number(values.fraction)),
-    ]
+    const seed = `${String(values.seed)} ${index}`
+    const rounds = Math.ceil(scenario.rounds * Number(values.fraction))
     return runScenario({ ...scenario, seed, rounds }, (round) => {
       process.stdout.write(`${seed}: round ${round} of ${rounds}\n`)
       return 'continue'

@@ -118,7 +118,8 @@ async function startTestbed(scenario: Scenario, faults: NetworkFaults, stack: As
     { process: hub, orders: hubOrders, operations: all.length * OPERATIONS_PER_NODE.hub },
   ]
   for (const half of [0, 1]) {
-    const [indexes, orders] = [all.filter((index) => index % 2 === half), join(folder, `pods-${half}.crash`)]
+    const indexes = all.filter((index) => index % 2 === half)
+    const orders = join(folder, `pods-${half}.crash`)
     const pods = new Pods(
       { scenario, indexes, folder, operatorKey, ...hub.endpoint, port: link.port },
       orders,

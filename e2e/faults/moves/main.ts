@@ -22,7 +22,8 @@ import { imagesUp } from '#e2e/product/up.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import { runOnCluster } from '../on-cluster.ts'
 
-const [FIRST, SECOND] = ['cloud-1', 'cloud-2']
+const FIRST = 'cloud-1'
+const SECOND = 'cloud-2'
 const MODEL = { namespace: 'moves', name: EXAMPLE }
 const STORAGE_CLASS = 'local-path'
 const ROUNDS = 4

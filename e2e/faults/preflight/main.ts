@@ -20,12 +20,11 @@ await runOnCluster({ name: 'preflight', topology }, async (cluster, progress) =>
     waves.push(
       await step(progress, wave.map(({ reason }) => reason).join(', '), () => runWave(site, wave, progress)),
     )
-  const [named, fixed, wrong] = [
-    waves.flatMap((w) => w.named),
-    waves.flatMap((w) => w.fixed),
-    waves.flatMap((w) => w.wrong),
-  ]
-  const [all, unit] = [WAVES.flat(), 'mistakes']
+  const named = waves.flatMap((w) => w.named)
+  const fixed = waves.flatMap((w) => w.fixed)
+  const wrong = waves.flatMap((w) => w.wrong)
+  const all = WAVES.flat()
+  const unit = 'mistakes'
   const withCommand = all.filter(({ fix }) => fix).length
   return {
     rows: [

@@ -18,7 +18,8 @@ export interface Clone {
 }
 
 export async function cloneForNobody(scratch: string): Promise<Clone> {
-  const [home, dir] = [path.join(scratch, 'home'), path.join(scratch, 'another checkout')]
+  const home = path.join(scratch, 'home')
+  const dir = path.join(scratch, 'another checkout')
   await chmod(scratch, 0o755)
   await mkdir(home)
   const clone = ['git', 'clone', '--quiet', '--depth=1', pathToFileURL(checkoutFolder).href, dir]

@@ -36,7 +36,9 @@ export async function measureIdleWrites(
   idleMs: number,
 ): Promise<IdleWrites> {
   const end = performance.now() + TIMEOUT_MS
-  let [objects, files, sinceMs] = [writes.length, await snapshotFiles(folder), performance.now()]
+  let objects = writes.length
+  let files = await snapshotFiles(folder)
+  let sinceMs = performance.now()
   while (performance.now() - sinceMs < QUIET_MS) {
     if (performance.now() > end)
       throw new Error(`timed out waiting for writes to stop: ${writes.slice(-5).join(', ')}`)

@@ -14,7 +14,8 @@ export async function sendRequestsDuring(
   model: string,
   switching: (requests: () => number) => Promise<void>,
 ): Promise<LoadResult> {
-  const [failures, versions] = [[] as string[], new Set<string>()]
+  const failures = [] as string[]
+  const versions = new Set<string>()
   let requests = 0
   let isOver = false
   const runClient = async (agent: string): Promise<void> => {

@@ -29,7 +29,9 @@ import { startRequests } from './requests.ts'
 
 const MINUTE = 60_000
 const REF = { namespace: 'rotation', name: EXAMPLE }
-const [STEADY, CUT, OLD] = ['edge-a1', 'edge-a2', 'edge-b1']
+const STEADY = 'edge-a1'
+const CUT = 'edge-a2'
+const OLD = 'edge-b1'
 const topology = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 4) }
 
 await runOnCluster({ name: 'rotation', topology }, rotate, installWithOldNode)
@@ -67,7 +69,8 @@ async function rotate(cluster: Cluster, progress: Progress): Promise<{ rows: Row
   await waitForCompletion(cluster, REF, 5 * MINUTE)
   await waitForServed(cluster, REF, 2)
   const { sent, failures } = await requests.stop()
-  const [accepted, rounds] = [await countAccepted(cluster), await merged.stop()]
+  const accepted = await countAccepted(cluster)
+  const rounds = await merged.stop()
   await step(progress, 'restart everything and roll back', async () => {
     await restartEverything(cluster)
     await patch(cluster, 'edgemodel', { rollout: { version: 1 } })

@@ -31,7 +31,8 @@ export async function killRepeatedly(
   const outcome = { old: 0, next: 0, wrong: 0 }
   await pointTo(1)
   for (let kill = 0; kill < kills; kill++) {
-    const [before, after] = [2 * kill + 2, 2 * kill + 3]
+    const before = 2 * kill + 2
+    const after = 2 * kill + 3
     await using device = new Device(options)
     await device.waitForVersion(before - 1)
     await pointTo(before)

@@ -130,7 +130,9 @@ class LinkMonitor {
   readonly #timer: NodeJS.Timeout
 
   constructor(link: Link, direction: Direction, silentAfter = Infinity) {
-    let [crossed, since, silenced] = [0, performance.now(), false]
+    let crossed = 0
+    let since = performance.now()
+    let silenced = false
     this.#timer = setInterval(() => {
       const now = performance.now()
       if (link.crossed[direction] !== crossed) {

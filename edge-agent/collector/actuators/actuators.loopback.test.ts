@@ -125,7 +125,8 @@ it('sends the fail-safe command to a device that has been silent since its senso
 })
 
 it("still reaches the agent after the agent's TLS certificate and tokens are rotated", async () => {
-  const [agentDir, collectorDir] = [join(folder, 'protection'), join(folder, 'secrets', 'access')]
+  const agentDir = join(folder, 'protection')
+  const collectorDir = join(folder, 'secrets', 'access')
   const write = async (into: string, files: Record<string, string>) => {
     await mkdir(into, { recursive: true })
     for (const [name, text] of Object.entries(files)) await writeFile(join(into, name), text)

@@ -540,7 +540,8 @@ it('triggers the fail-safe when the target cannot represent the set point', asyn
 
 describe('an actuator on a camera', () => {
   it("builds no backlog behind a slow model, and sends each camera's newest frame next", async () => {
-    const [asked, answers]: [unknown[], (() => void)[]] = [[], []]
+    const asked: unknown[] = []
+    const answers: (() => void)[] = []
     const predict = async ({ sample }: PredictionRequest) => {
       asked.push(sample[0]?.jpeg?.[0])
       await new Promise<void>((resolve) => answers.push(resolve))

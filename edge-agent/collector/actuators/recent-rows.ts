@@ -32,9 +32,11 @@ export function readRecentRows(
     // Old frames are of no use. Their index is ordered by digest, so using it would sort all frames.
     const from = frames ? 'time, device FROM readings NOT INDEXED' : '* FROM readings'
     const newest = database.prepare(`SELECT ${from} ORDER BY rowid DESC LIMIT ?`).iterate(MAX_ROWS)
-    let [scanned, newestMs] = [0, -Infinity]
+    let scanned = 0
+    let newestMs = -Infinity
     for (const row of newest) {
-      const [timeMs, device] = [Number(row['time']), String(row['device'])]
+      const timeMs = Number(row['time'])
+      const device = String(row['device'])
       newestMs = Math.max(newestMs, timeMs)
       scanned += 1
       if (scanned > limits.among && timeMs < newestMs - limits.beforeMs) break

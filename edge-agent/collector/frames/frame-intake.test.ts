@@ -8,7 +8,8 @@ import { FrameIntake, MAX_CAMERAS } from './frame-intake.ts'
 const FRIGATE = { mqtt: { address: 'mqtt://127.0.0.1', topic: 'frigate/{device}/{label}/snapshot' } }
 
 function createIntake(fields?: object) {
-  const [stored, acted]: [Row[], Row[]] = [[], []]
+  const stored: Row[] = []
+  const acted: Row[] = []
   const listeners = { store: (row: Row) => stored.push(row), act: (row: Row) => acted.push(row) }
   const intake = new FrameIntake(makeCamera(fields), 'edge-a', listeners)
   const send = (

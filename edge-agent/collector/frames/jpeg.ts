@@ -3,8 +3,11 @@
 
 export const JPEG_START = Buffer.from([0xff, 0xd8, 0xff])
 
-const [SOI, EOI, SOS] = [0xd8, 0xd9, 0xda]
-const [FIRST_RESTART, LAST_RESTART] = [0xd0, 0xd7]
+const SOI = 0xd8
+const EOI = 0xd9
+const SOS = 0xda
+const FIRST_RESTART = 0xd0
+const LAST_RESTART = 0xd7
 /** The lowest marker that has a segment. Lower values after 0xff are stuffing or stray bytes. */
 const FIRST_SEGMENT = 0xc0
 

@@ -27,7 +27,8 @@ export const MAX_CLOCK_SKEW_MS = 60_000
 const GRACE_MS = 5_000
 const HOUR_MS = 3_600_000
 /** Number of steps kept per device. */
-const [MIN_STEPS, MAX_STEPS] = [2, 8]
+const MIN_STEPS = 2
+const MAX_STEPS = 8
 /** Limit on devices × steps × properties. Above this limit, each device keeps only MIN_STEPS steps. */
 const MAX_AGGREGATES = 50_000
 /** Limits persisted steps to about a tenth of the database. */

@@ -38,7 +38,8 @@ const HARMLESS = new Set([
 const HIGH_SHARE = 0.1
 const MIN_SKIPS = 5
 /** The drop rate covers two periods. A period ends once it meets both minimums, or after MAX_PERIOD_MS. */
-const [PERIOD_MS, PERIOD_READINGS] = [150_000, 20]
+const PERIOD_MS = 150_000
+const PERIOD_READINGS = 20
 const MAX_PERIOD_MS = 3_600_000
 
 interface Period {
@@ -87,7 +88,8 @@ export class SkipCounter {
 
   /** Describes the most frequent reason if a high share of recent readings was dropped. */
   describeHighShare(): string | undefined {
-    const [previous, current] = [this.#previous, this.#current]
+    const previous = this.#previous
+    const current = this.#current
     const skipped = previous.skipped + current.skipped
     if (skipped < MIN_SKIPS || skipped <= HIGH_SHARE * (skipped + previous.taken + current.taken))
       return undefined

@@ -3,7 +3,9 @@ import { LruMap } from '#util/lru-map.ts'
 
 const MINUTE_MS = 60_000
 /** Time zones differ from UTC by 1 to 14 hours, in multiples of 15 minutes. */
-const [QUARTER_MS, MIN_OFFSET_MS, MAX_OFFSET_MS] = [15 * MINUTE_MS, 60 * MINUTE_MS, 14 * 60 * MINUTE_MS]
+const QUARTER_MS = 15 * MINUTE_MS
+const MIN_OFFSET_MS = 60 * MINUTE_MS
+const MAX_OFFSET_MS = 14 * 60 * MINUTE_MS
 const TOLERANCE_MS = 3 * MINUTE_MS
 
 export class AssumedUtcTracker {

@@ -44,7 +44,8 @@ beforeAll(async () => {
   await served.add('color', colorModel())
   await served.add('mask', maskModel())
   for (const [name, size] of Object.entries({ map: 2, large: 512 })) {
-    const [nodes, inputs] = [[node('Relu', ['x'], 'y')], [x('batch', 3, size, size)]]
+    const nodes = [node('Relu', ['x'], 'y')]
+    const inputs = [x('batch', 3, size, size)]
     await served.add(name, applyDataSettings(modelBytes({ nodes, initializers: {}, inputs }), '{"image":{}}'))
   }
   server = createAdaptorServer({ fetch: served.app.fetch })

@@ -19,12 +19,11 @@ import { AgentClient } from './agent-client.ts'
 import { AgentConnection } from './agent-connection.ts'
 
 const NAME = 'agent.example'
-const [issued, foreign, misnamed] = [
-  await testCertificate(NAME),
-  await testCertificate(NAME),
-  await testCertificate('other.example'),
-]
-const [own, next] = [await selfSignedCertificate(NAME), await selfSignedCertificate(NAME)]
+const issued = await testCertificate(NAME)
+const foreign = await testCertificate(NAME)
+const misnamed = await testCertificate('other.example')
+const own = await selfSignedCertificate(NAME)
+const next = await selfSignedCertificate(NAME)
 
 /** Starts a server that accepts the token "good". */
 async function start(served: TestCertificate | undefined, files: Record<string, string>) {

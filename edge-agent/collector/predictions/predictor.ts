@@ -111,7 +111,8 @@ export class Predictor {
   /** Marks the device's newest row as still valid. */
   confirm(device: string): void {
     const wanting = this.#consumers.filter((consumer) => consumer.confirm(device))
-    const [rows, nowMs] = [this.#newest.peek(device), this.options.clock()]
+    const rows = this.#newest.peek(device)
+    const nowMs = this.options.clock()
     if (rows) this.request(device, { rows, overMs: nowMs, heardMs: nowMs, isConfirmation: true }, wanting)
   }
 

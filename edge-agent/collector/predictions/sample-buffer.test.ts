@@ -86,7 +86,8 @@ describe('inference input', () => {
   function manyRows(): Row[] {
     const numbers = someNumbers(4000)
     return numbers.flatMap((number, place) => {
-      const [device, minute] = [`d${place % 3}`, Math.floor(place / 3)]
+      const device = `d${place % 3}`
+      const minute = Math.floor(place / 3)
       const values = [
         place % 17 === 0 ? null : number * 10 ** (place % 9),
         place % 5 === 0 ? -0 : 1 / number,
@@ -149,7 +150,8 @@ describe('inference input', () => {
 
   it('is unaffected by a collector restart', () => {
     const rows = manyRows().slice(0, 100)
-    const [before, after] = [new SampleBuffer(form), new SampleBuffer(form)]
+    const before = new SampleBuffer(form)
+    const after = new SampleBuffer(form)
     for (const row of rows.slice(0, 60)) before.add(row)
     const known = readRecentRows(store(rows.slice(0, 60)), sensor, {
       rows: window.rows,

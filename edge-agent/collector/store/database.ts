@@ -33,7 +33,8 @@ const MAX_USED_SHARE = 0.9
 /** One transaction writes at most this fraction of the database's size limit. */
 const MAX_BATCH_SHARE = 0.05
 /** Limits the rows deleted and the pages freed in one cleanup, so that new rows do not wait long. */
-const [MAX_DELETED_ROWS, MAX_FREED_PAGES] = [100_000, 10_000]
+const MAX_DELETED_ROWS = 100_000
+const MAX_FREED_PAGES = 10_000
 /** SQLITE_CORRUPT and SQLITE_NOTADB. */
 const CORRUPT_CODES = new Set([11, 26])
 

@@ -115,7 +115,8 @@ export class Store {
     const reply = await this.#worker.request({ kind: 'write', nowMs, changes })
     const written = expectReply(reply, 'written').results
     for (const [sensor, buffer] of this.#buffers.entries()) {
-      const [outcome, sent] = [written[sensor], changes[sensor]]
+      const outcome = written[sensor]
+      const sent = changes[sensor]
       if (!outcome || !sent) continue
       buffer.counts.stored += outcome.stored
       if (!outcome.failure) continue

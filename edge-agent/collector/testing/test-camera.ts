@@ -38,8 +38,10 @@ export function requireDigest(password: string, listener: RequestListener): Requ
   return (request, response) => {
     const header = request.headers.authorization ?? ''
     const field = (name: string) => new RegExp(`\\b${name}="?([^",]*)`).exec(header)?.[1] ?? ''
-    const [nonce, count] = [field('nonce'), (uses.get(field('nonce')) ?? Infinity) + 1]
-    const [secret, target] = [md5('admin', 'camera', password), md5('GET', request.url ?? '')]
+    const nonce = field('nonce')
+    const count = (uses.get(field('nonce')) ?? Infinity) + 1
+    const secret = md5('admin', 'camera', password)
+    const target = md5('GET', request.url ?? '')
     const expected = md5(secret, nonce, count.toString(16).padStart(8, '0'), field('cnonce'), 'auth', target)
     if (count <= 3 && field('response') === expected) {
       uses.set(nonce, count)

@@ -14,7 +14,8 @@ export function collectChanges(
   maxBytes: number,
 ): { datasets: DatasetTwins[]; isFull: boolean } {
   const datasets: DatasetTwins[] = []
-  let [bytes, count] = [0, 0]
+  let bytes = 0
+  let count = 0
   for (const loop of loops) {
     const group: DatasetTwins = { name: loop.dataset, classes: [], updates: [], removed: [] }
     for (const change of loop.takeChanges()) {

@@ -12,8 +12,10 @@ export interface JsonSize {
 }
 
 const toCharCode = (character: string): number => character.charCodeAt(0)
-const [QUOTE, BACKSLASH] = [toCharCode('"'), toCharCode('\\')]
-const [ZERO, NINE] = [toCharCode('0'), toCharCode('9')]
+const QUOTE = toCharCode('"')
+const BACKSLASH = toCharCode('\\')
+const ZERO = toCharCode('0')
+const NINE = toCharCode('9')
 
 /** Heap bytes (64-bit V8) for the value that each character starts. For example, `"` starts a string. */
 const HEAP_COST = buildCostTable({ ',': 8, '.': 16, e: 16, E: 16, '"': 32, '[': 56, '{': 72, ':': 160 })
@@ -29,7 +31,11 @@ function buildCostTable(costs: Record<string, number>): Int16Array {
 
 /** Accepts any bytes; validation is left to JSON.parse. */
 export function measureJson(bytes: Uint8Array): JsonSize {
-  let [end, level, depth, heap, parser] = [0, 0, 0, 0, 0]
+  let end = 0
+  let level = 0
+  let depth = 0
+  let heap = 0
+  let parser = 0
   while (end < bytes.length && (level > 0 || depth === 0)) {
     const byte = bytes[end] as number
     // Most bytes are digits, which cost nothing.

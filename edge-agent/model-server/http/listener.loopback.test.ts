@@ -23,7 +23,8 @@ import { ENTRY } from '../../testing/edge-process.ts'
 const log = pino({ level: 'silent' })
 const host = '127.0.0.1'
 const servername = 'agent.test'
-const [first, second] = [await selfSignedCertificate(servername), await selfSignedCertificate(servername)]
+const first = await selfSignedCertificate(servername)
+const second = await selfSignedCertificate(servername)
 
 let folder: string
 beforeEach(async () => {
@@ -207,7 +208,8 @@ it.each([false, true])(
       await once(socket, 'readable')
       return socket
     }
-    const [oldest, ...others] = [await sendRequest(), await sendRequest(), await sendRequest()]
+    const oldest = await sendRequest()
+    const others = [await sendRequest(), await sendRequest()]
     expect(await text(oldest)).toMatch(/200 OK.*503 Service Unavailable.*too many connections/s)
     for (const socket of others) expect(await text(socket.end())).toMatch(/^HTTP\/1.1 200 OK.*ok$/s)
     await close()

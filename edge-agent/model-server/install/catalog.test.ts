@@ -43,7 +43,8 @@ it.each([
 
 it('resolves a name again when the models change', () => {
   const catalog = new Catalog()
-  const [city, port] = [parseModelName('city/traffic'), parseModelName('port/traffic')]
+  const city = parseModelName('city/traffic')
+  const port = parseModelName('port/traffic')
   const activate = (model: typeof city) =>
     catalog.activate({
       manifest: publish(model).manifest,

@@ -9,7 +9,8 @@ import { ModelStore } from '../store/store.ts'
 import type { InferenceObserver } from '../runtime/model-thread.ts'
 
 const TRAFFIC = { namespace: 'city', name: 'traffic' }
-const [OLD, NEW] = ['sha256:1', 'sha256:2']
+const OLD = 'sha256:1'
+const NEW = 'sha256:2'
 
 let folder: string
 beforeEach(async () => {

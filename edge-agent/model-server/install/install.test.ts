@@ -240,8 +240,10 @@ function tamper(published: Published, change: { envelope?: Uint8Array; model?: U
 }
 
 describe('delta updates', async () => {
-  const [base, next] = [largeModel(1), largeModel(2)]
-  const [from, delta] = [computeDigest(base), (await encodeModelDelta(base, next))!]
+  const base = largeModel(1)
+  const next = largeModel(2)
+  const from = computeDigest(base)
+  const delta = (await encodeModelDelta(base, next))!
   const damaged = delta.with(-9, delta.at(-9)! ^ 1)
 
   it.each([

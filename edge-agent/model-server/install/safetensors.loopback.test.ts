@@ -22,7 +22,9 @@ import { ENTRY } from '../../testing/edge-process.ts'
 
 const never = new AbortController().signal
 const RULES = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0, confirm: false }
-const [V1, V2, V3] = [publishWeights(1), publishWeights(2), publishWeights(3)]
+const V1 = publishWeights(1)
+const V2 = publishWeights(2)
+const V3 = publishWeights(3)
 
 let stateFolder: string
 let mount: string

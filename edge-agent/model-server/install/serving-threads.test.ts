@@ -36,7 +36,8 @@ afterEach(async () => {
 })
 
 function start(): InstallerContext {
-  const [catalog, store] = [new Catalog(), new ModelStore(join(folder, 'models'))]
+  const catalog = new Catalog()
+  const store = new ModelStore(join(folder, 'models'))
   const downloads = join(folder, 'downloads')
   const skip = async () => await Promise.resolve()
   const load = async (bytes: Uint8Array, threads?: number) => {

@@ -63,7 +63,8 @@ describe('memory', () => {
   })
 
   it('is not reserved after the client has left', async () => {
-    const [budget, client] = [createBudget(), new AbortController()]
+    const budget = createBudget()
+    const client = new AbortController()
     const memory = budget.open()
     const sizes: number[] = []
     const add = (bytes: number) => void sizes.push(bytes)
@@ -120,7 +121,8 @@ it('decodes a file again for a shadow model that has other preprocessing', async
   const [thread, shadowThread] = await Promise.all(
     versions.map(async ({ model }) => await ModelThread.load(ENTRY, model)),
   )
-  const [counts, budget] = [new InferenceStats(), createBudget()]
+  const counts = new InferenceStats()
+  const budget = createBudget()
   const shadow = new ShadowRunner({ counts, budget, decoder, log: pino({ enabled: false }) })
   counts.begin(next!)
   await shadow.start({

@@ -10,7 +10,8 @@ import { scalingModel } from '../../testing/published-models.ts'
 import { ServedModels } from '../../testing/served-models.ts'
 
 const served = new ServedModels()
-const [RED, BLUE] = [plainPng('red'), plainPng('blue')]
+const RED = plainPng('red')
+const BLUE = plainPng('blue')
 const GREEN_JPEG = await encodeJpeg(drawPixels(8, 8, () => 1))
 const CURL = { 'Content-Type': 'application/x-www-form-urlencoded' }
 

@@ -74,7 +74,8 @@ function findBest(values: Float32Array, first: number, stride: number, count: nu
 
 /** Compares the masks of one sample. Masks of different sizes never match. */
 export function masksMatch(one: Int16Array, other: Int16Array): boolean {
-  let [counted, different] = [0, 0]
+  let counted = 0
+  let different = 0
   for (let at = 0; at < one.length; at++) {
     if (one[at] === IGNORED) continue
     counted++

@@ -74,7 +74,8 @@ function samplesMatch(one: Prediction, other: Prediction, sample: number): boole
 
 function valuesMatch(kind: Prediction['kind'], a?: number | string, b?: number | string): boolean {
   if (kind !== 'number') return a !== undefined && a === b
-  const [one, other] = [Number(a), Number(b)]
+  const one = Number(a)
+  const other = Number(b)
   return one === other || Math.abs(one - other) <= TOLERANCE * Math.max(Math.abs(one), Math.abs(other))
 }
 

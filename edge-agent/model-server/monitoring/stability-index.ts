@@ -39,7 +39,8 @@ export function countPerBin(
 
 /** Both arguments are counts per bin. Empty bins are allowed. */
 export function stabilityIndex(before: readonly number[], now: readonly number[]): number {
-  const [earlier, later] = [toSmoothedShares(before), toSmoothedShares(now)]
+  const earlier = toSmoothedShares(before)
+  const later = toSmoothedShares(now)
   return earlier.reduce((sum, a, bin) => {
     const b = later[bin] ?? a
     return sum + (a - b) * Math.log(a / b)

@@ -44,7 +44,8 @@ function addAdapter(
 ): void {
   const { initializer: name, shape, transposed } = adapted
   const weight = requireWeight(weights, name, shape)
-  const [down, up] = [values.get(adapted.down), values.get(adapted.up)]
+  const down = values.get(adapted.down)
+  const up = values.get(adapted.up)
   const outputs = shape[Number(transposed)] ?? 1
   const rank = (up?.length ?? 0) / outputs
   if (!down || !up || !Number.isInteger(rank) || down.length * outputs !== rank * weight.length)

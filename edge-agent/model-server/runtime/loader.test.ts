@@ -157,7 +157,8 @@ describe('a version that needs too much memory', () => {
   })
 
   it('stops loading an installed version that has crashed the server twice', async () => {
-    const [first, second] = [publish({ version: 1 }), publish({ version: 2 })]
+    const first = publish({ version: 1 })
+    const second = publish({ version: 2 })
     const agent = await start()
     await install(agent, first)
     await install(agent, second)

@@ -52,7 +52,8 @@ async function installAndDie(
   { manifest, envelope, model }: Published,
   step: number,
 ): Promise<string> {
-  const [modelFile, envelopeFile] = [join(folder, 'model'), join(folder, 'envelope')]
+  const modelFile = join(folder, 'model')
+  const envelopeFile = join(folder, 'envelope')
   await writeFile(modelFile, model)
   await writeFile(envelopeFile, envelope)
   const given = [PROGRAM, root, modelFile, envelopeFile, JSON.stringify(manifest), String(step)]

@@ -150,7 +150,8 @@ export class ModelStore {
 
   /** Returns the version's directory, or undefined if it must be downloaded. The caller verifies the contents. */
   async find(manifest: ModelVersionManifest): Promise<StoredDir | undefined> {
-    const [folder, name] = [this.folder(manifest), versionName(manifest)]
+    const folder = this.folder(manifest)
+    const name = versionName(manifest)
     for (const candidate of [join(folder, name), join(folder, NEXT + name)]) {
       const size = await getFileSize(this.modelFile({ folder: candidate }, manifest))
       if (size === manifest.model.size) return { folder: candidate }
@@ -160,7 +161,8 @@ export class ModelStore {
 
   /** Makes a stored or staged version current. Keeps the previous version and deletes older ones. */
   async activate(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
-    const [folder, name] = [this.folder(manifest), versionName(manifest)]
+    const folder = this.folder(manifest)
+    const name = versionName(manifest)
     const versionFolder = join(folder, name)
     const found = await this.find(manifest)
     if (found && found.folder !== versionFolder) {

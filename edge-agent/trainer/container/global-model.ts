@@ -83,7 +83,8 @@ export class GlobalModel implements AsyncDisposable {
   async #addParameters(path: string): Promise<void> {
     const file = await this.#open(path)
     const { parameters, parameterCount } = this.descriptor
-    const [{ size }, expected] = [await file.stat(), parameterCount * DTYPE_BYTES.F32]
+    const { size } = await file.stat()
+    const expected = parameterCount * DTYPE_BYTES.F32
     if (size !== expected)
       throw new TrainingFailure(
         'GraphsUnusable',

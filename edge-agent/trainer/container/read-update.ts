@@ -120,7 +120,8 @@ async function isSameSlice(
   count: number,
 ): Promise<boolean> {
   const { dtype } = tensor
-  const [bytes, originalBytes] = [await readRaw(tensor, first, count), await readRaw(original, first, count)]
+  const bytes = await readRaw(tensor, first, count)
+  const originalBytes = await readRaw(original, first, count)
   if (dtype === original.dtype && Buffer.compare(bytes, originalBytes) === 0) return true
   if (!isFloatDtype(dtype) || !isFloatDtype(original.dtype)) return false
   const expected = readFloats(original.dtype, originalBytes, new Float32Array(count))

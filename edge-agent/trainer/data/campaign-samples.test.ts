@@ -185,7 +185,8 @@ describe('CampaignSamples', () => {
       minLength: 3,
       maxLength: 6,
     })
-    let [run, evaluated] = [0, 0]
+    let run = 0
+    let evaluated = 0
     await fc.assert(
       fc.asyncProperty(rounds, async (events) => {
         using node = new Node(join(folder, `run-${run++}`), run % 3 === 0 ? '0' : undefined)
@@ -213,7 +214,9 @@ describe('CampaignSamples', () => {
 
 describe('a data set that is not a table', () => {
   function setUp(changes: Partial<SampleSet> = {}) {
-    const [calls, reports, notes]: [string[], DataReport[], string[]] = [[], [], []]
+    const calls: string[] = []
+    const reports: DataReport[] = []
+    const notes: string[] = []
     const data: SampleSet = {
       prepare: async ({ round }) => await Promise.resolve(void calls.push(`prepare ${round}`)),
       divide: () => ({

@@ -121,7 +121,8 @@ it.each(Object.entries(LAYOUTS))(
 )
 
 it('keeps the size of a random split, and gives ordinary campaigns their usual rows', async () => {
-  const [dir, random] = [createNode(), { split: HoldoutSplit.RANDOM }]
+  const dir = createNode()
+  const random = { split: HoldoutSplit.RANDOM }
   const original = await run(dir, { ...random, rows: range(1000) })
   const copy = await run(dir, { ...random, rows: range(1100), retrains: true })
   expect(copy.heldOut.isSupersetOf(original.heldOut)).toBe(true)
@@ -131,7 +132,8 @@ it('keeps the size of a random split, and gives ordinary campaigns their usual r
 })
 
 it('recognizes dated rows after the window has changed', async () => {
-  const [dir, rows] = [createNode(), range(1000)]
+  const dir = createNode()
+  const rows = range(1000)
   const { training } = await run(dir, { rows, settings: TIMED, retrains: true })
   const { heldOut, notes } = await run(dir, { rows, settings: TIMED, retrains: true, window: 5 })
   expect(heldOut.intersection(training)).toEqual(new Set())
@@ -172,7 +174,8 @@ it('records the samples of campaigns that run at once', async () => {
 })
 
 it('says if its record is missing, damaged or cannot be written, and still trains', async () => {
-  const [dir, copy] = [createNode(), { rows: range(500), retrains: true }]
+  const dir = createNode()
+  const copy = { rows: range(500), retrains: true }
   const missing = expect.stringContaining(NO_RECORD) as string
   expect((await run(dir, copy)).notes).toEqual([missing])
   writeFileSync(join(dir, 'history.index'), 'damaged')
@@ -185,7 +188,8 @@ it('says if its record is missing, damaged or cannot be written, and still train
 const getRepeated = (row: number) => Math.floor(1e4 * Math.sin(row)) % 40
 
 it('holds out the same values after repeated rows were reordered', async () => {
-  const [dir, table] = [createNode(), { split: HoldoutSplit.RANDOM, getValue: getRepeated }]
+  const dir = createNode()
+  const table = { split: HoldoutSplit.RANDOM, getValue: getRepeated }
   const original = await run(dir, { ...table, rows: range(1000) })
   const copy = await run(dir, { ...table, rows: range(1000).reverse(), retrains: true })
   expect(copy.scoredValues).toEqual(original.scoredValues)
@@ -206,7 +210,8 @@ it('scores the repeated rows that were appended', async () => {
 it.each(Object.entries(LAYOUTS))(
   'warns of a lost record until it can score only new rows: %s',
   async (_name, layout) => {
-    const [dir, copy] = [createNode(), { ...layout, retrains: true }]
+    const dir = createNode()
+    const copy = { ...layout, retrains: true }
     for (const count of [1000, 1000, 1007])
       expect((await run(dir, { ...copy, rows: range(count) })).notes).toContainEqual(
         expect.stringContaining(NO_RECORD),
@@ -220,7 +225,8 @@ it.each(Object.entries(LAYOUTS))(
 )
 
 it('never holds out a trained group, even after its rows have expired', async () => {
-  const [dir, groups] = [createNode(), { split: HoldoutSplit.RANDOM, settings: GROUPED }]
+  const dir = createNode()
+  const groups = { split: HoldoutSplit.RANDOM, settings: GROUPED }
   const toGroups = (rows: Set<number>) => new Set([...rows].map((row) => Math.floor(row / 7)))
   const { training } = await run(dir, { ...groups, rows: range(210).filter((row) => row % 7 < 3) })
   const later = range(420).filter((row) => row % 7 >= 3)

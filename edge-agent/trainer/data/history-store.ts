@@ -13,9 +13,11 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 import { DirectoryLock } from '../../state-dir/lock.ts'
 
 /** The second has all samples that the node had when a retraining found no record. Any of them may be trained. */
-const [TRAINED_FILE, DOUBTFUL_FILE] = ['history.index', 'doubtful.index']
+const TRAINED_FILE = 'history.index'
+const DOUBTFUL_FILE = 'doubtful.index'
 const Header = z.object({ ranges: z.int().min(0) })
-const [LOCK_ATTEMPTS, LOCK_PAUSE_MS] = [600, 100]
+const LOCK_ATTEMPTS = 600
+const LOCK_PAUSE_MS = 100
 /** Doubtful samples are scored until the others are this share of the held-out ones, because a few would mislead too. */
 const MIN_CERTAIN_SHARE = 0.25
 /** A random draw among the new samples varies, so only a larger loss than this is noted. */
@@ -64,7 +66,8 @@ export class HistoryStore {
     const certain = doubtful ? applyHistory(doubtful, split, identity) : split
     if (certain.heldOut.length < MIN_CERTAIN_SHARE * split.heldOut.length) this.notes.push(DOUBT)
     else split = { ...split, ...certain }
-    const [wanted, scored] = [plain.heldOut.length, split.heldOut.length]
+    const wanted = plain.heldOut.length
+    const scored = split.heldOut.length
     if (scored < wanted * (identity.isDrawn ? MIN_DRAWN_SHARE : 1))
       this.notes.push(describeLoss(scored, wanted))
     return split

@@ -92,10 +92,8 @@ function subtract(samples: readonly string[], others: readonly string[]): string
 }
 
 function expectNeighbors(smaller: Sides, larger: Sides, split: Split): void {
-  const [gained, lost] = [
-    subtract(larger.heldOut, smaller.heldOut),
-    subtract(smaller.heldOut, larger.heldOut),
-  ]
+  const gained = subtract(larger.heldOut, smaller.heldOut)
+  const lost = subtract(smaller.heldOut, larger.heldOut)
   const trained = subtract(larger.training, smaller.training)
   expect(subtract(smaller.training, larger.training)).toEqual([])
   if (split === 'Tail' && lost.length > 0)
@@ -294,7 +292,8 @@ describe('input that the guarantee does not cover', () => {
     async ({ files, settings = {}, want }) => {
       const dir = createFolder(files)
       const all = { ...settings, ...(!files['data'] && { path: join(dir, 'data', '*.csv') }) }
-      const [old, now] = [await load(dir, all, aJob('Tail', 0)), await load(dir, all, aJob('Tail'))]
+      const old = await load(dir, all, aJob('Tail', 0))
+      const now = await load(dir, all, aJob('Tail'))
       expect([...now.training, ...now.heldOut].sort()).toEqual([...old.training, ...old.heldOut].sort())
       expect([old.uncovered, now.uncovered]).toEqual([[], want ? [want] : []])
     },
@@ -393,7 +392,8 @@ describe('guesses from other lines', () => {
     'keep the samples of release 0.3.0, and warn if they apply: $name',
     async ({ data, settings, want, count = 48 }) => {
       const dir = createFolder({ data })
-      const [old, now] = [await load(dir, settings, aJob('Tail', 0)), await load(dir, settings, aJob('Tail'))]
+      const old = await load(dir, settings, aJob('Tail', 0))
+      const now = await load(dir, settings, aJob('Tail'))
       const samples = [...now.training, ...now.heldOut].sort()
       expect(samples).toHaveLength(count)
       expect(samples).toEqual([...old.training, ...old.heldOut].sort())

@@ -112,10 +112,8 @@ describe('the handover of personal parameters', () => {
       const personal = decodePersonalFile(await readFile(file))
       expect(personal).toMatchObject({ modelUid: 'model', campaign: 'campaign', round: 2 })
       expect((await stat(file)).mode & 0o777).toBe(0o644)
-      const [version, expected] = [
-        await publishModel(MODEL, manifest, toBytes(global)),
-        await publishModel(MODEL, manifest, toBytes(own)),
-      ]
+      const version = await publishModel(MODEL, manifest, toBytes(global))
+      const expected = await publishModel(MODEL, manifest, toBytes(own))
       expect(computeDigest(version)).not.toBe(computeDigest(expected))
       expect(computeDigest(applyPersonalParameters(version, personal))).toBe(computeDigest(expected))
     },

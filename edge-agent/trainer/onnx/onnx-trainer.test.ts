@@ -106,7 +106,8 @@ function createTrainer(dir: string, maximumBytes: number) {
 describe('OnnxTrainer with a frozen backbone', () => {
   it("computes each file's features once for all rounds and both of Ditto's models, and purges removed files", async () => {
     await using dir = await mkdtempDisposable(join(tmpdir(), 'trainer-'))
-    const [job, { seen, runRound }] = [await writeJob(dir.path), createTrainer(dir.path, 2 ** 20)]
+    const job = await writeJob(dir.path)
+    const { seen, runRound } = createTrainer(dir.path, 2 ** 20)
     await runRound(job)
     seen.files = [1, 2, 6]
     const { evaluated } = await runRound({ ...job, round: 2 })

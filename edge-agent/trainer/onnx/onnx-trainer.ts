@@ -180,7 +180,8 @@ export class OnnxTrainer {
   }
 
   #purgeFeatures({ trainers, samples }: JobInputs): void {
-    const [{ backbone }, { content }] = [trainers.shared, samples.training]
+    const { backbone } = trainers.shared
+    const { content } = samples.training
     if (!backbone || !content || this.#purged.has(samples)) return
     this.#features?.purge(backbone.id, content)
     this.#purged.add(samples)
@@ -285,7 +286,8 @@ async function hasMissingInputs(source: SampleSource, manifest: TrainingManifest
 /** Converts per-batch losses into the mean over all samples seen so far. */
 function runningMean(samples: number, batchSize: number): (progress: Progress) => TrainerProgress {
   const stepsPerEpoch = Math.ceil(samples / batchSize)
-  let [sum, seen] = [0, 0]
+  let sum = 0
+  let seen = 0
   return ({ step, steps, loss }) => {
     const first = ((step - 1) % stepsPerEpoch) * batchSize
     const rows = Math.min(batchSize, samples - first)

@@ -22,7 +22,8 @@ async function write(name: string, values: readonly number[]): Promise<string> {
 
 describe('ParameterFile', () => {
   it("returns each file's values when reads alternate between files", async () => {
-    const [a, b] = [await write('a', [1, 2]), await write('b', [3, 4])]
+    const a = await write('a', [1, 2])
+    const b = await write('b', [3, 4])
     expect([...(await file.read(a, 2))]).toEqual([1, 2])
     expect([...(await file.read(a, 2))]).toEqual([1, 2])
     expect([...(await file.read(b, 2))]).toEqual([3, 4])

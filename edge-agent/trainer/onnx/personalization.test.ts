@@ -57,7 +57,8 @@ async function trainersFor(personalization?: Personalization, objective: Objecti
 
 const samples = (() => {
   const count = 24
-  const [x, y] = [new Float32Array(count * 4), new Float32Array(count * 2)]
+  const x = new Float32Array(count * 4)
+  const y = new Float32Array(count * 2)
   new Random(7).fillUniform(x)
   new Random(8).fillUniform(y)
   return { x, y, count }
@@ -151,7 +152,8 @@ describe("Ditto's personal model", () => {
   it.each(OBJECTIVES)('does not affect the shared update (objective: $type)', async (objective) => {
     const { trainers, initial } = await trainersFor(ditto, objective)
     const { trainers: without } = await trainersFor(undefined, objective)
-    const [got, wanted] = [await twoRounds(trainers, initial), await twoRounds(without, initial)]
+    const got = await twoRounds(trainers, initial)
+    const wanted = await twoRounds(without, initial)
     expect(got.map(({ update }) => update)).toEqual(wanted.map(({ update }) => update))
     expect(got.map(({ loss }) => loss)).toEqual(wanted.map(({ loss }) => loss))
   })

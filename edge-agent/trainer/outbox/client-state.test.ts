@@ -79,7 +79,8 @@ describe('ClientState', () => {
   })
 
   it('never reverts to an earlier round', async () => {
-    const [first, second] = [await vector('clientControl', '1'), await vector('clientControl', '2')]
+    const first = await vector('clientControl', '1')
+    const second = await vector('clientControl', '2')
     await state.commit('update 2', 2, [second])
     await state.commit('update 1', 1, [first])
     expect(await state.isCommitted('update 2', 2)).toBe(true)

@@ -118,7 +118,8 @@ class Pod {
   /** Returns everything that the pod sent in reply, but its progress. */
   async ask(kind: Kind, confirmed: Protection = this.#protection) {
     const { campaign } = this
-    const [messages, lines] = [campaign.messages.length, this.log.length]
+    const messages = campaign.messages.length
+    const lines = this.log.length
     campaign.hub.uploads.clear()
     campaign.assign({ kind, protectionDigest: computeDigest(Buffer.from(serializeProtection(confirmed))) })
     const listReplies = () =>
@@ -242,7 +243,8 @@ describe('a pod with Rows', () => {
   })
 
   it('repeats its releases bit for bit, also after a restart and with another learning rate', async () => {
-    const [update, evaluation] = [await getDigest(pod.work('train')), await pod.ask(pod.work('evaluate'))]
+    const update = await getDigest(pod.work('train'))
+    const evaluation = await pod.ask(pod.work('evaluate'))
     expect(update).toEqual([expect.stringMatching(/^sha256:/)])
     await pod.restart(CSV)
     expect(await pod.ask(pod.work('evaluate'))).toEqual(evaluation)

@@ -37,7 +37,8 @@ async function setUp() {
   const campaign = await ScriptedCampaign.start()
   const { hub } = campaign
   const folder = await mkdtemp(join(tmpdir(), 'releases-'))
-  const [path, work] = [join(folder, 'rows.csv'), join(folder, 'work')]
+  const path = join(folder, 'rows.csv')
+  const work = join(folder, 'work')
   onTestFinished(async () => {
     hub.close()
     await rm(folder, { recursive: true })

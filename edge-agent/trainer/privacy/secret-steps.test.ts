@@ -7,7 +7,9 @@ const mean = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / values.length
 
 describe('batches', () => {
-  const [count, rate, steps] = [20, 0.1, 20_000]
+  const count = 20
+  const rate = 0.1
+  const steps = 20_000
   const source = create(1)
   const batches = Array.from({ length: steps }, () => source.sampleBatch(count, rate))
   /** Within four standard errors. */
@@ -36,7 +38,8 @@ describe('batches', () => {
 
 it('adds new noise of the requested size in each step', () => {
   const source = create(2)
-  const [first, second] = [new Float64Array(20_000), new Float64Array(20_000)]
+  const first = new Float64Array(20_000)
+  const second = new Float64Array(20_000)
   for (const sum of [first, second]) source.addNoise(sum, { sensitivity: 0.5, noiseMultiplier: 4 })
   expect(Math.sqrt(mean([...first].map((value) => value ** 2)))).toBeCloseTo(2, 1)
   expect(Math.abs(mean([...first].map((value, i) => value * second[i]!)))).toBeLessThan(0.12)
@@ -44,7 +47,9 @@ it('adds new noise of the requested size in each step', () => {
 
 it('derives batches, noise and other random numbers from the secret alone', () => {
   const draw = (byte: number) => {
-    const [source, noise, words] = [create(byte), new Float64Array(4), new Uint32Array(4)]
+    const source = create(byte)
+    const noise = new Float64Array(4)
+    const words = new Uint32Array(4)
     source.addNoise(noise, { sensitivity: 1, noiseMultiplier: 1 })
     source.fillRandom(words)
     return [source.sampleBatch(1000, 0.1), noise, words]

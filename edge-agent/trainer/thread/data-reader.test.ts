@@ -16,7 +16,8 @@ it.each<[string, Contents, object, boolean]>([
   ['deletes them once cacheSize is 0', IMAGES, { cacheBytes: 0 }, false],
   ['deletes them once all files are gone', {}, {}, false],
 ])('%s', async (_, contents, changes, isKept) => {
-  const [dataFolder, workFolder] = [createFolder(contents), createFolder({ [RECORD]: 'pixels' })]
+  const dataFolder = createFolder(contents)
+  const workFolder = createFolder({ [RECORD]: 'pixels' })
   const dataset = JSON.stringify({
     path: `${dataFolder}/**/*`,
     files: '**/*',

@@ -10,7 +10,8 @@ const BLOCKED: Prediction = { device: 'A0A1', value: 1, timeMs: 0, modelVersion:
  * Output: . is no alert, A an alert, ? a stale alert.
  */
 function run(input: string): string {
-  let [prediction, state]: [Prediction, AlertState | undefined] = [BLOCKED, undefined]
+  let prediction: Prediction = BLOCKED
+  let state: AlertState | undefined = undefined
   return input.replaceAll(/./g, (letter, timeMs: number) => {
     prediction = '=s'.includes(letter)
       ? { ...prediction, isStale: letter === 's' }

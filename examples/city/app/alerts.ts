@@ -18,7 +18,8 @@ export interface AlertState {
 }
 
 /** Consecutive predictions that raise an alert, and that end it. */
-const [RAISE_AFTER, END_AFTER] = [2, 2]
+const RAISE_AFTER = 2
+const END_AFTER = 2
 const INITIAL: AlertState = { alert: undefined, timeMs: -Infinity, contradictions: 0 }
 
 /** A repeated prediction counts once. A stale or untrained one neither raises nor ends an alert. */

@@ -16,7 +16,8 @@ export type Level = 'free' | 'slow' | 'jammed'
 /** A slowdown is the travel time divided by the free-flow time. The limit is about walking pace. */
 export const MAX_SLOWDOWN = 10
 /** The levels of the traffic example: two thirds and two fifths of the speed limit. */
-const [SLOW_FROM, JAMMED_FROM] = [1.5, 2.5]
+const SLOW_FROM = 1.5
+const JAMMED_FROM = 2.5
 /** Version 1 is the imported file, whose weights are random. */
 const FIRST_TRAINED_VERSION = 2
 

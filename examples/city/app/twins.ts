@@ -41,7 +41,8 @@ export interface TwinSource {
 
 /** The API sends a heartbeat every 15 s. */
 const SILENCE_MS = 40_000
-const [FIRST_RETRY_MS, MAX_RETRY_MS] = [250, 5000]
+const FIRST_RETRY_MS = 250
+const MAX_RETRY_MS = 5000
 
 /** With many twins, also send the last event's `id` as Last-Event-ID, to get only what has changed since. */
 export async function* followTwins(source: TwinSource): AsyncGenerator<TwinEvent, never> {

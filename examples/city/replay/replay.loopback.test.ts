@@ -9,7 +9,8 @@ let broker: Mosquitto
 let client: MqttClient
 let address: string
 /** The timestamps of one road, and what the signals confirm. */
-const [times, states]: [number[], string[]] = [[], []]
+const times: number[] = []
+const states: string[] = []
 
 beforeAll(async () => {
   broker = await Mosquitto.start({ settings: ['set_tcp_nodelay true'] })
@@ -29,7 +30,8 @@ afterAll(async () => {
 })
 
 function start(): { lines: string[] } & AsyncDisposable {
-  const [lines, stop] = [[] as string[], new AbortController()]
+  const lines = [] as string[]
+  const stop = new AbortController()
   const done = replay({ broker: address, nodes: NODES, signal: stop.signal, log: (line) => lines.push(line) })
   return {
     lines,

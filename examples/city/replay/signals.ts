@@ -12,7 +12,8 @@ export async function runSignals(client: MqttClient): Promise<void> {
   )
   const plans = new Map<string, string>()
   client.on('message', (topic, payload) => {
-    const [stateTopic, plan] = [stateTopics.get(topic), payload.toString()]
+    const stateTopic = stateTopics.get(topic)
+    const plan = payload.toString()
     // Actuators repeat their commands.
     if (stateTopic === undefined || !PLANS.includes(plan) || plans.get(topic) === plan) return
     plans.set(topic, plan)

@@ -153,7 +153,8 @@ it('waits for a probe only as long as the plan says', async () => {
 describe("a node's history", () => {
   it('has the last three times, and a missed deadline once, whenever the hub restarts', async () => {
     for (const round of [1, 2, 3, 4]) {
-      const [settings, openedAt] = [{ round, participants: ['a', 'b'] }, seconds]
+      const settings = { round, participants: ['a', 'b'] }
+      const openedAt = seconds
       await plan(settings)
       await deliver('a', openedAt + round)
       seconds = openedAt + 70

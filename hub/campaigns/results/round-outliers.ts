@@ -74,7 +74,8 @@ function getEarlierOutliers(campaign: Campaign): OutliersRecord {
 
 /** @param data the EdgeModel's data description */
 export function listSurveyOutliers({ survey }: Pick<Campaign, 'survey'>, data = ''): Outlier[] {
-  const [numbers, learned] = [toTitles(listNumberColumns(data)), toTitles(listSurveyedColumns(data))]
+  const numbers = toTitles(listNumberColumns(data))
+  const learned = toTitles(listSurveyedColumns(data))
   const outliers = new Map<string, Outlier>()
   const kept =
     data === ''

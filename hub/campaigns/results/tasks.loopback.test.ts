@@ -122,7 +122,8 @@ describe('an Evaluation task', () => {
       const { control } = scenario.clients
       await call(control.deleteCampaign.bind(control), { uid: CAMPAIGN }, operatorToken)
       await scenario.applyCampaign(evaluationPlan(wanted))
-      const [a, b] = [scenario.participant('a'), scenario.participant('b')]
+      const a = scenario.participant('a')
+      const b = scenario.participant('b')
       const assignment = await a.waitFor('evaluate')
       const blob = await scenario.blob(assignment.parameters!.digest, podToken('a'))
       expect([assignment.training?.holdoutFraction, blob.body]).toEqual([1, Buffer.from(expected.parameters)])

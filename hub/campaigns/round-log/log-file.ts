@@ -74,7 +74,8 @@ export class RoundLogFile {
   async read(afterRound: number, limit: number): Promise<LoggedRound[]> {
     const first = findFirst(this.#lines, ({ round }) => round > afterRound)
     const lines = this.#lines.slice(first, first + limit)
-    const [offset, length] = [lines[0]?.start ?? 0, (lines.at(-1)?.end ?? 0) - (lines[0]?.start ?? 0)]
+    const offset = lines[0]?.start ?? 0
+    const length = (lines.at(-1)?.end ?? 0) - (lines[0]?.start ?? 0)
     if (length === 0) return []
     await using file = await open(this.#path, 'r')
     const { buffer } = await file.read(Buffer.alloc(length), 0, length, offset)

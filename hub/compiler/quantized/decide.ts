@@ -26,7 +26,8 @@ export function decideOffer(
   if (!evaluation) return unevaluated(note)
   if (evaluation.digest !== digest) return unevaluated('the nodes evaluated other weights')
   const metric = plan.metric ?? DEFAULT_METRICS.find((name) => name in evaluation.float32) ?? 'loss'
-  const [before, after] = [evaluation.float32[metric], evaluation.quantized[metric]]
+  const before = evaluation.float32[metric]
+  const after = evaluation.quantized[metric]
   if (before === undefined)
     return unevaluated(
       `the campaign has no ${metric}; add it to evaluation.metrics, or change quantization.metric`,

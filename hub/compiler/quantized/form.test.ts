@@ -48,7 +48,8 @@ const clearWeight = (onnx: Uint8Array, index: number) =>
 
 /** Returns a version whose form has this accuracy, against 0.9 in float32. */
 async function train(accuracy: number): Promise<{ version: Uint8Array; form: Uint8Array }> {
-  const [trained, ranges] = [clearWeight(await push(SOURCE), 1), [0, 3]]
+  const trained = clearWeight(await push(SOURCE), 1)
+  const ranges = [0, 3]
   const form = extractTflite(await withQuantizedForm(trained, OPTED_IN, { ranges })) ?? expect.fail()
   const evaluation = {
     digest: computeDigest(form),
@@ -140,7 +141,8 @@ it.each([
   ],
   ['mlp', /the file is float32, with the scales of spec.inputs built in, and was full-integer/],
 ])('warns if %s differs from what the firmware expects', async (name, expected) => {
-  const [current, next] = [await save(await push(SOURCE)), await save(await push(readFixture(name)))]
+  const current = await save(await push(SOURCE))
+  const next = await save(await push(readFixture(name)))
   const { differences, warning = '' } = await compare({ current, next, data: '' }, output)
   expect(differences).toBeUndefined()
   expect(warning).toMatch(expected)

@@ -84,7 +84,8 @@ function compareOrder(current: readonly TensorSignature[], next: readonly Tensor
 /** No client can depend on a part that the current version does not have. */
 function compareDescriptions(current: DataDescription, next: DataDescription): string[] {
   return DESCRIBED.flatMap((part) => {
-    const [before, after] = [current[part], next[part]]
+    const before = current[part]
+    const after = next[part]
     if (before === undefined || JSON.stringify(before) === JSON.stringify(after)) return []
     if (!Array.isArray(before) || !Array.isArray(after))
       return `${part} is ${format(after)} instead of ${format(before)}`

@@ -25,7 +25,8 @@ export function describeTensors(file: TensorFile, runningState: readonly string[
   const parameters = new Float32Array(countElements(variable))
   let end = 0
   const entries = variable.map(({ name, shape, role, data, ...tensor }) => {
-    const [offset, dtype] = [end, FloatDtype.parse(tensor.dtype)]
+    const offset = end
+    const dtype = FloatDtype.parse(tensor.dtype)
     end += elementCount(shape)
     readFloats(dtype, data, parameters.subarray(offset, end))
     return { name, shape: [...shape], offset, trainable: role === 'trainable', dtype }

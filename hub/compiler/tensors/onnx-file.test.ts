@@ -32,7 +32,8 @@ function publish(bytes: Uint8Array, parameters: Uint8Array): Buffer {
 
 describe('an export of tributary_fl.torch', () => {
   it('has the same tensors as the safetensors file of the same model', () => {
-    const [onnx, other] = [describeFile(NET), describeFile(recordedFile('net.safetensors'))]
+    const onnx = describeFile(NET)
+    const other = describeFile(recordedFile('net.safetensors'))
     expect(onnx).toEqual({ ...other, descriptor: { ...other.descriptor, source: 'onnx' } })
   })
 

@@ -59,9 +59,11 @@ it('gives DuckDB one table of all campaigns, days and metrics', async () => {
   campaigns.log('second', [aRound(1, details)])
   const task = { kind: { $case: 'statistics', value: { request: '{}' } } } as const
   campaigns.log('third', [aRound(1, { metrics: {} })], { namespace: '2026', modelUid: '', task })
-  const [clock, directory] = [new PassClock(), await mkdtemp(join(tmpdir(), 'round-export-'))]
+  const clock = new PassClock()
+  const directory = await mkdtemp(join(tmpdir(), 'round-export-'))
   onTestFinished(async () => rm(directory, { recursive: true }))
-  const [uri, models] = ['s3://models/lake', new Map([['model', { plan: { name: 'forecast' } }]])]
+  const uri = 's3://models/lake'
+  const models = new Map([['model', { plan: { name: 'forecast' } }]])
   const options = { directory, campaigns, models, clock, logger, registry: new Registry() }
   const running = await RoundExport.start({ ...options, table: openTable(uri) })
   await clock.waitUntilIdle()
@@ -92,7 +94,8 @@ it('gives DuckDB one table of all campaigns, days and metrics', async () => {
 })
 
 it('gives DuckDB one table of noised rounds and of the rows of 0.3.0', async () => {
-  const [uri, { signal }] = ['s3://models/mixed', new AbortController()]
+  const uri = 's3://models/mixed'
+  const { signal } = new AbortController()
   const campaign = { uid: 'a', namespace: 'city', name: 'a', task: 'Training' } as const
   const old = toLine(campaign, aRound(1, { samples: 7 })).replace(',"metric_error":null', '')
   expect(old).not.toContain('metric_error')
@@ -125,7 +128,8 @@ it("declares every column in each of the guide's tables, in order", () => {
 })
 
 it('does not replace a file that a delayed upload has created in the meantime', async () => {
-  const [uri, send] = ['s3://models/race', createSend({})]
+  const uri = 's3://models/race'
+  const send = createSend({})
   const campaign = { uid: 'one', namespace: 'city', name: 'traffic', task: 'Training' } as const
   const { signal } = new AbortController()
   const overtaken = openTable(uri, async (url, request) => {
@@ -136,8 +140,10 @@ it('does not replace a file that a delayed upload has created in the meantime', 
 })
 
 it('lets a hub train and delete a campaign while the bucket hangs, and exports it after a restart', async () => {
-  const [uri, send] = ['s3://models/outage', createSend({})]
-  let [isDown, hanging] = [true, 0]
+  const uri = 's3://models/outage'
+  const send = createSend({})
+  let isDown = true
+  let hanging = 0
   const roundTable = openTable(uri, async (url, request) => {
     if (!isDown) return send(url, request)
     hanging += 1

@@ -145,7 +145,8 @@ it('neither repeats nor loses a round if the response to an upload is lost and m
 it.each(['restored from a backup', 'damaged'])(
   'continues after the last file if its position is %s',
   async (how) => {
-    const [state, backup] = [join(directory, 'round-export'), join(directory, 'backup')]
+    const state = join(directory, 'round-export')
+    const backup = join(directory, 'backup')
     for (const last of [2, 4, 6]) {
       campaigns.log('one', rounds(last - 1, last))
       await start()
@@ -275,7 +276,8 @@ it('uses a prefix that no EdgeModel can name', () => {
 })
 
 it('can read back a file of the largest rounds', () => {
-  const [names, value] = [range(1, 64).map((n) => String(n).padStart(63, 'm')), -1.2345678901234567e-100]
+  const names = range(1, 64).map((n) => String(n).padStart(63, 'm'))
+  const value = -1.2345678901234567e-100
   const metrics = Object.fromEntries(names.map((name) => [name, value]))
   const spread = names.slice(0, 32).map((metric) => ({ metric, worst: value, median: value, best: value }))
   const long = 'n'.repeat(253)

@@ -26,7 +26,8 @@ export function computeInterval({ bad, total }: Count, error = ALPHA): Interval 
   const isInside = (share: number): boolean => logEValue(share) < limit
   const findBound = (outside: number): number => {
     if (isInside(outside)) return outside
-    let [inner, outer] = [bad / total, outside]
+    let inner = bad / total
+    let outer = outside
     for (let i = 0; i < BISECTION_STEPS; i++) {
       const middle = (inner + outer) / 2
       if (isInside(middle)) inner = middle

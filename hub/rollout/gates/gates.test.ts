@@ -52,10 +52,8 @@ it('does not pass until half of the nodes have reported counts', () => {
 
 it('lists the nodes on which the candidate exceeds the limit but the stable version did not', () => {
   const gate = { metric: 'errorRate', atMost: 0.02 }
-  const [bad, good] = [
-    { bad: 20, total: 20 },
-    { bad: 0, total: 20 },
-  ]
+  const bad = { bad: 20, total: 20 }
+  const good = { bad: 0, total: 20 }
   const nodes = [
     { node: 'broken', candidate: bad, before: good },
     { node: 'always-bad', candidate: bad, before: bad },

@@ -17,8 +17,11 @@ const twinAt = (index: number, version: number): Twin => ({
 
 it('gives pages and a reader of any speed the current twins, whatever changes in between', () => {
   const property = fc.property(fc.array(Step, { maxLength: 60, size: 'max' }), (steps) => {
-    const [feed, truth, copy] = [new TwinFeed(), new Map<string, Twin>(), new Map<string, Twin>()]
-    let [position, version] = [0, 0]
+    const feed = new TwinFeed()
+    const truth = new Map<string, Twin>()
+    const copy = new Map<string, Twin>()
+    let position = 0
+    let version = 0
     const read = (limit: number) => {
       for (const change of feed.readChanges(undefined, position, limit).changes) {
         position = change.revision

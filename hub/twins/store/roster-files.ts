@@ -80,7 +80,8 @@ export class RosterFiles {
   }
 
   async #save(uid: string): Promise<void> {
-    const [path, content] = [join(this.#directory, `${uid}.json`), this.#read(uid)]
+    const path = join(this.#directory, `${uid}.json`)
+    const content = this.#read(uid)
     try {
       await (content ? writeRecord(path, { formatVersion: 1, ...content }) : rm(path, { force: true }))
     } catch (error) {

@@ -17,10 +17,8 @@ import { toTwinId } from './twin.ts'
 import { Twins } from './twins.ts'
 
 const KEY = { namespace: 'city', uid: 'uid-1' }
-const [SPEED, JAMS] = [
-  { name: 'speed', model: 'forecast' },
-  { name: 'jams', model: 'detector' },
-]
+const SPEED = { name: 'speed', model: 'forecast' }
+const JAMS = { name: 'jams', model: 'detector' }
 const PLAN: ValidPlan = {
   ...KEY,
   name: 'road',
@@ -222,7 +220,8 @@ it("marks a node's twins stale while it is away, and removes those that it does 
 })
 
 it('follows the newest stream of a node, and falls back to an older one that is still open', () => {
-  const [older, newer] = [connect('a'), connect('a')]
+  const older = connect('a')
+  const newer = connect('a')
   older.send([value('late')])
   newer.send([value('d')])
   newer.stream.close()

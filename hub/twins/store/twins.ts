@@ -97,7 +97,8 @@ export class Twins {
   write(key: ProfileKey, node: string, batch: TwinBatch, count: number): number {
     const profile = this.#find(key)
     if (profile) {
-      const [before, { rosterVersion }] = [getChangeKey(profile, node), profile.counts]
+      const before = getChangeKey(profile, node)
+      const { rosterVersion } = profile.counts
       profile.write(node, batch)
       if (profile.counts.rosterVersion !== rosterVersion) this.#files.saveSoon(key.uid)
       if (getChangeKey(profile, node) !== before) this.#options.onChange(profile.plan)

@@ -7,7 +7,9 @@ import { basename, join, matchesGlob, sep } from 'node:path'
 import { isPartition } from './partitions.ts'
 import { UnreadableError } from '../table/errors.ts'
 
-const [MAX_FILES, MAX_DIRECTORIES, MAX_DEPTH] = [100_000, 200_000, 16]
+const MAX_FILES = 100_000
+const MAX_DIRECTORIES = 200_000
+const MAX_DEPTH = 16
 const GLOBSTAR = '**'
 /** Auxiliary files written by Hadoop, Spark, Databricks and fastparquet, and Excel's lock files. */
 const AUXILIARY =

@@ -80,7 +80,8 @@ async function exists(path: string): Promise<boolean> {
 
 function compareByName({ parts: one }: Match, { parts: other }: Match): number {
   const at = one.findIndex((part, index) => part !== other[index])
-  const [first = '', second = ''] = [one[at], other[at]]
+  const first = one[at] ?? ''
+  const second = other[at] ?? ''
   collator ??= new Intl.Collator('en', { numeric: true })
   return collator.compare(first, second) || (first < second ? -1 : 1)
 }

@@ -76,7 +76,8 @@ function getPartitionValues(
 
 /** The bad-row limit covers the whole data set, not each file, because a null partition has only bad rows. */
 function checkMissingValues(parts: readonly Part[]): void {
-  let [rows, lost] = [0, 0]
+  let rows = 0
+  let lost = 0
   for (const { file, table } of parts) {
     const { invalidTime = 0, missingGroup = 0, missingLabel = 0 } = table.skipped ?? {}
     if (table.rows === 0 && [...file.values.values()].some(isMissing))
@@ -136,7 +137,8 @@ function limitRows(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
 
 function checkArrays(first: Rows, { arrays }: Rows): void {
   for (const name of new Set([...(first.arrays?.keys() ?? []), ...(arrays?.keys() ?? [])])) {
-    const [expected = [name], found = [name]] = [first.arrays?.get(name), arrays?.get(name)]
+    const expected = first.arrays?.get(name) ?? [name]
+    const found = arrays?.get(name) ?? [name]
     if (found.length === expected.length && found.every((element, at) => element === expected[at])) continue
     const describe = (names: readonly string[]) =>
       `[${(inferArrayShape(names) ?? [names.length]).join(', ')}]`

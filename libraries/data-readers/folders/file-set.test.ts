@@ -213,7 +213,8 @@ describe('a set of files', () => {
   })
 
   it('resumes an aborted first pass', async () => {
-    const [node, controller] = [new Node(), new AbortController()]
+    const node = new Node()
+    const controller = new AbortController()
     const set = await node.open((done) => done === 5 && controller.abort(new Error('stop')))
     await expect(set.prepare({ manifest: CLASSIFIER, round: 1, signal: controller.signal })).rejects.toThrow(
       'stop',

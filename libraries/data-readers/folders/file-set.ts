@@ -110,7 +110,8 @@ export class FileSet implements SampleSet {
     signal,
     ...context
   }: PrepareContext & { media?: MediaDescription }): Promise<void> {
-    const [files, configuration] = [this.#files, this.#configuration]
+    const files = this.#files
+    const configuration = this.#configuration
     const { augmentation, cacheBytes = DEFAULT_CACHE_BYTES } = configuration
     this.#round = round
     const media = manifest ? describeInput(configuration, manifest) : context.media

@@ -80,7 +80,8 @@ export class FileSource implements SampleSource {
     const { codec } = this.#records
     const { width, before } = this.#columns
     await this.#forEachRecord(samples, (record, row, sample) => {
-      const [start, columns] = [row * (codec.input.values + width), this.#getColumns(this.#getFile(sample))]
+      const start = row * (codec.input.values + width)
+      const columns = this.#getColumns(this.#getFile(sample))
       into.x.set(columns.subarray(0, before), start)
       codec.writeInput(record, into.x, start + before, draws?.[row])
       into.x.set(columns.subarray(before), start + before + codec.input.values)

@@ -15,7 +15,8 @@ export interface StoreOptions {
   readonly sharesCache?: boolean
 }
 
-const [INDEX_FILE, TRAINED_FILE] = ['files.index', 'trained.index']
+const INDEX_FILE = 'files.index'
+const TRAINED_FILE = 'trained.index'
 
 export class FileStore {
   readonly cache: RecordCache | undefined

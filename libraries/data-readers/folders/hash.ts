@@ -5,7 +5,8 @@ export const HASH_RANGE = 2 ** 53
 
 /** cyrb53, a public-domain hash. It must never change, because it decides which files are held out. */
 export function hashText(text: string, seed = 0): number {
-  let [low, high] = [0xdeadbeef ^ seed, 0x41c6ce57 ^ seed]
+  let low = 0xdeadbeef ^ seed
+  let high = 0x41c6ce57 ^ seed
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
     low = Math.imul(low ^ code, 2654435761)

@@ -119,7 +119,8 @@ describe('labels from a table', () => {
   })
 
   it('notes that it takes id for the file names, unless fileColumn says so', async () => {
-    const [names, table] = [['1.png', '2.png'], 'id,photo,label\n1,2.png,red\n2,1.png,green\n']
+    const names = ['1.png', '2.png']
+    const table = 'id,photo,label\n1,2.png,red\n2,1.png,green\n'
     expect((await listTable(names, table)).notes).toEqual([expect.stringContaining('set labels.fileColumn')])
     expect((await listTable(names, table, { labels: { ...labels, fileColumn: 'id' } })).notes).toEqual([])
   })

@@ -84,7 +84,8 @@ export class Records {
   }
 
   #getByDigest(digest: Buffer): Uint8Array | undefined {
-    const [cache, key] = [this.#options.cache, this.#toKey(digest)]
+    const cache = this.#options.cache
+    const key = this.#toKey(digest)
     // `has` is far cheaper than a miss, which throws internally.
     return cache?.has(key) && cache.get(key, this.#record) ? this.#record : undefined
   }

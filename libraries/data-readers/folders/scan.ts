@@ -92,7 +92,8 @@ async function judgeAndPurge(
 async function judgeFiles(records: Records, pending: Uint32Array, options: ScanOptions): Promise<void> {
   const { files, index } = records
   const { store, signal, onProgress } = options
-  let [done, nextSave] = [0, performance.now() + SAVE_INTERVAL_MS]
+  let done = 0
+  let nextSave = performance.now() + SAVE_INTERVAL_MS
   await forEachFile(pending, async (file) => {
     signal?.throwIfAborted()
     const verdict = await records.load(file)

@@ -13,7 +13,8 @@ import { hashText } from './hash.ts'
 import { SkipLog, noteCount, suggestReadAccess } from './skip-log.ts'
 
 export const MAX_FILES = 5_000_000
-const [MAX_DIRECTORIES, MAX_DEPTH] = [1_000_000, 32]
+const MAX_DIRECTORIES = 1_000_000
+const MAX_DEPTH = 32
 /** The walk blocks, which is several times faster. It yields after this many entries, so that it can be aborted. */
 const ENTRIES_PER_TURN = 1024
 const GLOBSTAR = '**'
@@ -123,7 +124,8 @@ class Walk {
 
   /** Returns the entry if it is a directory to visit now. */
   #visitEntry(dir: Directory, entry: RawPath): Directory | undefined {
-    const [name, path] = [decodePath(entry), dir.prefix + entry]
+    const name = decodePath(entry)
+    const path = dir.prefix + entry
     const isMatch = dir.steps.some((step) => step === this.#parts.length - 1 && this.#matches(step, name))
     const steps = this.#stepInto(dir, name)
     if (!isMatch && steps.length === 0) return undefined

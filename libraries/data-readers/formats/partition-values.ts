@@ -50,7 +50,8 @@ export async function readWithPartitionValues(
 }
 
 function parseValues(values: Values, settings: TableSettings) {
-  const [names, texts] = [[...values.keys()], [...values.values()]]
+  const names = [...values.keys()]
+  const texts = [...values.values()]
   const places = new Map(names.map((name, place) => [name, place]))
   const keyColumns = new RowKeyReader({ ...settings, partitionValues: undefined, groupNumbers: undefined })
     .columns
@@ -68,7 +69,8 @@ function parseValues(values: Values, settings: TableSettings) {
   const cells = new CellReader({ ...settings, csv: { decimal: '.' } }, 'row')
   const numbers = { features: new Map<string, number>(), labels: new Map<string, number>() }
   for (const role of [...roles.keys, ...roles.labels, ...roles.features]) {
-    const [name = '', text = ''] = [names[role.column], texts[role.column]]
+    const name = names[role.column] ?? ''
+    const text = texts[role.column] ?? ''
     const reading = readCell(text, role, cells.form)
     if (!reading) {
       const skipReason =
@@ -96,7 +98,7 @@ function interleave(
   rows: number,
 ): Float32Array {
   const all = new Float32Array(rows * constants.length)
-  for (let [at, next] = [0, 0]; at < all.length; at++)
+  for (let at = 0, next = 0; at < all.length; at++)
     all[at] = constants[at % constants.length] ?? (fileValues[next++] as number)
   return all
 }

@@ -37,7 +37,8 @@ it.each([
 it.each(['{a}', '{', '{}', ' {a', '[{a', 'PAR1', 'PAR1_mean', 'BZh', 'BZh91AY&SY'])(
   'reads a plain or compressed CSV file whose first column is named %j',
   async (name) => {
-    const [path, text] = [join(folder, 'named'), `${name},b,y\n1,2,0\n`]
+    const path = join(folder, 'named')
+    const text = `${name},b,y\n1,2,0\n`
     for (const content of [text, gzipSync(text)]) {
       await writeFile(path, content)
       expect((await readTable(path, ['y'], LIMITS)).features).toEqual(Float32Array.of(1, 2))

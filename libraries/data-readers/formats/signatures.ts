@@ -24,6 +24,7 @@ export function detectBinaryFormat(bytes: Buffer): BinaryFormat | undefined {
 /** An Arrow stream has no magic number. It starts with a continuation marker, the schema length and a small offset. */
 function isArrowStream(bytes: Buffer): boolean {
   if (bytes.length < 12 || bytes.readInt32LE(0) !== -1) return false
-  const [length, offset] = [bytes.readUInt32LE(4), bytes.readUInt32LE(8)]
+  const length = bytes.readUInt32LE(4)
+  const offset = bytes.readUInt32LE(8)
   return length % 4 === 0 && offset > 0 && offset < Math.min(length, 256)
 }

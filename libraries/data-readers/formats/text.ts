@@ -61,7 +61,8 @@ async function recover(error: unknown, read: Read, start: string): Promise<Rows>
 
 /** Emulates release 0.1.0, where only LF ended a line. Returns undefined if the first chunk is unaffected. */
 function getLegacyAttempt(start: string): Attempt | undefined {
-  const [hasReturnsAsSpaces, allowsZeros] = [hasReturnsInLines(start), hasZeroInFirstLine(start)]
+  const hasReturnsAsSpaces = hasReturnsInLines(start)
+  const allowsZeros = hasZeroInFirstLine(start)
   return hasReturnsAsSpaces || allowsZeros ? { hasReturnsAsSpaces, allowsZeros } : undefined
 }
 

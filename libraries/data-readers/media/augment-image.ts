@@ -29,7 +29,8 @@ export function drawChanges(augmentation: Augmentation, draw: number | undefined
   const { randomCropPixels: margin = 0, brightness = 0, contrast = 0 } = augmentation
   if (draw === undefined) return { isFlipped: false, top: margin, left: margin, brightness: 1, contrast: 1 }
   const random = new Random(draw)
-  const [top, left] = [random.below(2 * margin + 1), random.below(2 * margin + 1)]
+  const top = random.below(2 * margin + 1)
+  const left = random.below(2 * margin + 1)
   const drawFactor = (range: number): number => 1 + range * (random.uint32() / 2 ** 31 - 1)
   const factors = { brightness: drawFactor(brightness), contrast: drawFactor(contrast) }
   return { isFlipped: isFlipped(augmentation, draw), top, left, ...factors }

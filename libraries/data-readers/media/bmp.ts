@@ -4,9 +4,14 @@ import type { Pixels } from './pixels.ts'
 import type { Size } from './preprocessor.ts'
 
 /** Offsets in the file. */
-const [HEADER_SIZE, WIDTH, HEIGHT, BITS, COMPRESSION, DATA_SIZE, COLORS, MASKS] = [
-  14, 18, 22, 28, 30, 34, 46, 54,
-]
+const HEADER_SIZE = 14
+const WIDTH = 18
+const HEIGHT = 22
+const BITS = 28
+const COMPRESSION = 30
+const DATA_SIZE = 34
+const COLORS = 46
+const MASKS = 54
 const HEADER_SIZES = [40, 52, 56, 108, 124]
 /** The bits per pixel of each compression: none, RLE8, RLE4 and bit fields. */
 const DEPTHS = [[1, 4, 8, 16, 24, 32], [8], [4], [16, 32]]

@@ -20,7 +20,9 @@ const CRC_16 = Uint16Array.from({ length: 256 }, (_, byte) => {
 export function parseFlac(file: Buffer): Recording {
   if (file.length < HEADER_BYTES || (file.readUInt32BE(4) & 0x7fffffff) !== 34) throw corrupt('FLAC')
   const packed = file.readUInt32BE(18)
-  const [sampleRate, channels, bits] = [packed >>> 12, ((packed >> 9) & 7) + 1, ((packed >> 4) & 31) + 1]
+  const sampleRate = packed >>> 12
+  const channels = ((packed >> 9) & 7) + 1
+  const bits = ((packed >> 4) & 31) + 1
   const declared = (packed & 15) * 2 ** 32 + file.readUInt32BE(22)
   const audio = skipMetadata(file)
   // An encoder that writes to a pipe cannot declare the length.
@@ -63,7 +65,8 @@ function countSamples(frame: Buffer): number {
 
 /** A frame has no length. It ends where its checksum fits and the next header, a tag or the end follows. */
 function* splitFrames(audio: Buffer): Generator<Buffer> {
-  let [start, crc] = [0, 0]
+  let start = 0
+  let crc = 0
   for (let end = 1; end <= audio.length && end - start <= MAX_FRAME_BYTES; end++) {
     crc = ((crc << 8) & 0xffff) ^ (CRC_16[(crc >> 8) ^ (audio[end - 1] as number)] as number)
     if (crc !== 0 || end - start < MIN_FRAME_BYTES || !isBoundary(audio, end)) continue

@@ -39,7 +39,8 @@ function findFrame(jpeg: Uint8Array): number | undefined {
 }
 
 function parseFrame(view: DataView, at: number): JpegFrame | undefined {
-  const [bits, channels] = [view.getUint8(at), view.getUint8(at + 5)]
+  const bits = view.getUint8(at)
+  const channels = view.getUint8(at + 5)
   if (bits !== 8 || (channels !== 1 && channels !== 3)) return undefined
   return { height: view.getUint16(at + 1), width: view.getUint16(at + 3), channels }
 }

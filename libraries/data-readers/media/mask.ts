@@ -71,7 +71,8 @@ function byGray(png: Uint8Array): ToClass {
 }
 
 function pickClasses({ data, width, channels }: Pixels, axes: Axes, toClass: ToClass): Uint8Array {
-  const [rows, columns] = [findNearest(axes.rows), findNearest(axes.columns)]
+  const rows = findNearest(axes.rows)
+  const columns = findNearest(axes.columns)
   const record = new Uint8Array(rows.length * columns.length)
   let to = 0
   for (const row of rows) {

@@ -66,10 +66,8 @@ function readHeader(file: Buffer, start: number): Frame | undefined {
   if ((header & 0xe60000) !== 0xe20000) return undefined
   const factor = RATE_FACTORS[(header >> 19) & 3] as number
   const [samples, bitRates] = factor === 1 ? [1152, BIT_RATES.first] : [576, BIT_RATES.later]
-  const [bitRate, sampleRate] = [
-    bitRates[(header >> 12) & 15],
-    factor * Number(SAMPLE_RATES[(header >> 10) & 3]),
-  ]
+  const bitRate = bitRates[(header >> 12) & 15]
+  const sampleRate = factor * Number(SAMPLE_RATES[(header >> 10) & 3])
   if (!bitRate || !sampleRate) return undefined
   const end = start + Math.floor((125 * samples * bitRate) / sampleRate) + ((header >> 9) & 1)
   return end > file.length

@@ -20,13 +20,15 @@ export function resample(source: Float32Array, from: number, to: number, into: F
     return
   }
   const divisor = findCommonDivisor(from, to)
-  const [up, down] = [to / divisor, from / divisor]
+  const up = to / divisor
+  const down = from / divisor
   // Distances count steps of the common multiple of both rates; `period` of them lie between zero crossings.
   const period = Math.max(up, down)
   const resolution = Math.min(period, MAX_RESOLUTION)
   if (table?.resolution !== resolution) table = { resolution, weights: designFilter(resolution) }
   const { weights } = table
-  const [reach, scale] = [ZERO_CROSSINGS * period, resolution / period]
+  const reach = ZERO_CROSSINGS * period
+  const scale = resolution / period
   for (let index = 0; index < into.length; index++) {
     const center = index * down
     const last = Math.min(Math.floor((center + reach) / up), source.length - 1)
@@ -60,7 +62,8 @@ function designFilter(resolution: number): Float64Array {
 
 /** The modified Bessel function I0, by its power series. */
 function computeBessel(x: number): number {
-  let [sum, term] = [1, 1]
+  let sum = 1
+  let term = 1
   for (let k = 1; term > 1e-16 * sum; k++) {
     term *= (x * x) / (4 * k * k)
     sum += term

@@ -58,9 +58,11 @@ export function computeTaps(axis: Axis, interpolation: ImageDescription['interpo
   const { support, weigh } = FILTERS[interpolation]
   const scale = axis.source / axis.resized
   const widening = Math.max(scale, 1)
-  const [reach, step] = [support * widening, 1 / widening]
+  const reach = support * widening
+  const step = 1 / widening
   const stride = 2 * Math.ceil(reach) + 1
-  const [starts, lengths] = [new Int32Array(axis.count), new Int32Array(axis.count)]
+  const starts = new Int32Array(axis.count)
+  const lengths = new Int32Array(axis.count)
   const weights = new Float64Array(axis.count * stride)
   for (let index = 0; index < axis.count; index++) {
     const center = (clampPosition(axis, index) + 0.5) * scale

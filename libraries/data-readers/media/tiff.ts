@@ -1,7 +1,11 @@
 // Reads the TIFF tags that the decoder misreads or does not expose.
 import { MediaError } from './errors.ts'
 
-const [SUBFILE_TYPE, BITS, COMPRESSION, PHOTOMETRIC, ORIENTATION] = [254, 258, 259, 262, 274]
+const SUBFILE_TYPE = 254
+const BITS = 258
+const COMPRESSION = 259
+const PHOTOMETRIC = 262
+const ORIENTATION = 274
 /** The bit of the subfile type that marks a smaller copy of another page. */
 const REDUCED = 1
 /** Also ends a chain of directories that loops. */

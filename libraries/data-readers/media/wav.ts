@@ -4,7 +4,9 @@ import { MAX_AMPLITUDE, type Recording } from './recording.ts'
 
 type ReadSample = (data: Buffer, at: number) => number
 
-const [PCM, FLOAT, EXTENSIBLE] = [1, 3, 0xfffe]
+const PCM = 1
+const FLOAT = 3
+const EXTENSIBLE = 0xfffe
 /** By encoding and bytes per sample. Fewer valid bits are left-aligned, so they need no case. */
 const READERS: Record<number, Record<number, ReadSample>> = {
   [PCM]: {
@@ -50,7 +52,9 @@ function findChunks(file: Buffer): { format: Buffer; data: Buffer } {
   let format: Buffer | undefined
   let longSize: number | undefined
   for (let at = 12; at + 8 <= file.length;) {
-    const [name, size, start] = [file.readUInt32LE(at), file.readUInt32LE(at + 4), at + 8]
+    const name = file.readUInt32LE(at)
+    const size = file.readUInt32LE(at + 4)
+    const start = at + 8
     if (name === DATA && format) return { format, data: sliceData(file, start, longSize ?? size) }
     if (name === FORMAT) format = file.subarray(start, start + size)
     if (name === SIZES && start + 16 <= file.length) longSize = Number(file.readBigUInt64LE(start + 8))
@@ -77,8 +81,11 @@ function sliceData(file: Buffer, start: number, size: number): Buffer {
 
 function parseFormat(format: Buffer) {
   if (format.length < 16) throw corrupt('WAV')
-  const [tag, channels, sampleRate] = [format.readUInt16LE(0), format.readUInt16LE(2), format.readUInt32LE(4)]
-  const [frameBytes, sampleBytes] = [format.readUInt16LE(12), Math.ceil(format.readUInt16LE(14) / 8)]
+  const tag = format.readUInt16LE(0)
+  const channels = format.readUInt16LE(2)
+  const sampleRate = format.readUInt32LE(4)
+  const frameBytes = format.readUInt16LE(12)
+  const sampleBytes = Math.ceil(format.readUInt16LE(14) / 8)
   const encoding = tag === EXTENSIBLE && format.length >= 26 ? format.readUInt16LE(24) : tag
   const read = findReader(encoding, sampleBytes)
   if (channels === 0 || sampleRate === 0) throw corrupt('WAV')

@@ -53,15 +53,13 @@ function read(content: string | Uint8Array, labels: string[], options?: Partial<
 }
 
 describe("an array's name", () => {
-  const [x, y] = [
-    [
-      [0, 1, 2],
-      [3, 4, 5],
-    ],
-    [
-      [0, 1],
-      [2, 3],
-    ],
+  const x = [
+    [0, 1, 2],
+    [3, 4, 5],
+  ]
+  const y = [
+    [0, 1],
+    [2, 3],
   ]
   describe.each([
     ['NumPy', toNpz({ y: [2, 2], x: [2, 3] })],

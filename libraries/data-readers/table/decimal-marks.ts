@@ -66,7 +66,8 @@ export class DecimalMarks {
 
   /** Returns the first number that is still ambiguous. With `isPointUsual`, a point defaults to a decimal mark. */
   findAmbiguity(isPointUsual: boolean): Ambiguity | undefined {
-    const [point, comma] = [this.#first.get(`.${AMBIGUOUS}`), this.#first.get(`,${AMBIGUOUS}`)]
+    const point = this.#first.get(`.${AMBIGUOUS}`)
+    const comma = this.#first.get(`,${AMBIGUOUS}`)
     const { '.': points, ',': commas } = { '.': this.#isDecimal('.'), ',': this.#isDecimal(',') }
     const isMixed = !this.#grouped.isDisjointFrom(this.#short)
     const isPoint = points || (isPointUsual && !isMixed)

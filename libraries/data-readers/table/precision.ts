@@ -13,7 +13,8 @@ export const LOST_IN_FLOAT32: Diagnosis = {
 /** Smaller values are not checked, which also exempts geographic coordinates. */
 const MIN_MAGNITUDE = 1000
 /** Warn only if at least 90 % of a column's increments have the same sign and at least 5 % are lost. */
-const [MIN_MONOTONIC_SHARE, MIN_LOST_SHARE] = [0.9, 0.05]
+const MIN_MONOTONIC_SHARE = 0.9
+const MIN_LOST_SHARE = 0.05
 
 interface Steps {
   place: number

@@ -57,7 +57,8 @@ export class GroupNumbers {
     const getValues = (column: string): string[] => [...(this.#columns.get(column)?.keys() ?? [])]
     let groups = getValues(first).map((text) => [text])
     for (const column of others) {
-      const [before, texts] = [groups, getValues(column)]
+      const before = groups
+      const texts = getValues(column)
       groups = getValues(`\0${column}`).map((pair) => {
         const [group = 0, text = 0] = pair.split(' ').map(Number)
         return [...(before[group] ?? []), texts[text] ?? '']

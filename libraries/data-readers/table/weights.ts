@@ -4,7 +4,8 @@ import { MismatchError } from './errors.ts'
 import type { Rows } from './table.ts'
 
 /** Within these limits, float32 holds a batch's total weight, its reciprocal, and the square of a weighted gradient. */
-const [MIN_WEIGHT, MAX_WEIGHT] = [1e-30, 1e12]
+const MIN_WEIGHT = 1e-30
+const MAX_WEIGHT = 1e12
 
 export const NO_WEIGHT: Diagnosis = {
   what: 'has no number, but is the weightColumn',
@@ -33,9 +34,11 @@ export function takeWeights(
     throw new MismatchError(
       `weightColumn ${quote(weightColumn)} is an array; name a column with one number per row`,
     )
-  const [values, { rows }] = [table[part], table]
+  const values = table[part]
+  const { rows } = table
   const width = rows === 0 ? 0 : values.length / rows - 1
-  const [others, weights] = [new Float32Array(rows * width), new Float32Array(rows)]
+  const others = new Float32Array(rows * width)
+  const weights = new Float32Array(rows)
   for (let row = 0; row < rows; row++) {
     const start = row * (width + 1)
     const weight = values[start + width] as number

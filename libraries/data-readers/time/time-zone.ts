@@ -32,7 +32,8 @@ export class TimeZone {
 
   /** @param wallClock local time, expressed as if it were UTC */
   toUtc(wallClock: number): LocalTime {
-    const [before, after] = [this.#offsetAt(wallClock - DAY_MS), this.#offsetAt(wallClock + DAY_MS)]
+    const before = this.#offsetAt(wallClock - DAY_MS)
+    const after = this.#offsetAt(wallClock + DAY_MS)
     if (before === after) return { time: wallClock - before }
     const fitsBefore = this.#offsetAt(wallClock - before) === before
     const fitsAfter = this.#offsetAt(wallClock - after) === after

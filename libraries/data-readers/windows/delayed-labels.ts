@@ -74,7 +74,8 @@ function range(start: number, end: number): Uint32Array {
 
 /** Binary search for the first index whose time is at or after `time`. */
 function lowerBound(time: number, times: Float64Array): number {
-  let [low, high] = [0, times.length]
+  let low = 0
+  let high = times.length
   while (low < high) {
     const middle = (low + high) >>> 1
     if ((times[middle] as number) < time) low = middle + 1

@@ -19,7 +19,8 @@ export function traceHeldValues(
 ): HeldValues {
   const { origins, rows, times } = table
   if (!origins || !times) return {}
-  const [inputs, labels] = [table.featureColumns.length, table.labels.length / rows]
+  const inputs = table.featureColumns.length
+  const labels = table.labels.length / rows
   const readingRows = new Uint32Array(begins.length * (1 + labels))
   for (const [sample, begin] of begins.entries()) {
     const last = order.rows[begin + form.rows - 1] as number

@@ -110,7 +110,8 @@ async function checkNumericTimes(
 
 function looksCompact({ table: { times }, files }: RawTable): boolean {
   const reader = new TimeParser({ column: '', format: 'Compact', timeZone: 'UTC' })
-  let [all, compact] = [0, 0]
+  let all = 0
+  let compact = 0
   for (const { start, end, timeFormat } of files) {
     if (!timeFormat?.includes(UNIX_SECONDS)) continue
     for (const time of times?.subarray(start, end) ?? []) {
@@ -125,7 +126,8 @@ function looksCompact({ table: { times }, files }: RawTable): boolean {
 function repeatsDates(table: Rows): boolean {
   const { times } = table
   if (!times?.every((time) => time % (HOUR_MS / 4) === 0)) return false
-  let [same, near] = [0, 0]
+  let same = 0
+  let near = 0
   forEachAdjacentPair(sortRows(table.rows, table), (before, row) => {
     const step = (times[row] as number) - (times[before] as number)
     if (step === 0) same += 1

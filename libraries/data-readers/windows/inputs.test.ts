@@ -33,7 +33,8 @@ describe('windows', () => {
 
   it('keep their values when tables are concatenated', () => {
     const window = { rows: 2, order: 'RowsFirst' } as const
-    const [one, other] = [cut(3, window), cut(2, window, 7)]
+    const one = cut(3, window)
+    const other = cut(2, window, 7)
     const features = Float32Array.of(...one.features, ...other.features)
     const whole = { ...one, rows: 3, features, ...concatenateStarts([one, other]) }
     expect([...gatherInputs(whole)]).toEqual([...gatherInputs(one), ...gatherInputs(other)])

@@ -64,7 +64,8 @@ function transpose(window: Float32Array, columns: number, into: Float32Array, st
 
 /** Returns a function that reads one sample's inputs. Each result is valid until the next call. */
 export function createInputReader(table: TableInputs): (sample: number) => Float32Array {
-  const [values, index] = [new Float32Array(table.featureColumns.length), new Uint32Array(1)]
+  const values = new Float32Array(table.featureColumns.length)
+  const index = new Uint32Array(1)
   return (sample) => {
     index[0] = sample
     copyInputs(table, index, values)
@@ -84,7 +85,8 @@ export function gatherInputs(table: TableInputs): Float32Array {
 export function concatenateStarts(tables: readonly TableInputs[]): Pick<TableInputs, 'starts'> {
   if (!tables.some(({ starts }) => starts)) return {}
   const all = new Uint32Array(tables.reduce((sum, { rows }) => sum + rows, 0))
-  let [sample, firstRow] = [0, 0]
+  let sample = 0
+  let firstRow = 0
   for (const { starts = [], window, features, featureColumns } of tables) {
     for (const start of starts) all[sample++] = firstRow + start
     if (window) firstRow += features.length / (featureColumns.length / window.rows)

@@ -26,7 +26,10 @@ export interface LongForm {
 }
 
 /** Columns of a long-form row: the tag's index in `listTags` (or UNUSED), the input value and the label value. */
-export const [TAG, INPUT, LABEL, LONG_WIDTH] = [0, 1, 2, 3]
+export const TAG = 0
+export const INPUT = 1
+export const LABEL = 2
+export const LONG_WIDTH = 3
 export const UNUSED = -1
 
 const MAX_TAGS = 1_000_000
@@ -94,13 +97,12 @@ export class LongCells {
   /** @param file the rows that were read with `columns` as extra key columns */
   interpret(file: Rows): Rows {
     const { indices, notes } = this.#matchTags()
-    const [tags, codes] = [this.#tag.values(file.rows), this.#readCodes(file.rows, indices)]
+    const tags = this.#tag.values(file.rows)
+    const codes = this.#readCodes(file.rows, indices)
     const texts = [...this.#texts.keys()]
     const features = new Float32Array(file.rows * LONG_WIDTH)
-    const [filters, labelWidth] = [
-      this.#filters.map((key) => key.values(file.rows)),
-      file.labels.length / file.rows,
-    ]
+    const filters = this.#filters.map((key) => key.values(file.rows))
+    const labelWidth = file.labels.length / file.rows
     let filtered = 0
     for (let row = 0; row < file.rows; row++) {
       const index = indices[tags[row] as number] ?? UNUSED
@@ -128,7 +130,8 @@ export class LongCells {
     const codes = this.#value.values(rows)
     if (this.#value.name === '') return codes.fill(1)
     if (this.#units.length === 0) return codes
-    const [tags, units] = [this.#tag.values(rows), this.#unit.values(rows)]
+    const tags = this.#tag.values(rows)
+    const units = this.#unit.values(rows)
     return codes.map((code, row) => {
       const { input, label = input } = this.#roles[indices[tags[row] as number] as number] ?? {}
       const unit = this.#units[units[row] as number]
@@ -220,7 +223,8 @@ export class LongCells {
     const precision = new PrecisionCheck()
     const counts = new Uint32Array(this.#roles.length)
     for (let row = 0; row < table.rows; row++) {
-      const [index, code] = [getTag(table, row), codes[row] as number]
+      const index = getTag(table, row)
+      const code = codes[row] as number
       const role = this.#roles[index]?.input ?? this.#roles[index]?.label
       if (!role || code >= TEXT) continue
       counts[index] = (counts[index] as number) + 1
@@ -254,11 +258,9 @@ function assignTagRoles(
   settings: TableSettings,
 ): { input: ColumnRole | undefined; label: ColumnRole | undefined }[] {
   const { featureColumns, labelColumns, optionalColumns, featureCategories = {}, labelClasses } = settings
-  const [inputs, labels, optional] = [
-    new Set(featureColumns),
-    new Set(labelColumns),
-    new Set(optionalColumns),
-  ]
+  const inputs = new Set(featureColumns)
+  const labels = new Set(labelColumns)
+  const optional = new Set(optionalColumns)
   const classes = labelClasses && new Classes(labelClasses, settings.ignoredLabels)
   const categories = new Map(
     Object.entries(featureCategories).map(([name, texts]) => [name, new Classes(texts)]),

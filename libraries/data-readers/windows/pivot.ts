@@ -89,7 +89,8 @@ function noteOtherLabels({ labels, rows, times }: Rows, { sources, targets }: Pl
   const width = labels.length / rows
   let count = 0
   for (let at = 1; at < sources.length; at++) {
-    const [before, row] = [sources[at - 1] as number, sources[at] as number]
+    const before = sources[at - 1] as number
+    const row = sources[at] as number
     const isSameTime = targets[at - 1] === targets[at] && times?.[before] === times?.[row]
     if (isSameTime && !areEqual(labels, width, before, row)) count += 1
   }
@@ -129,8 +130,10 @@ function checkAlignment(
 ): string[] {
   const optional = new Set(optionalColumns)
   const isOptional = featureColumns.map((name) => optional.has(name))
-  const [width, labelWidth] = [featureColumns.length, labels.length / rows]
-  let [complete, usable] = [0, 0]
+  const width = featureColumns.length
+  const labelWidth = labels.length / rows
+  let complete = 0
+  let usable = 0
   for (let row = 0; row < rows; row++) {
     const { present, lacking } = countValues(features, row, isOptional)
     if (present === width) complete += 1

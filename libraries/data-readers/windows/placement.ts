@@ -15,11 +15,9 @@ export interface Placement {
 export function planPlacement(table: Rows, stepSeconds: number | undefined, merges = true): Placement {
   const order = sortRows(table.rows, table)
   const step = stepSeconds && stepSeconds * 1000
-  const [targets, groups, times] = [
-    new Uint32Array(table.rows),
-    new Uint32Array(table.rows),
-    new Float64Array(table.rows),
-  ]
+  const targets = new Uint32Array(table.rows)
+  const groups = new Uint32Array(table.rows)
+  const times = new Float64Array(table.rows)
   let last = -1
   for (let at = 0; at < table.rows; at++) {
     const exact = order.times[at] as number

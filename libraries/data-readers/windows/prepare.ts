@@ -10,7 +10,8 @@ import { combineRows, type Readings } from './steps.ts'
 export function prepareWide(table: Rows, settings: StepSettings): Rows {
   const { features, labels, featureColumns } = table
   const labelColumns = expandArrays(settings.labelColumns, table.arrays)
-  const [inputs, outputs] = [featureColumns.length, labelColumns.length]
+  const inputs = featureColumns.length
+  const outputs = labelColumns.length
   const columns = new ReadingColumns(
     toArrayNames(featureColumns, table.arrays),
     toArrayNames(labelColumns, table.arrays),

@@ -52,7 +52,8 @@ export class ReadingColumns {
       window,
       ahead = 0,
     } = settings
-    const [findRules, optional] = [createRuleFinder(settings), new Set(settings.optionalColumns)]
+    const findRules = createRuleFinder(settings)
+    const optional = new Set(settings.optionalColumns)
     this.#settings = settings
     this.#unused = new Set(settings.columns?.map(({ name }) => name).filter((name) => name !== ALL_COLUMNS))
     const describe = (name: string, hasClasses: boolean, isState = hasClasses) => {

@@ -181,7 +181,8 @@ export function toWindowSpec({ window, ahead = 0, steps = 1, stepSeconds }: Samp
 function cutTable(order: RowOrder, form: WindowSpec, breaks: Breaks): WindowSet {
   const { times, ends } = order
   const begins = new Uint32Array(times.length)
-  let [count, start] = [0, 0]
+  let count = 0
+  let start = 0
   for (const end of ends) {
     for (const row of cutWindows(times.subarray(start, end), form, breaks)) begins[count++] = start + row
     start = end

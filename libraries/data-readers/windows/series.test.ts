@@ -12,7 +12,8 @@ import { createInputReader } from './inputs.ts'
 import { DatasetConfiguration } from '../configuration.ts'
 import { buildSamples } from './samples.ts'
 
-const [MINUTE, HOUR] = [60_000, 3_600_000]
+const MINUTE = 60_000
+const HOUR = 3_600_000
 const BERLIN = { column: 'time', timeZone: 'Europe/Berlin' }
 const createWindow = (rows: number, more = {}) => ({ rows, order: 'RowsFirst', ...more })
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index)

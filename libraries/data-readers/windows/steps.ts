@@ -35,8 +35,9 @@ export function combineRows(table: Rows, plan: Plan, settings: StepSettings): Ro
   const builder = new StepBuilder(plan, table.featureColumns.length, settings)
   let time = 0
   const add = (column: number, value: number): void => builder.add(column, value, time)
-  for (let [target, at] = [0, 0]; target < times.length; target++) {
-    const [begin, group] = [times[target] as number, groups[target] as number]
+  for (let target = 0, at = 0; target < times.length; target++) {
+    const begin = times[target] as number
+    const group = groups[target] as number
     if (group === groups[target - 1]) builder.fill(times[target - 1] as number, begin)
     else builder.startGroup(group)
     for (; targets[at] === target; at++) {

@@ -50,7 +50,8 @@ async function merge(
 }
 
 it('scales down a discounted update or partial sum without reweighting the other updates', async () => {
-  const [own, late] = [await writeUpdate('a', 3, [8]), await writeUpdate('b', 1, [16])]
+  const own = await writeUpdate('a', 3, [8])
+  const late = await writeUpdate('b', 1, [16])
   const summed = { ...(await writeUpdate('b', 2, [32])), summed: true, discount: 0.5 }
   expect(await merge([own, late], 1)).toEqual(Float32Array.of(10))
   expect(await merge([own, { ...late, discount: 0.5 }], 1)).toEqual(Float32Array.of(8))

@@ -37,7 +37,8 @@ export async function sumUpdates(options: SumOptions): Promise<number> {
     const combiner = new Combiner(new RowReader(sources, kernels, signal), kernels)
     const budget = { length, memoryBytes: options.memoryBytes ?? DEFAULT_MEMORY_BYTES, taken: 0 }
     const maxSlice = combiningSlice(forAllParameters(combination), 0, budget)
-    const [sums, out] = [new Float64Array(maxSlice), new Float32Array(maxSlice)]
+    const sums = new Float64Array(maxSlice)
+    const out = new Float32Array(maxSlice)
     for (const slice of iterateSlices(0, length, maxSlice)) {
       signal?.throwIfAborted()
       const part = sums.subarray(0, slice.length)

@@ -7,7 +7,8 @@ import { floatTensor, type TensorValue } from '#training/graph/graph.ts'
 import { modelBytes, node, someNumbers, x } from '#training/testdata/models.ts'
 import { applyModelDelta, encodeModelDelta } from './model-delta.ts'
 
-const [INPUTS, HIDDEN] = [64, 48]
+const INPUTS = 64
+const HIDDEN = 48
 
 function randomWeights(seed: number, step: number): number[] {
   const changes = someNumbers(INPUTS * HIDDEN, seed + 100)
@@ -28,7 +29,8 @@ function version(step: number, name = 'w2'): Uint8Array {
   return buildModel(randomWeights(1, step), randomWeights(2, step), name)
 }
 
-const [base, next] = [version(0), version(1)]
+const base = version(0)
+const next = version(1)
 const delta = (await encodeModelDelta(base, next))!
 
 describe('model deltas', () => {

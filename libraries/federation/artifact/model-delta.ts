@@ -144,7 +144,9 @@ function readLocations(
     throw new EncodingError(`the delta lists ${count} weights; the maximum is ${MAX_WEIGHTS}`)
   let previousEnd = 0
   return Array.from({ length: count }, () => {
-    const [inBase, inNext, dimensions] = [head.varint(), head.varint(), head.varint()]
+    const inBase = head.varint()
+    const inNext = head.varint()
+    const dimensions = head.varint()
     if (dimensions > MAX_DIMENSIONS)
       throw new EncodingError(`a weight has ${dimensions} dimensions; the maximum is ${MAX_DIMENSIONS}`)
     const shape = Array.from({ length: dimensions }, () => head.varint())

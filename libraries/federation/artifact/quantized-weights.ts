@@ -57,7 +57,8 @@ export function readQuantized(
   weights: number,
   nextDelta: () => Uint8Array,
 ): QuantizedWeights {
-  const [steps, count] = [head.varint(), head.varint()]
+  const steps = head.varint()
+  const count = head.varint()
   if (steps > MAX_DELTAS || count > weights)
     throw new EncodingError(`${steps} deltas of ${count} tensors exceed the limit`)
   const tensors = Array.from({ length: count }, () => {

@@ -179,7 +179,8 @@ function toYesNo(label: number): number {
 
 /** The first of equal logits wins, as in ONNX's ArgMax. Returns NaN if a logit is NaN. */
 function findLargest(logits: Numbers, first: number, width: number): number {
-  let [best, largest] = [0, -Infinity]
+  let best = 0
+  let largest = -Infinity
   for (let index = 0; index < width; index++) {
     const logit = logits[first + index] as number
     if (logit <= largest) continue
@@ -196,7 +197,8 @@ function repeatLastKnown(
   rows: number,
   target: Target,
 ): Observations {
-  const [perRow, columns] = [labels.length / rows, lastKnown.length / rows]
+  const perRow = labels.length / rows
+  const columns = lastKnown.length / rows
   const predicted = labels.map((_, at) => {
     const value = lastKnown[Math.floor(at / perRow) * columns + (at % columns)] ?? NaN
     if (target.kind === 'Numbers') return value

@@ -56,7 +56,8 @@ function predictMajorities(classes: readonly ClassCounts[], fitted: readonly Cla
 
 function predictAlways(counts: ClassCounts, answer: boolean): ClassCounts {
   const { index } = counts
-  const [positives, negatives] = [countLabels(counts), counts.trueNegatives + counts.falsePositives]
+  const positives = countLabels(counts)
+  const negatives = counts.trueNegatives + counts.falsePositives
   return answer
     ? { index, truePositives: positives, falsePositives: negatives, falseNegatives: 0, trueNegatives: 0 }
     : { index, truePositives: 0, falsePositives: 0, falseNegatives: positives, trueNegatives: negatives }

@@ -33,7 +33,8 @@ export function describeClasses(
     Math.min(Math.round(amount / meanWeight), Number.MAX_SAFE_INTEGER)
   const toMetrics = (counts: (typeof classes)[number]): ClassMetrics => {
     const { index, truePositives, falsePositives } = counts
-    const [support, predicted] = [countLabels(counts), truePositives + falsePositives]
+    const support = countLabels(counts)
+    const predicted = truePositives + falsePositives
     return {
       index,
       support: toCount(support),

@@ -39,9 +39,11 @@ export function forEachThreshold(
   { positives, negatives }: ClassScores,
   visit: (positives: number, negatives: number, score: number) => void,
 ): void {
-  let [left, right] = [0, 0]
+  let left = 0
+  let right = 0
   while (left < positives.length || right < negatives.length) {
-    const [a, b] = [positives[left] ?? -Infinity, negatives[right] ?? -Infinity]
+    const a = positives[left] ?? -Infinity
+    const b = negatives[right] ?? -Infinity
     visit(
       a >= b ? (positives[left + 1] as number) : 0,
       b >= a ? (negatives[right + 1] as number) : 0,
@@ -56,10 +58,8 @@ export function forEachThreshold(
 function mergeHistograms(histograms: readonly ScoreHistogram[]): ScoreHistogram {
   if (histograms.length <= 1) return histograms[0] ?? EMPTY_HISTOGRAM
   const half = histograms.length >> 1
-  const [positives, negatives] = [
-    mergeHistograms(histograms.slice(0, half)),
-    mergeHistograms(histograms.slice(half)),
-  ]
+  const positives = mergeHistograms(histograms.slice(0, half))
+  const negatives = mergeHistograms(histograms.slice(half))
   const merged = new Float64Array(positives.length + negatives.length)
   let length = 0
   forEachThreshold({ positives, negatives }, (first, second, score) => {
@@ -94,7 +94,8 @@ export function coarsen(histogram: ScoreHistogram, resolution: number): ScoreHis
   let above = 0
   for (let start = 0; start < histogram.length;) {
     const limit = Math.min(above, quarter) / resolution
-    let [count, end] = [histogram[start + 1] as number, start + 2]
+    let count = histogram[start + 1] as number
+    let end = start + 2
     for (; count + (histogram[end + 1] ?? Infinity) <= limit; end += 2) count += histogram[end + 1] as number
     bins.push(findMedian(histogram.subarray(start, end), count), count)
     above += count

@@ -115,7 +115,8 @@ export class EvaluationAggregator {
 
   summarize(): Summary {
     const { metrics, details } = this.#summarize()
-    const [settings, declared] = [this.#settings, this.#declared]
+    const settings = this.#settings
+    const declared = this.#declared
     if (!settings || !declared) return { metrics, details }
     const means = listRequested(settings).flatMap(({ name, needs }) => (needs ? [] : [name]))
     const unreported = explainUnreported([...declared.map(({ as }) => as), ...means], this.#nodes, metrics)
@@ -123,7 +124,8 @@ export class EvaluationAggregator {
   }
 
   #summarize(): Summary {
-    const [settings, declared] = [this.#settings, this.#declared]
+    const settings = this.#settings
+    const declared = this.#declared
     const [group] = [...this.#groups.values()].sort((a, b) => b.nodes - a.nodes)
     const means = averageMeans(this.#nodes, group)
     const empty = { nodes: 0, samples: 0, withheld: {}, classes: [], confusion: [], spreads: [], notes: [] }

@@ -138,7 +138,8 @@ export function verifyDocument<Of extends Purpose>(
   text: string,
   publicKey: string,
 ): SiteDocument<Of> | undefined {
-  const [signature, json] = [text.slice(0, SIGNATURE_LENGTH), text.slice(SIGNATURE_LENGTH + 1)]
+  const signature = text.slice(0, SIGNATURE_LENGTH)
+  const json = text.slice(SIGNATURE_LENGTH + 1)
   return isSignedBy(publicKey, [`site-${purpose}`, json], signature) ? peekDocument(purpose, text) : undefined
 }
 

@@ -129,7 +129,8 @@ function fillCells(column: RequestedColumn, values: Float32Array): number[] {
 /** As in numpy.histogram, a bin includes its lower edge, and the last bin also includes its upper edge. */
 function findCell(edges: readonly number[], value: number): number {
   if (value === edges.at(-1)) return edges.length - 1
-  let [low, high] = [0, edges.length]
+  let low = 0
+  let high = edges.length
   while (low < high) {
     const middle = (low + high) >> 1
     if (value < (edges[middle] ?? 0)) high = middle

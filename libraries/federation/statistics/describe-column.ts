@@ -46,7 +46,8 @@ export function describeColumn(
   const { count, missing, cells } = counts
   const common = { name, count, missing }
   const suppressed = count - sum(cells)
-  const [first = 0, last = 0] = [cells[0], cells.at(-1)]
+  const first = cells[0] ?? 0
+  const last = cells.at(-1) ?? 0
   if (categories) return { ...common, histogram: cells.slice(0, -1), other: last, suppressed }
   if (!binEdges) return { ...common, ...describeMoments(counts) }
   return {
@@ -83,7 +84,8 @@ function findQuantile(
   let rest = quantile * sum(cells)
   for (const [cell, count] of cells.entries()) {
     if (count > 0 && rest <= count) {
-      const [low, high] = [edges[cell - 1], edges[cell]]
+      const low = edges[cell - 1]
+      const high = edges[cell]
       return low === undefined || high === undefined ? {} : { value: low + ((high - low) * rest) / count }
     }
     rest -= count

@@ -17,7 +17,7 @@ export function raiseFloor(floor: number, { count, readingRows }: HeldSamples): 
       .map((_, sample) => readingRows[sample * width + column] as number)
       .sort()
     const repeats = new Uint32Array(count)
-    for (let [at, first] = [0, 0]; at < count; at++) {
+    for (let at = 0, first = 0; at < count; at++) {
       if (readings[at] !== readings[first]) first = at
       repeats[first] = at - first + 1
     }

@@ -50,7 +50,9 @@ export function getMedian(values: Float32Array | Float64Array): number {
  * @param known the part of their sum that an observer can subtract
  */
 export function isConcentrated(squares: Float64Array, floor: number, known = 0): boolean {
-  let [differing, total, largest] = [0, 0, 0]
+  let differing = 0
+  let total = 0
+  let largest = 0
   for (const square of squares) {
     if (square > 0) differing += 1
     total += square

@@ -109,7 +109,8 @@ function addColumns(totals: readonly ColumnSums[], columns: readonly ColumnSumma
 }
 
 function addColumn(sums: Sums, { count, mean, squares, missing, coarse }: ColumnSummary): void {
-  const [number, fixedMean] = [BigInt(count), toFixedPoint(mean)]
+  const number = BigInt(count)
+  const fixedMean = toFixedPoint(mean)
   sums.count += number
   sums.missing += missing
   if (coarse) sums.coarseNodes += 1

@@ -37,7 +37,8 @@ export function protectMoments<Column extends Moments>(
   minimum: number,
 ): (Column & { readonly coarse?: true }) | undefined {
   const floor = Math.min(minimum, DEFAULT_MIN_CELL_COUNT)
-  let [rows, center] = [0, undefined as number | undefined]
+  let rows = 0
+  let center = undefined as number | undefined
   for (const cells of parts.flatMap(listWeightings).map(mergeCopies)) {
     const median = findMedian(cells)
     const squares = listSquares(cells, median)

@@ -99,7 +99,8 @@ export function summarize(samples: SurveySamples, options: SurveyOptions): Summa
 /** The first column of `readingRows` describes the inputs. */
 function listLabelOrigins({ y, count, readingRows }: SurveySamples): Uint32Array | undefined {
   if (!readingRows) return undefined
-  const [values, width] = [y.length / count, readingRows.length / count]
+  const values = y.length / count
+  const width = readingRows.length / count
   return new Uint32Array(y.length).map(
     (_, at) => readingRows[Math.floor(at / values) * width + 1 + (at % (width - 1))] as number,
   )

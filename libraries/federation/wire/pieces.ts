@@ -18,7 +18,8 @@ export function splitIntoPieces(message: Uint8Array): Piece[] {
 /** Reassembles a message. Rejects if it is too large or incomplete. */
 export async function joinPieces(pieces: AsyncIterable<Piece>): Promise<Buffer> {
   const parts: Buffer[] = []
-  let [bytes, left] = [0, 1]
+  let bytes = 0
+  let left = 1
   for await (const piece of pieces) {
     parts.push(piece.bytes)
     bytes += piece.bytes.byteLength

@@ -34,7 +34,8 @@ function matchesNoProxy({ host, port }: Target, exception: string): boolean {
   if (exception === '') return false
   const [, name = exception, onlyPort] = isIP(exception) ? [] : (/^(.*):(\d+)$/.exec(exception) ?? [])
   if (onlyPort !== undefined && Number(onlyPort) !== port) return false
-  const [pattern, given] = [normalizeHost(name), normalizeHost(host)]
+  const pattern = normalizeHost(name)
+  const given = normalizeHost(host)
   if (pattern === '' || pattern === given) return true
   return isIP(given) === 0 ? given.endsWith(`.${pattern}`) : isWithin(given, pattern)
 }

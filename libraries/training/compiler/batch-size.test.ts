@@ -81,7 +81,8 @@ describe.each(CASES)('a model with $name', ({ size, width, parts }) => {
 })
 
 describe('a batch of many values', () => {
-  const [WIDTH, batchSize] = [4096, 4096]
+  const WIDTH = 4096
+  const batchSize = 4096
   const compile = async (
     first: ModelParts['nodes'],
     initializers: ModelParts['initializers'] = {},

@@ -38,7 +38,8 @@ describe('class weights', () => {
 
   it('treats a class weight of 2 as if each sample of that class appeared twice', async () => {
     const { manifest } = await compileTraining(MODEL, settings({}))
-    const [width, classes] = [manifest.input.shape[1] ?? 0, manifest.label.classes ?? 0]
+    const width = manifest.input.shape[1] ?? 0
+    const classes = manifest.label.classes ?? 0
     const row = (sample: number) => Array.from({ length: width }, (_, index) => Math.sin(sample * 7 + index))
     const toSamples = (rows: readonly number[]): Samples => ({
       x: Float32Array.from(rows.flatMap(row)),

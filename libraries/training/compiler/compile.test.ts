@@ -50,7 +50,8 @@ describe('compileTraining', () => {
   })
 
   it('produces identical bytes on every run', async () => {
-    const [first, second] = [await compile(MLP), await compile(MLP)]
+    const first = await compile(MLP)
+    const second = await compile(MLP)
     expect(first).toEqual(second)
   })
 

@@ -56,7 +56,8 @@ export function probeRows(prepared: PreparedModel, discovered: Discovered): Prom
 async function areRowsIndependent(probe: Probe): Promise<boolean> {
   const { run, input, rows } = probe
   const random = new Random(1)
-  const [samples, others] = [drawSamples(input, random), drawSamples(input, random)]
+  const samples = drawSamples(input, random)
+  const others = drawSamples(input, random)
   const part = Math.floor(rows / 2) / rows
   for (const labels of drawLabelSets(probe, random)) {
     const baseline = await run({ samples, labels })

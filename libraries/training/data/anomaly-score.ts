@@ -113,7 +113,9 @@ function getSampleShape({ type }: ValueInfoProto): number[] | undefined {
 }
 
 function buildScoreNodes(input: string, output: string, opset: number): Node[] {
-  const [error, squared, axes] = ['tributary.error', 'tributary.squared_error', 'tributary.score_axes']
+  const error = 'tributary.error'
+  const squared = 'tributary.squared_error'
+  const axes = 'tributary.score_axes'
   return [
     operator('Flatten', [input], TARGET),
     operator('Flatten', [output], RECONSTRUCTION),

@@ -166,10 +166,8 @@ describe('a log-mel spectrogram in the graph', () => {
     await trainer.close()
     const trained = await publishModel(model, compiled.manifest, new Uint8Array(parameters.slice().buffer))
     const measure = async (version: Uint8Array): Promise<number> => {
-      const [[one = NaN], [other = NaN]] = [
-        await run(version, [...samples.x.slice(0, 8)]),
-        await run(version, [...samples.x.slice(8)]),
-      ]
+      const [one = NaN] = await run(version, [...samples.x.slice(0, 8)])
+      const [other = NaN] = await run(version, [...samples.x.slice(8)])
       return (one - 1) ** 2 + (other + 1) ** 2
     }
     expect(await measure(trained)).toBeLessThan(await measure(model))

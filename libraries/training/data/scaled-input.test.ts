@@ -29,10 +29,8 @@ describe('withScaledInput', () => {
 
   it('keeps the scales fixed during training and includes them in the published model', async () => {
     const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 4 } as const
-    const [own, other] = [
-      await compileTraining(readModel(plain), settings),
-      await compileTraining(readModel(scaled), settings),
-    ]
+    const own = await compileTraining(readModel(plain), settings)
+    const other = await compileTraining(readModel(scaled), settings)
     expect(other.manifest.parameters).toEqual(own.manifest.parameters)
     const published = await publishModel(scaled, other.manifest, other.initialParameters)
     expect(await run(published, raw)).toEqual(await run(scaled, raw))

@@ -83,7 +83,9 @@ function buildScalingNodes({ name: from, shape, scales, inputs }: ScaledInput): 
   const numbers = (base: string, valueOf: (scale: Scale) => number): Node =>
     constant(named(base), floatTensor(scales.map(valueOf), shape.length > 0 ? shape : [1]))
   const hasSubstitutes = scales.some(({ substitute }) => substitute !== undefined)
-  const [missing, whole, centered] = [`${from}.missing`, `${from}.whole`, `${from}.centred`]
+  const missing = `${from}.missing`
+  const whole = `${from}.whole`
+  const centered = `${from}.centred`
   return [
     numbers(CENTERS, ({ center }) => center),
     numbers(WIDTHS, ({ width }) => width),

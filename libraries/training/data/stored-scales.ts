@@ -37,7 +37,8 @@ export function readStoredScales(bytes: Uint8Array, target: InputTarget = {}): S
   let end = 0
   const parts = selectSampleInputs(model.inputs, target).map(({ name, shape }) => {
     const readOwn = (base: string) => read(getScaleName(base, name, model.inputs.length))
-    const [start, centers] = [end, readOwn(CENTERS)]
+    const start = end
+    const centers = readOwn(CENTERS)
     end += centers.length || elementCount(shape)
     return { start, end, centers, widths: readOwn(WIDTHS), substitutes: readOwn(SUBSTITUTES) }
   })

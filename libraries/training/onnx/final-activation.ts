@@ -154,7 +154,8 @@ export class ActivationMatcher {
     if (op === 'Div') return { numerator: first, denominator: second }
     if (op === 'Reciprocal') return { numerator: '', denominator: first }
     if (op !== 'Mul') return undefined
-    const [right, left] = [this.producers.get(second), this.producers.get(first)]
+    const right = this.producers.get(second)
+    const left = this.producers.get(first)
     if (right?.op === 'Reciprocal') return { numerator: first, denominator: right.inputs[0] ?? '' }
     return left?.op === 'Reciprocal' ? { numerator: second, denominator: left.inputs[0] ?? '' } : undefined
   }

@@ -42,7 +42,8 @@ export function findLossGraph({ trainingInfo }: ModelProto): GraphProto | undefi
 
 /** Reverses `detachLoss`. The stored nodes become the last nodes. Returns whether the model had a stored loss. */
 export function attachLoss(model: ModelProto): boolean {
-  const [{ graph }, stored] = [model, findLossGraph(model)]
+  const { graph } = model
+  const stored = findLossGraph(model)
   if (!graph || !stored) return false
   graph.input = [...graph.input, ...stored.input]
   graph.output = [...graph.output, ...stored.output]

@@ -44,7 +44,8 @@ async function evaluateModel(
   const output = Object.values(await session.run({ [session.inputNames[0] ?? '']: x }))[0]
   const logits = Array.from(output?.data ?? [], Number)
   const classes = logits.length / samples.count
-  let [loss, correct] = [0, 0]
+  let loss = 0
+  let correct = 0
   for (const [row, label] of samples.y.entries()) {
     const values = logits.slice(row * classes, (row + 1) * classes)
     loss += Math.log(values.reduce((sum, value) => sum + Math.exp(value), 0)) - (values[label] ?? 0)
@@ -91,7 +92,8 @@ describe('publishModel', () => {
   it('changes only the initializers', async () => {
     const bytes = modelBytes(MLP)
     const { published } = await trainAndPublish(bytes, 3)
-    const [before, after] = [decodeGraph(bytes), decodeGraph(published)]
+    const before = decodeGraph(bytes)
+    const after = decodeGraph(published)
     expect(after.node).toEqual(before.node)
     expect(after.input).toEqual(before.input)
     const shapes = (graph: GraphProto): unknown => graph.initializer.map(({ name, dims }) => [name, dims])

@@ -95,7 +95,9 @@ describe('random operators', () => {
   })
 
   it('trains reproducibly from the seed and publishes a model that is still random', async () => {
-    const [first, again, other] = [await train(1), await train(1), await train(2)]
+    const first = await train(1)
+    const again = await train(1)
+    const other = await train(2)
     expect(again).toEqual(first)
     expect(other.epochLosses).not.toEqual(first.epochLosses)
     const operators = decodeModel(first.published).graph?.node.map(({ opType }) => opType)
@@ -104,7 +106,9 @@ describe('random operators', () => {
 
   it('takes the random numbers from the secret source under DP-SGD', async () => {
     const more = { privacy: { clippingNorm: 1, noiseMultiplier: 1 } }
-    const [first, again, other] = [await train(1, more), await train(1, more), await train(2, more)]
+    const first = await train(1, more)
+    const again = await train(1, more)
+    const other = await train(2, more)
     expect(again.published).toEqual(first.published)
     expect(other.published).not.toEqual(first.published)
   })

@@ -31,7 +31,8 @@ function uniform({ uniform: fill, builder, batchSize }: Emitter, shape: Shape): 
 
 const uniformNumbers = random((node, emitter) => {
   const { builder, shape } = emitter
-  const [low, high] = [getFloat(node, 'low', 0), getFloat(node, 'high', 1)]
+  const low = getFloat(node, 'low', 0)
+  const high = getFloat(node, 'high', 1)
   const scaled = builder.add('Mul', [uniform(emitter, shape(output(node))), builder.scalar(high - low)])
   return builder.add('Add', [scaled, builder.scalar(low)])
 })

@@ -42,7 +42,8 @@ function createStreamingLoader(source: SampleSource, manifest: TrainingManifest,
   const fitting = Math.floor(MAX_CHUNK_BYTES / (batchSize * getRowBytes(manifest)))
   const size = batchSize * Math.max(1, Math.min(stepsPerCall, fitting, Math.ceil(source.count / batchSize)))
   const { x, y } = newBatch(manifest, size)
-  const [rows, random] = [sequentialIndices(size), new Random(seed, AUGMENTATION_STREAM)]
+  const rows = sequentialIndices(size)
+  const random = new Random(seed, AUGMENTATION_STREAM)
   const load = async (indices: Uint32Array): Promise<Chunk> => {
     const count = indices.length
     const samples: Samples = { x, y, count: size, weights: pickWeights(source, indices) }

@@ -56,7 +56,8 @@ export function nextDynamicGradient(
  * `steps`. With momentum μ, step k adds 1 + μ + … + μ^(steps - k). Nesterov adds one more term.
  */
 export function gradientWeight({ momentum, nesterov }: LocalSteps['optimizer'], steps: number): number {
-  let [moment, sum] = [0, 0]
+  let moment = 0
+  let sum = 0
   for (let step = 0; step < steps; step++) {
     moment = momentum * moment + 1
     sum += nesterov ? 1 + momentum * moment : moment

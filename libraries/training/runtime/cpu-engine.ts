@@ -58,7 +58,8 @@ function createReloadingEngine(
   const { threads } = manifest
   const toLoader = (read: () => Promise<Uint8Array>) => async () =>
     await loadOnCpu(await withoutGarbage(read().then(specializeForCpu)), threads, baseTensors(manifest, base))
-  const [loadStep, loadEvaluation] = [toLoader(files.trainingStep), toLoader(files.evaluation)]
+  const loadStep = toLoader(files.trainingStep)
+  const loadEvaluation = toLoader(files.evaluation)
   const step: LoadedGraph = {
     run: async (feeds, fetches) => await (await slot.take(loadStep)).run(feeds, fetches),
     release: async () => await slot.release(),

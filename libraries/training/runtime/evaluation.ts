@@ -136,7 +136,8 @@ function readBatch(
 function readScoredLabels(manifest: TrainingManifest, { y, weight }: Batch, rows: number): Samples['y'] {
   const scored = getScoring(manifest)?.label
   if (!scored) return new Float32Array()
-  const [size, count] = [y.length / weight.length, elementCount(scored.shape.slice(1))]
+  const size = y.length / weight.length
+  const count = elementCount(scored.shape.slice(1))
   if (size === count && scored.type === manifest.label.type) return y.subarray(0, rows * size)
   const [labels, ignored] =
     scored.type === 'int32' ? [new Int32Array(rows * count), -1] : [new Float32Array(rows * count), NaN]

@@ -55,7 +55,8 @@ describe('objective constants', () => {
     const pulled = await loadTrainer({ type: 'Proximal', mu: 0.5 })
     const start = plain.parameters
     const reference = Float32Array.from(someNumbers(start.length, 3))
-    const [without, withTerm] = [await plain.train(), await pulled.train({ reference })]
+    const without = await plain.train()
+    const withTerm = await pulled.train({ reference })
     for (const [index, value] of withTerm.parameters.entries()) {
       const distance = start[index]! - reference[index]!
       expect(value).toBeCloseTo(without.parameters[index]! - 0.1 * 0.5 * distance, 5)

@@ -74,7 +74,8 @@ function buildForm(
   ))
     weights.set(name, values)
   const form = requantize(decode(described.source), weights, round.ranges ?? described.ranges ?? [])
-  const [manifest, feeds] = [readManifest(described.manifest), listFeeds(form)]
+  const manifest = readManifest(described.manifest)
+  const feeds = listFeeds(form)
   const exact = new Map([...feeds, ...weights]).set(ROUNDS, Float32Array.of(0))
   const parameters = { quantized: flatten(manifest, feeds), float32: flatten(manifest, exact) }
   return { digest: computeDigest(form.file), manifest, parameters }

@@ -50,7 +50,8 @@ describe('a SampleSource', () => {
   ])('trains and evaluates to the same bits as arrays, with $plan', async ({ settings }) => {
     await using model = await load(settings)
     const rows = Uint32Array.of(22, 1, 2, 3, 5, 8, 9, 10, 11, 13, 14, 15, 16, 17, 18, 19, 20, 0)
-    const [x, y] = [selectRows(SAMPLES.x, COUNT, rows), selectRows(SAMPLES.y, COUNT, rows)]
+    const x = selectRows(SAMPLES.x, COUNT, rows)
+    const y = selectRows(SAMPLES.y, COUNT, rows)
     const run = async (samples: Samples | SampleSource) => [
       await model.train(samples),
       await model.evaluate(samples),
@@ -64,7 +65,8 @@ describe('a SampleSource', () => {
   it('gets draws that depend only on the seed, and none in evaluation', async () => {
     await using model = await load()
     const record = async (use: (source: SampleSource) => Promise<unknown>) => {
-      const [stream, all]: [SampleSource, number[]] = [toStream(SAMPLES), []]
+      const stream: SampleSource = toStream(SAMPLES)
+      const all: number[] = []
       const fill: SampleSource['fill'] = async (indices, into, draws) => {
         all.push(...(draws ?? []))
         await stream.fill(indices, into)

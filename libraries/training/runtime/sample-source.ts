@@ -119,7 +119,8 @@ export function selectRows<Values extends Labels>(
   count: number,
   indices: Uint32Array,
 ): Values {
-  const [size, first] = [count > 0 ? values.length / count : 0, indices[0] ?? 0]
+  const size = count > 0 ? values.length / count : 0
+  const first = indices[0] ?? 0
   if (indices.every((index, row) => index === first + row))
     return values.subarray(first * size, (first + indices.length) * size) as Values
   const selected = new (values instanceof Int32Array ? Int32Array : Float32Array)(indices.length * size)

@@ -52,7 +52,8 @@ function createGraphState({ manifest, parameters: given, memory }: StateOptions)
     return { parameters, feeds: named('name'), outputs: named('output') }
   })
   if (!first || !second) throw new Error('unreachable: expected two buffers')
-  let [source, target] = [first, second]
+  let source = first
+  let target = second
   const state: TrainingState = {
     parameters: source.parameters,
     feeds: source.feeds,

@@ -55,7 +55,8 @@ function buildForm(onnx: Uint8Array): Piece[] {
 
 /** Surrounds the source's operators with those of the ONNX nodes outside `block`. */
 function extend(source: TfliteModel, graph: GraphProto, block: Block): TfliteModel {
-  const [ownInputs, ownOutputs] = [listPorts(source, 'inputs'), listPorts(source, 'outputs')]
+  const ownInputs = listPorts(source, 'inputs')
+  const ownOutputs = listPorts(source, 'outputs')
   const list = (ports: readonly { name: string }[]): string => JSON.stringify(ports.map(({ name }) => name))
   const firstOutputs = graph.output.slice(0, ownOutputs.length)
   if (list(ownInputs) !== list(graph.input) || list(ownOutputs) !== list(firstOutputs))

@@ -45,7 +45,8 @@ export interface Translation extends Omit<Graph, 'initializers'> {
 
 /** The graph has no initializers: each of `weights` is read by its name. */
 export function translate(model: TfliteModel, weights: ReadonlySet<Tensor>): Translation {
-  const [inputs, outputs] = [listPorts(model, 'inputs'), listPorts(model, 'outputs')]
+  const inputs = listPorts(model, 'inputs')
+  const outputs = listPorts(model, 'outputs')
   if (inputs.length === 0 || outputs.length === 0) throw damagedError('it has no input or no output')
   const builder = new Builder(weights)
   for (const { name, tensor } of inputs) builder.define(tensor, builder.add('Identity', [name], {}, 1)[0])

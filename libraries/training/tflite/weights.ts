@@ -106,7 +106,8 @@ class Separator {
   }
 
   #withBias(operator: Operator, layer: LayerName): Operator {
-    const [form, kernel] = [LAYERS[operator.name], operator.inputs[1]]
+    const form = LAYERS[operator.name]
+    const kernel = operator.inputs[1]
     if (!form || !kernel || !this.weights.has(kernel) || operator.inputs.length < form.bias) return operator
     const source = operator.inputs[form.bias]
     if (source && !source.data) return operator

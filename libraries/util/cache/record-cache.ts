@@ -84,7 +84,8 @@ export class RecordCache {
 
   /** Deletes the records for whose key `isWanted` returns false, and returns their number. */
   retain(isWanted: (key: Buffer) => boolean): number {
-    let [bytes, deleted] = [0, 0]
+    let bytes = 0
+    let deleted = 0
     for (const group of listDirectory(this.#dir)) {
       for (const name of listDirectory(join(this.#dir, group))) {
         const path = join(this.#dir, group, name)
@@ -122,7 +123,8 @@ export class RecordCache {
   #write(path: string, record: NodeJS.ArrayBufferView): CacheProblem | undefined {
     // A full disk makes the process delete the directory.
     if (!fs.existsSync(this.#dir)) this.#usage.bytes = 0
-    const [size, previous] = [getStoredBytes(record.byteLength), measureFile(path)]
+    const size = getStoredBytes(record.byteLength)
+    const previous = measureFile(path)
     if (this.#usage.bytes - previous + size > this.#limits.maximumBytes) return 'CacheFull'
     try {
       fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 })

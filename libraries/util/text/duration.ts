@@ -1,5 +1,8 @@
 // Formats durations, with the precision that suits a measurement, an estimate, a setting or an age.
-const [SECOND, MINUTE, HOUR, DAY] = [1000, 60_000, 3_600_000, 86_400_000]
+const SECOND = 1000
+const MINUTE = 60_000
+const HOUR = 3_600_000
+const DAY = 86_400_000
 const TIME_UNITS = [
   ['d', 86_400],
   ['h', 3600],

@@ -18,7 +18,7 @@ function findRuleClosing(rule: WindowRule, atMs: number): number {
   let newestMs = findRunAfter(rule, atMs - durationMs)
   if (newestMs > atMs) return atMs
   // No window opens after limitMs. The first step looks for a second window, which most schedules do not have.
-  for (let [fromMs, limitMs] = [newestMs, atMs]; limitMs - newestMs >= 1000;) {
+  for (let fromMs = newestMs, limitMs = atMs; limitMs - newestMs >= 1000;) {
     const runMs = findRunAfter(rule, fromMs)
     if (runMs <= atMs) newestMs = runMs
     else limitMs = fromMs

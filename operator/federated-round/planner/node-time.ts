@@ -59,11 +59,13 @@ export function getReturnSeconds(observed: Observation, candidate: Candidate, us
   // The estimate has no training time, so the usual round stands in for that.
   if (candidate.link) {
     const { input } = estimate(observed, candidate.link)
-    const [cold, warm] = [estimateRound(input, skipped).seconds, estimateRound(input, 0).seconds]
+    const cold = estimateRound(input, skipped).seconds
+    const warm = estimateRound(input, 0).seconds
     return Math.max(cold + usualSeconds, warmSeconds + cold - warm)
   }
   const { model, encoding } = getPayload(observed)
-  const [cold, warm] = [estimateBytes(model, encoding, skipped), estimateBytes(model, encoding, 0)]
+  const cold = estimateBytes(model, encoding, skipped)
+  const warm = estimateBytes(model, encoding, 0)
   return warmSeconds * Math.max(1, (cold.downBytes + cold.upBytes) / (warm.downBytes + warm.upBytes || 1))
 }
 

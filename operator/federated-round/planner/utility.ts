@@ -33,7 +33,8 @@ const MIN_WEIGHT = 1e-30
 
 export function drawByUtility(nodes: readonly Contender[], count: number, round: number): string[] {
   const times = nodes.flatMap(({ seconds }) => seconds ?? [])
-  const [preferred, retryLimit] = [getQuantile(times, 0.5), getQuantile(times, RETRY_QUANTILE)]
+  const preferred = getQuantile(times, 0.5)
+  const retryLimit = getQuantile(times, RETRY_QUANTILE)
   const isUnexplored = ({ history, seconds = 0 }: Contender): boolean =>
     !history || (hadNoChance(history) && seconds <= retryLimit)
   const getSpeed = ({ seconds = 0 }: Contender): number =>

@@ -26,7 +26,8 @@ const listConflictEvents = (before: FederatedRoundStatus, after: FederatedRoundS
   )
 
 it('reports a conflicting update with both digests, once per node and round', () => {
-  const [none, first] = [statusWith(), statusWith(conflict('x'))]
+  const none = statusWith()
+  const first = statusWith(conflict('x'))
   const later = statusWith(conflict('y'), conflict('x', 2), conflict('x'))
   expect(none.refusedUpdates).toBeUndefined()
   expect(first.refusedUpdates).toEqual([conflict('x')])

@@ -25,7 +25,9 @@ it('shows only totals in status.data when no rows are skipped', () => {
 })
 
 it('warns only once about a node that drops data, even if the dropped fraction changes', () => {
-  const [none, first, later] = [statusWith({}), statusWith(dropping('5 %')), statusWith(dropping('6 %'))]
+  const none = statusWith({})
+  const first = statusWith(dropping('5 %'))
+  const later = statusWith(dropping('6 %'))
   expect(first.data).toEqual({ ...TOTALS, ...dropping('5 %') })
   expect(deriveEvents(none, first)).toEqual([{ type: 'Warning', reason: 'DataDropped', note: 'a: 5 %' }])
   expect(deriveEvents(first, later)).toEqual([])

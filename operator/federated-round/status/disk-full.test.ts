@@ -28,7 +28,8 @@ describe.each([Phase.COLLECTING, Phase.MERGING, Phase.EVALUATING])('full hub dis
   })
 
   it('warns once, and clears the condition when space is freed', () => {
-    const [full, healthy] = [statusIn(phase), statusIn(phase, false)]
+    const full = statusIn(phase)
+    const healthy = statusIn(phase, false)
     const warned = deriveEvents(healthy, full).filter(({ reason }) => reason === 'DiskFull')
     expect(warned).toMatchObject([{ type: 'Warning' }])
     expect(deriveEvents(full, full)).toEqual([])

@@ -110,7 +110,8 @@ function checkSplit(observed: Observation, data: FederatedRoundStatus['data']): 
 }
 
 function checkFinite(observed: Observation): Warning {
-  const [message, done] = [describeDivergence(observed), findLastDoneRound(observed)]
+  const message = describeDivergence(observed)
+  const done = findLastDoneRound(observed)
   if (message === undefined || !done) return undefined
   return { reason: 'ModelNotFinite', message: `${message}: ${explainNoEvaluations(observed, done)}` }
 }

@@ -68,7 +68,8 @@ export interface ModelDataConfig extends MediaSettings {
 
 export const getModelDataConfig = memoize(
   (spec: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): ModelDataConfig => {
-    const [inputs, output] = [resolvePadding(spec.inputs), spec.outputs?.[0]]
+    const inputs = resolvePadding(spec.inputs)
+    const output = spec.outputs?.[0]
     return {
       ...toInputConfig(inputs),
       ...(inputs.length > 1 && toNamedConfig(inputs)),

@@ -13,7 +13,8 @@ import { peek } from './peek.ts'
 const COLOR_MAPS = ['labelmap.txt', 'label_colors.txt', 'class_dict.csv']
 /** The offset of a PNG's color type. Its second bit is set unless the pixels are gray. */
 const COLOR_TYPE = 25
-const [PROBES, MAX_PROBE_BYTES] = [20, 2 ** 24]
+const PROBES = 20
+const MAX_PROBE_BYTES = 2 ** 24
 
 export async function withColorMap(
   { dir, others }: Listing,

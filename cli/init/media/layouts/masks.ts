@@ -7,18 +7,14 @@ const MASK_DIRECTORY =
 const MASK_SUFFIX = /[_.-](mask|seg|gt|label|L)(?=\.png$)/i
 
 export async function readMasks(listing: Listing): Promise<Layout | undefined> {
-  const [directory, suffix] = [
-    findShared(listing.media, MASK_DIRECTORY),
-    findShared(listing.media, MASK_SUFFIX),
-  ]
+  const directory = findShared(listing.media, MASK_DIRECTORY)
+  const suffix = findShared(listing.media, MASK_SUFFIX)
   if (!directory && !suffix) return undefined
   const isMask = (name: string): boolean =>
     name.startsWith(directory ? `${directory}/` : '') &&
     name.toLowerCase().endsWith(`${suffix?.toLowerCase() ?? ''}.png`)
-  const [masks, stems] = [
-    listing.media.filter(isMask),
-    new Set(listing.media.filter((name) => !isMask(name)).map(toStem)),
-  ]
+  const masks = listing.media.filter(isMask)
+  const stems = new Set(listing.media.filter((name) => !isMask(name)).map(toStem))
   // A class may be called mask.
   if (!masks.some((name) => stems.has(toStem(name).slice(0, suffix ? -suffix.length : undefined))))
     return undefined

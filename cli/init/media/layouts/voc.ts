@@ -2,7 +2,8 @@
 import type { Layout, Listing } from './layout.ts'
 import { withColorMap } from './color-map.ts'
 
-const [IMAGES, MASKS] = ['JPEGImages', 'SegmentationClass']
+const IMAGES = 'JPEGImages'
+const MASKS = 'SegmentationClass'
 const BORDER = 255
 
 export async function readVoc(listing: Listing): Promise<Layout | undefined> {

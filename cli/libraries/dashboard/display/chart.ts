@@ -59,7 +59,8 @@ export function describeChart(spec: ChartSpec): string {
 }
 
 function describeSeries(spec: ChartSpec, { points }: Series): string {
-  const [first, last] = [points[0], points.at(-1)]
+  const first = points[0]
+  const last = points.at(-1)
   if (!first || !last) return 'no values'
   const count = pluralize(points.length, 'value')
   if (spec.categories) {

@@ -24,7 +24,8 @@ export function listPoints(
   axis: AxisName = 'round',
 ): Series['points'] {
   return points.flatMap((point) => {
-    const [x, y] = [X_AXES[axis].read(point), read(point)]
+    const x = X_AXES[axis].read(point)
+    const y = read(point)
     return x === undefined || y === undefined ? [] : [{ x, y }]
   })
 }
@@ -34,7 +35,9 @@ export function listMetricPoints(curve: Curve, metric: string, axis: AxisName = 
   const initial = readMetric(curve.initial, metric)
   // A guarantee releases only one metric, so a round's error is that of whichever metric it has.
   const points = curve.points.flatMap((point) => {
-    const [x, y, error] = [X_AXES[axis].read(point), readMetric(point.metrics, metric), point.metricError]
+    const x = X_AXES[axis].read(point)
+    const y = readMetric(point.metrics, metric)
+    const error = point.metricError
     return x === undefined || y === undefined ? [] : [{ x, y, ...(error !== undefined && { error }) }]
   })
   return initial === undefined ? points : [{ x: 0, y: initial }, ...points]

@@ -34,7 +34,8 @@ export function createInputsFigure(verdict: Verdict): Figure | undefined {
     ]
   })
   const header = [...createHeader('Input', 'Importance'), element('td', { 'aria-hidden': 'true' })]
-  const [first, rest] = [rows.slice(0, FIRST_INPUTS), rows.slice(FIRST_INPUTS)]
+  const first = rows.slice(0, FIRST_INPUTS)
+  const rest = rows.slice(FIRST_INPUTS)
   const content = first.length > 0 ? [createTable('Inputs', 'inputs', header, first)] : []
   if (rest.length > 0)
     content.push(

@@ -78,7 +78,8 @@ function listScoreLabels(verdict: Verdict): [ColumnKey, label: string, note: str
 /** All rows share one axis, on which better is to the right. */
 function plotScores(scores: Scores, all: readonly Scores[], better: Verdict['better']): Shape[] {
   const values = all.flatMap((each) => PLOTTED.flatMap((mark) => each[mark] ?? []))
-  const [low, high] = [Math.min(...values), Math.max(...values)]
+  const low = Math.min(...values)
+  const high = Math.max(...values)
   const [baseline, alone, federated] = PLOTTED.map((mark) => {
     const value = scores[mark]
     if (value === undefined) return undefined

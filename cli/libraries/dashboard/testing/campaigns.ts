@@ -202,7 +202,8 @@ function createStatistics(): SampleCampaign {
 }
 
 function createUnusualCampaigns(): SampleCampaign[] {
-  const [one, dice] = [createRounds(1, 20), withMetrics(8, (loss) => ({ dice: 1 - loss / 2 }))]
+  const one = createRounds(1, 20)
+  const dice = withMetrics(8, (loss) => ({ dice: 1 - loss / 2 }))
   const forecast = withMetrics(15, (loss) => ({ loss: 4000 * loss, meanAbsoluteError: 31 * loss }))
   const marked = createRounds(3).map((round) => ({
     ...round,

@@ -39,7 +39,8 @@ export function diagnoseSystem({ now, models, system = {} }: FleetSnapshot): Sys
     object: { kind, namespace: system.namespace ?? '', name: `tributary-${kind.toLowerCase()}` },
     values: { system: namespace },
   })
-  const [hub, operator] = [scopeOf('Hub'), scopeOf('Operator')]
+  const hub = scopeOf('Hub')
+  const operator = scopeOf('Operator')
   const operatorProblem = checkOperator(system, system.readAt ?? now)
   const hubProblem = checkHub(system, operatorProblem !== undefined)
   const hubDown = hubProblem && toFinding(hub, withServing(hubProblem, system))

@@ -53,7 +53,8 @@ async function download(
   { fetch, environment, now, signal, print }: Downloader,
 ): Promise<void> {
   const { storageUri = '', digest } = model.spec.source ?? {}
-  const [credentials, maximumBytes] = [createLocalCredentials(environment), MAX_MODEL_BYTES]
+  const credentials = createLocalCredentials(environment)
+  const maximumBytes = MAX_MODEL_BYTES
   print(`Downloading ${toPublicUri(storageUri)}`)
   try {
     const file = await downloadSource({

@@ -44,7 +44,8 @@ export async function findModelFiles(
   const downloads = findLocalDownloads(models, searchDirs)
   const warnings: string[] = []
   const localModels = models.map((model) => {
-    const [file, storageUri] = [findStandIn(model, searchDirs), getLocalUri(model)]
+    const file = findStandIn(model, searchDirs)
+    const storageUri = getLocalUri(model)
     if (file === undefined) return model
     downloads.set(storageUri, file)
     warnings.push(describeStandIn(model, file))

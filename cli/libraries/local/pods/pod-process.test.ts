@@ -10,7 +10,8 @@ import { PodProcess } from './pod-process.ts'
 /** The sidecar's first `crashes` processes exit at once. Later ones run until they get a signal. */
 function startPod(script: string, crashes: number) {
   const podDir = mkdtempSync(join(tmpdir(), 'tributary-pod-'))
-  const [statuses, signals] = [[] as Pod['status'][], [] as string[]]
+  const statuses = [] as Pod['status'][]
+  const signals = [] as string[]
   let starts = 0
   const start = (): StartedProcess => {
     const { promise, resolve } = Promise.withResolvers<Awaited<StartedProcess['exited']>>()

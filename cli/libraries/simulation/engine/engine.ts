@@ -174,7 +174,8 @@ async function runToCompletion(
   })
   const traffic = { sentBytes: 0, fetchedBytes: 0, dropped: 0 }
   const reports = new DeviceReports()
-  const [stateFolder, updateFolder] = [join(plan.directory, 'devices'), join(plan.directory, 'updates')]
+  const stateFolder = join(plan.directory, 'devices')
+  const updateFolder = join(plan.directory, 'updates')
   for (const folder of [stateFolder, updateFolder]) await mkdir(folder, { recursive: true })
   const deviceContext: DeviceContext = {
     eventQueue,

@@ -58,7 +58,8 @@ export class EventQueue implements Clock {
 
   /** Returns the index of the first queued event that must run after `event`. */
   #findInsertIndex(event: Event): number {
-    let [low, high] = [0, this.#events.length]
+    let low = 0
+    let high = this.#events.length
     while (low < high) {
       const middle = (low + high) >>> 1
       const other = this.#events[middle]

@@ -72,7 +72,9 @@ export class PlanningLog {
   }
 
   #addPause(campaign: FederatedRoundResource): void {
-    const [before, found, nowMs] = [this.#current, findPause(campaign), this.#now()]
+    const before = this.#current
+    const found = findPause(campaign)
+    const nowMs = this.#now()
     if (before) before.pause.seconds += (nowMs - before.seenMs) / 1000
     this.#current = undefined
     if (!found) return

@@ -7,7 +7,8 @@ export function sampleUniform(random: Random): number {
 
 /** Draws from the standard normal distribution (Box and Muller, 1958). */
 export function sampleNormal(random: Random): number {
-  const [a, b] = [sampleUniform(random), sampleUniform(random)]
+  const a = sampleUniform(random)
+  const b = sampleUniform(random)
   return Math.sqrt(-2 * Math.log(a)) * Math.cos(2 * Math.PI * b)
 }
 

@@ -20,9 +20,11 @@ const Z_90 = 1.6448536269514722
 
 /** Every device takes the same random numbers whatever its settings, so one device's settings affect no other. */
 export function drawSpeeds(seed: number, devices: readonly DeviceSettings[]): DeviceSpeed[] {
-  const [normals, uniforms] = [new Random(seed, SPEED_STREAM), new Random(seed, RANGE_STREAM)]
+  const normals = new Random(seed, SPEED_STREAM)
+  const uniforms = new Random(seed, RANGE_STREAM)
   const drawScale = () => {
-    const [normal, uniform] = [sampleNormal(normals), sampleUniform(uniforms)]
+    const normal = sampleNormal(normals)
+    const uniform = sampleUniform(uniforms)
     return (speed: Speed): number =>
       'median' in speed
         ? speed.median * Math.exp((Math.log(speed.spread) / Z_90) * normal)
@@ -30,7 +32,8 @@ export function drawSpeeds(seed: number, devices: readonly DeviceSettings[]): De
   }
   return devices.map(({ secondsPerStep = DEFAULT_STEP, bytesPerSecond, uploadBytesPerSecond }) => {
     // A link that is slow in one direction is slow in the other too.
-    const [step, link] = [drawScale(), drawScale()]
+    const step = drawScale()
+    const link = drawScale()
     return {
       secondsPerStep: step(secondsPerStep),
       bytesPerSecond: bytesPerSecond && link(bytesPerSecond),
@@ -68,7 +71,8 @@ export function createOutageSchedule({ offline, seed }: Fleet, device: number): 
 
 /** Returns the end time of a transfer of the given duration. The transfer pauses during outages. */
 export function getTransferEnd(startMs: number, durationMs: number, outages: OutageSchedule): number {
-  let [now, left] = [startMs, durationMs]
+  let now = startMs
+  let left = durationMs
   for (;;) {
     const { from, until } = outages(now)
     if (now < from && left <= from - now) return now + left

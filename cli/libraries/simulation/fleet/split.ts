@@ -44,7 +44,8 @@ function splitByDirichlet(alpha: number, rows: Rows, devices: number, random: Ra
   const parts = emptyParts(devices)
   for (const classRows of groupRowsByClass(rows, 'Dirichlet').values()) {
     const order = random.toShuffled(classRows)
-    let [end, share] = [0, 0]
+    let end = 0
+    let share = 0
     for (const [device, weight] of sampleDirichlet(alpha, devices, random).entries()) {
       share += weight
       const start = end

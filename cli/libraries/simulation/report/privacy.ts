@@ -53,7 +53,8 @@ function compare({ round, final }: Completed, plain: Completed): string {
   const usesTest = final.test !== undefined && !round.spec.personalization
   const [own = {}, other = {}] = [final, plain.final].map(({ test, metrics }) => (usesTest ? test : metrics))
   const metric = 'accuracy' in own ? 'accuracy' : (round.status?.metricName ?? 'loss')
-  const [value, without] = [own[metric], other[metric]]
+  const value = own[metric]
+  const without = other[metric]
   if (value === undefined || without === undefined) return `unknown, because a campaign has no ${metric}`
   const shown = usesTest
     ? `test ${metric} ${formatNumber(value)}`

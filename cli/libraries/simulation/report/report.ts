@@ -90,11 +90,13 @@ const formatDevices = ({ devices }: FinishedRound): string =>
 /** One row per round of each campaign. Scripts read columns by position, so new ones go last, also new default metrics. */
 export function formatResultsCsv(runs: readonly RunResult[]): string {
   const all = runs.flatMap((run) => run.rounds)
-  const [hasGuarantee, showsCutOff] = [runs.some(getNotice), runs.some(hasCutOff)]
+  const hasGuarantee = runs.some(getNotice)
+  const showsCutOff = runs.some(hasCutOff)
   const isPartial = all.some(({ coverage }) => coverage)
   const listNames = (field: 'metrics' | 'test'): string[] =>
     [...new Set(all.flatMap((round) => Object.keys(round[field] ?? {})))].sort()
-  const [metrics, tests] = [listNames('metrics'), listNames('test')]
+  const metrics = listNames('metrics')
+  const tests = listNames('test')
   const toCells = (round: Partial<FinishedRound>, run?: RunResult) => ({
     campaign: run?.name,
     ...toColumns<FinishedRound, string | number | undefined>(round, {

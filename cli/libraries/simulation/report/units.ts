@@ -15,7 +15,8 @@ const SIZES: readonly Unit[] = ['bytes', 'kB', 'MB', 'GB', 'TB'].map((name, powe
   size: 1000 ** power,
 }))
 /** A larger unit is used once the value reaches this many of that unit, for example 5 minutes. */
-const [MIN_TIME_UNITS, MIN_SIZE_UNITS] = [5, 1]
+const MIN_TIME_UNITS = 5
+const MIN_SIZE_UNITS = 1
 
 export function chooseTimeUnit(maxSeconds: number): Unit {
   return findLargestUnit(TIMES, maxSeconds / MIN_TIME_UNITS)

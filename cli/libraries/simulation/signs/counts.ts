@@ -6,7 +6,8 @@ import type { NodeTable } from './node-table.ts'
 
 const MAX_PER_READING = 5
 /** A step is meant to combine readings, so it is suspect only if it leaves few samples. */
-const [MAX_READINGS, FEW_SAMPLES] = [10, 100]
+const MAX_READINGS = 10
+const FEW_SAMPLES = 100
 
 export function listCountSigns({
   dataset,

@@ -20,9 +20,12 @@ const MIN_ROWS = 50
 const MAX_ERROR = { numbers: 0.01, classes: 0.04 }
 /** Rules may leave this share of the errors that the most frequent class makes. */
 const MAX_RULE_ERROR = 0.1
-const [MAX_RULES, MIN_RULE_ROWS, MIN_PURITY] = [6, 5, 0.97]
+const MAX_RULES = 6
+const MIN_RULE_ROWS = 5
+const MIN_PURITY = 0.97
 /** Measurements rarely follow from others this exactly, unless the label was computed from them. */
-const [MAX_TERMS, MAX_RESIDUAL] = [4, 0.002]
+const MAX_TERMS = 4
+const MAX_RESIDUAL = 0.002
 
 /** Returns the columns of each leak. */
 export function findLeaks(examples: Examples): Input[][] {
@@ -121,7 +124,8 @@ function findFormula({ inputs, labels }: Examples): Input[] {
 /** Forward selection by least squares. Returns nothing unless the terms explain the target. */
 function selectTerms(target: readonly number[], terms: ReadonlyMap<Input, readonly number[]>): Input[] {
   const chosen: Input[] = []
-  let [residual, open] = [target, [...terms]]
+  let residual = target
+  let open = [...terms]
   while (chosen.length < MAX_TERMS) {
     const gains = open.map(([, values]) => dot(values, residual) ** 2 / dot(values, values) || 0)
     const [best] = open.splice(gains.indexOf(Math.max(...gains)), 1)

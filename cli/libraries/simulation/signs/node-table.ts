@@ -29,7 +29,8 @@ export function listColumns({ dataset, rows }: NodeTable): Column[] {
     names.flatMap((name, place) => {
       if (elements.has(name) || name === '' || values.length !== rows.rows * names.length) return []
       const hasClasses = (isLabel ? dataset.labelClasses : dataset.featureCategories?.[name]) !== undefined
-      const [title, width] = [`column ${quote(name)}`, names.length]
+      const title = `column ${quote(name)}`
+      const width = names.length
       return [{ title, isLabel, hasClasses, get: (row) => values[row * width + place] as number }]
     })
   return [

@@ -87,7 +87,9 @@ function toDay(year: number, month: number, day: number): number {
  */
 function hasJumps({ groups, detected = [] }: Rows, times: Float64Array): boolean {
   const series = new Map<number, { last: number; first: number; end: number }>()
-  let [forward, backward, path] = [0, 0, 0]
+  let forward = 0
+  let backward = 0
+  let path = 0
   for (const [row, time] of times.entries()) {
     const own = series.get(groups?.[row] ?? 0) ?? { last: time, first: time, end: time }
     series.set(groups?.[row] ?? 0, own)

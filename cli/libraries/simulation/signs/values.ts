@@ -9,9 +9,11 @@ const MAX_LEVELS = 10
 /** As surveys and loggers write them. */
 const USUAL_MARKER = /^(?:-|([789])\1+$|9$)/
 /** Surveys count down from these for each kind of missing answer, as in -9, -8 and -7. */
-const [NINES, MAX_NEIGHBORS] = [/^-?9+$/, 2]
+const NINES = /^-?9+$/
+const MAX_NEIGHBORS = 2
 /** A sum covers this many rows, and exceeds each of them by a factor that chance does not reach. */
-const [MIN_TERMS, MIN_EXCESS] = [5, 3]
+const MIN_TERMS = 5
+const MIN_EXCESS = 3
 /** A sum of fewer rows happens by chance, as with a rainy day, unless the column has several. */
 const MIN_SINGLE_TERMS = 50
 /** Totals are rounded. */
@@ -38,8 +40,10 @@ export function findMarkers(sorted: Float32Array): number[] {
 }
 
 function areOutside(markers: readonly number[], others: Float32Array): boolean {
-  const [outer = NaN, value = NaN] = [markers[0], markers.at(-1)]
-  const [lowest, highest] = [others[0] as number, others.at(-1) as number]
+  const outer = markers[0] ?? NaN
+  const value = markers.at(-1) ?? NaN
+  const lowest = others[0] as number
+  const highest = others.at(-1) as number
   const gap = Math.max(lowest - value, value - highest)
   if (markers.length > 1 && gap <= MAX_NEIGHBORS) return false
   const levels = new Set(others).size
@@ -58,7 +62,8 @@ export function findSums(count: number, get: (row: number) => number): number[] 
   const found: number[] = []
   let covered = 0
   const all = { sum: 0, terms: 0, largest: 0 }
-  let [run, peak] = [{ ...all }, { row: -1, size: 0, second: 0 }]
+  let run = { ...all }
+  let peak = { row: -1, size: 0, second: 0 }
   for (let row = 0; row < count; row++) {
     const value = get(row)
     if (!value) continue

@@ -45,7 +45,8 @@ function cutIntoPeriods(order: Uint32Array, spans: Float64Array): Uint32Array[] 
   const getStart = (sample: number): number => spans[2 * sample] ?? 0
   order.sort((a, b) => getStart(a) - getStart(b))
   const middle = order[order.length >> 1] ?? 0
-  const [start, end = 0] = [getStart(middle), spans[2 * middle + 1]]
+  const start = getStart(middle)
+  const end = spans[2 * middle + 1] ?? 0
   const overlapping = order.filter(
     (sample) => getStart(sample) <= start && getStart(sample) >= 2 * start - end,
   )

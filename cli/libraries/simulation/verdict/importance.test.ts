@@ -4,7 +4,9 @@ import { toSource } from '#training/runtime/sample-source.ts'
 import { modelBytes, node, weight, x as input } from '#training/testdata/models.ts'
 import { drawSamples, measureImportance } from './importance.ts'
 
-const [WIDTH, ROWS, RARE] = [50, 4000, 4]
+const WIDTH = 50
+const ROWS = 4000
+const RARE = 4
 const LINEAR = {
   nodes: [node('MatMul', ['x', 'w'], 'y')],
   initializers: { w: weight(WIDTH, 2) },

@@ -89,7 +89,8 @@ export async function measureImportance(job: ImportanceJob, base: Evaluator): Pr
     if (all.some(({ length }) => length === 0)) return NaN
     return summarizeEvaluations(all.flat(), evaluator.settings).metrics[metric] ?? NaN
   }
-  const [intact, sign] = [await score(), findDirection(metric) === 'Higher' ? 1 : -1]
+  const intact = await score()
+  const sign = findDirection(metric) === 'Higher' ? 1 : -1
   const random = new Random(SEED)
   const orders = Array.from({ length: plan.shuffles }, () => chooseDonors(pool.shares, random))
   const ranked: Inputs['ranked'] = []
@@ -140,7 +141,8 @@ function poolDraws(draws: readonly Draw[], share: number) {
   let end = 0
   const parts = draws.map(({ x, y, weights, anomalies, count: drawn, parameters }, at) => {
     const count = counts[at] ?? 0
-    const [own, rows] = [values.subarray(end, (end += count * width)), sequentialIndices(count)]
+    const own = values.subarray(end, (end += count * width))
+    const rows = sequentialIndices(count)
     own.set(selectRows(x, drawn, rows))
     const source = toSource({
       x: own,
@@ -169,7 +171,8 @@ function poolDraws(draws: readonly Draw[], share: number) {
 function chooseDonors(shares: readonly number[], random: Random): Uint32Array {
   const step = sum(shares) / shares.length
   const donors = new Uint32Array(shares.length)
-  let [filled, reached] = [0, 0]
+  let filled = 0
+  let reached = 0
   for (const sample of random.permute(shares.length)) {
     reached += shares[sample] ?? 0
     while (filled < donors.length && (filled + 0.5) * step < reached) donors[filled++] = sample

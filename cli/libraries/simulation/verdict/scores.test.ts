@@ -119,7 +119,8 @@ it("gives the campaign's worst node a row, but leaves it out of the overall scor
   expect(choose('n12')).toEqual({ names: [...choose('n10').names.slice(0, 7), 'n12'], worst: 'n12' })
   const evaluate = (...predictions: number[]) =>
     evaluateNode('', { target: createTarget('Classes', 2), rows: 1, labels: [1], predictions }, ALL_METRICS)
-  const [right, wrong] = [evaluate(0, 1), evaluate(1, 0)]
+  const right = evaluate(0, 1)
+  const wrong = evaluate(1, 0)
   const alone = new Map([
     ['usual', toResult(1, right, [right])],
     ['odd', toResult(1, right, [right], [wrong])],

@@ -104,7 +104,8 @@ export function pool(evaluations: Evaluations): Group | undefined {
 
 /** The baseline's constant comes from all nodes' training samples, so it knows nothing of the scored ones. */
 function fitBaseline(training: Evaluations, name: string) {
-  const [fitted, metric] = [pool(training)?.model.finish(), findMetric(name)]
+  const fitted = pool(training)?.model.finish()
+  const metric = findMetric(name)
   return (scored: Evaluations): { type?: string; value?: number | undefined } => {
     const group = pool(scored)
     const found = group && fitted && deriveBaseline(group.model.finish(), group.noChange.finish(), fitted)

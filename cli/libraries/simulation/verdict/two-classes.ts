@@ -35,11 +35,13 @@ export function describeTwoClasses(
   scores: ClassScores,
   samples: number,
 ): Omit<TwoClasses, 'positive'> | undefined {
-  const [positives, negatives] = [countScores(scores.positives), countScores(scores.negatives)]
+  const positives = countScores(scores.positives)
+  const negatives = countScores(scores.negatives)
   if (positives === 0 || negatives === 0 || samples < 2 * MIN_CALIBRATION_SAMPLES) return undefined
   const total = positives + negatives
   // With sample weights, the histograms hold weights instead of counts.
-  const [leastSize, step] = [(MIN_HELD_OUT * total) / samples, 2 / MAX_CURVE_POINTS]
+  const leastSize = (MIN_HELD_OUT * total) / samples
+  const step = 2 / MAX_CURVE_POINTS
   // Steps of recall keep the curve of a rare class detailed.
   const steps = joinBins(scores, leastSize, (bin) => bin.positives / positives + bin.size / total >= step)
   const groups = Math.min(MAX_CALIBRATION_GROUPS, Math.floor(samples / MIN_CALIBRATION_SAMPLES))

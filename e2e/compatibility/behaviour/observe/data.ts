@@ -27,7 +27,8 @@ export async function observeDataFile(sources: string, testCase: DataCase): Prom
     // An empty table is treated as rejected, because no release can train on it.
     if (table.rows === 0) return rejected('no rows')
     // Record the numbers as strings, because JSON has no NaN.
-    const [features, labels] = [gatherInputs(table).join(' '), table.labels.join(' ')]
+    const features = gatherInputs(table).join(' ')
+    const labels = table.labels.join(' ')
     return accepted({ rows: table.rows, features, labels })
   } catch (error) {
     if (error instanceof Error && error.name === 'TrainingFailure') return rejected(error.message)

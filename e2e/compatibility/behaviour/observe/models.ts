@@ -128,7 +128,8 @@ function planTraining({ targets, batchSize = 4, output }: Training, name: string
 function makeSamples({ features, targets = 1 }: Training): { csv: string; labelColumns: string[] } {
   const numbered = (prefix: string, length: number): string[] =>
     Array.from({ length }, (_, index) => `${prefix}${index}`)
-  const [inputs, labelColumns] = [numbered('x', features), numbered('y', targets)]
+  const inputs = numbered('x', features)
+  const labelColumns = numbered('y', targets)
   const rows = Array.from({ length: ROWS }, (_, row) => [
     ...inputs.map((_name, column) => ((row * (column + 2) + column) % 7) / 4),
     ...labelColumns.map((_name, column) => Number((row + column) % 7 > 3)),

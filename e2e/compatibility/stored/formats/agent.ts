@@ -23,7 +23,8 @@ const KEY_BYTES = Buffer.from('302e020100300506032b657004220420'.padEnd(96, '0')
 export const KEY = createPrivateKey({ key: KEY_BYTES, format: 'der', type: 'pkcs8' })
 export const TRUSTED = [createPublicKey(KEY)]
 
-const [WEIGHTS, TFLITE] = [Buffer.from('weights'), Buffer.from('TFL3')]
+const WEIGHTS = Buffer.from('weights')
+const TFLITE = Buffer.from('TFL3')
 const describe = (bytes: Uint8Array) => ({ digest: computeDigest(bytes), size: bytes.length })
 
 export const VERSION: Manifests.ModelVersionManifest = {
@@ -120,7 +121,8 @@ export const AGENT_FORMATS: Formats = {
   },
   'weights/, and a version manifest with origin and privacy': {
     write: async (load, folder) => {
-      const [store, envelope] = [await openStore(load, join(folder, 'models')), await signVersion(load)]
+      const store = await openStore(load, join(folder, 'models'))
+      const envelope = await signVersion(load)
       await writeFile(join(folder, 'download'), WEIGHTS)
       await store.stage(VERSION, envelope, join(folder, 'download'))
       await store.activate(VERSION, envelope)
@@ -174,7 +176,8 @@ export const AGENT_FORMATS: Formats = {
     // The reader omits runs that have ended, so the record gets the identity of this process.
     read: async (load, folder) => {
       const { findRuns, isSwitchedOff } = await load<typeof Runs>('cli/libraries/local/node-switches.ts')
-      const [own, root] = [join(folder, 'own'), join(folder, 'tributary-run-recorded')]
+      const own = join(folder, 'own')
+      const root = join(folder, 'tributary-run-recorded')
       await announceRun(load, own)
       const read = async (dir: string) =>
         JSON.parse(await readFile(join(dir, 'run.json'), 'utf8')) as Runs.LocalRun

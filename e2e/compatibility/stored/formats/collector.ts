@@ -34,7 +34,8 @@ async function openState(load: Load, folder: string, filter: string) {
   const { MqttSession } = await load<typeof Sessions>('edge-agent/collector/sources/mqtt/session.ts')
   const receipts = await load<typeof Receipts>('edge-agent/collector/sources/mqtt/receipts.ts')
   const { findEdits } = await load<typeof Edits>('edge-agent/collector/intake/sensor-edits.ts')
-  const [state, rows] = [readState(join(folder, 'road.sqlite')), [] as Row[]]
+  const state = readState(join(folder, 'road.sqlite'))
+  const rows = [] as Row[]
   return {
     state,
     rows,

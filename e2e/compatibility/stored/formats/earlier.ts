@@ -49,7 +49,8 @@ async function openExports(load: Load, directory: string, rolledOut: number, onC
     exportVersion,
     movePointer: async () => Promise.resolve(1),
   })
-  const [blobs, clock] = [{ path: () => '' }, { now: () => 0, after: () => ignore }]
+  const blobs = { path: () => '' }
+  const clock = { now: () => 0, after: () => ignore }
   const context = { blobs, clock, exporter, onChange, logger: { info: ignore, warn: ignore, error: ignore } }
   return { model, publishing: await ExportQueue.load(model as never, context as never) }
 }
@@ -179,7 +180,8 @@ export const EARLIER_FORMATS: Formats = {
     },
     read: async (load, folder) => {
       const { applyModelDelta } = await load<typeof Delta>('libraries/federation/artifact/model-delta.ts')
-      const [delta, next] = [await readFile(join(folder, 'delta')), makeModel(1)]
+      const delta = await readFile(join(folder, 'delta'))
+      const next = makeModel(1)
       return { isNext: Buffer.from(await applyModelDelta(makeModel(0), delta, next.length)).equals(next) }
     },
   },

@@ -19,7 +19,8 @@ import type * as Restore from '#operator/federated-round/restore/record.ts'
 import { type Format, type Formats, ignore, type Load, STRICT_LOG } from '../format.ts'
 import { CAMPAIGN, METRICS } from './values.ts'
 
-const [CREATED, ENDED] = ['2026-01-01T00:00:00Z', '2026-01-01T00:00:30.000Z']
+const CREATED = '2026-01-01T00:00:00Z'
+const ENDED = '2026-01-01T00:00:30.000Z'
 const EXPORTED = {
   uid: CAMPAIGN,
   namespace: 'city',

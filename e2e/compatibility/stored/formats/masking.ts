@@ -19,7 +19,8 @@ import { CAMPAIGN } from './values.ts'
 
 const NODES = ['a', 'b', 'c']
 const SCOPE = { campaign: CAMPAIGN, round: 3, training: 'training' }
-const [OPERATOR_SECRET, IDENTITY_SECRET] = ['A'.repeat(43), 'E'.repeat(43)]
+const OPERATOR_SECRET = 'A'.repeat(43)
+const IDENTITY_SECRET = 'E'.repeat(43)
 
 const VALUES = new Uint8Array(Float32Array.of(0.25, -0.125, 0.0625, 0).buffer)
 const UPDATE = {
@@ -48,7 +49,8 @@ async function loadProtocol(load: Load) {
 async function openState(load: Load, folder: string) {
   const { RoundGroups } = await load<typeof Groups>('libraries/federation/coordinator/store/groups.ts')
   const { SessionStore } = await load<typeof Sessions>('edge-agent/trainer/masking/session.ts')
-  const [groups, sessions] = [new RoundGroups(join(folder, 'hub')), new SessionStore(join(folder, 'node'))]
+  const groups = new RoundGroups(join(folder, 'hub'))
+  const sessions = new SessionStore(join(folder, 'node'))
   await groups.load()
   await sessions.open()
   return { groups, sessions }
@@ -107,7 +109,8 @@ async function writeGroup(load: Load, folder: string): Promise<void> {
     problem: 'none',
   }
   await groups.add(id, { group, state: 'Unmasking', changedMs: 5000, ...progress })
-  const [stored, member] = [groups.get(id), members[0]]
+  const stored = groups.get(id)
+  const member = members[0]
   if (!stored || !member) throw new Error('unreachable: the group has just been added')
   for (const { node, sealed } of members) await stored.addResponse('shares', node, { shares: sealed })
 
@@ -131,7 +134,8 @@ async function writeGroup(load: Load, folder: string): Promise<void> {
 async function readGroup(load: Load, folder: string): Promise<unknown> {
   const protocol = await loadProtocol(load)
   const { groups, sessions } = await openState(load, folder)
-  const [[stored], { session, unmaskedRound }] = [groups.all(), await sessions.read()]
+  const [stored] = groups.all()
+  const { session, unmaskedRound } = await sessions.read()
   if (!stored || !session?.joined) return undefined
   const { group } = stored.record
   const member = { node: 'a', group, secrets: session.secrets }

@@ -52,7 +52,8 @@ export const MODEL_FILE_FORMATS: Formats = {
     },
     read: async (load, folder) => {
       const { applyModelDelta } = await load<typeof Delta>('libraries/federation/artifact/model-delta.ts')
-      const [delta, next] = [await readFile(join(folder, 'delta')), await makeHalfWeights(load, 1)]
+      const delta = await readFile(join(folder, 'delta'))
+      const next = await makeHalfWeights(load, 1)
       const applied = await applyModelDelta(await makeHalfWeights(load, 0), delta, next.length)
       return { magic: delta.toString('latin1', 0, 4), isNext: Buffer.from(applied).equals(next) }
     },
@@ -94,7 +95,8 @@ export const MODEL_FILE_FORMATS: Formats = {
     write: async (load, folder) => {
       const recipes = await load<typeof Recipes>('libraries/training/tflite/recipe.ts')
       const { withMetadata } = await load<typeof Metadata>('libraries/training/onnx/proto/metadata.ts')
-      const [head, tail] = [{ bytes: Buffer.from('TFL3') }, { bytes: Buffer.from('end') }]
+      const head = { bytes: Buffer.from('TFL3') }
+      const tail = { bytes: Buffer.from('end') }
       const recipe = recipes.writeRecipe([head, { bytes: new Uint8Array(), initializer: 'w' }, tail])
       const imported = withMetadata(makeModel(0), recipes.SOURCE_KEY, recipe)
       const forms = { 'model.onnx': recipe, 'omitted.onnx': recipes.writeOmission('no such operator') }

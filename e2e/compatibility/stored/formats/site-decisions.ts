@@ -19,7 +19,8 @@ import { FILE, type Format, type Formats, type Load, STRICT_LOG } from '../forma
 import { type Campaigns, openState, readAssignments, writeAssignments } from './site-values.ts'
 
 /** A decision's ID covers the data set's path, so the samples need paths that every machine has. Neither is read. */
-const [A_FILE, A_DIRECTORY] = ['/dev/null', '/usr']
+const A_FILE = '/dev/null'
+const A_DIRECTORY = '/usr'
 const SCANS = { path: A_DIRECTORY, files: 'scans/*.png', labels: 'scans/labels.csv' }
 const BUDGET = { epsilon: 4, delta: 1e-5 }
 const REQUIRE = { guarantee: 'Rows', maxEpsilon: 3, minCount: 20 }

@@ -80,7 +80,8 @@ function createDigestAuthorizer(
 ): Authorizer {
   // Node.js exposes header bytes as Latin-1, so the credentials' UTF-8 bytes are represented the same way.
   const digest = (...parts: string[]) => hash(algorithm, Buffer.from(parts.join(':'), 'latin1'))
-  const [username, password] = [toLatin1(credentials.username), toLatin1(credentials.password)]
+  const username = toLatin1(credentials.username)
+  const password = toLatin1(credentials.password)
   const { realm = '', nonce = '', opaque, userhash, algorithm: named } = Object.fromEntries(parameters)
   const qop = chooseQop(parameters)
   const secret = digest(username, realm, password)

@@ -34,7 +34,9 @@ async function writeSecret(files: Record<string, string>): Promise<void> {
 }
 
 function watch(address: string, settings: object = {}) {
-  const [frames, skips, log]: [Buffer[], string[], string[]] = [[], [], []]
+  const frames: Buffer[] = []
+  const skips: string[] = []
+  const log: string[] = []
   const sensor = makeCamera({ frames: { perSecond: 30 }, maximumBytes: 20_000 })
   const source = watchCamera(
     sensor,

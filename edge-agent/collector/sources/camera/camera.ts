@@ -60,7 +60,8 @@ class CameraConnection extends ReconnectingClient<CameraOptions> {
   #rejected: { readonly secret: string; readonly untilMs: number; readonly message: string } | undefined
 
   protected override async connectOnce(secret: Secret, signal: AbortSignal): Promise<string> {
-    const [rejected, key] = [this.#rejected, JSON.stringify(secret)]
+    const rejected = this.#rejected
+    const key = JSON.stringify(secret)
     if (rejected?.secret === key && performance.now() < rejected.untilMs) return rejected.message
     this.#isConnected = false
     try {
@@ -168,7 +169,8 @@ async function isMultipart(response: IncomingMessage, signal: AbortSignal): Prom
 /** Stops at the end of a JPEG. Some cameras keep the response open, and the frame would be old by the timeout. */
 async function readImage(response: IncomingMessage, maxBytes: number): Promise<Buffer> {
   const scanner = new JpegScanner()
-  let [buffer, length] = [Buffer.alloc(0), 0]
+  let buffer = Buffer.alloc(0)
+  let length = 0
   for await (const chunk of response as AsyncIterable<Buffer>) {
     if (length + chunk.length > buffer.length) buffer = Buffer.concat([buffer], 2 * (length + chunk.length))
     length += chunk.copy(buffer, length)

@@ -5,7 +5,9 @@ import { fakeJpeg, segment } from '../../testing/frames.ts'
 import { MjpegParser } from './mjpeg.ts'
 
 const THUMBNAIL = segment(0xe1, Buffer.concat([Buffer.from('Exif--\0\0\n'), fakeJpeg('thumbnail')]))
-const [A, B, C] = [fakeJpeg('a\r\n--frame\r\n'), fakeJpeg('b', THUMBNAIL), fakeJpeg('c')]
+const A = fakeJpeg('a\r\n--frame\r\n')
+const B = fakeJpeg('b', THUMBNAIL)
+const C = fakeJpeg('c')
 
 const join = (...parts: (string | Buffer)[]) => Buffer.concat(parts.map((part) => Buffer.from(part)))
 const part = (frame: Buffer) => join('--frame\r\nContent-Type: image/jpeg\r\n\r\n', frame, '\r\n')

@@ -41,7 +41,8 @@ const WRONG_VERSION = new Set<unknown>([1, 132])
 const TEMPORARY = new Set<unknown>([3, 136, 137, 139, 159])
 const SESSION_TAKEN_OVER = 142
 /** This many disconnects within this time suggest a session takeover, which many brokers do not report. */
-const [SUSPICIOUS_LOSSES, SUSPICIOUS_MS] = [4, 120_000]
+const SUSPICIOUS_LOSSES = 4
+const SUSPICIOUS_MS = 120_000
 const TAKEOVER_MESSAGE =
   'another client may be using the same client id: give each connection its own clientId, with {node}'
 

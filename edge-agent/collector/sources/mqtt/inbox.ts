@@ -26,11 +26,13 @@ const BATCH_MS = 100
 /** Half of the 20 unacknowledged messages that Mosquitto allows an MQTT 3.1.1 client. */
 const MIN_BATCH = 10
 /** The broker may be slow to send, so the queue is drained only after this many consecutive empty checks. */
-const [EMPTY_CHECKS, CHECK_MS] = [2, 150]
+const EMPTY_CHECKS = 2
+const CHECK_MS = 150
 /** A message that arrives this soon after an acknowledgment was probably blocked by flow control. */
 const WAITED_MS = 50
 /** Values of the Retain Handling subscription option. */
-const [SEND_RETAINED, NO_RETAINED] = [0, 2]
+const SEND_RETAINED = 0
+const NO_RETAINED = 2
 /** Makes MQTT.js move on without acknowledging the packet. Delaying the callback would block the connection. */
 const DEFER_ACK = new Error('acknowledged later')
 

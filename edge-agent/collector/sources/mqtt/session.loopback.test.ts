@@ -63,7 +63,8 @@ async function start(
       else disk.set(key, JSON.parse(json))
     }
   }
-  const [messages, skipped] = [[] as ReceivedMessage[], [] as string[]]
+  const messages = [] as ReceivedMessage[]
+  const skipped = [] as string[]
   const connection = brokers.subscribe(
     { address, topic: 'plant/{device}', ...settings },
     {
@@ -249,7 +250,8 @@ it('reports repeated session takeovers by another client', async () => {
 it("publishes in order and within the broker's Receive Maximum", async () => {
   await broker.remove()
   broker = await Mosquitto.start({ settings: ['max_inflight_messages 2', 'set_tcp_nodelay true'] })
-  let [unacknowledged, peak] = [0, 0]
+  let unacknowledged = 0
+  let peak = 0
   const count: PacketRule = ({ type }) => {
     if (type === PACKET.publish) peak = Math.max(peak, ++unacknowledged)
     return undefined

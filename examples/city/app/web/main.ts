@@ -11,7 +11,8 @@ const SILENCE_MS = 15_000
 
 const map = (await (await fetch('map.json')).json()) as CityMap
 const drawing = new MapDrawing(map, chooseJunction)
-const [from, to] = [createChoice('from', 0), createChoice('to', -1)]
+const from = createChoice('from', 0)
+const to = createChoice('to', -1)
 let nextChoice = from
 let events: EventSource | undefined
 let timer: number | undefined

@@ -14,7 +14,8 @@ interface Point {
 const MARGIN = 80
 const JUNCTION_RADIUS = 25
 /** Distances from the middle of the street. */
-const [LANE, CURB] = [19, 52]
+const LANE = 19
+const CURB = 52
 
 const MARKERS = {
   incident: { text: '!', outline: 'M0-35 32 21H-32Z', name: 'Blocked lane' },
@@ -75,8 +76,10 @@ export class MapDrawing {
   /** The point at a fraction of a segment's length, `offset` to the right of it. */
   #beside(name: string, fraction: number, offset: number): Point {
     const segment = this.#segments.get(name)
-    const [from, to] = [this.#at(segment?.from), this.#at(segment?.to)]
-    const [dx, dy] = [to.x - from.x, to.y - from.y]
+    const from = this.#at(segment?.from)
+    const to = this.#at(segment?.to)
+    const dx = to.x - from.x
+    const dy = to.y - from.y
     const side = offset / Math.hypot(dx, dy)
     return { x: from.x + fraction * dx - side * dy, y: from.y + fraction * dy + side * dx }
   }
@@ -131,11 +134,9 @@ function drawMarker(kind: keyof typeof MARKERS, point: Point): Element {
 }
 
 function showLegend(): void {
-  const [left, middle, right] = [
-    { x: -28, y: 0 },
-    { x: 0, y: 0 },
-    { x: 28, y: 0 },
-  ]
+  const left = { x: -28, y: 0 }
+  const middle = { x: 0, y: 0 }
+  const right = { x: 28, y: 0 }
   const item = (symbol: Element, name: string): Element =>
     html('li', {}, svg('svg', { viewBox: '-40 -36 80 66', 'aria-hidden': 'true' }, symbol), name)
   show(

@@ -126,7 +126,8 @@ describe('the nodes of a campaign', () => {
   it('follow a round, and withhold the metrics of a node with few samples', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
-    const [a, b] = [scenario.participant('a'), scenario.participant('b')]
+    const a = scenario.participant('a')
+    const b = scenario.participant('b')
     await expectStates('federatedrounds', 'a Training', 'b Training')
     b.send({ kind: { $case: 'progress', value: { round: 1, steps: 2, totalSteps: 8, loss: 1 } } })
     await patch(scenario.endpoint, await scenario.buildUpdate(a, 'a', floats(1, 1, 1, 1), 80), {
@@ -236,7 +237,8 @@ describe('the nodes of a campaign', () => {
     const request = JSON.stringify({ columns: [{ name: 'age' }] })
     const task = { kind: { $case: 'statistics' as const, value: { request } } }
     await scenario.applyCampaign({ modelUid: '', training: undefined, task })
-    const [a] = [scenario.participant('a'), scenario.participant('b')]
+    const a = scenario.participant('a')
+    scenario.participant('b')
     await a.waitFor('statistics')
     const column = { count: 30, missing: 0, summed: 30, mean: 1, squares: 0, cells: [] }
     const statistics = encodeCounts({ rows: 30, groups: [[column]] })

@@ -31,7 +31,8 @@ export class FakeCampaigns implements RoundSource {
   }
 
   async delete(uid: string): Promise<void> {
-    const [campaign, rounds] = [this.get(uid), this.#entries.get(uid)?.rounds ?? []]
+    const campaign = this.get(uid)
+    const rounds = this.#entries.get(uid)?.rounds ?? []
     this.#entries.delete(uid)
     if (campaign) await this.#hook?.(campaign, async (after, limit) => read(rounds, after, limit))
   }

@@ -13,7 +13,8 @@ import type { Folder, LabeledFiles } from './labeled-files.ts'
 import { NO_FILE, SEVERAL_FILES } from './name-matcher.ts'
 import { noteCount } from '../skip-log.ts'
 
-const [NO_ROW, CONFLICT] = [-1, -2]
+const NO_ROW = -1
+const CONFLICT = -2
 /** The match of an empty cell. Spreadsheets export their unused rows with empty cells. */
 export const NO_NAME = -3
 
@@ -88,7 +89,8 @@ function assignRows(
 }
 
 function mergeRows(table: LabelTable, one: number, other: number): number {
-  const [first, second] = [getRow(table, one), getRow(table, other)]
+  const first = getRow(table, one)
+  const second = getRow(table, other)
   if (first.some(Number.isNaN)) return other
   if (second.some(Number.isNaN)) return one
   const isSame = (rows: Pick<Rows, 'features' | 'rows'>): boolean =>

@@ -4,10 +4,12 @@ import type { FileList } from '../file-list.ts'
 import { lowerMediaExtension, removeMediaExtension } from '../file-names.ts'
 import { HashMap, hashText } from '../hash.ts'
 
-export const [NO_FILE, SEVERAL_FILES] = [-1, -2]
+export const NO_FILE = -1
+export const SEVERAL_FILES = -2
 
 /** Hash seeds, which keep whole paths and their ends apart. */
-const [WHOLE, END] = [0, 1]
+const WHOLE = 0
+const END = 1
 
 export class NameMatcher {
   readonly #files: HashMap

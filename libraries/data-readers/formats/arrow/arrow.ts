@@ -124,7 +124,8 @@ class ArrowFile extends ArrowSchema implements ColumnarFile {
     const { schema, messages } = this.#contents
     const dictionaries = new Map<number, Uint8Array[]>()
     let pending = { messages: [schema], rows: 0, bytes: 0 }
-    let [total, repeated] = [0, schema.length]
+    let total = 0
+    let repeated = schema.length
     for (const message of messages) {
       const { bytes, size } = await loadMessage(this.#file, message)
       total += size

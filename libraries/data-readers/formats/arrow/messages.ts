@@ -7,12 +7,15 @@ import { FlatTable } from './flatbuffer.ts'
 
 const MAGIC = 'ARROW1'
 const CONTINUATION = -1
-const [SCHEMA, DICTIONARY, RECORDS] = [1, 2, 3]
+const SCHEMA = 1
+const DICTIONARY = 2
+const RECORDS = 3
 const MESSAGE = { type: 1, header: 2, bodyLength: 3, metadata: 4 }
 const BATCH = { length: 0, nodes: 1, buffers: 2, compression: 3, variadic: 4 }
 const DICTIONARY_BATCH = { id: 0, data: 1, isDelta: 2 }
 const FOOTER = { schema: 1, dictionaries: 2, batches: 3 }
-const [BLOCK_BYTES, PAIR_BYTES] = [24, 16]
+const BLOCK_BYTES = 24
+const PAIR_BYTES = 16
 const MAX_HEADER_BYTES = 256 * 2 ** 20
 
 export interface Message {
@@ -137,7 +140,8 @@ function toMessage({ start, end, table }: Header): Message {
 }
 
 function getRecordBatch(message: FlatTable): FlatTable {
-  const [type, header] = [message.byte(MESSAGE.type), message.table(MESSAGE.header)]
+  const type = message.byte(MESSAGE.type)
+  const header = message.table(MESSAGE.header)
   if (type === RECORDS) return required(header)
   return required(type === DICTIONARY ? header?.table(DICTIONARY_BATCH.data) : undefined)
 }

@@ -64,7 +64,8 @@ export function getValueType(type: DataType): DataType {
 
 function listFields(fields: readonly Field[], parent: readonly string[]): SchemaField[] {
   return fields.flatMap((field) => {
-    const [type, path] = [getValueType(field.type), [...parent, field.name]]
+    const type = getValueType(field.type)
+    const path = [...parent, field.name]
     return type.typeId === Type.Struct
       ? listFields(type.children, path)
       : [{ path, isList: LISTS.has(type.typeId) }]

@@ -2,7 +2,10 @@
 // has exactly the size that the caller passed. Checksums are not verified.
 
 const FRAME_MAGIC = 0x184d2204
-const [HAS_DICTIONARY, HAS_CHECKSUM, HAS_SIZE, HAS_BLOCK_CHECKSUMS] = [0x01, 0x04, 0x08, 0x10]
+const HAS_DICTIONARY = 0x01
+const HAS_CHECKSUM = 0x04
+const HAS_SIZE = 0x08
+const HAS_BLOCK_CHECKSUMS = 0x10
 const STORED = 2 ** 31
 const MIN_MATCH = 4
 /** Below this length, a loop is faster than `set`. */
@@ -20,7 +23,8 @@ export function decompressLz4Block(input: Uint8Array, size: number): Uint8Array 
 /** Parquet's LZ4: Hadoop framing (two sizes before each block), or a bare block from old Arrow or fastparquet. */
 export function decompressLz4Hadoop(input: Uint8Array, size: number): Uint8Array {
   try {
-    const [output, view] = [new Output(input, size), toDataView(input)]
+    const output = new Output(input, size)
+    const view = toDataView(input)
     for (let at = 0; at < input.length;) {
       const end = at + 8 + view.getUint32(at + 4)
       if (end > input.length || output.addBlock(input.subarray(at + 8, end)) !== view.getUint32(at)) fail()
@@ -34,7 +38,8 @@ export function decompressLz4Hadoop(input: Uint8Array, size: number): Uint8Array
 
 /** The frame format: Arrow's LZ4. */
 export function decompressLz4Frame(input: Uint8Array, size: number): Uint8Array {
-  const [output, view] = [new Output(input, size), toDataView(input)]
+  const output = new Output(input, size)
+  const view = toDataView(input)
   for (let at = 0; at < input.length;) {
     const flags = view.getUint8(at + 4)
     if (view.getUint32(at, true) !== FRAME_MAGIC || flags & HAS_DICTIONARY) fail()
@@ -83,7 +88,8 @@ class Output {
   }
 
   addLiterals(input: Uint8Array, start: number, end: number): void {
-    const [bytes, shift] = [this.#bytes, this.#filled - start]
+    const bytes = this.#bytes
+    const shift = this.#filled - start
     if (end > input.length || end + shift > bytes.length) fail()
     if (end - start >= SHORT_COPY) bytes.set(input.subarray(start, end), this.#filled)
     else for (let at = start; at < end; at++) bytes[at + shift] = input[at] as number
@@ -96,7 +102,8 @@ class Output {
 
   /** Copies byte by byte, because a match may overlap the bytes that it produces. */
   #addMatch(distance: number, length: number): void {
-    const [bytes, end] = [this.#bytes, this.#filled + length]
+    const bytes = this.#bytes
+    const end = this.#filled + length
     if (distance === 0 || distance > this.#filled || end > bytes.length) fail()
     for (let at = this.#filled; at < end; at++) bytes[at] = bytes[at - distance] as number
     this.#filled = end

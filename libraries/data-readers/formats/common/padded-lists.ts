@@ -17,7 +17,8 @@ export class Filler {
   }
 }
 
-const [MASKED, UNMASKED] = [new Filler(0), new Filler(1)]
+const MASKED = new Filler(0)
+const UNMASKED = new Filler(1)
 
 export interface PaddedField extends Field {
   /** Set if the cell is derived from the list at `path`. `place` is the line or row number. */
@@ -67,10 +68,8 @@ export class PaddedLists<Own extends Field> {
   /** Such lists are valid, but they usually spoil the training in a way that points to another cause. */
   get notes(): string[] {
     const { padding = {}, labelColumns } = this.#settings
-    const [labels, masked] = [
-      [...this.#seen].filter(([name]) => labelColumns.includes(name)),
-      [...this.#seen].filter(([name]) => padding[name]?.mask !== undefined),
-    ]
+    const labels = [...this.#seen].filter(([name]) => labelColumns.includes(name))
+    const masked = [...this.#seen].filter(([name]) => padding[name]?.mask !== undefined)
     return masked.flatMap(([name, { values, hasEmpty }]) => [
       ...(hasEmpty
         ? [`column ${quote(name)} has an empty list, for which a model that divides by the mask returns NaN`]

@@ -13,7 +13,9 @@ const MAX_FLOAT32 = (2 - 2 ** -23) * 2 ** 127
 /** Values below this magnitude need no float32 precision check. */
 const LARGE = 1000
 /** The precision check samples the first 1000 rows, then 16 consecutive rows of every 1024. */
-const [FIRST_ROWS, SAMPLE_PERIOD, SAMPLE_ROWS] = [1000, 1024, 16]
+const FIRST_ROWS = 1000
+const SAMPLE_PERIOD = 1024
+const SAMPLE_ROWS = 16
 
 const NOT_ONE_VALUE: Diagnosis = {
   what: 'holds a list, an object or bytes',

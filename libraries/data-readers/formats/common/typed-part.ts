@@ -88,7 +88,8 @@ export class TypedPart {
   }
 
   #measureRun(place: number): number {
-    const [roles, runByColumn] = [this.#roles, this.#runByColumn]
+    const roles = this.#roles
+    const runByColumn = this.#runByColumn
     const first = roles[place] as ColumnRole
     let length = 1
     for (; !isLookedUp(first) && place + length < roles.length; length++) {
@@ -134,7 +135,8 @@ export class TypedPart {
     for (let row = 0; row < rows; row++) {
       const to = (firstRow + row) * this.#roles.length + place
       for (let at = 0; at < length; at++) {
-        const [cell, role] = [cellAt(row, column - firstColumn + at), this.#roles[place + at] as ColumnRole]
+        const cell = cellAt(row, column - firstColumn + at)
+        const role = this.#roles[place + at] as ColumnRole
         this.values[to + at] = this.#cells.toNumber(cell, role, firstRow + row + 1)
       }
     }

@@ -13,7 +13,11 @@ import { type Line, LineJoiner } from './line-joiner.ts'
 import { UnreadableError } from '../../table/errors.ts'
 import type { Diagnosis } from '../../table/diagnosis.ts'
 
-const [NUL, TAB, LINE_FEED, CARRIAGE_RETURN, SPACE] = [0x00, 0x09, 0x0a, 0x0d, 0x20]
+const NUL = 0x00
+const TAB = 0x09
+const LINE_FEED = 0x0a
+const CARRIAGE_RETURN = 0x0d
+const SPACE = 0x20
 const MAX_LINE_BYTES = 4 * 1024 * 1024
 /** Allows two empty lines per row of the largest allowed file. A small compressed file could contain billions. */
 const MAX_EMPTY_LINES = 100_000_000

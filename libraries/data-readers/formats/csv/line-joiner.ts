@@ -20,7 +20,8 @@ interface RowFormat {
   wouldHideRow(lines: readonly Line[], joined: string): boolean
 }
 
-const [MAX_LINES, MAX_CHARACTERS] = [64, 65_536]
+const MAX_LINES = 64
+const MAX_CHARACTERS = 65_536
 
 export class LineJoiner {
   readonly #emit: (line: Line) => void

@@ -14,7 +14,8 @@ export function compareWithHeader(
   header: Header,
   rename: TableSettings['rename'],
 ): 'same' | 'reordered' | 'renamed' | undefined {
-  const [{ cells, wrong }, { columns }] = [line, header]
+  const { cells, wrong } = line
+  const { columns } = header
   if (wrong.length === 0 || cells.length < neededCells || cells.some(isNumber)) return undefined
   const getName = ({ column }: ColumnRole): string => stripComment(columns[column] ?? '', column)
   const { positions, missing } = matchColumns(
@@ -36,7 +37,8 @@ function stripComment(cell: string, column: number): string {
 
 /** After a power failure, a repeated header may be truncated at either end or follow a partial value. */
 function isTorn({ cells, afterZeros }: SplitLine, header: Header): boolean {
-  const [text, whole] = [cells.join().trim(), header.cells.join().trim()]
+  const text = cells.join().trim()
+  const whole = header.cells.join().trim()
   if (whole.startsWith(text) || (afterZeros && whole.endsWith(text))) return true
   return text.endsWith(whole) && /^[\d+.-]/.test(text)
 }

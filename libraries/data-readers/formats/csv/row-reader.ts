@@ -39,7 +39,9 @@ const MAX_NOTES = 3
 const POINTS: Partial<Record<Delimiter, PointMeaning>> = { ',': 'decimal', ';': 'unknown' }
 
 /** These budgets limit how many bytes of scanned rows the precision check samples. */
-const [INITIAL_BYTES, SAMPLE_BYTES, SAMPLE_SHARE] = [16_384, 2048, 0.01]
+const INITIAL_BYTES = 16_384
+const SAMPLE_BYTES = 2048
+const SAMPLE_SHARE = 0.01
 const LONG_NUMBER = /\d[\d.,]{7}/
 
 interface Context {
@@ -113,7 +115,8 @@ export class CsvRowReader {
     let at = start
     let target = this.#getWriteBlock(matrix)
     while (target && at < end) {
-      const [first, row] = [line + matrix.rows - before, target.row]
+      const first = line + matrix.rows - before
+      const row = target.row
       const next = scanner.scan(bytes, at, end, target)
       this.#findMissing(target, row, first)
       this.#samplePrecision(bytes, at, next, first)

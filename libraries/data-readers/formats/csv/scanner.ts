@@ -7,9 +7,16 @@ import { POWERS, scaleMantissa } from './float32.ts'
 import type { ScannerConfig } from './scanner-config.ts'
 import { mayBeTotal } from './totals-prefix.ts'
 
-const [PLUS, MINUS, ZERO, LINE_FEED, CARRIAGE_RETURN] = [0x2b, 0x2d, 0x30, 0x0a, 0x0d]
-const [SPACE, QUOTE, TAB] = [0x20, 0x22, 0x09]
-const [SMALL_E, CAPITAL_E] = [0x65, 0x45]
+const PLUS = 0x2b
+const MINUS = 0x2d
+const ZERO = 0x30
+const LINE_FEED = 0x0a
+const CARRIAGE_RETURN = 0x0d
+const SPACE = 0x20
+const QUOTE = 0x22
+const TAB = 0x09
+const SMALL_E = 0x65
+const CAPITAL_E = 0x45
 
 /** Placeholder for a missing value until scanned-rows.ts replaces it. Parsed numbers are never infinite. */
 export const MISSING = Infinity
@@ -87,7 +94,9 @@ export class RowScanner {
   /** The hot loop. Short numbers are parsed inline with integer arithmetic. */
   #scanRow({ values, row }: MatrixBlock): boolean {
     const bytes = this.#bytes
-    const [starts, strides, short] = [this.#starts, this.#strides, this.#short]
+    const starts = this.#starts
+    const strides = this.#strides
+    const short = this.#short
     const { delimiter, decimal } = this.#config
     const columns = short.length
     let at = this.#at

@@ -441,7 +441,8 @@ it('reads or skips every row, wherever the chunk boundaries fall', async () => {
       const reader = new CsvReader({ ...NAMED, labelColumns: ['y'], time: TIME, groupBy: ['id'] }, 100)
       for (let at = 0; at < bytes.length; at += chunkBytes) reader.read(bytes.subarray(at, at + chunkBytes))
       const table = await reader.end()
-      const [kept, skipped]: [number[], Skipped] = [rows.filter((row) => !faultAt.has(row)), {}]
+      const kept: number[] = rows.filter((row) => !faultAt.has(row))
+      const skipped: Skipped = {}
       for (const [reason] of faultAt.values()) countSkipped(skipped, reason)
       expect([...table.features]).toEqual(kept)
       expect([...(table.times ?? [])]).toEqual(kept.map((row) => Date.parse(formatRowTime(row))))
@@ -453,7 +454,8 @@ it('reads or skips every row, wherever the chunk boundaries fall', async () => {
 
 it.each([1, 100_000])('continues past NUL bytes between gzip members (%i rows per member)', async (rows) => {
   const member = (text: string): Buffer => gzipSync(text, { level: 0 })
-  const [lines, zeros] = ['0,1\n'.repeat(rows), Buffer.alloc(16)]
+  const lines = '0,1\n'.repeat(rows)
+  const zeros = Buffer.alloc(16)
   const table = await read(
     Buffer.concat([member(`y,a\n${lines}`), zeros, member(lines), member(lines), zeros]),
   )

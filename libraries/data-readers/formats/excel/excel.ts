@@ -11,7 +11,8 @@ import { openWorkbook, RichText, type Workbook } from './workbook.ts'
 import { type Archive, type Attributes, corrupt, XmlParts } from './xml-parts.ts'
 import { matchColumns } from '../../table/match-columns.ts'
 
-const [MAX_ROWS, MAX_COLUMNS] = [2 ** 20, 2 ** 14]
+const MAX_ROWS = 2 ** 20
+const MAX_COLUMNS = 2 ** 14
 const MAX_ROW_LENGTH = 2 ** 22
 const BATCH_LENGTH = 2 ** 16
 const DAY_MS = 86_400_000
@@ -37,7 +38,11 @@ async function readSheet(
 ): Promise<Rows> {
   /** The number of columns up to the header's last name, once the header is known. */
   let named = settings.csv?.header?.length
-  let [widest, lastRow, beyond, totals, batch] = [0, 0, 0, 0, '']
+  let widest = 0
+  let lastRow = 0
+  let beyond = 0
+  let totals = 0
+  let batch = ''
   const onHeader = (names: readonly string[], line: number): void => {
     named = names.findLastIndex((name) => name.trim() !== '') + 1
     sheet.width = named
@@ -139,7 +144,8 @@ class SheetCells {
   }
 
   #addCell(): void {
-    const [row, { attributes, value, formula }] = [this.#row, this.#cell]
+    const row = this.#row
+    const { attributes, value, formula } = this.#cell
     const { r: reference, t: type } = attributes
     row.column = reference === undefined ? row.column + 1 : toColumn(reference)
     this.#addSource()
@@ -151,7 +157,8 @@ class SheetCells {
   }
 
   #addSource(): void {
-    const [{ sources, column, number }, { attributes, value, formula }] = [this.#row, this.#cell]
+    const { sources, column, number } = this.#row
+    const { attributes, value, formula } = this.#cell
     if (value !== '' && column < this.width)
       sources.add(column, number, {
         formula,

@@ -21,7 +21,8 @@ export interface Workbook {
 }
 
 /** These parts stay in memory. */
-const [MAX_STRING_BYTES, MAX_LIST_BYTES] = [64 * 2 ** 20, 16 * 2 ** 20]
+const MAX_STRING_BYTES = 64 * 2 ** 20
+const MAX_LIST_BYTES = 16 * 2 ** 20
 /** The built-in number formats of ECMA-376, part 1, section 18.8.30, as ranges of ids. */
 const BUILT_IN: readonly (readonly [first: number, last: number, kind: NumberKind])[] = [
   [14, 22, 'date'],

@@ -24,7 +24,8 @@ interface Handlers {
 const MEBIBYTE = 2 ** 20
 /** Real workbooks unpack to 5 to 30 times their size, and an archive bomb to 1,000 times. */
 const MAX_RATIO = 100
-const [MIN_LIMIT, MAX_LIMIT] = [16 * MEBIBYTE, 2048 * MEBIBYTE]
+const MIN_LIMIT = 16 * MEBIBYTE
+const MAX_LIMIT = 2048 * MEBIBYTE
 /** Excel allows 32,767 characters in a cell. */
 const MAX_TOKEN = MEBIBYTE
 const MAX_DEPTH = 64
@@ -62,7 +63,8 @@ export class XmlParts {
     this.spend(entry.uncompressedSize)
     const stream = await withSafeErrors('Excel', () => this.#archive.openReadStreamPromise(entry))
     const chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer, undefined>
-    const [parser, decoder] = [createParser(handlers), new TextDecoder()]
+    const parser = createParser(handlers)
+    const decoder = new TextDecoder()
     let checksum = 0
     try {
       for (;;) {
@@ -85,7 +87,9 @@ function tooLarge(limit: number): UnreadableError {
 
 function createParser({ open, close }: Handlers): { write: (xml: string) => void; end: () => void } {
   const toLocal = (name: string): string => name.slice(name.indexOf(':') + 1)
-  let [text, depth, sinceTag] = ['', 0, 0]
+  let text = ''
+  let depth = 0
+  let sinceTag = 0
   const parser = new Parser()
   parser.on('openTag', (name, getAttributes) => {
     text = ''

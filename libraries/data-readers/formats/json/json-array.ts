@@ -5,8 +5,15 @@ import type { Limits, TableSettings } from '../../table/settings.ts'
 import type { Rows } from '../../table/table.ts'
 import { JsonLinesReader } from './json-lines.ts'
 
-const [LINE_FEED, SPACE, QUOTE, COMMA, BACKSLASH] = [0x0a, 0x20, 0x22, 0x2c, 0x5c]
-const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d]
+const LINE_FEED = 0x0a
+const SPACE = 0x20
+const QUOTE = 0x22
+const COMMA = 0x2c
+const BACKSLASH = 0x5c
+const OPEN_ARRAY = 0x5b
+const CLOSE_ARRAY = 0x5d
+const OPEN_OBJECT = 0x7b
+const CLOSE_OBJECT = 0x7d
 const SEPARATORS = [OPEN_ARRAY, COMMA, CLOSE_ARRAY]
 const UNCLOSED = 'the JSON array is not closed, so the file may be incomplete'
 

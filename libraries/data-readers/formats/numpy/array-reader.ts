@@ -66,7 +66,8 @@ export class NpyReader {
   /** A block is several whole columns, or part of one long column. */
   async *#readByColumn({ rows, columns, fields }: NpyHeader): AsyncGenerator<Block> {
     const { dtype } = fields[0] as NpyField
-    const [maxColumns, maxRows] = [countPerBlock(rows * dtype.size), countPerBlock(dtype.size)]
+    const maxColumns = countPerBlock(rows * dtype.size)
+    const maxRows = countPerBlock(dtype.size)
     for (let firstColumn = 0; firstColumn < columns; firstColumn += maxColumns) {
       const across = { firstColumn, columns: Math.min(maxColumns, columns - firstColumn) }
       for (let firstRow = 0; firstRow < rows; firstRow += maxRows) {

@@ -91,7 +91,8 @@ function createNumberType({ read, view }: NumberType, size: number, isLittle: bo
 
 /** Converts 64-bit integers without allocating a BigInt for each. */
 function widen(buffer: ArrayBufferLike, count: number, High: NumberArrayType): Float64Array {
-  const [low, high] = [new Uint32Array(buffer, 0, 2 * count), new High(buffer, 0, 2 * count)]
+  const low = new Uint32Array(buffer, 0, 2 * count)
+  const high = new High(buffer, 0, 2 * count)
   const numbers = new Float64Array(count)
   for (let at = 0; at < numbers.length; at++)
     numbers[at] = (high[2 * at + 1] as number) * 2 ** 32 + (low[2 * at] as number)

@@ -65,7 +65,8 @@ function noteSkipped(count: number, what: string): string[] {
 
 async function listArrays({ archive, entries, file }: Npz): Promise<NamedArray[]> {
   const arrays: NamedArray[] = []
-  let [columns, characters] = [0, 0]
+  let columns = 0
+  let characters = 0
   for (const entry of entries) {
     if (!entry.fileName.endsWith(SUFFIX)) continue
     const open = async () => new NpyReader(await openEntry(archive, file, entry).catch(throwCorrupt))

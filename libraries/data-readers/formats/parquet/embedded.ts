@@ -31,7 +31,8 @@ export interface Shard {
 }
 
 /** A header may have the page's smallest and largest value. */
-const [SHORT_HEADER, LONG_HEADER] = [2 ** 14, 2 ** 24]
+const SHORT_HEADER = 2 ** 14
+const LONG_HEADER = 2 ** 24
 const MAX_PAGE_BYTES = 2 ** 30
 /** A page is in memory as it is stored and unpacked, beside the previous one. */
 const PAGE_COPIES = 4

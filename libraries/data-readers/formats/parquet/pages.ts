@@ -53,7 +53,8 @@ function decodePage(
   const v2 = header.data_page_header_v2
   if (!v2) throw new Error('unsupported page type')
   const levelBytes = v2.repetition_levels_byte_length + v2.definition_levels_byte_length
-  const [levels, values] = [page.subarray(0, levelBytes), page.subarray(levelBytes)]
+  const levels = page.subarray(0, levelBytes)
+  const values = page.subarray(levelBytes)
   const size = header.uncompressed_page_size - levelBytes
   const isPacked = v2.is_compressed !== false && size > 0
   const unpacked = isPacked ? decompressPage(values, size, codec, compressors) : values

@@ -136,7 +136,8 @@ export class ParquetSource {
 
   /** Reads a flat column page by page, and a nested column all at once. */
   async #open(column: string, group: RowGroup): Promise<Iterator<ArrayLike<unknown>>> {
-    const [tree, [chunk] = []] = [this.#columns.get(column), group.chunks.get(column)]
+    const tree = this.#columns.get(column)
+    const [chunk] = group.chunks.get(column) ?? []
     if (!tree || !chunk) throw new Error('a row group lacks a column')
     if (tree.children.length > 0) return (await this.#readNested(column, group, group.rows)).values()
     const start = Number(chunk.dictionary_page_offset ?? 0n) || Number(chunk.data_page_offset)

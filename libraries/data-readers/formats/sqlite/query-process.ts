@@ -57,7 +57,8 @@ function serveQuery(): void {
   const { serialize } = process.getBuiltinModule('node:v8')
   const { Worker } = process.getBuiltinModule('node:worker_threads')
   const send = (batch: Batch): void => {
-    const [length, bytes] = [Buffer.alloc(4), serialize(batch)]
+    const length = Buffer.alloc(4)
+    const bytes = serialize(batch)
     length.writeUInt32LE(bytes.length)
     writeFileSync(3, Buffer.concat([length, bytes]))
   }

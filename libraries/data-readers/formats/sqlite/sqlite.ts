@@ -14,14 +14,17 @@ import { queryInProcess } from './query-process.ts'
 import { TypedRows } from '../common/typed-rows.ts'
 
 /** The header byte that marks WAL mode, and its offset. */
-const [WAL_VERSION, VERSION_OFFSET] = [2, 18]
+const WAL_VERSION = 2
+const VERSION_OFFSET = 18
 /** Timeout and poll interval while a writer holds the lock. */
-const [BUSY_MS, RETRY_MS] = [10_000, 10]
+const BUSY_MS = 10_000
+const RETRY_MS = 10
 /** Yield to the event loop after this many cells. */
 const BATCH_CELLS = 10_000
 const TABLES =
   "SELECT name, type FROM sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'"
-const [BUSY, CANNOT_OPEN] = [5, 14]
+const BUSY = 5
+const CANNOT_OPEN = 14
 /** A read is retried if a writer opens or closes the database during that read. */
 const MAX_ATTEMPTS = 10
 

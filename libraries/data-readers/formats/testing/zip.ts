@@ -8,7 +8,8 @@ export function zip(files: Readonly<Record<string, Buffer>>, isCompressed = fals
   const directory: Buffer[] = []
   let offset = 0
   for (const [title, content] of Object.entries(files)) {
-    const [name, data] = [Buffer.from(title), isCompressed ? deflateRawSync(content) : content]
+    const name = Buffer.from(title)
+    const data = isCompressed ? deflateRawSync(content) : content
     const utf8Names = 0x800
     const common = Buffer.concat([
       words(20, utf8Names, isCompressed ? DEFLATE : 0, 0, 0),

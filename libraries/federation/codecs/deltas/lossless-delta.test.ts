@@ -54,7 +54,8 @@ describe('lossless parameter deltas', () => {
             Uint32Array.from({ length: list.length * repeats }, (_, i) => list[i % list.length]![which])
               .buffer,
           )
-        const [from, to] = [column(0), column(1)]
+        const from = column(0)
+        const to = column(1)
         const own = buildLayout([{ shape: square ? [repeats, list.length] : [list.length], group: 0 }])
         const encoded = encodeParameterDelta(from, to, own)
         const got = await applyParameterDelta(from, bytesSource(encoded), own)

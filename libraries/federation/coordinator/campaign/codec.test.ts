@@ -15,7 +15,8 @@ const tensors = [{ shape: [LENGTH], trainable: true }]
 it.each(['Float16', 'Int8'])('measures the norm of a %s update while checking it', async (type) => {
   const directory = await mkdtemp(join(tmpdir(), 'tributary-codec-'))
   onTestFinished(async () => rm(directory, { recursive: true }))
-  const [codec, path] = [UploadCodec.parse({ type }), join(directory, 'update')]
+  const codec = UploadCodec.parse({ type })
+  const path = join(directory, 'update')
   await writeFile(path, encodeUpdate(new Float32Array(LENGTH).fill(2), updateLayout(tensors), codec, 1))
   const verdict = await new UpdateCodec(codec, { tensors, trainableCount: LENGTH }, 0).checkFile(
     path,

@@ -103,7 +103,8 @@ export class GroupRunner {
     const group = round.groups.get(decision.id)
     if (!group) throw new Error(`unreachable: round ${round.number} has no group ${decision.id}`)
     if (decision.act === 'dissolve') return this.#dissolve({ campaign, round, group }, decision.stalled)
-    const [before, nodes] = [group.nodes, [...decision.nodes]]
+    const before = group.nodes
+    const nodes = [...decision.nodes]
     const step =
       decision.act === 'send'
         ? ({ state: 'Sending', sharers: nodes } as const)
@@ -173,7 +174,8 @@ async function formGroup(campaign: Campaign, round: Round, nodes: readonly strin
 
 function describeLateEnd({ record, responses }: StoredGroup): GroupEnd {
   if (record.state !== 'Unmasking') return { state: 'Dissolved', problem: 'the round ended' }
-  const [responded, threshold] = [responses.unmasking.size, getThreshold(record.group.members.length)]
+  const responded = responses.unmasking.size
+  const threshold = getThreshold(record.group.members.length)
   const problem =
     responded < threshold
       ? `the round ended with shares from ${responded} members; unmasking needs ${threshold}`

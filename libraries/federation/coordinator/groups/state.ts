@@ -51,7 +51,8 @@ function describeGroup({ record: { state, group, problem }, responses, nodes }: 
       : `${subject} has sent its masked updates, and unmasks once its members are connected and the round has enough`
   }
   if (state !== 'Unmasking') return `the updates of ${subject} are dropped: ${problem ?? ''}`
-  const [responded, threshold] = [responses.unmasking.size, getThreshold(group.members.length)]
+  const responded = responses.unmasking.size
+  const threshold = getThreshold(group.members.length)
   const waiting = responded < nodes.length ? `, and is waiting for ${listMissing(responses.unmasking)}` : ''
   return `${subject} is unmasking: it has shares from ${responded} members, needs ${threshold} valid ones${waiting}`
 }

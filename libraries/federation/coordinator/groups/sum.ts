@@ -54,7 +54,8 @@ export async function writeSum(job: SumJob, signal?: AbortSignal): Promise<Group
     if (!trailer || trailer.weight > paths.length * encoding.maxWeight)
       return 'the masks do not cancel, or the total weight is impossible'
     const bounds = getBounds(job, trailer.weight)
-    const [hash, buffer] = [createHash('sha256'), new Float32Array(slice)]
+    const hash = createHash('sha256')
+    const buffer = new Float32Array(slice)
     let squares = 0
     for (let start = 0; start < length; start += slice) {
       signal?.throwIfAborted()
@@ -77,7 +78,8 @@ export async function writeSum(job: SumJob, signal?: AbortSignal): Promise<Group
 
 /** The returned words are valid until the next call. */
 function createUnmasker(readers: readonly UpdateReader[], masks: readonly Mask[], slice: number) {
-  const [sums, read] = [new Int32Array(slice), new Float32Array(slice)]
+  const sums = new Int32Array(slice)
+  const read = new Float32Array(slice)
   return async (start: number, count: number): Promise<Int32Array> => {
     const words = sums.subarray(0, count).fill(0)
     for (const reader of readers) {

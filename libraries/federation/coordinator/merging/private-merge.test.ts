@@ -84,7 +84,8 @@ async function commit(
   for (const [index, { first, samples = 1, norm = Math.abs(first) }] of sent.entries()) {
     const bytes = Buffer.alloc(4 * LENGTH)
     bytes.writeFloatLE(first)
-    const [participant, digest] = [`node-${index}`, computeDigest(bytes)]
+    const participant = `node-${index}`
+    const digest = computeDigest(bytes)
     await mkdir(dirname(uploadPath(round.directory, participant, digest)), { recursive: true })
     await writeFile(uploadPath(round.directory, participant, digest), bytes)
     records.push({ participant, digest, size: bytes.length, samples, steps: 1, loss: 0, norm, acceptedMs: 0 })
@@ -129,7 +130,8 @@ describe('under Nodes', () => {
 
   it('a repeated merge reuses its key, but another set of updates never does', async () => {
     const committed = await commit(NODES, [{ first: 0 }, { first: 0 }])
-    const [first, repeated] = [await merge(committed, 1), await merge(committed, 2)]
+    const first = await merge(committed, 1)
+    const repeated = await merge(committed, 2)
     expect(Buffer.from(repeated.buffer).equals(Buffer.from(first.buffer))).toBe(true)
     const { closedMs, updates } = committed.round.commit as CommitRecord
     await committed.round.save('commit', { closedMs, updates: updates.slice(1) })

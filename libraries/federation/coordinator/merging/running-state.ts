@@ -26,7 +26,8 @@ export function rebaseRunningState(
       const first = Math.max(running.start, start)
       const end = Math.min(running.end, start + into.length)
       if (first >= end) return
-      const [older, newer] = [await readRange(from, first, end), await readRange(base, first, end)]
+      const older = await readRange(from, first, end)
+      const newer = await readRange(base, first, end)
       const changes = into.subarray(first - start, end - start)
       // Reconstruct the node's value first. It may be close to the newer value, so this order keeps precision.
       for (const [i, change] of changes.entries()) {

@@ -77,7 +77,8 @@ export class ParticipantHandler {
   }
 
   async #receiveMasking(kind: MaskMessage): Promise<void> {
-    const [campaign, node] = [this.#campaign, this.#node]
+    const campaign = this.#campaign
+    const node = this.#node
     const message = await recordMaskMessage({ campaign, node, stream: this, nowMs: this.#clock.now() }, kind)
     if (message !== undefined)
       await recordFailure(campaign, node, { round: kind.value.round, reason: 'MaskMessageRejected', message })

@@ -61,7 +61,8 @@ describe('a plan with a container trainer', () => {
   })
 
   it('cannot change its trainer', () => {
-    const [before, after] = [check(containerTraining()), check(containerTraining({ config: { a: '1' } }))]
+    const before = check(containerTraining())
+    const after = check(containerTraining({ config: { a: '1' } }))
     expect(() => assertSameCampaign(before, after)).toThrow('cannot change')
   })
 })

@@ -37,7 +37,9 @@ function createConnections(maxConnections: number, maxPending?: number) {
 
 it('admits a stream only when a slot is free, but always admits the operator', () => {
   const { connections, connect, refused: rejected } = createConnections(2)
-  const [first, second, third] = [connect(1), connect(2), connect(3)]
+  const first = connect(1)
+  const second = connect(2)
+  const third = connect(3)
   expect(connections.claim(first.client, 'stream')).toBe(true)
   expect(connections.claim(second.client, 'stream')).toBe(true)
   expect(connections.claim(third.client, 'stream')).toBe(false)

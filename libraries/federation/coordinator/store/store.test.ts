@@ -132,7 +132,8 @@ describe('BlobStore', () => {
   })
 
   it('sweeps unreferenced blobs', async () => {
-    const [kept, swept] = [await blobs.put(Buffer.from('kept')), await blobs.put(Buffer.from('swept'))]
+    const kept = await blobs.put(Buffer.from('kept'))
+    const swept = await blobs.put(Buffer.from('swept'))
     blobs.sweep(() => new Set([kept.digest]))
     expect(await blobs.size(kept.digest)).toBe(4)
     expect(await blobs.size(swept.digest)).toBeUndefined()

@@ -71,9 +71,12 @@ function findDistant({ ends, middle }: Column): NodeMoments[] {
 
 /** Both lists begin with the node that is nearest to the end. */
 function isDistant(outer: readonly Moments[], inner: readonly Moments[], middle: Moments): boolean {
-  const [own = EMPTY, next = EMPTY, farthest = EMPTY] = [outer.at(-1), inner[0], inner.at(-1)]
+  const own = outer.at(-1) ?? EMPTY
+  const next = inner[0] ?? EMPTY
+  const farthest = inner.at(-1) ?? EMPTY
   const rest = inner.reduce(pool, middle)
-  const [distance, spread] = [Math.abs(own.mean - rest.mean), getDeviation(own) + getDeviation(rest)]
+  const distance = Math.abs(own.mean - rest.mean)
+  const spread = getDeviation(own) + getDeviation(rest)
   const isApart =
     // A column that is constant on each node describes that node.
     [...outer, ...inner].some(({ squares }) => squares > 0) &&

@@ -18,7 +18,8 @@ export function getDeviation({ count, squares }: Moments): number {
 export function pool(a: Moments, b: Moments): Moments {
   const count = a.count + b.count
   if (count === 0) return EMPTY
-  const [distance, share] = [b.mean - a.mean, b.count / count]
+  const distance = b.mean - a.mean
+  const share = b.count / count
   return {
     count,
     mean: a.mean + distance * share,

@@ -204,7 +204,8 @@ describe('zone sums with lateUpdates: Carry', () => {
     const last = { ...plan, lateUpdates: LateUpdates.CARRY, round: { ...planned!, round: 2, rounds: 2 } }
     campaign = await Campaign.create(join(directory, 'last'), validateCampaignPlan(last))
     const { round: _round, ...facts } = round.attempt
-    const [first, second] = [await create(1, facts), await create(2, facts)]
+    const first = await create(1, facts)
+    const second = await create(2, facts)
     round = first
     await first.save('commit', { closedMs: 61_000, updates: [] })
     return second

@@ -18,7 +18,8 @@ export const auc: Metric<'auc'> = {
 }
 
 function computeArea(scores: ClassScores): number {
-  let [above, pairs] = [0, 0]
+  let above = 0
+  let pairs = 0
   forEachThreshold(scores, (positives, negatives) => {
     // A tie counts as half a correctly ordered pair.
     pairs += negatives * (above + positives / 2)

@@ -24,7 +24,9 @@ export const averagePrecision: Metric<'averagePrecision'> = {
 }
 
 function computePrecision(scores: ClassScores): number {
-  let [hits, predicted, total] = [0, 0, 0]
+  let hits = 0
+  let predicted = 0
+  let total = 0
   forEachThreshold(scores, (positives, negatives) => {
     hits += positives
     predicted += positives + negatives

@@ -6,7 +6,8 @@ import type { Statistic } from '../../wire/generated/tributary.ts'
 import { addCounts, increment, toSparse } from './statistic.ts'
 
 /** The bins cover these powers of 2 times the source's range. A layer that started near 0 can grow that much. */
-const [LOWEST, HIGHEST] = [-6, 24]
+const LOWEST = -6
+const HIGHEST = 24
 const BINS_PER_OCTAVE = 4
 /** Bin 0 counts the samples that do not reach this side at all. */
 const BINS = (HIGHEST - LOWEST) * BINS_PER_OCTAVE + 2

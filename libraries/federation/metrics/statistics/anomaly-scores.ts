@@ -4,7 +4,8 @@ import type { Statistic } from '../../wire/generated/tributary.ts'
 import { increment, isCountVector, toSparse } from './statistic.ts'
 
 const BINS_PER_OCTAVE = 128
-const [MIN_EXPONENT, MAX_EXPONENT] = [-150, 128]
+const MIN_EXPONENT = -150
+const MAX_EXPONENT = 128
 const BINS = (MAX_EXPONENT - MIN_EXPONENT) * BINS_PER_OCTAVE + 1
 
 export class AnomalyHistogram {
@@ -41,6 +42,7 @@ export function findQuantile(
     return bin === 0 ? 0 : 2 ** (bin / BINS_PER_OCTAVE + MIN_EXPONENT)
   }
   const rank = quantile * (count - 1)
-  const [low, high] = [readEdge(Math.floor(rank)), readEdge(Math.ceil(rank))]
+  const low = readEdge(Math.floor(rank))
+  const high = readEdge(Math.ceil(rank))
   return { value: low + (high - low) * (rank % 1), count }
 }

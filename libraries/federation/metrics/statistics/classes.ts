@@ -21,7 +21,11 @@ const MAX_COUNTS = 60_000
 const ROUNDING = 1e-9
 
 // Each class has four slots. With Classes, true negatives follow from the others and are not sent.
-const [TRUE_POSITIVE, FALSE_POSITIVE, FALSE_NEGATIVE, TRUE_NEGATIVE, SLOTS] = [0, 1, 2, 3, 4]
+const TRUE_POSITIVE = 0
+const FALSE_POSITIVE = 1
+const FALSE_NEGATIVE = 2
+const TRUE_NEGATIVE = 3
+const SLOTS = 4
 
 export const classes: StatisticKind<ClassCounts[]> = {
   marker: 'classes',
@@ -33,10 +37,8 @@ export const classes: StatisticKind<ClassCounts[]> = {
     const pool = createPool(target)
     pool.add(vectors)
     const counts = pool.finish()
-    const [wrong, missed] = [
-      sumBy(counts, (each) => each.falsePositives),
-      sumBy(counts, (each) => each.falseNegatives),
-    ]
+    const wrong = sumBy(counts, (each) => each.falsePositives)
+    const missed = sumBy(counts, (each) => each.falseNegatives)
     return Math.abs(wrong - missed) <= ROUNDING * missed
   },
   createPool,
@@ -73,7 +75,8 @@ function collectClasses(target: Target): Collector {
   return {
     add({ labels, predicted, weights }: Observations) {
       for (let at = 0; at < labels.length; at++) {
-        const [label, prediction] = [labels[at] as number, predicted[at] as number]
+        const label = labels[at] as number
+        const prediction = predicted[at] as number
         if (Number.isNaN(label)) continue
         const weight = weights?.[at]
         if (confusion) count(confusion, label * size + prediction, weight)
@@ -93,8 +96,10 @@ function collectLabels({ size }: Target): Collector {
   return {
     add({ labels, predicted, weights }: Observations) {
       for (let at = 0; at < labels.length; at++) {
-        const [label, isPredicted] = [labels[at] as number, predicted[at] === 1]
-        const [first, weight] = [SLOTS * (at % size), weights?.[at]]
+        const label = labels[at] as number
+        const isPredicted = predicted[at] === 1
+        const first = SLOTS * (at % size)
+        const weight = weights?.[at]
         if (label === 1) count(counts, first + (isPredicted ? TRUE_POSITIVE : FALSE_NEGATIVE), weight)
         else if (label === 0) count(counts, first + (isPredicted ? FALSE_POSITIVE : TRUE_NEGATIVE), weight)
       }
@@ -128,7 +133,8 @@ function toClassCounts(sums: ReadonlyMap<number, number>, { kind }: Target): Cla
     .map((index) => {
       const read = (slot: number): number => sums.get(SLOTS * index + slot) ?? 0
       const truePositives = read(TRUE_POSITIVE)
-      const [falsePositives, falseNegatives] = [read(FALSE_POSITIVE), read(FALSE_NEGATIVE)]
+      const falsePositives = read(FALSE_POSITIVE)
+      const falseNegatives = read(FALSE_NEGATIVE)
       const rest = total - truePositives - falsePositives - falseNegatives
       const trueNegatives = kind === 'Labels' ? read(TRUE_NEGATIVE) : rest
       return { index, truePositives, falsePositives, falseNegatives, trueNegatives }

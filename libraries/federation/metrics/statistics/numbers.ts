@@ -9,7 +9,9 @@ const NO_MOMENTS: OutputMoments = { count: 0, mean: 0, deviations: 0, squaredErr
 export const errors: StatisticKind<ErrorSums> = {
   marker: 'errors',
   collect() {
-    let [count, absolute, squared] = [0, 0, 0]
+    let count = 0
+    let absolute = 0
+    let squared = 0
     return {
       add({ labels, predicted, weights }) {
         for (let at = 0; at < labels.length; at++) {

@@ -53,8 +53,10 @@ export async function createShares({
   const count = group.members.length
   const splitSecret = async (secret: string) =>
     await split(new Uint8Array(fromText(secret)), count, getThreshold(count))
-  const [seeds, maskKeys] = [await splitSecret(secrets.seed), await splitSecret(secrets.maskSecret)]
-  const [id, agree] = [getGroupId(group), createAgreement(secrets.exchangeSecret)]
+  const seeds = await splitSecret(secrets.seed)
+  const maskKeys = await splitSecret(secrets.maskSecret)
+  const id = getGroupId(group)
+  const agree = createAgreement(secrets.exchangeSecret)
   let own = ''
   const sealed: Share[] = []
   for (const [index, peer] of group.members.entries()) {
@@ -78,7 +80,8 @@ export function openShares(
   own: string,
   sealed: readonly Share[],
 ): HeldShare[] {
-  const [id, agree] = [getGroupId(group), createAgreement(secrets.exchangeSecret)]
+  const id = getGroupId(group)
+  const agree = createAgreement(secrets.exchangeSecret)
   const held: HeldShare[] = [{ node, share: own }]
   for (const { node: sender, share } of sealed) {
     const peer = group.members.find((member) => member.node === sender)

@@ -82,7 +82,8 @@ describe('a member', () => {
 
   it('does not count keys and shares that are replayed from another group of the round', async () => {
     const other = formGroup(SCOPE, [...members, operator.createMember(SCOPE, 'f')])
-    const [now, before] = [await share(group), await share(other)]
+    const now = await share(group)
+    const before = await share(other)
     const replay = (nodes: string[]) =>
       new Map([...now.sent, ...[...before.sent].filter(([n]) => nodes.includes(n))])
     expect(() => now.open(0, replay(['d', 'e']))).toThrow(
@@ -148,7 +149,8 @@ describe('masks', () => {
   it.each([7, 16, 16_385])('are the same in slices of %i words', (slice) => {
     const masks = [1, -1].map((sign, i) => ({ key: Buffer.alloc(32, i), sign }) as Mask)
     const length = Math.min(40_000, slice * 100)
-    const [whole, sliced] = [new Int32Array(length), new Int32Array(length)]
+    const whole = new Int32Array(length)
+    const sliced = new Int32Array(length)
     applyMasks(whole, 0, masks)
     for (let at = 0; at < length; at += slice) applyMasks(sliced.subarray(at, at + slice), at, masks)
     expect(Buffer.from(sliced.buffer).equals(Buffer.from(whole.buffer))).toBe(true)

@@ -13,7 +13,9 @@ function open(values: Float32Array, encoding: Encoding, samples = 100): Quantize
 
 function average(updates: [values: number[], samples: number][], encoding = WEIGHTED) {
   const length = updates[0]?.[0].length ?? 0
-  const [sum, trailers, mean] = [new Int32Array(length), new Int32Array(4), new Float64Array(length)]
+  const sum = new Int32Array(length)
+  const trailers = new Int32Array(4)
+  const mean = new Float64Array(length)
   for (const [numbers, samples] of updates) {
     const values = Float32Array.from(numbers)
     const quantizer = open(values, encoding, samples)

@@ -74,7 +74,9 @@ export class Quantizer {
     const words = new Int32Array(values.length)
     applyMasks(words, this.#position, [{ key: this.#roundingKey, sign: 1 }])
     this.#position += values.length
-    const [range, clip, scale] = [this.#range, this.#clip, this.#scale]
+    const range = this.#range
+    const clip = this.#clip
+    const scale = this.#scale
     let clamped = 0
     for (let i = 0; i < values.length; i++) {
       let value = (values[i] as number) * clip

@@ -22,7 +22,8 @@ export async function recoverMasks(
   { group, sharers, survivors }: Unmasking,
   answers: readonly (readonly Share[])[],
 ): Promise<Mask[] | undefined> {
-  const [id, threshold] = [getGroupId(group), getThreshold(group.members.length)]
+  const id = getGroupId(group)
+  const threshold = getThreshold(group.members.length)
   const surviving = group.members.filter(({ node }) => survivors.includes(node))
   const masks: Mask[] = []
   for (const member of group.members.filter(({ node }) => sharers.includes(node))) {

@@ -10,10 +10,12 @@ import { downloadFile, type DownloadOptions } from './download.ts'
 import { followRedirects } from './redirects.ts'
 import { type Handler, reply, serveFile, startFileServer } from './testing/file-server.ts'
 
-const [OLD, NEW] = [randomBytes(1_000_000), randomBytes(1_000_000)]
+const OLD = randomBytes(1_000_000)
+const NEW = randomBytes(1_000_000)
 const cutAfter = 400_000
 const { signal } = new AbortController()
-const [server, other] = [await startFileServer(), await startFileServer()]
+const server = await startFileServer()
+const other = await startFileServer()
 afterAll(() => [server, other].forEach((each) => each.close()))
 
 let dir: string

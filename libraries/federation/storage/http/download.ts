@@ -82,7 +82,8 @@ export async function downloadFile(
     await file.discard()
     throw error
   })
-  const [digest, size] = [await computeFileDigest(file.path), file.size]
+  const digest = await computeFileDigest(file.path)
+  const size = file.size
   if (options.digest === undefined || digest === options.digest) {
     await file.moveTo(path)
     return { digest, size }
@@ -95,7 +96,8 @@ export async function downloadFile(
 
 /** Returns whether the file consists of several responses. */
 async function complete(request: RequestFile, file: PartialFile, options: DownloadOptions): Promise<boolean> {
-  let [furthest, futile] = [file.size, 0]
+  let furthest = file.size
+  let futile = 0
   const attempt = () => transfer(request, file, options)
   return await retry(attempt, async (error) => {
     if (error instanceof FileTooLargeError) await file.discard()

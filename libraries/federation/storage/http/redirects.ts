@@ -18,7 +18,8 @@ const PUBLIC_HEADERS = new Set([
 /** Every hop goes through `fetch`, so a `fetch` that enforces a policy enforces it on each. */
 export function followRedirects(fetch: Fetch): Fetch {
   return async (first, original) => {
-    let [url, request] = [new URL(first), original]
+    let url = new URL(first)
+    let request = original
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects += 1) {
       const response = await fetch(redirects === 0 ? first : url.href, request)
       if (!isFollowed(response, request)) return response

@@ -34,7 +34,8 @@ export function withRetries<Response extends HttpResponse | HttpStream>(
       const response = await request(url, outgoing)
       const { status, headers, body } = response
       if (!isTransient(url, status)) return response
-      const [requestedMs, backoffMs] = [readRetryAfterMs(headers, time.now()), BACKOFF_MS[attempt]]
+      const requestedMs = readRetryAfterMs(headers, time.now())
+      const backoffMs = BACKOFF_MS[attempt]
       const isTooLong = requestedMs > 0 && totalMs + requestedMs > MAX_TOTAL_WAIT_MS
       if (backoffMs === undefined && !isTooLong) return response
       if (body instanceof Readable) body.destroy()

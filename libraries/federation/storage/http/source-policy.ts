@@ -44,7 +44,8 @@ function matches(url: URL, entry: string): boolean {
   if (entry === ALL_SOURCES) return url.protocol === 'https:'
   const source = new URL(entry)
   if (source.protocol !== url.protocol) return false
-  const [host, pattern] = [normalizeHost(url), normalizeHost(source)]
+  const host = normalizeHost(url)
+  const pattern = normalizeHost(source)
   const isSameHost = pattern.startsWith('*.') ? host.endsWith(pattern.slice(1)) : host === pattern
   return isSameHost && url.port === source.port && isUnderPath(url.pathname, source.pathname)
 }

@@ -60,7 +60,8 @@ function readEndpoint(read: Read): string | undefined {
 }
 
 function readKeys(read: Read): S3Settings['keys'] {
-  const [accessKeyId, secretAccessKey] = [read('AWS_ACCESS_KEY_ID'), read('AWS_SECRET_ACCESS_KEY')]
+  const accessKeyId = read('AWS_ACCESS_KEY_ID')
+  const secretAccessKey = read('AWS_SECRET_ACCESS_KEY')
   if (accessKeyId === undefined && secretAccessKey === undefined) return undefined
   if (accessKeyId === undefined || secretAccessKey === undefined)
     throw invalid('AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must be set together')

@@ -24,7 +24,8 @@ interface HubFile {
 export async function resolveHuggingFace(uri: string, context: SourceContext): Promise<ResolvedSource> {
   const { fetch, variables, signal } = context
   const file = parseUri(uri)
-  const [endpoint, authorization] = [getEndpoint(variables), getAuthorization(variables)]
+  const endpoint = getEndpoint(variables)
+  const authorization = getAuthorization(variables)
   const head = await followRedirects(stayOnOrigin(fetch))(toUrl(endpoint, file), {
     method: 'HEAD',
     headers: authorization,

@@ -49,7 +49,8 @@ export function formatCounts(counts: SkipCounts): string {
 
 /** Undefined unless the node drops more than 1 % of its data. */
 export function describeLoss({ rows, samples, skipped }: DataReport): string | undefined {
-  const [lostRows, lostSamples] = [filterLosses(skipped, 'row'), filterLosses(skipped, 'sample')]
+  const lostRows = filterLosses(skipped, 'row')
+  const lostSamples = filterLosses(skipped, 'sample')
   const share = 1 - keptShare(rows, lostRows) * keptShare(samples, lostSamples)
   // The margin absorbs rounding at exactly 1 %.
   if (share <= WARNING_SHARE + 1e-12) return undefined

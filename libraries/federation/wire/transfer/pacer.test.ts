@@ -43,7 +43,8 @@ describe('Pacer at 1000 bytes per second', () => {
 
   it('maintains the rate for 20 seconds, with a tolerance of one chunk plus the catch-up allowance', () => {
     const pacer = new Pacer(1000)
-    let [now, total] = [0, 0]
+    let now = 0
+    let total = 0
     while (now < 20_000) {
       total += pacer.chunkBytes
       now += pacer.waitMs(pacer.chunkBytes, now)

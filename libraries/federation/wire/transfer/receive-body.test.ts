@@ -55,7 +55,8 @@ describe('receiveBody', () => {
   })
 
   it('frees written chunks but leaves shared buffers intact', async () => {
-    const [own, shared] = [new Uint8Array(1_000), new Uint8Array(1_000)]
+    const own = new Uint8Array(1_000)
+    const shared = new Uint8Array(1_000)
     const body = new PassThrough()
     const received = receive(body)
     body.write(Buffer.from(own.buffer))

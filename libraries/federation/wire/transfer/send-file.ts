@@ -28,7 +28,8 @@ export async function sendFile(
   { onSent, pacer }: SendOptions = {},
 ): Promise<void> {
   const chunkBytes = Math.min(CHUNK_BYTES, end - start, pacer?.chunkBytes ?? Infinity)
-  let [current, other] = [Buffer.allocUnsafeSlow(chunkBytes), Buffer.allocUnsafeSlow(chunkBytes)]
+  let current = Buffer.allocUnsafeSlow(chunkBytes)
+  let other = Buffer.allocUnsafeSlow(chunkBytes)
   let sent: Promise<void> = Promise.resolve()
   for (let at = start; at < end;) {
     const chunk = current.subarray(0, Math.min(chunkBytes, end - at))

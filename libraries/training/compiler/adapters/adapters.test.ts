@@ -251,7 +251,8 @@ describe.each(['Float32', 'Int8'] as const)('base weights stored as %s', (baseWe
         adapters: { ...LORA, baseWeights },
         ...settings,
       })
-    const [free, limited] = [await within({}), await within({ memoryLimitBytes: 8 * 2 ** 20 })]
+    const free = await within({})
+    const limited = await within({ memoryLimitBytes: 8 * 2 ** 20 })
     expect(limited.report.plan.microBatches).toBeGreaterThan(1)
     expect(
       (await train(limited, sampleRequest(free))).loss / (await train(free, sampleRequest(free))).loss,

@@ -18,7 +18,8 @@ export function addBaseInputs(graph: Graph, base: readonly BaseWeight[]): Graph 
 }
 
 function insertDequantization(graph: Graph, weights: Weights, names: GraphBuilder): Graph {
-  const [copies, others] = [names.body(), names.body()]
+  const copies = names.body()
+  const others = names.body()
   const transposes = new Map(
     graph.nodes
       .filter(({ op, inputs }) => op === 'Transpose' && weights.has(inputs[0] ?? ''))

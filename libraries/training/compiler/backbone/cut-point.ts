@@ -30,7 +30,8 @@ export interface Cut {
 export function chooseCut(whole: PreparedModel, prefix: readonly Node[], probes: Probes): Cut | undefined {
   const frontier = new Frontier(whole, probes)
   const sampleSize = frontier.size
-  let [best, work] = [{ gain: 0, nodes: 0, work: 0 }, 0]
+  let best = { gain: 0, nodes: 0, work: 0 }
+  let work = 0
   for (const [index, node] of prefix.entries()) {
     frontier.pass(node)
     work += countMultiplyAdds(node, probes[0].shapes) / PROBED_ROWS[0]
@@ -38,7 +39,8 @@ export function chooseCut(whole: PreparedModel, prefix: readonly Node[], probes:
     if (frontier.canCut && gain > 0 && gain >= best.gain) best = { gain, nodes: index + 1, work }
   }
   if (best.nodes === 0) return undefined
-  const [chosen, nodes] = [new Frontier(whole, probes), prefix.slice(0, best.nodes)]
+  const chosen = new Frontier(whole, probes)
+  const nodes = prefix.slice(0, best.nodes)
   for (const node of nodes) chosen.pass(node)
   const inputs = listSampleInputs(whole).map(({ name }) => name)
   const values = new Set([...inputs, ...nodes.flatMap(({ outputs }) => outputs)])

@@ -37,13 +37,15 @@ export function isolateBackbone(
   discovered: Discovered,
 ): [PreparedModel, Discovered] {
   const tail = new GraphBuilder([...listValueNames(whole.model), ...whole.base.map(({ name }) => name)])
-  const [shapes, types] = [new Map(discovered.shapes), new Map(discovered.types)]
+  const shapes = new Map(discovered.shapes)
+  const types = new Map(discovered.types)
   const declare = (name: string, shape: readonly number[]): string => {
     shapes.set(name, shape)
     types.set(name, 'float32')
     return name
   }
-  let [rows, size] = [1, 0]
+  let rows = 1
+  let size = 0
   const parts = features.map((name) => {
     const shape = shapes.get(name) ?? []
     const numbers = types.get(name) === 'float32' ? name : declare(tail.cast(name, 'float32'), shape)

@@ -38,7 +38,8 @@ async function compile(parts: ModelParts, settings: Settings = {}): Promise<Comp
 /** Returns the evaluation loss and the parameters after two epochs, the last batch of which is partial. */
 async function train(compiled: CompiledModel): Promise<number[]> {
   const manifest = readManifest(JSON.parse(JSON.stringify(compiled.manifest)))
-  const [count, { input, label }] = [7, manifest]
+  const count = 7
+  const { input, label } = manifest
   const numbers = someNumbers(count * elementCount(input.shape.slice(1)), 5)
   const labels = Array.from({ length: count * elementCount(label.shape.slice(1)) }, (_, at) => at % CLASSES)
   const samples = {
@@ -242,7 +243,8 @@ describe('the backbone', () => {
     const whole = await compile(parts, { ...settings, cutBackbone: false })
     expect(cut.manifest.input.shape).toEqual(whole.manifest.input.shape)
     expect(cut.report.parameters).toEqual(whole.report.parameters)
-    const [found, expected] = [await train(cut), await train(whole)]
+    const found = await train(cut)
+    const expected = await train(whole)
     expect(found).toEqual(expected.map((value) => expect.closeTo(value, 4) as number))
   })
 
@@ -276,10 +278,8 @@ describe('the backbone', () => {
 
   it('keeps the base weights of adapters in int8', async () => {
     const settings = { frozen: [], adapters: { ...LORA, baseWeights: 'Int8' as const } }
-    const [cut, whole] = [
-      await compile(CLASSIFIER, settings),
-      await compile(CLASSIFIER, { ...settings, cutBackbone: false }),
-    ]
+    const cut = await compile(CLASSIFIER, settings)
+    const whole = await compile(CLASSIFIER, { ...settings, cutBackbone: false })
     expect(cut.backbone?.length).toBeLessThan(4 * 16 * 16 * 3 * 3)
     expect(await train(cut)).toEqual((await train(whole)).map((value) => expect.closeTo(value, 4) as number))
   })

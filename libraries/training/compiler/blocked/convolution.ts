@@ -128,7 +128,8 @@ class BlockedConvolutions {
   private reshapeBlocked(value: string): string | undefined {
     const { rewriting, block } = this
     const source = rewriting.source(value)
-    const [from, to] = [rewriting.shape(source ?? ''), rewriting.shape(value)]
+    const from = rewriting.shape(source ?? '')
+    const to = rewriting.shape(value)
     if (source === undefined || from?.length !== 4 || to?.length !== 4) return undefined
     const [batch = 1, channels = 1, ...positions] = from
     const merged = to[0] === 1 ? to[1] === batch * channels : to[1] === 1 && to[0] === batch * channels

@@ -175,7 +175,8 @@ async function difference(graph: Graph): Promise<number> {
     }),
   )
   const file = write(graph)
-  const [plain, fitted] = [await run(file, feeds), await run(await specializeForCpu(file), feeds)]
+  const plain = await run(file, feeds)
+  const fitted = await run(await specializeForCpu(file), feeds)
   const differences = plain.map((value, index) => Math.abs(value - (fitted[index] ?? NaN)))
   return Math.max(...differences) / Math.max(...plain.map(Math.abs))
 }

@@ -28,7 +28,8 @@ describe('evaluation graph', () => {
   const positive = { x: someNumbers(3 * ROWS).map((value) => value + 2), y: someNumbers(ROWS) }
 
   it('pads the last batch with real rows, and passes only the samples to onBatch', async () => {
-    const [whole, padded] = [await compile(logarithmic), await compile(logarithmic, { batchSize: 4 })]
+    const whole = await compile(logarithmic)
+    const padded = await compile(logarithmic, { batchSize: 4 })
     const samples = toSamples(positive, whole.manifest)
     const { metrics, predictions, labels } = await evaluate(padded, samples)
     expect(metrics.loss).toBeCloseTo((await evaluate(whole, samples)).metrics.loss ?? NaN, 6)

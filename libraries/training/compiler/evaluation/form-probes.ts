@@ -21,7 +21,8 @@ export function withProbes(graph: Graph, source: QuantizedSource): Graph {
   const { model, weights } = source.trained
   const { names } = translate(model, weights)
   const computed = new Set(graph.nodes.flatMap(({ outputs }) => outputs))
-  const [nodes, initializers] = [[...graph.nodes], new Map(graph.initializers)]
+  const nodes = [...graph.nodes]
+  const initializers = new Map(graph.initializers)
   const add = (op: string, inputs: string[], attributes: Attributes = {}): string => {
     const name = `tributary.probe.${nodes.length}`
     nodes.push(operator(op, inputs, name, attributes))
@@ -32,7 +33,8 @@ export function withProbes(graph: Graph, source: QuantizedSource): Graph {
     initializers.set(name, value)
     return name
   }
-  const [zero, flat] = [constant(floatTensor([0], [1])), constant(int64Tensor([-1]))]
+  const zero = constant(floatTensor([0], [1]))
+  const flat = constant(int64Tensor([-1]))
   // A tensor that the trained output does not depend on reaches 0, and so keeps the source's range.
   const measure = (group: readonly [Scaled, ...Scaled[]]): string => {
     const exact = group.map((member) => `${names.get(member)}${EXACT}`).filter((value) => computed.has(value))

@@ -78,7 +78,8 @@ function quantizeToInt8(values: Float32Array, rows: number): [Int8Array, Float32
   const length = values.length / rows
   const levels = new Int8Array(values.length)
   const steps = Float32Array.from({ length: rows }, (_, row) => {
-    const [first, end] = [row * length, (row + 1) * length]
+    const first = row * length
+    const end = (row + 1) * length
     let largest = 0
     for (let at = first; at < end; at++) largest = Math.max(largest, Math.abs(values[at] ?? 0))
     const step = largest === 0 ? 1 : largest / MAX_LEVEL

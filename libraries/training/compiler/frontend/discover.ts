@@ -163,7 +163,8 @@ async function executeNeeded(
   })
   const read = new Set(graph.nodes.flatMap((node) => [...getValuesRead(node)]))
   const isRead = ({ name }: SizedInput): boolean => read.has(name)
-  const [samples, weights] = [given.filter(isRead), model.weights.filter(isRead)]
+  const samples = given.filter(isRead)
+  const weights = model.weights.filter(isRead)
   const file = writeModel({ ...graph, inputs: [...samples, ...weights] }, 'discovery', model.opset)
   const session = await loadSession(file)
   try {

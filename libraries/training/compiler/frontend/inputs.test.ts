@@ -129,7 +129,8 @@ describe('an input whose batch axis is not first', () => {
     const loss = await evaluateLoss(trainer, samples, weights)
     await trainer.close()
 
-    const [first, second] = [samples.x.subarray(0, 14), samples.x.subarray(14)]
+    const first = samples.x.subarray(0, 14)
+    const second = samples.x.subarray(14)
     const steps = [0, 2, 4, 6].flatMap((at) => [...first.slice(at, at + 2), ...second.slice(at, at + 2)])
     const session = await InferenceSession.create(modelBytes(RECURRENT), { logSeverityLevel: 4 })
     const { y } = await session.run({

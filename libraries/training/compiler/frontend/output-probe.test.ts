@@ -27,7 +27,8 @@ const BOTH_CLASSES = model(1, [
   node('Sub', ['one', 'yes'], 'no'),
   node('Concat', ['no', 'yes'], 'y', { axis: int(1) }),
 ])
-const [SOFTMAX, SIGMOID] = ['SoftmaxCrossEntropy', 'BinaryCrossEntropy'] as const
+const SOFTMAX = 'SoftmaxCrossEntropy'
+const SIGMOID = 'BinaryCrossEntropy'
 
 type ToProbabilities = (row: number[]) => number[]
 const normalize: ToProbabilities = (row) => row.map((value) => value / row.reduce((sum, each) => sum + each))

@@ -48,10 +48,8 @@ async function probeOutput(
   const { classAxis } = head.prepared
   const shape = discovered.shapes.get(whole.output) ?? []
   const isCertain = classAxis !== undefined && sumToOne(outputs[0] ?? [], shape, classAxis)
-  const [output, remedy] = [
-    `output ${quote(whole.output)}`,
-    `let the model end in ${converted.probabilities}`,
-  ]
+  const output = `output ${quote(whole.output)}`
+  const remedy = `let the model end in ${converted.probabilities}`
   if (whole.supervision?.holds) {
     if (!isCertain) return head
     throw contradictionError('Logits', `${output} sums to 1 on test values`, 'declare Probabilities')
@@ -110,7 +108,8 @@ function areInRange(values: readonly number[]): boolean {
 }
 
 function sumToOne(values: readonly number[], shape: readonly number[], axis: number): boolean {
-  const [classes = 1, inner] = [shape[axis], elementCount(shape.slice(axis + 1))]
+  const classes = shape[axis] ?? 1
+  const inner = elementCount(shape.slice(axis + 1))
   const sums = new Float64Array(values.length / classes)
   for (const [at, value] of values.entries()) {
     const position = Math.floor(at / (classes * inner)) * inner + (at % inner)

@@ -132,7 +132,8 @@ describe('a loss that compares the rows of a batch', () => {
   })
 
   it.each(Object.entries(OTHERS))('gives the results of a full batch with %s', async (_, nodes) => {
-    const [full, padded] = [await train(nodes, { batchSize: ROWS }), await train(nodes, { batchSize: 16 })]
+    const full = await train(nodes, { batchSize: ROWS })
+    const padded = await train(nodes, { batchSize: 16 })
     expect(maxError(padded.result, full.result)).toBeLessThan(1e-5)
   })
 

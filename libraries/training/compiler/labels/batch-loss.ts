@@ -22,7 +22,8 @@ export async function findMaskedAxes(
   prepared: PreparedModel,
 ): Promise<BatchAxes | undefined> {
   try {
-    const [short, long] = [await discover(whole, SAMPLES), await discover(whole, PADDED)]
+    const short = await discover(whole, SAMPLES)
+    const long = await discover(whole, PADDED)
     const maskedAxes = findBatchAxes(short, long)
     const isExact = await withProbe(prepared, short, (plain) =>
       withProbe({ ...prepared, maskedAxes }, long, (padded) => agree(plain, padded).catch(() => false)),

@@ -74,7 +74,8 @@ const SOFT_LABELS = model([
   node('ReduceSum', ['picked', 'axes'], 'sum'),
   node('Neg', ['sum'], 'loss'),
 ])
-const [BINARY, NUMBERS] = ['BinaryCrossEntropy', 'MeanSquaredError']
+const BINARY = 'BinaryCrossEntropy'
+const NUMBERS = 'MeanSquaredError'
 
 describe('the probe of an own loss', () => {
   it.each<[string, Uint8Array, string | undefined, boolean]>([

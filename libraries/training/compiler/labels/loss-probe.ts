@@ -103,8 +103,12 @@ const differ = (one: number, other: number): boolean => isBelow(one, other) || i
 async function classify(lossAt: LossAt, mixesRows: boolean): Promise<NonNullable<OwnLoss['expects']>> {
   const at = (label: number, prediction: number, other = 1 - label): Promise<number> =>
     lossAt({ label, prediction }, { label: 1 - label, prediction: other })
-  const [yes, aboveYes, belowYes] = [await at(1, 1), await at(1, 2), await at(1, 0)]
-  const [no, aboveNo, belowNo] = [await at(0, 0), await at(0, 1), await at(0, -1)]
+  const yes = await at(1, 1)
+  const aboveYes = await at(1, 2)
+  const belowYes = await at(1, 0)
+  const no = await at(0, 0)
+  const aboveNo = await at(0, 1)
+  const belowNo = await at(0, -1)
   // A Softmax over soft labels reads only the differences between predictions, and a cosine only their direction.
   const isAbsolute = differ(no, await at(0, 3, 4)) && differ(aboveNo, await at(0, 2, 2))
   if (isAbsolute && aboveYes <= yes && isBelow(yes, belowYes) && isBelow(belowNo, no)) return 'Logits'
@@ -123,7 +127,9 @@ async function classify(lossAt: LossAt, mixesRows: boolean): Promise<NonNullable
 /** A loss that divides, thresholds or masks its labels stays within its usual range, and must keep receiving 255. */
 async function breaksAtWhite(lossAt: LossAt): Promise<boolean> {
   const at = (label: number): Promise<number> => lossAt({ label, prediction: 4 }, { label: 1, prediction: 4 })
-  const [wrong, right, white] = [await at(0), await at(1), await at(WHITE)]
+  const wrong = await at(0)
+  const right = await at(1)
+  const white = await at(WHITE)
   // Some write the Dice loss as the negated coefficient, which lies between -1 and 0.
   return isBelow(white, right < 0 ? -1 : 0) || white > 10 * Math.max(1, Math.abs(wrong))
 }

@@ -107,7 +107,8 @@ describe('loss Model', () => {
       compiled.manifest,
       copies * ROWS,
     )
-    const [first, second] = [await evaluate(compiled, many), await evaluate(compiled, many)]
+    const first = await evaluate(compiled, many)
+    const second = await evaluate(compiled, many)
     expect(first.metrics).toEqual(second.metrics)
     expect(maxError([first.metrics.loss ?? NaN], each.losses)).toBeLessThan(0.02)
     const train = async (seed: number) =>

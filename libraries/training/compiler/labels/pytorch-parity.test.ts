@@ -129,7 +129,8 @@ describe('losses, compared with PyTorch', () => {
 
   it('keeps a parameter local that only the loss needs, and compiles a personal model', async () => {
     const each = getCase('several heads')
-    const [model, configuration] = [readModel(admit(each.model, each.data)), configure(each.settings)]
+    const model = readModel(admit(each.model, each.data))
+    const configuration = configure(each.settings)
     const { shared } = await compilePersonalized(model, configuration, {
       type: 'LocalParameters',
       names: ['variance.*'],

@@ -40,7 +40,8 @@ export function buildDispatch(
   describe: (name: string) => StaticValue,
 ): Pick<LockstepPlan, 'selector' | 'slots' | 'stages'> & { graph: Graph } {
   const selector = builder.input('stage', [], 'int32')
-  const [inputs, outputs] = [new Slots(builder), new Slots(builder)]
+  const inputs = new Slots(builder)
+  const outputs = new Slots(builder)
   const bound = stages.map((stage) => ({
     inputs: inputs.bind(stage.inputs.map(({ name }) => describe(name))),
     outputs: outputs.bind(stage.outputs.map(({ name }) => describe(name))),

@@ -60,7 +60,8 @@ export function readLockstep(file: Uint8Array): Lockstep | undefined {
     if (field >= PLAN_FIELD && wireType === WireType.LengthDelimited) fields.set(field, reader.bytes())
     else reader.skip(wireType, field)
   }
-  const [text, graph] = [fields.get(PLAN_FIELD), fields.get(GRAPH_FIELD)]
+  const text = fields.get(PLAN_FIELD)
+  const graph = fields.get(GRAPH_FIELD)
   if (!text || !graph) return undefined
   const value: unknown = JSON.parse(new TextDecoder().decode(text))
   if (z.object({ version: z.int().min(2) }).safeParse(value).success) return undefined

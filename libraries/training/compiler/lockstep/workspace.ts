@@ -19,7 +19,8 @@ export function planWorkspace(
 ): { offsets: Map<string, number>; bytes: number } {
   const indexBy = (key: 'inputs' | 'outputs'): Map<string, number> =>
     new Map(stages.flatMap((stage, index) => stage[key].map((name) => [name, index] as const)))
-  const [written, lastRead] = [indexBy('outputs'), indexBy('inputs')]
+  const written = indexBy('outputs')
+  const lastRead = indexBy('inputs')
   const blocks = [...sizes].map(([name, bytes]): Block => ({
     name,
     bytes: Math.ceil(bytes / ALIGNMENT) * ALIGNMENT,

@@ -74,7 +74,8 @@ export class Arena {
 
   /** Merges the chunk at `at` with the next chunk if both are free. */
   private coalesce(chunks: Chunk[], at: number): void {
-    const [chunk, next] = [chunks[at], chunks[at + 1]]
+    const chunk = chunks[at]
+    const next = chunks[at + 1]
     if (!chunk?.isFree || !next?.isFree) return
     chunk.size += next.size
     chunks.splice(at + 1, 1)

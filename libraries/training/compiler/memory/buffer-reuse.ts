@@ -92,7 +92,8 @@ class Planner {
   }
 
   private sameSize(a: string, b: string): boolean {
-    const [one, other] = [this.shapes.get(a), this.shapes.get(b)]
+    const one = this.shapes.get(a)
+    const other = this.shapes.get(b)
     if (!one || !other || elementBytes(one.type) !== elementBytes(other.type)) return false
     return one.shape.join() === other.shape.join()
   }

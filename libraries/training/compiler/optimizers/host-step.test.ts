@@ -125,11 +125,8 @@ it.each(['Graph', 'Host'] as const)(
     const given = { ...ADAM, update, stepsPerCall: 1, threads: 2 }
     const compiled = await compileTraining(readModel(modelBytes(parts)), given)
     const options = compiledKernel ? { kernels: compiledKernel } : {}
-    const [want, ...others] = [
-      await train(compiled, options),
-      await train(compiled, options),
-      await train(compiled, options),
-    ]
+    const want = await train(compiled, options)
+    const others = [await train(compiled, options), await train(compiled, options)]
     for (const other of others) expect(other).toEqual(want)
   },
 )
@@ -164,11 +161,9 @@ async function trainInBothModes(
     stepsPerCall: 1,
   })
   const onHost = await compileTraining(readModel(model), { ...configuration, update: 'Host' })
-  const [want, compiled, plain] = [
-    await train(inGraph, {}),
-    await train(onHost, compiledKernel ? { kernels: compiledKernel } : {}),
-    await train(onHost, { kernels: referenceKernels }),
-  ]
+  const want = await train(inGraph, {})
+  const compiled = await train(onHost, compiledKernel ? { kernels: compiledKernel } : {})
+  const plain = await train(onHost, { kernels: referenceKernels })
   expect(want.parameters).not.toEqual(new Float32Array(inGraph.initialParameters.buffer))
   expect(plain).toEqual(compiled)
   return [want, compiled]

@@ -16,10 +16,12 @@ export function maxPoolWithIndices(
   node: Node,
   getShape: (name: string) => Shape,
 ): string[] | undefined {
-  const [[input = ''], [output = '', indices]] = [node.inputs, node.outputs]
+  const [input = ''] = node.inputs
+  const [output = '', indices] = node.outputs
   const kernel = getInts(node, 'kernel_shape') ?? []
   if (indices === undefined || elementCount(kernel) > MAX_WINDOW) return undefined
-  const [x, y] = [getShape(input), getShape(output)]
+  const x = getShape(input)
+  const y = getShape(output)
   const window = getWindow(node, kernel, { x, y })
   const elements = sliceWindows(builder, input, window, { x, y })
   const maximum = elements.reduce((most, next) => builder.add('Max', [most, next]))

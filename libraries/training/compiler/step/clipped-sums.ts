@@ -8,7 +8,8 @@ import { getFloat, getInt, int } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import type { Shapes } from '../../onnx/shape-inference.ts'
 
-const [FLOAT32, FLOAT64] = [1, 11]
+const FLOAT32 = 1
+const FLOAT64 = 11
 /** A gradient beyond this many clipping norms counts as zero, because float32 cannot hold its factor precisely. */
 const MAX_EXCESS = 1e30
 

@@ -74,7 +74,8 @@ function buildWithLoop(context: Context, steps: string): Omit<Graph, 'inputs'> {
     names.set(name, builder.fresh(`${name}.step`))
   }
   const body = renameValues(step, names)
-  const [condition, nextCondition] = [builder.fresh('goes_on'), builder.fresh('goes_on.next')]
+  const condition = builder.fresh('goes_on')
+  const nextCondition = builder.fresh('goes_on.next')
   const inner = (name: string): string => names.get(name) ?? name
   const carriedIn = roles.carried.map(({ name }) => ({
     ...getValueInfo(step.inputs, name),

@@ -51,11 +51,13 @@ export function emitWithoutPadding(
   emitter: Emitter,
   batchAxes: BatchAxes | undefined,
 ): Backward {
-  const [x, combination] = [input(node, 0), COMBINATIONS[node.op]]
+  const x = input(node, 0)
+  const combination = COMBINATIONS[node.op]
   const candidates = batchAxes?.get(x)
   if (!combination || !candidates) return operator.emit(node, emitter)
   const { builder } = emitter
-  const [shape, type] = [emitter.shape(x), emitter.type(x)]
+  const shape = emitter.shape(x)
+  const type = emitter.type(x)
   const axes = combination
     .axes(node, emitter)
     .map((axis) => positiveAxis(axis, shape.length))

@@ -132,7 +132,8 @@ describe('recurrent layers', () => {
         const compiled = await compileTraining(readModel(modelBytes(model(op, steps))), CONFIGURATION)
         return compiled.trainingStep.length
       }
-      const [hundred, thousand] = [await graphSize(100), await graphSize(1000)]
+      const hundred = await graphSize(100)
+      const thousand = await graphSize(1000)
       expect(Math.abs(thousand - hundred)).toBeLessThan(500)
       expect(hundred).toBeLessThan(30_000)
     },

@@ -59,7 +59,8 @@ const models = [
 describe('scikit-learn linear models', () => {
   it.each(models)('preserves the predictions of $name', async ({ name, outputs }) => {
     const bytes = readZooModel(name)
-    const [was, is] = [await runModel(withoutMaps(bytes)), await runModel(lowerLinearOperators(bytes))]
+    const was = await runModel(withoutMaps(bytes))
+    const is = await runModel(lowerLinearOperators(bytes))
     expect(Object.keys(is)).toEqual(outputs)
     for (const [index, values] of Object.values(was).entries()) {
       const got = is[outputs[index]!]!
@@ -111,7 +112,8 @@ describe('linear model with integer input', () => {
       await session.release()
       return Array.from(variable!.data, Number)
     }
-    const [[was], [is]] = [await run(bytes), await run(lowerLinearOperators(bytes))]
+    const [was] = await run(bytes)
+    const [is] = await run(lowerLinearOperators(bytes))
     expect(is).toBeCloseTo(was!, 5)
   })
 })

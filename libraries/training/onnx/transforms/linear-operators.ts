@@ -147,7 +147,8 @@ class LinearRewriter {
   }
 
   #emitLabels(classes: readonly number[], logits: string, label: string): Node[] {
-    const [names, index] = [this.#names.from('classes'), this.#names.from('class')]
+    const names = this.#names.from('classes')
+    const index = this.#names.from('class')
     return [
       operator('Constant', [], names, { value: { kind: 'tensor', value: int64Tensor(classes) } }),
       operator('ArgMax', [logits], index, { axis: int(1), keepdims: int(0) }),
@@ -157,12 +158,11 @@ class LinearRewriter {
 
   #lowerScaler(node: Node): Node[] | undefined {
     if (!hasOffsetAndScale(node)) return undefined
-    const [offsets, scales] = [getFloats(node, 'offset'), getFloats(node, 'scale')]
-    const [offset, scale, centred] = [
-      this.#names.from('offset'),
-      this.#names.from('scale'),
-      this.#names.from('centred'),
-    ]
+    const offsets = getFloats(node, 'offset')
+    const scales = getFloats(node, 'scale')
+    const offset = this.#names.from('offset')
+    const scale = this.#names.from('scale')
+    const centred = this.#names.from('centred')
     const constant = (name: string, values: readonly number[]): Node =>
       operator('Constant', [], name, {
         value: { kind: 'tensor', value: floatTensor(values, [values.length]) },

@@ -20,7 +20,9 @@ const conv: Operator = {
   validate: validateKernel,
   emit: (node, emitter) => {
     const { shape } = emitter
-    const [x, w, y] = [shape(input(node, 0)), shape(input(node, 1)), shape(output(node))]
+    const x = shape(input(node, 0))
+    const w = shape(input(node, 1))
+    const y = shape(output(node))
     const window = getWindow(node, w.slice(2), { x, y })
     const convolution = { emitter, window, group: getGroup(node), x, w, y }
     const faster = emitFullAxis(node, convolution) ?? emitSpatialFirst(node, convolution)
@@ -39,7 +41,9 @@ const convTranspose: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
     const { shape } = emitter
-    const [y, w, x] = [shape(input(node, 0)), shape(input(node, 1)), shape(output(node))]
+    const y = shape(input(node, 0))
+    const w = shape(input(node, 1))
+    const x = shape(output(node))
     const window = getTransposedWindow(node, w.slice(2), { x, y })
     const convolution: Convolution = { emitter, window, group: getGroup(node), x, w, y }
     return (dx) => [

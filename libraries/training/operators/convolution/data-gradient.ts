@@ -51,7 +51,8 @@ function emitZeroInserted(convolution: Convolution, values: { w: string; dy: str
   if (!before || sizes.length !== 2 || at(y, 3) > MAX_SPREAD_WIDTH || after.some((size) => size < 0))
     return undefined
   // Expand each gradient row into a row with gaps, followed by the zero rows below it.
-  const [width, made] = [at(y, 3), at(window.strides, 0) * at(sizes, 1)]
+  const width = at(y, 3)
+  const made = at(window.strides, 0) * at(sizes, 1)
   const places = new Float32Array(width * made)
   for (let column = 0; column < width; column++) places[column * (made + at(window.strides, 1))] = 1
   const rows = builder.add('MatMul', [values.dy, builder.constant(floatTensor(places, [width, made]))])

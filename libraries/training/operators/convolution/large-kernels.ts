@@ -58,7 +58,8 @@ function emitIm2col(node: Node, convolution: Convolution): Backward {
   const { builder } = emitter
   builder.recordFusion('ConvolutionAsProduct')
   const [batch = 1, made = 1, height = 1, width = 1] = y
-  const [positions, values] = [height * width * batch, elementCount(w.slice(1))]
+  const positions = height * width * batch
+  const values = elementCount(w.slice(1))
   const windows = builder.reshape(extractPatches(node, convolution), [values, positions])
   const transposed = builder.add('Transpose', [input(node, 1)], { perm: ints([2, 3, 1, 0]) })
   const weight = builder.reshape(transposed, [values, made])

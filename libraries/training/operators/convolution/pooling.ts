@@ -83,7 +83,8 @@ const averagePool: Operator = {
     assertSize(node, emitter)
     emitAsIs(node, emitter)
     const { builder } = emitter
-    const [x, y] = [emitter.shape(input(node, 0)), emitter.shape(output(node))]
+    const x = emitter.shape(input(node, 0))
+    const y = emitter.shape(output(node))
     return (dy) => [
       () => {
         const window = poolWindow(node, emitter)

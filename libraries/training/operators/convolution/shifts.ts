@@ -19,14 +19,17 @@ export function shouldUseShifts({ window, group, x, w, y }: Convolution): boolea
 export function emitShiftedGradient(convolution: Convolution, values: { x: string; dy: string }): string {
   const { emitter, window, x, y } = convolution
   const { builder } = emitter
-  const [batch, width] = [at(x, 0), at(x, 3)]
-  const [inData, inWindows] = [elementCount(x.slice(2)), elementCount(y.slice(2))]
+  const batch = at(x, 0)
+  const width = at(x, 3)
+  const inData = elementCount(x.slice(2))
+  const inWindows = elementCount(y.slice(2))
   const shiftsAlong = (axis: number): number[] =>
     Array.from(
       { length: at(window.kernel, axis) },
       (_, tap) => tap * at(window.dilations, axis) - at(window.before, axis),
     )
-  const [rows, columns] = [shiftsAlong(0).map((shift) => -shift * width), shiftsAlong(1)]
+  const rows = shiftsAlong(0).map((shift) => -shift * width)
+  const columns = shiftsAlong(1)
   const extent = {
     first: Math.min(...rows, ...columns),
     end: Math.max(Math.max(...rows) + inData, Math.max(...columns) + inWindows),

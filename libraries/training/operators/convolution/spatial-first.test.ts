@@ -57,7 +57,9 @@ describe('Winograd convolution', () => {
     const { batch, inputs, before, outputs, channels, made } = shapes
     const kernel = [made, channels, 5, 5]
     expect(shouldUseWinograd({ outputs, kernel })).toBe(true)
-    const [x, w, dy] = [[batch, channels, ...inputs], kernel, [batch, made, ...outputs]]
+    const x = [batch, channels, ...inputs]
+    const w = kernel
+    const dy = [batch, made, ...outputs]
     const values = { x: numbers(x, 1), w: numbers(w, 2), dy: numbers(dy, 3) }
     const fast = await run({ x, w, dy }, values, (builder) => {
       const winograd = new Winograd({ builder, inputs, outputs, before, batch, kernel })
@@ -80,7 +82,8 @@ describe('transpose and duplicate elimination', () => {
   it('removes transposes between elementwise operators and keeps results bit-identical', async () => {
     const builder = new GraphBuilder([])
     for (const name of ['a', 'b']) builder.input(name, [2, 3, 4, 5])
-    const [a, b] = [toSpatialFirst(builder, 'a'), toSpatialFirst(builder, 'b')]
+    const a = toSpatialFirst(builder, 'a')
+    const b = toSpatialFirst(builder, 'b')
     const sum = builder.add('Relu', [
       builder.add('Add', [toBatchFirst(builder, a), toBatchFirst(builder, b)]),
     ])

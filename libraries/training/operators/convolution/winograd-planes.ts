@@ -27,7 +27,9 @@ export function shouldTransformPlanes({ emitter, x, w, y }: Convolution): boolea
 export function emitPlaneWinograd(node: Node, convolution: Convolution): Backward {
   const { emitter, window, w: kernel } = convolution
   const { builder } = emitter
-  const [x, w, bias] = [input(node, 0), input(node, 1), input(node, 2)]
+  const x = input(node, 0)
+  const w = input(node, 1)
+  const bias = input(node, 2)
   const step = chooseTile(convolution.y)
   const tiles = countTiles(convolution.y, step)
   const transforms = buildMatrices(TAPS, step)

@@ -50,7 +50,8 @@ function softmaxAxis(node: Node, { shape }: Emitter): number {
 }
 
 const clip = unary(({ dy, x, builder }, node) => {
-  const [low, high] = [input(node, 1), input(node, 2)]
+  const low = input(node, 1)
+  const high = input(node, 2)
   const inside = [
     ...(low === '' ? [] : [builder.add('Greater', [x, low])]),
     ...(high === '' ? [] : [builder.add('Less', [x, high])]),

@@ -10,7 +10,8 @@ function elementwise(rules: (emitter: Emitter) => { a: Step; b: Step }): Operato
   return {
     emit: (node, emitter) => {
       const y = emitAsIs(node, emitter)
-      const [a, b] = [input(node, 0), input(node, 1)]
+      const a = input(node, 0)
+      const b = input(node, 1)
       const { builder, shape } = emitter
       const rule = rules(emitter)
       return (dy) => [
@@ -41,7 +42,8 @@ const pow: Operator = {
   emit: (node, emitter) => {
     const y = emitAsIs(node, emitter)
     const { builder, shape, type } = emitter
-    const [x, given] = [input(node, 0), input(node, 1)]
+    const x = input(node, 0)
+    const given = input(node, 1)
     const exponent = (): string => (type(given) === 'float32' ? given : builder.cast(given, 'float32'))
     return (dy) => [
       () => {

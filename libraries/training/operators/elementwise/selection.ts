@@ -17,7 +17,9 @@ const where: Operator = {
   emit: (node, emitter) => {
     const y = emitAsIs(node, emitter)
     const { builder, shape } = emitter
-    const [condition, a, b] = [input(node, 0), input(node, 1), input(node, 2)]
+    const condition = input(node, 0)
+    const a = input(node, 1)
+    const b = input(node, 2)
     const zero = builder.scalar(0)
     return (dy) => [
       undefined,
@@ -50,7 +52,8 @@ function extreme(op: 'Min' | 'Max'): Operator {
         const gradients: (() => string)[] = []
         let rest = dy
         for (const pair of pairs.toReversed()) {
-          const [full, shape] = [rest, broadcastShape(pair.before.shape, pair.value.shape)]
+          const full = rest
+          const shape = broadcastShape(pair.before.shape, pair.value.shape)
           const kept = builder.add('Mul', [full, share(pair)])
           gradients.unshift(() => {
             return unbroadcast(builder, builder.add('Sub', [full, kept]), shape, pair.value.shape)

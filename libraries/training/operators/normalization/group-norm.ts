@@ -19,7 +19,9 @@ const groupNormalization: Operator = {
 
 function emitGroups(node: Node, emitter: Emitter, groups: number): Backward {
   const { builder, shape } = emitter
-  const [x, scale, bias] = [input(node, 0), input(node, 1), input(node, 2)]
+  const x = input(node, 0)
+  const scale = input(node, 1)
+  const bias = input(node, 2)
   const [batch = 1, channels = 1, ...spatial] = shape(x)
   const grouped = [batch * groups, elementCount([channels, ...spatial]) / groups]
   const affine = createAffine(builder, { value: shape(scale), channels, rank: shape(x).length })

@@ -28,7 +28,9 @@ const layerNormalization: Operator = {
   outputs: 3,
   emit: (node, emitter) => {
     const { builder } = emitter
-    const [x, scale, bias] = [input(node, 0), input(node, 1), input(node, 2)]
+    const x = input(node, 0)
+    const scale = input(node, 1)
+    const bias = input(node, 2)
     const shape = emitter.shape(x)
     const [y = '', ...further] = node.outputs
     const [average, inverse] = [further[0] ?? '', further[1] ?? ''].map((name) =>
@@ -113,7 +115,8 @@ function affineGradients(
 const rmsNormalization: Operator = {
   emit: (node, emitter) => {
     const { builder } = emitter
-    const [x, scale] = [input(node, 0), input(node, 1)]
+    const x = input(node, 0)
+    const scale = input(node, 1)
     const shape = emitter.shape(x)
     const axes = normalizedAxes(node, shape)
     const squares = builder.add('ReduceMean', [builder.add('Mul', [x, x]), builder.int64(axes)], {

@@ -12,7 +12,8 @@ const localResponse: Operator = {
     const { builder } = emitter
     const x = input(node, 0)
     const size = getInt(node, 'size', 1)
-    const [alpha, beta] = [getFloat(node, 'alpha', 0.0001), getFloat(node, 'beta', 0.75)]
+    const alpha = getFloat(node, 'alpha', 0.0001)
+    const beta = getFloat(node, 'beta', 0.75)
     return (dy) => [
       () => {
         // dy / s^β - 2 α β / size · x · Σ dy · y / s, summed over the channels whose neighborhood contains x

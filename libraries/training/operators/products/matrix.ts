@@ -9,7 +9,8 @@ const matMul: Operator = {
   emit: (node, emitter) => {
     const y = emitAsIs(node, emitter)
     const { builder, shape } = emitter
-    const [a, b] = [input(node, 0), input(node, 1)]
+    const a = input(node, 0)
+    const b = input(node, 1)
     const shapes = asMatrices(shape(a), shape(b))
     /** Treats a vector as a single-row or single-column matrix, and converts its gradient back. */
     const asMatrix = (value: string, now: Shape, want: Shape): string =>
@@ -76,10 +77,13 @@ const gemm: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
     const { builder, shape } = emitter
-    const [a, b, c] = [input(node, 0), input(node, 1), input(node, 2)]
+    const a = input(node, 0)
+    const b = input(node, 1)
+    const c = input(node, 2)
     const alpha = getFloat(node, 'alpha', 1)
     const beta = getFloat(node, 'beta', 1)
-    const [transA, transB] = [getInt(node, 'transA', 0), getInt(node, 'transB', 0)]
+    const transA = getInt(node, 'transA', 0)
+    const transB = getInt(node, 'transB', 0)
     const product = (left: string, right: string, tA: number, tB: number): string => {
       const attributes: Attributes = { transA: int(tA), transB: int(tB), alpha: float(alpha) }
       return builder.add('Gemm', [left, right], attributes)

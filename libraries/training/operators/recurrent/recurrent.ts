@@ -130,7 +130,8 @@ function splitDirections(node: Node, { gates }: Kind, { builder, shape }: Emitte
     splitEvenly(builder, input(node, position), { count, axis: 0 }).map((part) =>
       builder.reshape(part, [gates * hidden, columns]),
     )
-  const [w, r] = [matrices(1, inputs), matrices(2, hidden)]
+  const w = matrices(1, inputs)
+  const r = matrices(2, hidden)
   const biases = input(node, 3) === '' ? undefined : splitEvenly(builder, input(node, 3), { count, axis: 0 })
   const backwardsFirst = getString(node, 'direction', 'forward') === 'reverse'
   return w.map((ofInput, index) => ({

@@ -12,7 +12,8 @@ const gather: Operator = {
     const x = shape(input(node, 0))
     const axis = positiveAxis(getInt(node, 'axis', 0), x.length)
     const count = elementCount(shape(input(node, 1)))
-    const [before, after] = [elementCount(x.slice(0, axis)), elementCount(x.slice(axis + 1))]
+    const before = elementCount(x.slice(0, axis))
+    const after = elementCount(x.slice(axis + 1))
     return (dy) => [
       () => {
         const rows = {
@@ -91,7 +92,8 @@ function scatter(op: 'ScatterElements' | 'ScatterND', picking: 'GatherElements' 
     emit: (node, emitter) => {
       emitAsIs(node, emitter)
       const { builder, shape } = emitter
-      const [indices, updates] = [input(node, 1), input(node, 2)]
+      const indices = input(node, 1)
+      const updates = input(node, 2)
       const axis = positiveAxis(getInt(node, 'axis', 0), shape(output(node)).length)
       const attributes = op === 'ScatterElements' ? { axis: int(axis) } : {}
       return (dy) => [

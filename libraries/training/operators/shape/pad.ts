@@ -10,7 +10,8 @@ const pad: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
     const { builder, shape } = emitter
-    const [x, y] = [shape(input(node, 0)), shape(output(node))]
+    const x = shape(input(node, 0))
+    const y = shape(output(node))
     const before = padsBefore(node, emitter, x.length)
     const mode = getString(node, 'mode', 'constant')
     const padding = { mode, x, y, before }
@@ -46,11 +47,13 @@ function unpad(builder: GraphBuilder, dy: string, { x, y, before }: Padding): st
 
 /** Sums the gradients of each element's copies, one axis at a time. */
 function sumCopies(builder: GraphBuilder, dy: string, { mode, x, y, before }: Padding): string {
-  let [value, shape] = [dy, y]
+  let value = dy
+  let shape = y
   for (const [axis, size] of x.entries()) {
     if (before[axis] === 0 && y[axis] === size) continue
     const sources = sourcePositions(mode, { size, count: y[axis] ?? 0, before: before[axis] ?? 0 })
-    const [outer, inner] = [elementCount(shape.slice(0, axis)), elementCount(shape.slice(axis + 1))]
+    const outer = elementCount(shape.slice(0, axis))
+    const inner = elementCount(shape.slice(axis + 1))
     const flat = [outer, sources.length, inner] as const
     const rows = builder.reshape(value, flat)
     const indices = builder.constant(int64Tensor(sources))

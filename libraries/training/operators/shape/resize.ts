@@ -35,7 +35,8 @@ const resize: Operator = {
   },
   emit: (node, emitter) => {
     const { builder, shape } = emitter
-    const [x, y] = [shape(input(node, 0)), shape(output(node))]
+    const x = shape(input(node, 0))
+    const y = shape(output(node))
     const bySize = input(node, 3) !== ''
     const [name, position] = bySize ? [input(node, 3), 3] : [input(node, 2), 2]
     const target = emitter.constant(name)

@@ -18,7 +18,8 @@ const slice: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
     const { builder, shape } = emitter
-    const [x, y] = [shape(input(node, 0)), shape(output(node))]
+    const x = shape(input(node, 0))
+    const y = shape(output(node))
     const taken = resolveSlices(node, emitter, { x, y })
     return (dy) => [() => emitSliceGradient(builder, dy, { taken, from: y, to: x })]
   },
@@ -33,7 +34,8 @@ function resolveSlices(node: Node, emitter: Emitter, { x, y }: { x: Shape; y: Sh
   const steps = numbers(4, 'steps') ?? starts.map(() => 1)
   return axes.map((given, index) => {
     const axis = positiveAxis(given, x.length)
-    const [size, count] = [x[axis] ?? 0, y[axis] ?? 0]
+    const size = x[axis] ?? 0
+    const count = y[axis] ?? 0
     const step = steps[index] ?? 1
     const start = clampedStart(starts[index] ?? 0, size, step)
     const reversed = step < 0
@@ -63,7 +65,8 @@ function emitSliceGradient(
 
 function reverseAxes(builder: GraphBuilder, value: string, axes: readonly number[]): string {
   const every = (number: number): string => builder.int64(axes.map(() => number))
-  const [from, to] = [every(-1), every(-Number.MAX_SAFE_INTEGER)]
+  const from = every(-1)
+  const to = every(-Number.MAX_SAFE_INTEGER)
   return builder.add('Slice', [value, from, to, builder.int64(axes), every(-1)])
 }
 

@@ -207,7 +207,8 @@ describe('a trainer with a backbone', () => {
   })
 
   it.skipIf(LACKS_GPU_PROVIDER)('runs it on the GPU too, and keeps those features apart', async () => {
-    const [model, { cache }] = [await compile(CLASSIFIER, 'Auto'), createCache()]
+    const model = await compile(CLASSIFIER, 'Auto')
+    const { cache } = createCache()
     const expected = await train(await load(cache, model), createSource().source)
     const gpu = await LocalTrainer.loadOnGpu(model, createDir(), { featureCache: cache })
     onTestFinished(async () => await gpu.close())
@@ -224,10 +225,8 @@ describe('a trainer with a backbone', () => {
 
   it('reads base weights and backbone from one file, whose size it checks', async () => {
     const parts = { base: Uint8Array.of(1, 2, 3, 4), backbone: compiled.backbone }
-    const [path, manifest] = [
-      join(createDir(), 'base'),
-      { ...compiled.manifest, base: { bytes: 4, tensors: [] } },
-    ]
+    const path = join(createDir(), 'base')
+    const manifest = { ...compiled.manifest, base: { bytes: 4, tensors: [] } }
     writeFileSync(path, joinFrozenFile(parts) ?? '')
     const { base, backbone } = await openFrozenFile(path, manifest)
     expect([...(base ?? [])]).toEqual([1, 2, 3, 4])

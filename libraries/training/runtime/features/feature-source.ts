@@ -86,7 +86,8 @@ export class FeatureSource implements SampleSource {
     const { backbone, signal } = this.#options
     const { batchSize, inputSize } = backbone
     const pick = (values: Uint32Array) => Uint32Array.from(groups, ([row = 0]) => values[row] ?? 0)
-    const [own, ownDraws] = [pick(indices), draws && pick(draws)]
+    const own = pick(indices)
+    const ownDraws = draws && pick(draws)
     this.#samples ??= this.#allocateSamples(into.y)
     const { x, y } = this.#samples
     await this.#source.fill(own, this.#samples, ownDraws)
@@ -94,7 +95,8 @@ export class FeatureSource implements SampleSource {
       signal?.throwIfAborted()
       const batch = await backbone.run(x.subarray(first * inputSize, (first + batchSize) * inputSize))
       for (const [offset, rows] of groups.slice(first, first + batchSize).entries()) {
-        const [sample, features] = [first + offset, this.#getFeatures(batch, offset)]
+        const sample = first + offset
+        const features = this.#getFeatures(batch, offset)
         this.#store(own, ownDraws, sample, features)
         for (const row of rows) {
           this.#getFeatures(into.x, row).set(features)

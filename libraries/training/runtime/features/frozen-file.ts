@@ -19,10 +19,12 @@ export function joinFrozenFile({ base, backbone }: Frozen<Uint8Array>): Uint8Arr
 
 /** Reads the base weights into shared memory, so that all threads use one copy. The backbone is read on demand. */
 export async function openFrozenFile(path: string, manifest: TrainingManifest): Promise<Frozen<GraphFile>> {
-  const [baseBytes, backboneBytes] = [manifest.base?.bytes ?? 0, manifest.backbone?.bytes ?? 0]
+  const baseBytes = manifest.base?.bytes ?? 0
+  const backboneBytes = manifest.backbone?.bytes ?? 0
   const read = async (into: Uint8Array, position: number): Promise<Uint8Array> => {
     await using file = await open(path)
-    const [{ size }, expected] = [await file.stat(), baseBytes + backboneBytes]
+    const { size } = await file.stat()
+    const expected = baseBytes + backboneBytes
     if (size !== expected) throw new RangeError(`base has ${size} bytes, expected ${expected}`)
     for (let done = 0; done < into.length;) {
       const { bytesRead } = await file.read(into, done, into.length - done, position + done)

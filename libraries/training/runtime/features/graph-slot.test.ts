@@ -49,7 +49,8 @@ it.each([
 })
 
 it('releases a graph before it loads another', async () => {
-  const [slot, events] = [new GraphSlot(), [] as string[]]
+  const slot = new GraphSlot()
+  const events = [] as string[]
   const toLoader = (name: string) => async () => {
     events.push(`load ${name}`)
     const release = async () => {
@@ -58,7 +59,8 @@ it('releases a graph before it loads another', async () => {
     }
     return await Promise.resolve({ run: async () => await Promise.resolve({}), release })
   }
-  const [first, second] = [toLoader('first'), toLoader('second')]
+  const first = toLoader('first')
+  const second = toLoader('second')
   for (const load of [first, first, second]) await slot.take(load)
   await slot.release()
   expect(events).toEqual(['load first', 'release first', 'load second', 'release second'])

@@ -14,7 +14,8 @@ type Settings = Partial<TrainingConfigurationInput>
 async function loadBoth(file: Uint8Array, configuration: TrainingConfigurationInput) {
   const folder = await mkdtemp(join(tmpdir(), 'gpu-'))
   const compiled = await compileTraining(readModel(file), { ...configuration, device: 'GPU' })
-  const [cpu, gpu] = [await LocalTrainer.load(compiled), await LocalTrainer.loadOnGpu(compiled, folder)]
+  const cpu = await LocalTrainer.load(compiled)
+  const gpu = await LocalTrainer.loadOnGpu(compiled, folder)
   onTestFinished(async () => {
     await cpu.close()
     await gpu.close()
@@ -37,7 +38,8 @@ describe.skipIf(LACKS_GPU_PROVIDER)('GPU engine', () => {
       ...settings,
     })
     const request = { ...buildTrainRequest(compiled, golden), epochs: 3, measureInitialLoss: true }
-    const [expected, found] = [await cpu.trainEpochs(request), await gpu.trainEpochs(request)]
+    const expected = await cpu.trainEpochs(request)
+    const found = await gpu.trainEpochs(request)
     expect(maxAbsoluteError(found.epochLosses, expected.epochLosses)).toBeLessThan(2e-6)
     expect(found.initialLoss).toBeCloseTo(expected.initialLoss ?? NaN, 5)
     expect(gpu.operatorsOnCpu).toEqual(['OneHot'])
@@ -79,7 +81,8 @@ describe.skipIf(LACKS_GPU_PROVIDER)('GPU engine', () => {
       onProgress: () => stop.abort(new Error('enough')),
     })
     await expect(stopped).rejects.toThrow('enough')
-    const [expected, found] = [await cpu.trainEpochs(request), await gpu.trainEpochs(request)]
+    const expected = await cpu.trainEpochs(request)
+    const found = await gpu.trainEpochs(request)
     expect(maxAbsoluteError([...expected.parameters], [...parameters])).toBeGreaterThan(1e-3)
     expect(maxAbsoluteError([...found.parameters], [...expected.parameters])).toBeLessThan(2e-6)
   })

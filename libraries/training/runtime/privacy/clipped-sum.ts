@@ -64,7 +64,9 @@ export class ClippedSum {
 
   /** The result is valid until the next call. An empty batch gives zeros. */
   async compute(indices: Uint32Array): Promise<Float64Array> {
-    const [sum, outputs, size] = [this.#sum.fill(0), this.#outputs, this.#rows.length]
+    const sum = this.#sum.fill(0)
+    const outputs = this.#outputs
+    const size = this.#rows.length
     for (let first = 0; first < indices.length; first += size) {
       this.#data.signal?.throwIfAborted()
       if ((await this.#load(indices.subarray(first, first + size))) === 0) continue
@@ -76,7 +78,8 @@ export class ClippedSum {
 
   /** Returns the norm of each sample's gradient before clipping. These norms have no noise. */
   async measureNorms(indices: Uint32Array): Promise<number[]> {
-    const [{ weight }, norms] = [this.#batch, [] as number[]]
+    const { weight } = this.#batch
+    const norms = [] as number[]
     for (const index of indices) {
       this.#data.signal?.throwIfAborted()
       if ((await this.#load(Uint32Array.of(index))) === 0) continue
@@ -89,7 +92,9 @@ export class ClippedSum {
 
   /** Returns the number of rows whose label counts. They come first, because the graph stops after them. */
   async #load(indices: Uint32Array): Promise<number> {
-    const [{ samples, privacy }, { y, weight }, manifest] = [this.#data, this.#batch, this.#manifest]
+    const { samples, privacy } = this.#data
+    const { y, weight } = this.#batch
+    const manifest = this.#manifest
     // Augmentation and Dropout must be secret too: a known stream would tie each row's draws to the rows before it.
     const draws = new Uint32Array(indices.length)
     privacy.fillRandom(draws)

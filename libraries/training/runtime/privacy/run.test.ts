@@ -16,7 +16,9 @@ import { type SampleSource, toSource } from '../sample-source.ts'
 
 const load = (name: string): Model =>
   readModel(readFileSync(new URL(`../../testdata/${name}`, import.meta.url)))
-const [MLP, CNN, IMAGES] = [load('mlp.onnx'), load('cnn.onnx'), readModel(buildImageModel())]
+const MLP = load('mlp.onnx')
+const CNN = load('cnn.onnx')
+const IMAGES = readModel(buildImageModel())
 const COUNT = 8
 const LOOSE = { clippingNorm: 1e6, noiseMultiplier: 1 }
 

@@ -41,7 +41,8 @@ export async function trainPrivately(
   const { samples, privacy, epochs, constants = {}, memory = new BufferPool() } = request
   if (!settings) throw new RangeError('privacy was given, but the model was compiled without it')
   memory.begin()
-  const [parameters, gradient] = [memory.take(trainableCount), memory.take(trainableCount)]
+  const parameters = memory.take(trainableCount)
+  const gradient = memory.take(trainableCount)
   parameters.set(request.parameters)
   const { program, state, scalars } = buildHostStep(manifest.optimizer)
   const vectors = [parameters, gradient, ...state.map((initial) => memory.take(trainableCount).fill(initial))]

@@ -101,7 +101,8 @@ const topK = fc.tuple(shaped, fc.boolean()).chain(([[shape, seed], largest]) =>
 const likelihood = fc
   .tuple(shapes({ minLength: 2, maxLength: 4 }), seeds, fc.boolean())
   .chain(([shape, seed, isWeighted]) => {
-    const [classes = 1, positions] = [shape[1], shape.toSpliced(1, 1)]
+    const classes = shape[1] ?? 1
+    const positions = shape.toSpliced(1, 1)
     const length = { minLength: elementCount(positions), maxLength: elementCount(positions) }
     const labels = fc.array(fc.integer({ min: -1, max: classes - 1 }), length)
     const ops = fc.constantFrom('SoftmaxCrossEntropyLoss', 'NegativeLogLikelihoodLoss')

@@ -86,12 +86,14 @@ export function writeGrids(encoding: Encoding, grids: readonly Grid[]): void {
 
 /** Returns a function from an element's position to the index of its grid. */
 export function indexChannels({ shape, axis, scales }: Encoding): (position: number) => number {
-  const [count, stride] = [scales.length / Float32Array.BYTES_PER_ELEMENT, product(shape.slice(axis + 1))]
+  const count = scales.length / Float32Array.BYTES_PER_ELEMENT
+  const stride = product(shape.slice(axis + 1))
   return count > 1 ? (position) => Math.floor(position / stride) % count : () => 0
 }
 
 export function decodeValues(encoding: Encoding): Float32Array {
-  const [grids, channelOf] = [readGrids(encoding), indexChannels(encoding)]
+  const grids = readGrids(encoding)
+  const channelOf = indexChannels(encoding)
   const stored = new STORED_ARRAYS[encoding.type](copy(encoding.data))
   return new Float32Array(stored.length).map((_, position) => {
     const { scale, zeroPoint } = grids[channelOf(position)] ?? UNSCALED
@@ -105,7 +107,8 @@ export function encodeValues(
   values: Float32Array,
   [low, high] = STORED_RANGES[encoding.type],
 ): void {
-  const [grids, channelOf] = [readGrids(encoding), indexChannels(encoding)]
+  const grids = readGrids(encoding)
+  const channelOf = indexChannels(encoding)
   const stored = new STORED_ARRAYS[encoding.type](copy(encoding.data))
   const before = decodeValues(encoding)
   values.forEach((value, position) => {

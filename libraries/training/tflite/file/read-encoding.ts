@@ -51,7 +51,8 @@ function readParameters(
 }
 
 function checkCounts({ scales, zeroPoints, shape, axis, data }: Encoding): string | undefined {
-  const [count, zeros] = [scales.length / 4, zeroPoints.length / 8]
+  const count = scales.length / 4
+  const zeros = zeroPoints.length / 8
   if (zeros !== count && zeros !== 1) return `${count} scales and ${zeros} zero points`
   const fits = count === 1 || (data.length > 0 && shape[axis] === count)
   return fits ? undefined : `${count} scales for axis ${axis} of shape [${shape.join(', ')}]`

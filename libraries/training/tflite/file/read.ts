@@ -106,7 +106,8 @@ function readTensor(table: Table, buffers: readonly Uint8Array[]): Tensor {
   const name = table.string(TENSOR.name)
   assertPlain(table, name)
   const readShape = (id: number): number[] => table.ints(id, DEFAULT_LIMITS.rank, 'dimensions in a tensor')
-  const [allocated, signature] = [readShape(TENSOR.shape), readShape(TENSOR.signature)]
+  const allocated = readShape(TENSOR.shape)
+  const signature = readShape(TENSOR.signature)
   const shape = signature.length > 0 ? signature : allocated
   if (
     allocated.some((size) => size < 0) ||
@@ -143,7 +144,8 @@ function readOperator(table: Table, { name, version }: OperatorCode, tensors: re
 }
 
 function readOptions(operator: Table, name: string): Options | undefined {
-  const [table, type] = [operator.table(OPERATOR.options), operator.byte(OPERATOR.optionsType)]
+  const table = operator.table(OPERATOR.options)
+  const type = operator.byte(OPERATOR.optionsType)
   if (!table || type === 0) return undefined
   const known = schema.OPTIONS[name]
   if (known && known.type !== type) throw damagedError(`operator ${name} has options of type ${type}`)

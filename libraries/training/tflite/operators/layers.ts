@@ -78,7 +78,8 @@ function padTransposed(
   stride: number,
 ): { begin: number; end: number } {
   const isSame = c.option('padding') === SAME_PADDING
-  const [from = -1, to = -1] = [c.tensor(2).shape[axis], c.output.shape[axis]]
+  const from = c.tensor(2).shape[axis] ?? -1
+  const to = c.output.shape[axis] ?? -1
   const usual = isSame ? stride : Math.max(kernel, stride)
   // What the last input position adds to the output's size. Keras's output_padding changes it.
   const last = from > 0 && to > 0 ? to - (from - 1) * stride : usual

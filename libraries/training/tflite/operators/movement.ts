@@ -19,7 +19,9 @@ function readPads(c: Context): string {
 function sliceStrided(c: Context): string {
   if (['ellipsisMask', 'newAxisMask', 'offset'].some((name) => c.option(name) !== 0))
     c.fail('it uses an ellipsis, a new axis or an offset; index every axis, and add axes with Reshape')
-  const [begins, ends, strides] = [c.integers(1), c.integers(2), c.integers(3)]
+  const begins = c.integers(1)
+  const ends = c.integers(2)
+  const strides = c.integers(3)
   const isSet = (mask: string, axis: number): boolean => ((c.option(mask) >> axis) & 1) === 1
   const ranges = strides.map((step, axis) => {
     const [first, last] = step > 0 ? [0, FAR] : [FAR, -FAR]
@@ -78,7 +80,8 @@ function spaceToBatch(c: Context): string {
   const outer = blocks.map((size, axis) =>
     c.add('Div', [c.sizes(padded, axis + 1, axis + 2), c.list([size])]),
   )
-  const [batch, channels] = [c.list([-1]), c.sizes(padded, rank - 1, rank)]
+  const batch = c.list([-1])
+  const channels = c.sizes(padded, rank - 1, rank)
   const pairs = outer.flatMap((size, axis) => [size, c.list(blocks.slice(axis, axis + 1))])
   const split = c.add('Reshape', [padded, c.join([batch, ...pairs, channels])])
   const order = [...blocks.map((_, axis) => 2 * axis + 2), 0, ...blocks.map((_, axis) => 2 * axis + 1)]
@@ -87,7 +90,8 @@ function spaceToBatch(c: Context): string {
 
 function batchToSpace(c: Context): string {
   const { blocks, rank, leading, trailing } = readBlocks(c)
-  const [value, count] = [c.input(0), blocks.length]
+  const value = c.input(0)
+  const count = blocks.length
   const split = c.add('Reshape', [value, c.join([c.list([...blocks, -1]), c.sizes(value, 1, rank)])])
   const order = [count, ...blocks.flatMap((_, axis) => [count + 1 + axis, axis]), 2 * count + 1]
   const sizes = c.add('Mul', [c.sizes(value, 1, rank), c.list([...blocks, 1])])

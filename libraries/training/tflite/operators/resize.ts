@@ -18,7 +18,8 @@ function resize(c: Context, mode: 'linear' | 'nearest'): string {
 /** No output pixel then lies exactly between two input pixels. */
 function repeatsPixels(c: Context): boolean {
   const isMultiple = (axis: number): boolean => {
-    const [from = -1, to = -1] = [c.tensor(0).shape[axis], c.output.shape[axis]]
+    const from = c.tensor(0).shape[axis] ?? -1
+    const to = c.output.shape[axis] ?? -1
     return from > 0 && to > 0 && to % from === 0
   }
   return c.option('halfPixel') !== 0 && c.option('alignCorners') === 0 && IMAGE_AXES.every(isMultiple)
@@ -26,7 +27,9 @@ function repeatsPixels(c: Context): boolean {
 
 /** Resize breaks ties between two pixels differently, so this repeats TensorFlow Lite's float32 arithmetic. */
 function selectNearest(c: Context, image: string, axis: number): string {
-  const [zero, one, half] = [c.scalar(0), c.scalar(1), c.scalar(0.5)]
+  const zero = c.scalar(0)
+  const one = c.scalar(1)
+  const half = c.scalar(0.5)
   const toFloat = (size: string): string => c.cast(c.add('Squeeze', [size, c.list([0])]), 'float32')
   const from = toFloat(c.sizes(c.input(0), axis, axis + 1))
   const to = toFloat(c.add('Gather', [c.indices(1), c.list([axis - 1])]))

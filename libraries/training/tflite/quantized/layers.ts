@@ -21,13 +21,16 @@ export function listIntegerLayers({ operators }: TfliteModel): IntegerLayer[] {
   return operators.flatMap(({ name, inputs, outputs: [output] }) => {
     const layer = LAYERS[name]
     if (!layer) return []
-    const [input, kernel, bias] = [inputs[layer.data], inputs[1], inputs[layer.bias]]
+    const input = inputs[layer.data]
+    const kernel = inputs[1]
+    const bias = inputs[layer.bias]
     return isScaled(input) && isScaled(kernel) && isScaled(output) ? { input, kernel, bias, output } : []
   })
 }
 
 function indexProductScales({ input, kernel }: IntegerLayer): (channel: number) => number {
-  const [factor, grids] = [readGrid(input.encoding).scale, readGrids(kernel.encoding)]
+  const factor = readGrid(input.encoding).scale
+  const grids = readGrids(kernel.encoding)
   return (channel) => Math.fround(factor * (grids[channel % grids.length]?.scale ?? 1))
 }
 
@@ -35,7 +38,8 @@ function indexProductScales({ input, kernel }: IntegerLayer): (channel: number) 
 export function assertBiasScale(layer: IntegerLayer): void {
   const { bias, output } = layer
   if (!bias?.data || (!bias.encoding && bias.type === 'float32')) return
-  const [grids, scaleOf] = [bias.encoding ? readGrids(bias.encoding) : [], indexProductScales(layer)]
+  const grids = bias.encoding ? readGrids(bias.encoding) : []
+  const scaleOf = indexProductScales(layer)
   const step = readGrid(output.encoding).scale
   const isOff = (value: number, channel: number): boolean => {
     const share = Math.abs(scaleOf(channel) / (grids[channel % grids.length]?.scale ?? 1) - 1)
@@ -52,9 +56,11 @@ export function limitKernelScales(
   { input, kernel, output }: IntegerLayer,
   bias: Float32Array | undefined,
 ): void {
-  const [grids, factor] = [readGrids(kernel.encoding), readGrid(input.encoding).scale]
+  const grids = readGrids(kernel.encoding)
+  const factor = readGrid(input.encoding).scale
   bias?.forEach((value, channel) => {
-    const [index, scale] = [channel % grids.length, Math.fround(Math.abs(value) / (MAX_BIAS * factor))]
+    const index = channel % grids.length
+    const scale = Math.fround(Math.abs(value) / (MAX_BIAS * factor))
     const grid = grids[index]
     if (grid && grid.scale < scale) grids[index] = { ...grid, scale }
   })
@@ -66,7 +72,8 @@ export function limitKernelScales(
 }
 
 export function scaleBias(layer: IntegerLayer): void {
-  const [encoding, scaleOf] = [layer.bias?.encoding, indexProductScales(layer)]
+  const encoding = layer.bias?.encoding
+  const scaleOf = indexProductScales(layer)
   if (encoding)
     writeGrids(
       encoding,

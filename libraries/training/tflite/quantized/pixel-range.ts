@@ -25,7 +25,8 @@ export function warnAboutPixelRange(model: Model, { stored }: QuantizedSource): 
       .encoding
     if (!image || !encoding) return []
     const [low, high] = toRange(encoding, readGrid(encoding))
-    const [black, white] = [-mean / std, ((2 ** image.bitDepth - 1) / divisor - mean) / std]
+    const black = -mean / std
+    const white = ((2 ** image.bitDepth - 1) / divisor - mean) / std
     const overlap =
       (Math.min(high, white) - Math.max(low, black)) / (Math.max(high, white) - Math.min(low, black))
     if (overlap >= MIN_OVERLAP) return []

@@ -88,7 +88,8 @@ function fitGroup(
   changed: Changed,
 ): void {
   const [{ encoding }] = group
-  const [width, source] = [getWidth(encoding), toRange(encoding, readGrid(encoding))]
+  const width = getWidth(encoding)
+  const source = toRange(encoding, readGrid(encoding))
   const kept = below + above > 0 ? Math.min(1, 2 * (below + above)) : 1
   const ends = [
     ...source.map((end) => kept * end),

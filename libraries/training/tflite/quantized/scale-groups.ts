@@ -63,7 +63,8 @@ function listLearned(operators: readonly Operator[], weights: ReadonlySet<Tensor
 function listFixedByBiases(layers: readonly IntegerLayer[], weights: ReadonlySet<Tensor>): Tensor[] {
   return [...Map.groupBy(layers, ({ bias }) => bias?.encoding)].flatMap(([encoding, users]) => {
     if (!encoding) return []
-    const [inputs, kernels] = [users.map(({ input }) => input), users.map(({ kernel }) => kernel)]
+    const inputs = users.map(({ input }) => input)
+    const kernels = users.map(({ kernel }) => kernel)
     const isWritable =
       users.every(({ bias }) => bias && weights.has(bias)) || encoding.data.every((byte) => byte === 0)
     if (!isWritable || new Set(kernels).size > 1) return [...inputs, ...kernels]

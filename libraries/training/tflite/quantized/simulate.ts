@@ -88,7 +88,9 @@ function roundOutputs(node: Node, scales: ReadonlyMap<string | undefined, string
   const rounding = node.outputs.flatMap((value) => {
     const scale = scales.get(value)
     if (scale === undefined) return []
-    const [zero, stored, rounded] = [`${value}.zero`, `${value}.stored`, `${value}.rounded`]
+    const zero = `${value}.zero`
+    const stored = `${value}.stored`
+    const rounded = `${value}.rounded`
     return [
       operator('Cast', [`${scale}.zero`], zero, { to: int(toDataType('uint8')) }),
       operator('QuantizeLinear', [toExact(value), scale, zero], stored),

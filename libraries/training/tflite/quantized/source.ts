@@ -23,7 +23,8 @@ export interface QuantizedSource {
   readonly restored: number
 }
 
-const [RELU, RELU6] = [1, 3]
+const RELU = 1
+const RELU6 = 3
 const ACTIVATIONS = new Set('SOFTMAX LOGISTIC TANH LEAKY_RELU PRELU ELU GELU HARD_SWISH'.split(' '))
 const KEEPS_VALUES = new Set(['QUANTIZE', 'DEQUANTIZE', 'RESHAPE', 'SQUEEZE', 'EXPAND_DIMS'])
 

@@ -53,14 +53,16 @@ export function createApiRoutes(getSource: () => Source): Hono {
   for (const kind of ['campaigns', 'records'] as const)
     get(`/${kind}/${OBJECT}`, (context) => buildCampaignPage(read(), { kind, ...getRef(context) }))
   get(`/models/${OBJECT}`, async (context) => {
-    const [fleet, ref] = [read(), getRef(context)]
+    const fleet = read()
+    const ref = getRef(context)
     const model = findObject('EdgeModel', fleet.models, ref)
     return buildModelPage(fleet, model, await getSource().explainReadOnly(ref))
   })
   for (const [path, subresource] of DETAILS) {
     get(`/${path}/${OBJECT}/${subresource}`, (context) => {
       const { kind, plural, list } = KINDS[path]
-      const [ref, query] = [getRef(context), parse(DETAIL_PARAMETERS[subresource], context.req.query())]
+      const ref = getRef(context)
+      const query = parse(DETAIL_PARAMETERS[subresource], context.req.query())
       const { uid = '' } = findObject<ReturnType<typeof list>[number]>(kind, list(read()), ref).metadata
       return getSource().readDetail({ ...ref, plural, uid, subresource, query })
     })

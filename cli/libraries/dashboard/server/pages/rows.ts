@@ -70,7 +70,8 @@ function toLiveRow({ metadata, spec, status = {} }: Campaign): CampaignRow {
 type Measured = Pick<RoundSummary, 'metrics' | 'metricError' | 'coverage'>
 
 function readMetric(round: Measured | undefined, name = ''): CampaignRow['metric'] {
-  const [value, error] = [round && getMetric(round, name), round?.metricError]
+  const value = round && getMetric(round, name)
+  const error = round?.metricError
   return value === undefined
     ? undefined
     : { name, value, ...(error !== undefined && { error }), ...withCoverage(round?.coverage) }

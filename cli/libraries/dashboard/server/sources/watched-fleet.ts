@@ -98,7 +98,9 @@ export class WatchedFleet implements AsyncDisposable {
 
   read({ system, clockOffsetMs = 0 }: Installation = {}): Fleet {
     this.#requireObjects()
-    const [campaigns, models, profiles] = [this.#campaigns.list(), this.#models.list(), this.#profiles.list()]
+    const campaigns = this.#campaigns.list()
+    const models = this.#models.list()
+    const profiles = this.#profiles.list()
     // Stale objects are judged at the time when they were current, or every campaign would soon look stuck.
     const times = this.#main.map(({ staleSince }) => staleSince ?? this.#context.clock.now())
     const now = Math.min(...times) + clockOffsetMs

@@ -20,7 +20,8 @@ export function Statistics({ page: { campaign, record } }: { page: CampaignPage 
 }
 
 function Histograms({ result }: { result: Result }): ReactNode {
-  const [zone, group] = [useQuery('area'), useQuery('group')]
+  const zone = useQuery('area')
+  const group = useQuery('group')
   const zones = new Map(result.zones?.map((each) => [each.zone || NO_ZONE, each]))
   const part = zone === '' ? result : zones.get(zone)
   const groups = new Map(part?.groups?.map((each) => [each.category ?? '(other)', each]))

@@ -14,7 +14,8 @@ export const CUT_MARKS: Plugin<'line' | 'bar'> = {
       canvas.beginPath()
       for (const { x, y, cutFrom } of points as Series['points']) {
         if (cutFrom === undefined) continue
-        const [at, edge] = [xScale.getPixelForValue(x), yScale.getPixelForValue(y)]
+        const at = xScale.getPixelForValue(x)
+        const edge = yScale.getPixelForValue(y)
         const tip = edge + Math.sign(y - cutFrom) * ARROW_PIXELS
         const base = (tip + edge) / 2
         canvas.moveTo(at, edge)

@@ -18,7 +18,8 @@ export const ERROR_BARS: Plugin<'line' | 'bar'> = {
       for (const [index, { x, y, error }] of points.entries()) {
         if (error === undefined || (points.length - 1 - index) % stride !== 0) continue
         const at = xScale.getPixelForValue(x)
-        const [top, bottom] = [yScale.getPixelForValue(y + error), yScale.getPixelForValue(y - error)]
+        const top = yScale.getPixelForValue(y + error)
+        const bottom = yScale.getPixelForValue(y - error)
         canvas.rect(at - 0.5, top, 1, bottom - top)
         for (const end of [top, bottom]) canvas.rect(at - CAP_PIXELS, end - 0.5, 2 * CAP_PIXELS, 1)
       }

@@ -31,7 +31,9 @@ interface Props {
 }
 
 export function CampaignTable({ title, campaigns, isLoadingRecords, empty, controls }: Props): ReactNode {
-  const [search, phase, selection] = [useQuery('search'), useQuery('phase'), useSelection()]
+  const search = useQuery('search')
+  const phase = useQuery('phase')
+  const selection = useSelection()
   const rows = campaigns.filter(
     (row) =>
       [row.phase, ''].includes(phase) &&

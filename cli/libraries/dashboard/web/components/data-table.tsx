@@ -74,7 +74,8 @@ interface PagerProps {
 
 export function Pager({ label, total, size, page, onChange }: PagerProps): ReactNode {
   if (total <= size) return null
-  const [first, last] = [(page - 1) * size + 1, Math.min(page * size, total)]
+  const first = (page - 1) * size + 1
+  const last = Math.min(page * size, total)
   return (
     <div className="pager">
       <span className="muted">{`${formatCount(first)}–${formatCount(last)} of ${formatCount(total)}`}</span>

@@ -42,7 +42,8 @@ function Twins({ profiles }: Props): ReactNode {
 export function Totals({ profiles }: Props): ReactNode {
   const total = (read: (status: Status) => number | undefined): number =>
     sum(profiles.map(({ status = {} }) => read(status)))
-  const [failSafe, dropped] = [total((each) => each.failSafeDevices), total((each) => each.droppedReadings)]
+  const failSafe = total((each) => each.failSafeDevices)
+  const dropped = total((each) => each.droppedReadings)
   const collectors = total((each) => each.collectors)
   return (
     <Stats>

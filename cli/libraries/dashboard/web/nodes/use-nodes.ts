@@ -24,12 +24,10 @@ export function useDetail<Data>(url: string): MaybeDetail<Data> {
 
 /** The page of nodes that the address selects. */
 export function useFilteredNodes<Page>(kind: NodeKind, target: Ref): MaybeDetail<Page> {
-  const [zone, state, name, version] = [
-    useQuery('zone'),
-    useQuery('state'),
-    useQuery('node'),
-    useQuery('version'),
-  ]
+  const zone = useQuery('zone')
+  const state = useQuery('state')
+  const name = useQuery('node')
+  const version = useQuery('version')
   const offset = (usePageNumber('nodes') - 1) * NODES_PER_PAGE
   const filters = {
     zone,

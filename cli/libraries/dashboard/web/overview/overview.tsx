@@ -118,10 +118,8 @@ function Totals({ page: { findings, campaigns, models, profiles } }: { page: Ove
   const count = (rows: { phase: string }[], ...phases: string[]): string =>
     formatCount(rows.filter(({ phase }) => phases.includes(phase)).length)
   const running = campaigns.filter(({ phase }) => getTone(phase) === 'busy').length
-  const [ready, matched] = [
-    sum(profiles.map((row) => row.readyNodes)),
-    sum(profiles.map((row) => row.matchedNodes)),
-  ]
+  const ready = sum(profiles.map((row) => row.readyNodes))
+  const matched = sum(profiles.map((row) => row.matchedNodes))
   return (
     <Stats>
       <Stat

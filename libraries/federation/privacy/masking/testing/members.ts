@@ -57,7 +57,8 @@ export function quantizeUpdate(
   encoding: Encoding,
   secrets: Secrets,
 ): Int32Array {
-  const [length, norm] = [values.length, Math.sqrt(sumSquares(values))]
+  const length = values.length
+  const norm = Math.sqrt(sumSquares(values))
   const quantizer = new Quantizer(encoding, {
     samples,
     length,
