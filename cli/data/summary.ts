@@ -1,7 +1,7 @@
 // Summarizes a table: column ranges, class counts and example rows. Pure.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { hasClassLabels } from '#data-readers/label-notes.ts'
-import type { Table } from '#data-readers/read.ts'
+import type { SampleTable } from '#data-readers/read.ts'
 import { type Arrays, expandArrays, inferArrayShape } from '#data-readers/table/arrays.ts'
 import type { Rows } from '#data-readers/table/table.ts'
 import { createInputReader } from '#data-readers/windows/inputs.ts'
@@ -98,7 +98,10 @@ export function explainInputs({ model }: Pick<Target, 'model'>): { inputs?: stri
 }
 
 /** Explains how the label is derived from the label columns. Empty if they are used as they are. */
-export function explainLabel({ labels, labelColumns }: Table, { model }: Pick<Target, 'model'>): string[] {
+export function explainLabel(
+  { labels, labelColumns }: SampleTable,
+  { model }: Pick<Target, 'model'>,
+): string[] {
   const [output = {}] = model?.spec.outputs ?? []
   if (output.reconstruct) return ['none: the model reconstructs its scaled input']
   if (labelColumns.length === 0) return ['none']
@@ -145,7 +148,7 @@ function describeMatrix(values: Float32Array, names: readonly string[], role: Co
 }
 
 export function countClasses(
-  { labels, labelColumns, classes }: Table,
+  { labels, labelColumns, classes }: SampleTable,
   { model, training }: Pick<Target, 'model' | 'training'>,
 ): ClassCount[] | null {
   if (!mayHaveClasses({ labelColumns, classes }, training?.manifest)) return null
@@ -163,7 +166,7 @@ export function countClasses(
 
 /** Several labels per sample are counted only if they are known to be class indices, as in a mask. */
 function mayHaveClasses(
-  { labelColumns, classes }: Pick<Table, 'labelColumns' | 'classes'>,
+  { labelColumns, classes }: Pick<SampleTable, 'labelColumns' | 'classes'>,
   manifest: TrainingManifest | undefined,
 ): boolean {
   if (labelColumns.length === 0) return false
@@ -171,7 +174,11 @@ function mayHaveClasses(
   return labelColumns.length === 1 && (!manifest || hasClassLabels(manifest))
 }
 
-export function takeExamples(table: Table, count: number, { time }: Pick<NodeDataset, 'time'>): Example[] {
+export function takeExamples(
+  table: SampleTable,
+  count: number,
+  { time }: Pick<NodeDataset, 'time'>,
+): Example[] {
   const { rows, labels, spans } = table
   const readInputs = createInputReader(table)
   const width = labels.length / rows

@@ -3,7 +3,7 @@ import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import type { CampaignSource } from '#insights/campaign-source.ts'
 import type { Metadata } from '#insights/snapshot.ts'
 import { summarizeCampaign, toStorable } from '#insights/verdict/from-campaign.ts'
-import type { ShownVerdict, Verdict } from '#insights/verdict/verdict.ts'
+import type { ShownVerdict, FederationVerdict } from '#insights/verdict/verdict.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { formatList } from '#util/text/shorten.ts'
 import type { KeptCampaign, KeptRun } from '#local/runs/format.ts'
@@ -43,7 +43,7 @@ export class RunKeeper implements AsyncDisposable {
   }
 
   /** What a record or a page may show of the campaign's verdict. */
-  readonly findVerdict = (source: CampaignSource): Verdict | undefined => {
+  readonly findVerdict = (source: CampaignSource): FederationVerdict | undefined => {
     const verdict = source.campaign && this.#verdicts.get(toKey(source.campaign.metadata))
     if (verdict) return toStorable(verdict, source)
     const isCutShort = this.#options.signal.aborted && source.campaign?.status?.phase === 'Completed'

@@ -1,18 +1,18 @@
 // Kubernetes-style unions. `type` is the discriminator, and each type with parameters has its own member: `type:
 // FedAvgM` allows only `fedAvgM: {…}`. The types come from the same tables that parse plans.
 import * as z from 'zod'
-import { type Row, withRule, type Table, type TypeIn, listTypes } from '#training/choice.ts'
+import { type Row, withRule, type ChoiceTable, type TypeIn, listTypes } from '#training/choice.ts'
 import { rule, type Rule } from './rules.ts'
 
 /** The member name for a type: FedAvgM gives fedAvgM, SGD gives sgd, RMSProp gives rmsProp. */
 export const memberName = (type: string): string =>
   type.replace(/^([A-Z]+(?=[A-Z][a-z]|$)|[A-Z])/, (start) => start.toLowerCase())
 
-export const typeEnum = <T extends Table>(table: T): z.ZodEnum<{ [Type in TypeIn<T>]: Type }> =>
+export const typeEnum = <T extends ChoiceTable>(table: T): z.ZodEnum<{ [Type in TypeIn<T>]: Type }> =>
   z.enum(listTypes(table))
 
 /** Describes all types, such as "Int8 and Int4: unbiased rounding. TopK: the largest values." */
-export function describeTypes(table: Table): string {
+export function describeTypes(table: ChoiceTable): string {
   const groups: { names: string[]; meaning: string }[] = []
   for (const [name, { meaning }] of Object.entries(table)) {
     const last = groups.at(-1)
@@ -25,7 +25,7 @@ export function describeTypes(table: Table): string {
 }
 
 /** The member schemas of all types. Untyped, because only `flattenUnion` reads members by name. */
-export function memberSchemas(table: Table): object {
+export function memberSchemas(table: ChoiceTable): object {
   return Object.fromEntries(
     typesWithMember(table).map((type) => {
       const { parameters, rule } = table[type] as Row
@@ -39,16 +39,16 @@ export function memberSchemas(table: Table): object {
 }
 
 /** Rules that allow a member only if `type` matches. The member is required if it has mandatory parameters. */
-export const memberRules = (table: Table, types = typesWithMember(table)): Rule[] => [
+export const memberRules = (table: ChoiceTable, types = typesWithMember(table)): Rule[] => [
   ...memberRequiresType(...types),
   ...typeRequiresMember(...types.filter((type) => !hasDefaults(table, type))),
 ]
 
-export const typesWithMember = (table: Table): string[] =>
+export const typesWithMember = (table: ChoiceTable): string[] =>
   Object.keys(table).filter((type) => Object.keys(table[type]?.parameters ?? {}).length > 0)
 
 /** Whether all parameters of the type are optional. */
-export const hasDefaults = (table: Table, type: string): boolean =>
+export const hasDefaults = (table: ChoiceTable, type: string): boolean =>
   z.object(table[type]?.parameters ?? {}).safeParse({}).success
 
 /** Rules that allow a member only if `type` matches that member. */

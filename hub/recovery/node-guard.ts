@@ -27,9 +27,9 @@ export interface GuardInput {
 }
 
 /** `wait`: send the node nothing, because the operator is about to confirm or correct the hub's state. */
-export type Verdict = 'follow' | 'keep' | 'wait'
+export type GuardDecision = 'follow' | 'keep' | 'wait'
 
-export function guardNode({ installed, model, desired, isInGracePeriod }: GuardInput): Verdict {
+export function guardNode({ installed, model, desired, isInGracePeriod }: GuardInput): GuardDecision {
   if (!model) return isInGracePeriod && !installed.isDeleted() ? 'keep' : 'follow'
   if (model.history.record.isRetired) return 'follow'
   const own = model.versions.find(({ version }) => version === installed.version)
@@ -38,13 +38,13 @@ export function guardNode({ installed, model, desired, isInGracePeriod }: GuardI
   return guardUnknownVersion(model, installed, desired)
 }
 
-function guardUnknownVersion(model: Model, installed: Installed, desired: number | undefined): Verdict {
+function guardUnknownVersion(model: Model, installed: Installed, desired: number | undefined): GuardDecision {
   if (installed.isDeleted()) return 'follow'
   if (model.isFrozen || model.mayBeOutdated) return 'keep'
   return shouldKeepUnknownVersion(model, installed, desired) ? 'keep' : 'follow'
 }
 
-function guardKnownVersion(model: Model, version: number, desired: number | undefined): Verdict {
+function guardKnownVersion(model: Model, version: number, desired: number | undefined): GuardDecision {
   if (model.isFrozen) return 'keep'
   if (!model.mayBeOutdated || desired === version) return 'follow'
   // Roll back a failing canary even while the operator is down.

@@ -6,7 +6,7 @@ import type { Model } from '../models/stored-model.ts'
 import type { Deletions } from './deletions.ts'
 import { modelKey, type ModelFilter } from './inventory.ts'
 import { hasVersion } from './lost-versions.ts'
-import { guardNode, type Installed, type Verdict } from './node-guard.ts'
+import { guardNode, type Installed, type GuardDecision } from './node-guard.ts'
 import type { Recovery } from './recovery.ts'
 
 export interface NodeViewContext {
@@ -88,7 +88,7 @@ export class NodeView {
     return [...models.values()]
   }
 
-  #markStranded(model: Model, { stored, version }: Installed, verdict: Verdict): void {
+  #markStranded(model: Model, { stored, version }: Installed, verdict: GuardDecision): void {
     if (verdict === 'keep' && !stored && !hasVersion(model, version)) model.strandedNodes.add(this.#node)
     else model.strandedNodes.delete(this.#node)
   }

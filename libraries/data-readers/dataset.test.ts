@@ -5,7 +5,7 @@ import type { Samples, TrainingManifest } from '#training/index.ts'
 import { BINARY_LABEL } from '#training/manifest.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
-import type { Table } from './read.ts'
+import type { SampleTable } from './read.ts'
 import { fitToModel, toSamples } from './dataset.ts'
 import { readDatasetConfiguration } from './configuration.ts'
 import { splitSamples } from './testing/samples.ts'
@@ -25,7 +25,7 @@ function manifest(changes: Partial<ModelSpec> = {}): TrainingManifest {
 
 const VALUES: ModelSpec['label'] = { name: 'y', shape: [8, 1], type: 'float32' }
 
-function table(changes: Partial<Table> = {}): Table {
+function table(changes: Partial<SampleTable> = {}): SampleTable {
   return {
     path: '/data/rows.csv',
     featureColumns: ['a', 'b'],

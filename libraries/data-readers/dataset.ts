@@ -3,7 +3,7 @@ import type { Samples, TrainingManifest } from '#training/index.ts'
 import { copyRows, type Labels, toSource } from '#training/runtime/sample-source.ts'
 
 import { mismatchError } from './dataset-failure.ts'
-import { type Table, type TableOptions, readTable } from './read.ts'
+import { type SampleTable, type TableOptions, readTable } from './read.ts'
 import { type DatasetConfiguration, NO_LABEL_COLUMN } from './configuration.ts'
 import { noteLabelScale, noteUnusedWeights } from './label-notes.ts'
 import { mayShareRows } from './row-protection.ts'
@@ -21,7 +21,7 @@ import { createRuleFinder } from './table/column-rules.ts'
 
 type IntegerRanges = TrainingManifest['input']['integers']
 
-export interface Dataset extends Table {
+export interface Dataset extends SampleTable {
   /** Whether rows may be appended before the next round. */
   readonly grows?: boolean
   readonly extent?: Extent
@@ -82,7 +82,7 @@ export function fitToModel(data: Dataset, manifest: TrainingManifest): Dataset {
 }
 
 /** Drops a pandas index, and the labels of a model that takes none. */
-function dropUnusedValues<Data extends Table>(data: Data, { input, label }: TrainingManifest): Data {
+function dropUnusedValues<Data extends SampleTable>(data: Data, { input, label }: TrainingManifest): Data {
   const table = dropPandasIndex(data, getSampleSize(input.shape))
   if (getSampleSize(label.shape) > 0 || table.labelColumns.length === 0) return table
   const none = { labels: new Float32Array(), labelColumns: [], labelShape: undefined, lastKnown: undefined }
@@ -92,7 +92,7 @@ function dropUnusedValues<Data extends Table>(data: Data, { input, label }: Trai
   )
 }
 
-export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: Table): LocalReport {
+export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: SampleTable): LocalReport {
   return { rows: rowsRead, samples: rows, skipped, ...toReportedNotes(notes) }
 }
 
@@ -126,7 +126,10 @@ export function fitFeatures<Features extends FeatureTable>(
 }
 
 /** Throws if the table's shape or labels do not match the model. */
-export function toTableSource(read: Table, manifest: TrainingManifest): LabeledSource & { labels: Labels } {
+export function toTableSource(
+  read: SampleTable,
+  manifest: TrainingManifest,
+): LabeledSource & { labels: Labels } {
   const used = dropUnusedValues(read, manifest)
   if (used.labelColumns.length === 0 && getSampleSize(manifest.label.shape) > 0)
     throw mismatchError(used, NO_LABEL_COLUMN)
@@ -152,7 +155,7 @@ export function toTableSource(read: Table, manifest: TrainingManifest): LabeledS
 
 /** Like toTableSource, but returns arrays. Only for small tables, because it copies every window. */
 export function toSamples(
-  table: Table,
+  table: SampleTable,
   manifest: TrainingManifest,
 ): Samples & Pick<LabeledSource, 'lastKnown'> {
   const { count, labels: y, lastKnown, weights, resident } = toTableSource(table, manifest)
@@ -171,7 +174,7 @@ export function toClassIndices(labels: Float32Array): Int32Array {
   return indices
 }
 
-function checkLabels(table: Table, manifest: TrainingManifest): void {
+function checkLabels(table: SampleTable, manifest: TrainingManifest): void {
   const { labels, labelColumns } = table
   const wrong = labels.findIndex((label) => !isLabel(label, manifest))
   if (wrong < 0) return
@@ -199,7 +202,7 @@ function checkWidth(
   )
 }
 
-function suggestLabelRemedy(table: Table, { label }: TrainingManifest): string {
+function suggestLabelRemedy(table: SampleTable, { label }: TrainingManifest): string {
   const { labelColumns, featureColumns, lastKnown } = table
   const expected = getSampleSize(label.shape)
   if (label.type === 'int32' && labelColumns.length === expected * (label.classes ?? 0))
@@ -286,7 +289,7 @@ function findExtremes(values: Float32Array, ignores: boolean): number[] {
 const EMBEDDING_REMEDY =
   "; if the model looks it up in an embedding, check the order of the EdgeModel's columns, their categories and padding.value"
 
-function createLabelReader({ labels, rows }: Table): (row: number) => Float32Array {
+function createLabelReader({ labels, rows }: SampleTable): (row: number) => Float32Array {
   const width = labels.length / rows
   return (row) => labels.subarray(row * width, (row + 1) * width)
 }

@@ -6,7 +6,7 @@ import { hash } from 'node:crypto'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
-import type { Table } from './read.ts'
+import type { SampleTable } from './read.ts'
 import type { SplitIndices, SplitOptions } from './sample-set.ts'
 import { createInputReader } from './windows/inputs.ts'
 import { listIndices } from './windows/select.ts'
@@ -19,7 +19,11 @@ export function hashNumbers(numbers: Float64Array): number {
 }
 
 /** Splits by the samples' values, and for Tail by their times or else their order in the files. */
-export function splitTableIndependently(table: Table, split: SplitOptions, tailSize: number): SplitIndices {
+export function splitTableIndependently(
+  table: SampleTable,
+  split: SplitOptions,
+  tailSize: number,
+): SplitIndices {
   const { rows, spans } = table
   if (split.kind === HoldoutSplit.RANDOM) return splitByDraw(numberCopies(hashSamples(table)), split)
   if (!spans) return splitOffLast(sequentialIndices(rows), tailSize)
@@ -40,7 +44,7 @@ export function splitFilesIndependently(
   return splitOffLast(sortByValue(contents), tailSize)
 }
 
-function hashSamples(table: Table): Float64Array {
+function hashSamples(table: SampleTable): Float64Array {
   const { rows, labels, featureColumns, weights } = table
   const width = labels.length / rows
   const read = createInputReader(table)

@@ -5,7 +5,7 @@ import type { TrainingManifest } from '#training/index.ts'
 import { BINARY_LABEL } from '#training/manifest.ts'
 import { type Labels, selectRows } from '#training/runtime/sample-source.ts'
 
-import type { Table } from './read.ts'
+import type { SampleTable } from './read.ts'
 import type { SplitIndices } from './sample-set.ts'
 import { countByClass, isOneClassEach } from './stratified.ts'
 
@@ -21,7 +21,7 @@ export function hasClassLabels({ loss, label }: TrainingManifest): boolean {
 }
 
 export function noteLabelScale(
-  { labels, rows, scaledLabels }: Pick<Table, 'labels' | 'rows' | 'scaledLabels'>,
+  { labels, rows, scaledLabels }: Pick<SampleTable, 'labels' | 'rows' | 'scaledLabels'>,
   manifest: TrainingManifest,
 ): string[] {
   if (manifest.label.name === BINARY_LABEL && rows >= MIN_SAMPLES) return noteBinaryLabels(labels)
@@ -45,7 +45,7 @@ export function noteUnusedWeights(
   return ['batchSize is 1, so weightColumn affects only the metrics: weights compare the samples of a batch']
 }
 
-function computeRootMeanSquare(labels: Table['labels']): number {
+function computeRootMeanSquare(labels: SampleTable['labels']): number {
   let squares = 0
   let count = 0
   for (const label of labels) {
@@ -57,7 +57,7 @@ function computeRootMeanSquare(labels: Table['labels']): number {
 }
 
 /** An own loss is not harmed by a label slightly above 1. It may mask negative labels itself, but the metrics do not. */
-function noteBinaryLabels(labels: Table['labels']): string[] {
+function noteBinaryLabels(labels: SampleTable['labels']): string[] {
   const large =
     "some labels are 2 or more, but the model's own loss takes 0 or 1, so the model will be wrong; " +
     'store the labels as 0 and 1'

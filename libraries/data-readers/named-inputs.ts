@@ -6,12 +6,13 @@ import type { TrainingManifest } from '#training/manifest.ts'
 
 import { mismatchError } from './dataset-failure.ts'
 import type { NamedInputs } from './locate-inputs.ts'
-import type { Table } from './read.ts'
+import type { SampleTable } from './read.ts'
 import type { TableInputs } from './windows/inputs.ts'
 
 type ModelInput = TrainingManifest['input']
 
-export type FeatureTable = TableInputs & Pick<Table, 'path' | 'arrays' | 'inputs' | 'featureSizes' | 'spans'>
+export type FeatureTable = TableInputs &
+  Pick<SampleTable, 'path' | 'arrays' | 'inputs' | 'featureSizes' | 'spans'>
 
 /** One input of the model, with the table's values for it. */
 export interface InputView extends Pick<FeatureTable, 'path' | 'featureColumns'> {

@@ -6,7 +6,7 @@ import { gzipSync, zstdCompressSync } from 'node:zlib'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
-import { type Table, type TableOptions, readTable } from './read.ts'
+import { type SampleTable, type TableOptions, readTable } from './read.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 const LIMITS = { maximumBytes: 1024 * 1024, maximumRows: 1000 }
@@ -37,7 +37,7 @@ async function readError(...given: Parameters<typeof read>): Promise<TrainingFai
   return error as TrainingFailure
 }
 
-const toArrays = (table: Table) => ({
+const toArrays = (table: SampleTable) => ({
   features: [...table.features],
   labels: [...table.labels],
   rows: table.rows,
@@ -45,7 +45,7 @@ const toArrays = (table: Table) => ({
 
 describe('readTable with named feature columns', () => {
   const featureColumns = ['b', 'a']
-  const readNamed = async (content: string): Promise<Table> =>
+  const readNamed = async (content: string): Promise<SampleTable> =>
     await read(content, { limits: { ...LIMITS, featureColumns } })
 
   it.each([

@@ -45,7 +45,7 @@ export interface TableOptions
   readonly onRows?: ((rows: Rows) => void) | undefined
 }
 
-export interface Table extends SampleRows {
+export interface SampleTable extends SampleRows {
   readonly ends?: LastRows
   /** Number of rows that were read, before conversion to samples. */
   readonly rowsRead: number
@@ -70,7 +70,7 @@ export async function readTable(
   path: string,
   labelColumns: readonly string[],
   given: TableOptions,
-): Promise<Table> {
+): Promise<SampleTable> {
   // Thinned rows depend on each other anyway, and thinning needs their groups and corrected times.
   const options = given.window?.everySeconds ? { ...given, independentRows: undefined } : given
   if (!options.unlabeled) return await readSamples(path, labelColumns, options)
@@ -82,7 +82,7 @@ async function readSamples(
   path: string,
   labelColumns: readonly string[],
   { maximumBytes, maximumRows, labelsFrom, ends, onRows, ...model }: TableOptions,
-): Promise<Table> {
+): Promise<SampleTable> {
   const createSource = (file: string): DataSource =>
     new DataSource(file, { maximumBytes, maximumRows }, describeError)
   // Both files must map a device to the same group number.
@@ -127,7 +127,7 @@ async function readSamples(
 function describeLabels(
   columns: readonly string[],
   { ahead = 0, steps = 1, scaledLabels }: Pick<TableOptions, 'ahead' | 'steps' | 'scaledLabels'>,
-): Pick<Table, 'labelColumns' | 'labelShape' | 'scaledLabels'> {
+): Pick<SampleTable, 'labelColumns' | 'labelShape' | 'scaledLabels'> {
   const scaled = scaledLabels && { scaledLabels }
   if (steps === 1) return { labelColumns: columns, ...scaled }
   const named = Array.from({ length: steps }, (_, step) => columns.map((name) => `${name}[+${ahead + step}]`))
@@ -155,7 +155,7 @@ export function measureFeatures(
     featureSizes = {},
     inputs,
   }: Pick<TableOptions, 'featureColumns' | 'featureSizes' | 'inputs'>,
-): Pick<Table, 'featureSizes' | 'inputs'> {
+): Pick<SampleTable, 'featureSizes' | 'inputs'> {
   const getSize = (name: string): number => arrays?.get(name)?.length ?? 1
   for (const [name, size] of Object.entries(featureSizes)) {
     if (getSize(name) === size) continue

@@ -1,8 +1,8 @@
 // Identifies the samples of a table by their time, inputs and labels. Nodes store these hashes, so they must never change.
-import type { Table } from './read.ts'
+import type { SampleTable } from './read.ts'
 import { copyInputs, type TableInputs } from './windows/inputs.ts'
 
-type Samples = TableInputs & Pick<Table, 'labels' | 'spans' | 'timeFormat'>
+type Samples = TableInputs & Pick<SampleTable, 'labels' | 'spans' | 'timeFormat'>
 
 /** Identical samples are interchangeable, so each also hashes how many came before it. */
 export function hashSamples(table: Samples): Float64Array {

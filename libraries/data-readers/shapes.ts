@@ -6,7 +6,7 @@ import type { TrainingManifest } from '#training/manifest.ts'
 
 import { inferArrayShape } from './table/arrays.ts'
 import type { InputView } from './named-inputs.ts'
-import type { Table } from './read.ts'
+import type { SampleTable } from './read.ts'
 
 type Shape = readonly number[]
 
@@ -22,7 +22,7 @@ export function findFeatureProblem({ featureColumns, input, title }: InputView):
   return problem && { ...problem, message: title + problem.message }
 }
 
-export function findLabelProblem(table: Table, { label }: TrainingManifest): ShapeProblem | undefined {
+export function findLabelProblem(table: SampleTable, { label }: TrainingManifest): ShapeProblem | undefined {
   return compare('labels', label.shape, () => table.labelShape ?? inferArrayShape(table.labelColumns))
 }
 

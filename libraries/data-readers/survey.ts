@@ -5,7 +5,7 @@ import { getColumnIndex } from '#training/data/windows.ts'
 import { selectRows } from '#training/runtime/sample-source.ts'
 
 import type { FeatureTable } from './named-inputs.ts'
-import type { Table } from './read.ts'
+import type { SampleTable } from './read.ts'
 import type { SurveyRequest } from './sample-set.ts'
 import { createInputReader } from './windows/inputs.ts'
 import { listIndices, pickRows } from './windows/select.ts'
@@ -13,7 +13,7 @@ import { listIndices, pickRows } from './windows/select.ts'
 /** All elements of an array, and all rows of a window, count toward the same column. */
 export function summarizeTable(
   table: FeatureTable &
-    Pick<Table, 'labels' | 'classes' | 'labelShape' | 'featureRows' | 'readingRows'> & {
+    Pick<SampleTable, 'labels' | 'classes' | 'labelShape' | 'featureRows' | 'readingRows'> & {
       readonly labelRows?: Float64Array | undefined
     },
   samples: Uint32Array,

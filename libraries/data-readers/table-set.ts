@@ -11,7 +11,7 @@ import { type Dataset, fitToModel, toDataReport, toTableSource } from './dataset
 import { noteDividedGroups } from './groups.ts'
 import { splitTableIndependently } from './independent-split.ts'
 import { hasClassLabels, noteUnevenSplit } from './label-notes.ts'
-import type { Table } from './read.ts'
+import type { SampleTable } from './read.ts'
 import { assertNoRowsChosen, assertRowsProtectable } from './row-protection.ts'
 import { hashSamples } from './sample-hashes.ts'
 import type { Division, LabeledSource, SampleSet, SplitIndices, SplitOptions } from './sample-set.ts'
@@ -139,7 +139,7 @@ function checkSplit(data: Dataset, manifest: TrainingManifest, kind: HoldoutSpli
 }
 
 /** Unnamed columns hold row numbers and are never features, so they are excluded. */
-export function columnsDigest({ featureColumns }: Table): string {
+export function columnsDigest({ featureColumns }: SampleTable): string {
   return digestNames(featureColumns)
 }
 
@@ -148,7 +148,7 @@ const digestNames = memoize((names: readonly string[]) =>
   computeDigest(Buffer.from(JSON.stringify(names.filter((name) => name !== '')))),
 )
 
-function randomSplitError({ path }: Table): TrainingFailure {
+function randomSplitError({ path }: SampleTable): TrainingFailure {
   const problem =
     'it is reread every round, so a random split would hold out rows that were already trained on'
   const remedy =

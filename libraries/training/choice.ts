@@ -21,23 +21,23 @@ export interface Row<Parameters extends Shape = Shape> {
   readonly rule?: Rule
 }
 
-export type Table = Readonly<Record<string, Row>>
-export type TypeIn<T extends Table> = keyof T & string
-export const listTypes = <T extends Table>(table: T): TypeIn<T>[] => Object.keys(table)
+export type ChoiceTable = Readonly<Record<string, Row>>
+export type TypeIn<T extends ChoiceTable> = keyof T & string
+export const listTypes = <T extends ChoiceTable>(table: T): TypeIn<T>[] => Object.keys(table)
 
-type Fields<T extends Table, Type extends TypeIn<T>, Common> = z.ZodObject<
+type Fields<T extends ChoiceTable, Type extends TypeIn<T>, Common> = z.ZodObject<
   { type: z.ZodLiteral<Type> } & T[Type]['parameters'] & Common,
   z.core.$strict
 >
-type Output<T extends Table, Common> = {
+type Output<T extends ChoiceTable, Common> = {
   [Type in TypeIn<T>]: z.output<Fields<T, Type, Common>>
 }[TypeIn<T>]
-type Input<T extends Table, Common> = {
+type Input<T extends ChoiceTable, Common> = {
   [Type in TypeIn<T>]: z.input<Fields<T, Type, Common>>
 }[TypeIn<T>]
 
 /** Builds the plan schema. A type's own parameters and the `common` parameters are siblings of `type`. */
-export function choiceSchema<T extends Table, Common = unknown>(
+export function choiceSchema<T extends ChoiceTable, Common = unknown>(
   table: T,
   common?: Common & Shape,
 ): z.ZodType<Output<T, Common>, Input<T, Common>> {

@@ -2,7 +2,7 @@
 // between rounds (learning rate, epochs, seed) are passed to the trainer instead.
 import * as z from 'zod'
 
-import { choiceSchema, type Row, type Table, listTypes } from './choice.ts'
+import { choiceSchema, type Row, type ChoiceTable, listTypes } from './choice.ts'
 import { ModelError } from './errors.ts'
 
 const valueName = z.string().min(1).max(512)
@@ -126,7 +126,7 @@ export const OPTIMIZERS = {
       weightDecay,
     },
   },
-} as const satisfies Table
+} as const satisfies ChoiceTable
 
 export const Optimizer = choiceSchema(OPTIMIZERS)
 export type Optimizer = z.infer<typeof Optimizer>
@@ -158,7 +158,7 @@ export const PERSONALIZATIONS = {
         ),
     },
   },
-} as const satisfies Table
+} as const satisfies ChoiceTable
 
 export const Personalization = choiceSchema(PERSONALIZATIONS)
 export type Personalization = z.infer<typeof Personalization>

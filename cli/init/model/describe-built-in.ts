@@ -2,9 +2,9 @@
 import { sum, sumBy } from '#util/sum.ts'
 import type { Proposal } from '../proposal.ts'
 import { toNumber } from '../tables/profile.ts'
-import type { Table } from '../tables/table.ts'
+import type { ColumnTable } from '../tables/table.ts'
 
-export function describeBuiltIn(proposal: Proposal, tables: Iterable<Table>): Proposal {
+export function describeBuiltIn(proposal: Proposal, tables: Iterable<ColumnTable>): Proposal {
   const { fields, comments } = proposal.model
   const outputs = fields.outputs?.map(
     (output) => ({ ...output, holds: output.classes ? 'Logits' : 'Values' }) as const,
@@ -16,7 +16,7 @@ export function describeBuiltIn(proposal: Proposal, tables: Iterable<Table>): Pr
  * Gives a forecast's label one scale as an input and as an output. Two Standard scales would cover slightly different
  * rows, and the built-in model could then not start from "no change". The numbers are coarse, so they reveal no cell.
  */
-function shareLabelScale(proposal: Proposal, tables: Iterable<Table>): Proposal {
+function shareLabelScale(proposal: Proposal, tables: Iterable<ColumnTable>): Proposal {
   const { inputs: [input] = [], outputs: [output] = [] } = proposal.model.fields
   const name = output?.column
   if (proposal.task !== 'forecast' || !input || !output?.scale || name === undefined) return proposal

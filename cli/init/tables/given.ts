@@ -5,11 +5,11 @@ import { DeclaredMissing } from '#data-readers/table/missing.ts'
 import { createMatcher } from '#data-readers/table/row-filter.ts'
 import type { Settings } from '../settings.ts'
 import { toNumber } from './profile.ts'
-import { type Cells, countValue, type Table } from './table.ts'
+import { type Cells, countValue, type ColumnTable } from './table.ts'
 import { findColumn } from './target.ts'
 
 /** Returns whether each of the first rows is kept, or undefined if there is no filter. */
-export function markKept(table: Table, { where = {} }: Settings): boolean[] | undefined {
+export function markKept(table: ColumnTable, { where = {} }: Settings): boolean[] | undefined {
   const all = [...table.columns].map(([name, cells]) => ({ name, cells }))
   const tests = Object.entries(where).map(([name, values]) => {
     const { cells } = findColumn('--set where', name, all)
@@ -27,7 +27,7 @@ export function markKept(table: Table, { where = {} }: Settings): boolean[] | un
 }
 
 /** Beyond the first cells, the values of filtered rows are still counted. */
-export function filterRows(table: Table, settings: Settings): Table {
+export function filterRows(table: ColumnTable, settings: Settings): ColumnTable {
   const isKept = markKept(table, settings)
   if (!isKept) return table
   const filter = (cells: Cells): Cells => {
@@ -47,7 +47,7 @@ export function filterRows(table: Table, settings: Settings): Table {
   }
 }
 
-export function convertCells(table: Table, { columns = [], missing }: Settings): Table {
+export function convertCells(table: ColumnTable, { columns = [], missing }: Settings): ColumnTable {
   const declared = new DeclaredMissing(missing)
   const converted = [...table.columns].map(([name, cells]) => {
     const rules = columns.find((entry) => toLooseName(entry.name) === toLooseName(name))

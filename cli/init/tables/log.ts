@@ -6,7 +6,7 @@ import type { DatasetFields } from '../proposal.ts'
 import { markKept } from './given.ts'
 import { describeOrder, findClock, findSeries, getQuantile, type Order, type OrderRequest } from './order.ts'
 import { listSteps, type Profile } from './profile.ts'
-import { type Table, toCells } from './table.ts'
+import { type ColumnTable, toCells } from './table.ts'
 import { findColumn } from './target.ts'
 
 export interface LogColumns {
@@ -56,10 +56,10 @@ export function findLogColumns(
 
 /** Returns a column for each tag. Their cells do not form rows. */
 export function sortByTag(
-  long: Table,
+  long: ColumnTable,
   { tag, value }: LogColumns,
   settings: OrderRequest['settings'],
-): Table {
+): ColumnTable {
   const { columns, ...table } = long
   const [tags = [], values = []] = [tag, value].map(({ name }) => columns.get(name)?.first)
   const isKept = markKept(long, settings)

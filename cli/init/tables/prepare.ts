@@ -13,7 +13,7 @@ import { readSignature } from './match-model.ts'
 import type { Tables } from './propose.ts'
 import { readTable } from './read-table.ts'
 import { formatCsv, splitByColumn, splitEvenly } from './split.ts'
-import type { Table } from './table.ts'
+import type { ColumnTable } from './table.ts'
 import { withoutUnits } from './units.ts'
 import { proposeForFiles } from './propose-files.ts'
 import { findTwoRowHeader } from './two-row-header.ts'
@@ -87,9 +87,9 @@ export async function readTables(
   const plain = { label, budget, expandsArrays: isSplit }
   const header = await findTwoRowHeader(test ? [...all, test] : all, { ...located, ...plain })
   const location = { ...located, ...(header && { csv: { ...located.csv, ...header } }) }
-  const read = async (source: Source): Promise<Table> =>
+  const read = async (source: Source): Promise<ColumnTable> =>
     withoutUnits(await readTable(source, { ...location, ...plain }))
-  const nodes = new Map<string, Table>()
+  const nodes = new Map<string, ColumnTable>()
   for (const [node, source] of sources) nodes.set(node, await read(source))
   return { location, nodes, test: test && (await read(test)) }
 }
@@ -98,7 +98,7 @@ export async function readTables(
 function describeParts(
   fields: DatasetFields,
   { csv: { decimal, delimiter } = {}, rename }: Location,
-  whole: Table,
+  whole: ColumnTable,
 ): DatasetFields {
   const csv = {
     ...(decimal && { decimal }),
@@ -120,7 +120,7 @@ function split(
     testLink,
   }: { flags: Request; propose: (tables: Tables) => Proposal; testLink: readonly Entry[] },
 ): Prepared {
-  const [whole] = [...data.nodes.values()] as [Table]
+  const [whole] = [...data.nodes.values()] as [ColumnTable]
   const rewritesTest = FILE_FIELDS.some((field) => field !== 'files' && field in data.location)
   if (whole.isPartial || (rewritesTest && data.test?.isPartial))
     throw new Error(
@@ -156,7 +156,7 @@ function splitRows(
   { splitBy, nodes: count = 1 }: Request,
   propose: (tables: Tables) => Proposal,
 ) {
-  const [whole] = [...data.nodes.values()] as [Table]
+  const [whole] = [...data.nodes.values()] as [ColumnTable]
   if (splitBy !== undefined) {
     const nodes = splitByColumn(whole, splitBy)
     const proposal = propose({ ...data, nodes })

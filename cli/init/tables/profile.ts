@@ -7,7 +7,7 @@ import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { parseTimeOfDay, TimeParser, type TimeSettings } from '#data-readers/time/parse-time.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
-import type { Cells, Table } from './table.ts'
+import type { Cells, ColumnTable } from './table.ts'
 
 /** The kinds of columns, each with the reason to leave such a column out. */
 export const REASONS = {
@@ -73,7 +73,7 @@ export const formatCells = (texts: readonly string[]): string => formatList(text
 export const toNumber = (text: string): number => parseNumber(text)?.value ?? NaN
 
 /** The test set adds its values, because it is read with the same categories. */
-export function profileColumns(nodes: readonly Table[], test?: Table): Profile[] {
+export function profileColumns(nodes: readonly ColumnTable[], test?: ColumnTable): Profile[] {
   const tables = test ? [...nodes, test] : nodes
   const indexes = tables.map(
     ({ columns }) => new Map([...columns].map(([name, cells]) => [toLooseName(name), cells])),

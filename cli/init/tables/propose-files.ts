@@ -9,12 +9,12 @@ import type { Signature } from './match-model.ts'
 import { listNames, type Profile, profileColumns } from './profile.ts'
 import { proposeForTables, type Tables } from './propose.ts'
 import { proposeQuality, QUALITY_NAME } from './quality.ts'
-import type { Table } from './table.ts'
+import type { ColumnTable } from './table.ts'
 import { withoutUnits } from './units.ts'
 
 const profile = ({ nodes, test }: Tables): Profile[] => profileColumns([...nodes.values()], test)
 
-function mapTables(data: Tables, change: (table: Table) => Table): Tables {
+function mapTables(data: Tables, change: (table: ColumnTable) => ColumnTable): Tables {
   const nodes = new Map([...data.nodes].map(([node, table]) => [node, change(table)]))
   return { ...data, nodes, test: data.test && change(data.test) }
 }
@@ -49,7 +49,7 @@ export function proposeForFiles(data: Tables, request: Request, model: Signature
 }
 
 function noteFiltered({ nodes, test }: Tables, settings: Settings): string[] {
-  const describe = (tables: readonly Table[], rows: string): string[] => {
+  const describe = (tables: readonly ColumnTable[], rows: string): string[] => {
     const marks = tables.flatMap((table) => markKept(table, settings) ?? [])
     const count = marks.filter((isKept) => !isKept).length
     return marks.length > 0

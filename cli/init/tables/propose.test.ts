@@ -4,7 +4,7 @@ import { COMPILED_OPSET, writeModel } from '#training/onnx/write.ts'
 import { Random } from '#training/random.ts'
 import { readSignature, type Signature } from './match-model.ts'
 import { proposeForTables } from './propose.ts'
-import { type Table, toCells } from './table.ts'
+import { type ColumnTable, toCells } from './table.ts'
 import type { TargetFlags } from './target.ts'
 
 type Make = (row: number) => string | number
@@ -22,7 +22,7 @@ const isYes = (row: number): boolean => noise(1)(row) < 0.4
 const BASE = { x: noise(0), y: (row: number) => (isYes(row) ? 'yes' : 'no') }
 const STANDARD = { type: 'Standard' }
 
-function toTable(columns: Record<string, Make>, rows = ROWS): Table {
+function toTable(columns: Record<string, Make>, rows = ROWS): ColumnTable {
   const cells = Object.entries(columns).map(
     ([name, make]) => [name, toCells(Array.from({ length: rows }, (_, row) => String(make(row))))] as const,
   )

@@ -19,13 +19,13 @@ import {
   RARE_ROWS,
   REASONS,
 } from './profile.ts'
-import type { Table } from './table.ts'
+import type { ColumnTable } from './table.ts'
 import { chooseTarget, findColumn, proposeScoring, type Target, type TargetFlags } from './target.ts'
 import { declareUnits } from './units.ts'
 
 export interface Tables {
-  readonly nodes: ReadonlyMap<string, Table>
-  readonly test?: Table | undefined
+  readonly nodes: ReadonlyMap<string, ColumnTable>
+  readonly test?: ColumnTable | undefined
   readonly location: Location
   /** Set for a long table, whose columns here are its tags. */
   readonly order?: Order
@@ -262,7 +262,7 @@ function declareMissing(used: readonly Profile[], label: Profile | undefined): C
 function describeModel(
   inputs: readonly Input[],
   target: Target,
-  found: { tables: readonly Table[]; dropped: readonly string[] },
+  found: { tables: readonly ColumnTable[]; dropped: readonly string[] },
 ): Commented<ModelFields> {
   const { tables, dropped } = found
   const rows = sumBy(tables, (table) => table.rows)

@@ -16,7 +16,7 @@ import { type Source, withPath } from '../sources.ts'
 import { restoreClocks } from './clocks.ts'
 import { dropNonData } from './non-data.ts'
 import type { Location } from './locate.ts'
-import { type Cells, countValue, ELEMENT, MAX_VALUES, type Table } from './table.ts'
+import { type Cells, countValue, ELEMENT, MAX_VALUES, type ColumnTable } from './table.ts'
 
 export interface ReadOptions
   extends Pick<Location, 'files' | 'sqlite' | 'sheet'>, Pick<TableSettings, 'toRows' | 'csv' | 'rename'> {
@@ -95,11 +95,11 @@ class Tap extends KeyColumn {
 }
 
 /** A directory's table has the columns that all its files have, and those of its key=value directories. */
-export async function readTable({ path, isDirectory }: Source, options: ReadOptions): Promise<Table> {
+export async function readTable({ path, isDirectory }: Source, options: ReadOptions): Promise<ColumnTable> {
   const listed = isDirectory ? await withPath(path, listFiles(join(path, options.files ?? '*'))) : undefined
   const parts: FileReport[] = []
   let { kept, counted } = options.budget
-  let whole: Table | undefined
+  let whole: ColumnTable | undefined
   for (const file of listed?.files ?? [{ path, values: new Map<string, string>() }]) {
     if (whole?.isPartial) break
     const table = await withPath(file.path, readFile(file.path, { ...options, budget: { kept, counted } }))
@@ -129,7 +129,7 @@ export async function readLines(
   return Array.from({ length: MAX_LINES }, (_, row) => taps.map(({ cells }) => cells.first[row] ?? ''))
 }
 
-function describeOmissions(path: string, parts: readonly FileReport[], { columns }: Table): string[] {
+function describeOmissions(path: string, parts: readonly FileReport[], { columns }: ColumnTable): string[] {
   const lost = [...new Set(parts.flatMap(({ names }) => names))].filter((name) => !columns.has(name))
   const skipped = Object.entries(sumSkipped(parts.map((part) => part.skipped)))
   return [
@@ -148,7 +148,7 @@ function toSettings({ sqlite, sheet, toRows, csv, rename }: ReadOptions): TableS
   return { featureColumns: [], labelColumns: [], sqlite, sheet, toRows, csv, rename }
 }
 
-async function readFile(path: string, options: ReadOptions): Promise<Table & FileReport> {
+async function readFile(path: string, options: ReadOptions): Promise<ColumnTable & FileReport> {
   const { budget } = options
   const all = (await listColumns(path, options)).columns.filter(({ name }) => !options.omits?.(name))
   const byName = Map.groupBy(all, ({ element }) => element)
@@ -256,7 +256,7 @@ function groupArrays(names: readonly string[]): Named[] {
   })
 }
 
-function withConstants(table: Table, values: ReadonlyMap<string, string>): Table {
+function withConstants(table: ColumnTable, values: ReadonlyMap<string, string>): ColumnTable {
   const kept = [...table.columns.values()][0]?.first.length ?? 0
   const columns = new Map(table.columns)
   for (const [key, text] of values)
@@ -265,7 +265,7 @@ function withConstants(table: Table, values: ReadonlyMap<string, string>): Table
 }
 
 /** Reuses the cells of `whole`. */
-function append(whole: Table | undefined, part: Table): Table {
+function append(whole: ColumnTable | undefined, part: ColumnTable): ColumnTable {
   if (!whole) return part
   const shared = [...whole.columns].filter(([name]) => part.columns.has(name))
   for (const [name, { first, counts }] of shared) {

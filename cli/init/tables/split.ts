@@ -5,13 +5,13 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 import type { DatasetFields, Proposal } from '../proposal.ts'
 import { toNodeNames } from '../sources.ts'
 import { createParser } from './profile.ts'
-import { selectRows, shuffle, type Table } from './table.ts'
+import { selectRows, shuffle, type ColumnTable } from './table.ts'
 import { findColumn } from './target.ts'
 
 const MAX_NODES = 100
 
 /** The column itself is dropped. Rows without a value in it form a node too, so that none is lost. */
-export function splitByColumn(table: Table, wanted: string): Map<string, Table> {
+export function splitByColumn(table: ColumnTable, wanted: string): Map<string, ColumnTable> {
   const columns = [...table.columns].map(([name, cells]) => ({ name, cells }))
   const { name, cells } = findColumn('--split-by', wanted, columns)
   const groups = Map.groupBy(cells.first.keys(), (row) => cells.first[row] ?? '')
@@ -29,7 +29,11 @@ export function splitByColumn(table: Table, wanted: string): Map<string, Table> 
 }
 
 /** Keeps each group on one node. A single series is cut into periods, and other rows are dealt at random. */
-export function splitEvenly(table: Table, count: number, { dataset, model }: Proposal): Map<string, Table> {
+export function splitEvenly(
+  table: ColumnTable,
+  count: number,
+  { dataset, model }: Proposal,
+): Map<string, ColumnTable> {
   const keys = (dataset.fields.groupBy ?? []).map((name) => table.columns.get(name)?.first ?? [])
   const isSeries =
     dataset.fields.longForm !== undefined || model.fields.inputs?.some(({ window }) => window) === true
@@ -45,11 +49,11 @@ export function splitEvenly(table: Table, count: number, { dataset, model }: Pro
     for (const [at, unit] of shuffle(units).entries()) for (const row of unit) owners[row] = at % count
   }
   const parts = Map.groupBy(owners.keys(), (row) => owners[row])
-  const select = (node: number): Table => selectRows(table, parts.get(node) ?? [])
+  const select = (node: number): ColumnTable => selectRows(table, parts.get(node) ?? [])
   return new Map(Array.from({ length: count }, (_, node) => [`node-${node + 1}`, select(node)]))
 }
 
-function sortByTime({ rows, columns }: Table, time: DatasetFields['time']): number[] {
+function sortByTime({ rows, columns }: ColumnTable, time: DatasetFields['time']): number[] {
   const order = [...sequentialIndices(rows)]
   if (!time) return order
   const parser = createParser(time.column, time)
@@ -60,7 +64,7 @@ function sortByTime({ rows, columns }: Table, time: DatasetFields['time']): numb
   return order.sort((one, other) => (times[one] ?? 0) - (times[other] ?? 0))
 }
 
-export function formatCsv({ columns, rows, delimiter = ',' }: Table): string {
+export function formatCsv({ columns, rows, delimiter = ',' }: ColumnTable): string {
   const quote = (text: string): string =>
     /^[#%/]|["\r\n]/.test(text) || text.includes(delimiter) || (text === '' && delimiter === ' ')
       ? `"${text.replaceAll('"', '""')}"`

@@ -11,7 +11,7 @@ export interface Cells {
   readonly unit?: string | undefined
 }
 
-export interface Table {
+export interface ColumnTable {
   /** The number of rows that were read. */
   readonly rows: number
   readonly columns: ReadonlyMap<string, Cells>
@@ -48,7 +48,7 @@ export function toCells(first: string[]): Cells {
 }
 
 /** Requires a table that has kept all its cells. Values are counted on demand, because most parts are only written. */
-export function selectRows(table: Table, rows: readonly number[]): Table {
+export function selectRows(table: ColumnTable, rows: readonly number[]): ColumnTable {
   const select = (all: readonly string[]): Cells => {
     const first = rows.map((row) => all[row] ?? '')
     let counts: Cells['counts'] | undefined

@@ -1,7 +1,7 @@
 // Finds a unit that follows every number of a column, as in the exports of Grafana.
 import { removeUnit } from '#data-readers/table/column-rules.ts'
 import { isMissing } from '#data-readers/table/missing.ts'
-import { type Cells, countValue, type Table } from './table.ts'
+import { type Cells, countValue, type ColumnTable } from './table.ts'
 import type { Profile } from './profile.ts'
 import type { DatasetFields } from '../proposal.ts'
 
@@ -9,7 +9,7 @@ const WITH_UNIT = /^[-+]?\d[\d.,]*\s?([^\d\s.,]{1,16})$/
 /** Fewer values, such as 4G and 5G, are more likely categories. */
 const MIN_VALUES = 10
 
-export function withoutUnits(table: Table): Table {
+export function withoutUnits(table: ColumnTable): ColumnTable {
   return { ...table, columns: new Map([...table.columns].map(([name, cells]) => [name, withoutUnit(cells)])) }
 }
 

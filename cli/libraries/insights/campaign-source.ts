@@ -3,7 +3,7 @@ import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.t
 import { getRecordName, shortenUid } from '#crds/campaign-record/identity.ts'
 import type { Finding } from './finding.ts'
 import type { Campaign, Metadata } from './snapshot.ts'
-import type { Verdict } from './verdict/verdict.ts'
+import type { FederationVerdict } from './verdict/verdict.ts'
 
 export interface CampaignRecord {
   metadata: Metadata
@@ -26,7 +26,7 @@ export interface CampaignSource {
   campaign?: Campaign | undefined
   record?: CampaignRecord | undefined
   /** Only a local run or a simulation has its own. */
-  verdict?: Verdict | undefined
+  verdict?: FederationVerdict | undefined
   run?: KeptRunInfo | undefined
 }
 

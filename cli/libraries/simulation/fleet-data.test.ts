@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import type { Table } from '#data-readers/read.ts'
+import type { SampleTable } from '#data-readers/read.ts'
 import { getCandidates } from './candidates.ts'
 import type { DeviceParts } from './engine/device.ts'
 import { loadDeviceData, buildDevices } from './fleet-data.ts'
@@ -42,7 +42,7 @@ it('splits by a device column and excludes that column from the features', async
     ['x', 2],
     ['y', 4],
   ])
-  const table = (await new DeviceReader(fleet?.data ?? new Map(), undefined).read('x')) as Table
+  const table = (await new DeviceReader(fleet?.data ?? new Map(), undefined).read('x')) as SampleTable
   expect(table.featureColumns).toEqual(['a', 'b', 'c'])
   const own = [rows[0], rows[3]].map((row) => row?.split(',').slice(0, 3).map(Number))
   expect([...table.features]).toEqual(own.flat())

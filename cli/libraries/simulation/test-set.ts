@@ -4,7 +4,7 @@ import { basename, join, relative } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { findAbsentColumn } from '#data-readers/dataset-failure.ts'
 import { toDataReport } from '#data-readers/dataset.ts'
-import type { Table } from '#data-readers/read.ts'
+import type { SampleTable } from '#data-readers/read.ts'
 import { type DataReport, describeData, formatCounts } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
@@ -136,7 +136,7 @@ async function readTestSamples(
 async function readMarkedSamples(
   path: string,
   { unlabeled: _unlabeled, ...dataset }: NodeDataset,
-): Promise<Table | undefined> {
+): Promise<SampleTable | undefined> {
   if (dataset.featureColumns?.includes(MARK_COLUMN)) return undefined
   const columns = { labelColumns: [MARK_COLUMN], unusedColumns: dataset.labelColumns }
   for (const classes of [{ labelClasses: ['normal', 'anomaly'] }, {}]) {

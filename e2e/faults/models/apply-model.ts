@@ -7,7 +7,7 @@ import { waitFor } from '#e2e/cluster/wait.ts'
 import { describeStatus, getModel, type Ref, getRound } from '#e2e/product/campaign-status.ts'
 import type { Source } from './source.ts'
 
-export interface Verdict {
+export interface ApplyResult {
   readonly name: string
   readonly outcome: 'refused' | 'trained' | 'neither'
   /** The rejecting condition's message, or a status summary if the outcome is `neither`. */
@@ -63,7 +63,7 @@ export async function tryModel(
   cluster: Cluster,
   ref: Ref,
   { source, node, look }: { source: Source; node: string; look: () => Promise<void> },
-): Promise<Verdict> {
+): Promise<ApplyResult> {
   await apply(cluster, 'EdgeModel', ref, { source, serving: { nodeSelector: selectNode(node) } })
   await apply(cluster, 'FederatedRound', ref, campaignSpec(ref.name))
   const until = async <T>(what: string, attempt: () => Promise<T | undefined>): Promise<T> =>
@@ -81,7 +81,7 @@ export async function tryModel(
   return { name: ref.name, ...verdict }
 }
 
-async function readVerdict(cluster: Cluster, ref: Ref): Promise<Omit<Verdict, 'name'> | undefined> {
+async function readVerdict(cluster: Cluster, ref: Ref): Promise<Omit<ApplyResult, 'name'> | undefined> {
   const model = await getModel(cluster, ref)
   const admitted = model?.status?.conditions?.find(({ type }) => type === 'Admitted')
   if (admitted?.reason === 'ModelRefused') return { outcome: 'refused', message: admitted.message }

@@ -18,7 +18,7 @@ import { operatorToken, podToken } from '#hub/testing/fakes.ts'
 import { modelPlan, Scenario, until } from '#hub/testing/scenario.ts'
 import { startTestCompiler } from '#hub/testing/compiler.ts'
 
-export interface Verdict {
+export interface CompileResult {
   readonly name: string
   readonly outcome: 'refused' | 'trains'
   /** The rejection message. */
@@ -32,7 +32,7 @@ export async function tryModels(
   folder: string,
   names: readonly string[],
   limits: ModelCompilerOptions,
-): Promise<Verdict[]> {
+): Promise<CompileResult[]> {
   const fixture = await Scenario.start({
     compiler: startTestCompiler(limits),
     modelSource: {
@@ -43,7 +43,7 @@ export async function tryModels(
     await fixture.modelReady()
     const background = new BackgroundCampaign(fixture)
     await background.round()
-    const verdicts: Verdict[] = []
+    const verdicts: CompileResult[] = []
     for (const [index, name] of names.entries()) {
       const before = background.rounds
       const trial = tryModel(fixture, name, index)
@@ -56,7 +56,7 @@ export async function tryModels(
   }
 }
 
-type Outcome = Pick<Verdict, 'outcome' | 'message'>
+type Outcome = Pick<CompileResult, 'outcome' | 'message'>
 
 async function tryModel({ clients }: Scenario, name: string, index: number): Promise<Outcome> {
   const { control } = clients

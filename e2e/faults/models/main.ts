@@ -7,7 +7,7 @@ import { EXAMPLE, startCampaign } from '#e2e/product/campaign-namespace.ts'
 import { waitForRound } from '#e2e/product/campaign-status.ts'
 import { edgeNodes } from '#e2e/product/install.ts'
 import { runOnCluster } from '../on-cluster.ts'
-import { placeTrialData, tryModel, type Verdict } from './apply-model.ts'
+import { placeTrialData, tryModel, type ApplyResult } from './apply-model.ts'
 import { MODEL_FILES } from './files.ts'
 import { BackgroundCampaign } from './background-campaign.ts'
 import { restartsSince, countStarts } from './restarts.ts'
@@ -37,7 +37,7 @@ async function runSuite(cluster: Cluster, progress: Progress): Promise<{ rows: R
   })
   const starts = await countStarts(cluster)
   const background = new BackgroundCampaign(cluster, ref)
-  const verdicts: Verdict[] = []
+  const verdicts: ApplyResult[] = []
   for (const name of names) {
     const model = { namespace: NAMESPACE, name }
     const verdict = await withModelFile(cluster, model, async (source) =>
@@ -50,8 +50,8 @@ async function runSuite(cluster: Cluster, progress: Progress): Promise<{ rows: R
   return { rows: [...toRows(verdicts), background.row(), ...(await restartsSince(cluster, starts))] }
 }
 
-function toRows(verdicts: readonly Verdict[]): Row[] {
-  const count = (outcome: Verdict['outcome']): number =>
+function toRows(verdicts: readonly ApplyResult[]): Row[] {
+  const count = (outcome: ApplyResult['outcome']): number =>
     verdicts.filter((verdict) => verdict.outcome === outcome).length
   const neither = verdicts.filter(({ outcome }) => outcome === 'neither')
   return [

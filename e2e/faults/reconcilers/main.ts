@@ -11,7 +11,7 @@ import { startTestEnv } from './test-env.ts'
 import { getFamily, formatPlan, samplePlans, shuffle } from './plan.ts'
 import type { Family, Plan } from './plan.ts'
 import { allPlans, recordGoldenRuns, runPlans } from './run.ts'
-import type { Verdict } from './run.ts'
+import type { PlanResult } from './run.ts'
 import { SCENARIOS } from './scenarios.ts'
 
 const { values } = parseArgs({
@@ -84,9 +84,9 @@ function selectPlans(all: readonly Plan[]): Plan[] {
   return values.plans === undefined ? shuffle(named, seed) : samplePlans(named, Number(values.plans), seed)
 }
 
-function toRows(verdicts: readonly Verdict[], minutes: number): Row[] {
-  const byFamily = (family: Family): Verdict[] => verdicts.filter(({ plan }) => getFamily(plan) === family)
-  const countPassed = (some: readonly Verdict[]): number =>
+function toRows(verdicts: readonly PlanResult[], minutes: number): Row[] {
+  const byFamily = (family: Family): PlanResult[] => verdicts.filter(({ plan }) => getFamily(plan) === family)
+  const countPassed = (some: readonly PlanResult[]): number =>
     some.filter(({ hit, failure }) => hit && failure === undefined).length
   const familyRow = (name: string, family: Family, goal: number): Row => {
     const some = byFamily(family)

@@ -14,7 +14,7 @@ export interface Golden {
   trace: Trace
 }
 
-export interface Verdict {
+export interface PlanResult {
   plan: Plan
   /** Whether the fault fired. If not, the plan proved nothing. */
   hit: boolean
@@ -65,10 +65,10 @@ export interface RunOptions extends Timeouts {
   laboratory: TestEnv
   golden: readonly Golden[]
   /** Called with each verdict. Returning 'stop' skips the remaining plans. */
-  onVerdict: (verdict: Verdict) => 'continue' | 'stop'
+  onVerdict: (verdict: PlanResult) => 'continue' | 'stop'
 }
 
-export async function runPlans(plans: readonly Plan[], options: RunOptions): Promise<Verdict[]> {
+export async function runPlans(plans: readonly Plan[], options: RunOptions): Promise<PlanResult[]> {
   let isOver = false
   const verdicts = await mapOverLanes(options.laboratory, plans, async (plan, lane) => {
     if (isOver) return []
@@ -80,12 +80,12 @@ export async function runPlans(plans: readonly Plan[], options: RunOptions): Pro
 }
 
 /** Retries once if the fault did not fire, because timing decides whether some operations occur. */
-async function runPlan(plan: Plan, lane: Lane, options: RunOptions): Promise<Verdict> {
+async function runPlan(plan: Plan, lane: Lane, options: RunOptions): Promise<PlanResult> {
   const first = await runPlanOnce(plan, lane, options)
   return first.hit || first.failure !== undefined ? first : runPlanOnce(plan, lane, options)
 }
 
-async function runPlanOnce(plan: Plan, lane: Lane, options: RunOptions): Promise<Verdict> {
+async function runPlanOnce(plan: Plan, lane: Lane, options: RunOptions): Promise<PlanResult> {
   const { laboratory, golden, patienceMs, requestTimeoutMs } = options
   const states = golden.find(({ scenario }) => scenario === plan.scenario)?.states
   if (!states) throw new Error(`${formatPlan(plan)}: no golden run for scenario ${plan.scenario}`)

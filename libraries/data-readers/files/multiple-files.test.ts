@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { type Table, type TableOptions, readTable } from '../read.ts'
+import { type SampleTable, type TableOptions, readTable } from '../read.ts'
 import { getNoteTexts } from '../table/notes.ts'
 import { gatherInputs } from '../windows/inputs.ts'
 
@@ -24,7 +24,7 @@ afterEach(async () => {
 async function read(
   files: Readonly<Record<string, string | Buffer>>,
   options: Partial<TableOptions> = {},
-): Promise<Table> {
+): Promise<SampleTable> {
   for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content)
   return await readTable(join(folder, 'day-*.csv*'), ['y'], { ...LIMITS, ...options })
 }

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { type Table, type TableOptions, readTable } from '../read.ts'
+import { type SampleTable, type TableOptions, readTable } from '../read.ts'
 import { FORMATS } from '../formats/testing/files.ts'
 import { gatherInputs } from '../windows/inputs.ts'
 
@@ -31,8 +31,11 @@ async function write(files: Readonly<Record<string, string>>): Promise<void> {
   }
 }
 
-const read = async (pattern: string, options: Partial<TableOptions> = {}, label = 'y'): Promise<Table> =>
-  await readTable(join(folder, pattern), [label], { ...LIMITS, ...options })
+const read = async (
+  pattern: string,
+  options: Partial<TableOptions> = {},
+  label = 'y',
+): Promise<SampleTable> => await readTable(join(folder, pattern), [label], { ...LIMITS, ...options })
 
 describe.each(Object.entries(FORMATS))('key=value partitions of %s files', (_, writeColumns) => {
   beforeEach(async () => {

@@ -6,7 +6,7 @@ import * as z from 'zod'
 import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
 
 import type { EncodedFile } from './encoded-files.ts'
-import type { Verdict } from './sample-codec.ts'
+import type { FileVerdict } from './sample-codec.ts'
 
 export const DIGEST_BYTES = 32
 /** Bytes per file: the hash of its name, its stamp, its digest and its verdict. */
@@ -68,11 +68,11 @@ export class FileIndex {
     return toContentHash(this.#digests, file * DIGEST_BYTES)
   }
 
-  getVerdict(file: number): Verdict {
+  getVerdict(file: number): FileVerdict {
     return this.header.verdicts[this.#verdicts[file] as number] ?? {}
   }
 
-  setVerdict(file: number, { reason, detail: given }: Verdict): void {
+  setVerdict(file: number, { reason, detail: given }: FileVerdict): void {
     const { verdicts } = this.header
     const detail = verdicts.length < MAX_VERDICTS ? given : undefined
     const known = verdicts.findIndex((verdict) => verdict.reason === reason && verdict.detail === detail)

@@ -8,7 +8,7 @@ import type { Decoded } from '../media/preprocessor.ts'
 import type { EncodedFiles } from './encoded-files.ts'
 import { DIGEST_BYTES, type FileIndex, computeFileDigest, toContentHash } from './file-index.ts'
 import { HashMap } from './hash.ts'
-import type { SampleCodec, Verdict } from './sample-codec.ts'
+import type { SampleCodec, FileVerdict } from './sample-codec.ts'
 
 /** One file decodes in a library thread while another is resized. More would only add memory. */
 const CONCURRENCY = 2
@@ -53,7 +53,7 @@ export class Records {
   }
 
   /** Reads the file. If it is usable, sets its digest and passes its record to `use`, which must not keep it. */
-  async load(file: number, use?: (record: Uint8Array) => void): Promise<Verdict> {
+  async load(file: number, use?: (record: Uint8Array) => void): Promise<FileVerdict> {
     const { codec, cache, onDecode } = this.#options
     if (++this.#loads % FILES_PER_COLLECTION === 0) collectGarbage()
     const content = await this.files.read(file)

@@ -11,7 +11,7 @@ import type { EncodedFile } from './encoded-files.ts'
 import type { MaskColors } from '../media/mask.ts'
 
 /** The result of decoding a file. Its texts come from fixed sets, so they may leave the node. */
-export interface Verdict {
+export interface FileVerdict {
   /** Absent if the file is usable. */
   readonly reason?: SkipReason | undefined
   readonly detail?: string | undefined
@@ -61,7 +61,7 @@ export class SampleCodec {
   }
 
   /** Returns a verdict if the file is at fault. */
-  async decode({ bytes, mask }: EncodedFile): Promise<Decoded | Verdict> {
+  async decode({ bytes, mask }: EncodedFile): Promise<Decoded | FileVerdict> {
     const decoded = await this.input.decode(bytes).catch(toVerdict)
     if (!('record' in decoded) || !this.#mask || !mask) return decoded
     const classes = await this.#mask.decode(mask).catch(toVerdict)
@@ -75,7 +75,7 @@ export class SampleCodec {
   }
 
   /** Describes a usable record. */
-  describe(record: Uint8Array): Verdict {
+  describe(record: Uint8Array): FileVerdict {
     return { detail: this.input.getAdjustment(record.subarray(0, this.input.recordBytes)) }
   }
 
@@ -114,7 +114,7 @@ export function listMaskLabels({ classes = Infinity, ignored = [], colors }: Mas
   })
 }
 
-export function toVerdict(error: unknown): Verdict {
+export function toVerdict(error: unknown): FileVerdict {
   if (!(error instanceof MediaError)) throw error
   return { reason: REASONS[error.reason], detail: error.message }
 }

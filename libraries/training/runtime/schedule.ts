@@ -3,7 +3,7 @@
  * Linear would reach their minimum only after the last round (as in torch.optim.lr_scheduler).
  */
 import * as z from 'zod'
-import { choiceSchema, type Table } from '../choice.ts'
+import { choiceSchema, type ChoiceTable } from '../choice.ts'
 
 /** The smallest normal float32. Graphs take the rate as float32, where smaller values lose precision and underflow. */
 export const MIN_LEARNING_RATE = 2 ** -126
@@ -32,7 +32,7 @@ export const SCHEDULES = {
   /** Cosine annealing (Loshchilov and Hutter, 2017). */
   Cosine: { parameters: { minimumFactor } },
   Linear: { parameters: { minimumFactor } },
-} as const satisfies Table
+} as const satisfies ChoiceTable
 
 export const warmupRounds = z
   .int()

@@ -15,7 +15,7 @@ import { deleteAllPods } from '../deletion.ts'
 import { findLostProgress } from '../restore/restore.ts'
 import type { Situation } from '../situation.ts'
 import type { Action, Decision, Observation } from '../types.ts'
-import { assessBudgets, countStored, type Reservation, type Verdict } from './assess.ts'
+import { assessBudgets, countStored, type Reservation, type BudgetVerdict } from './assess.ts'
 import { charge, isPaid, syncWithHub } from './position.ts'
 
 const NO_PERMIT = { run: '', round: 0 }
@@ -55,7 +55,7 @@ function isReleaseDue({ campaign }: Observation, { kind }: Situation, state: Cam
   return kind === 'running' && state.awaitedPermit !== undefined
 }
 
-function needsRaise({ reservations, isRejected }: Verdict): boolean {
+function needsRaise({ reservations, isRejected }: BudgetVerdict): boolean {
   return !isRejected && reservations.some((each) => each.entry.reserved > countStored(each))
 }
 

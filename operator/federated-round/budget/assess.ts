@@ -21,7 +21,7 @@ export interface Reservation {
   entry: Entry
 }
 
-export interface Verdict {
+export interface BudgetVerdict {
   /** BudgetAvailable. Undefined if neither a budget nor a guarantee is involved. */
   condition: ConditionState | undefined
   /** Whether the working round is paid for or reserved in every budget. */
@@ -43,14 +43,14 @@ interface Demand extends Reservation {
 export const hasStarted = ({ hub }: Observation): boolean =>
   hub.kind === 'known' && hub.state.current !== undefined
 
-const denied = (reason: ConditionState['reason'], message: string): Verdict => ({
+const denied = (reason: ConditionState['reason'], message: string): BudgetVerdict => ({
   condition: { status: 'False', reason, message },
   mayProceed: false,
   reservations: [],
 })
 
 /** Undefined while the hub is unreachable. */
-export const assessBudgets = memoize((observed: Observation): Verdict | undefined => {
+export const assessBudgets = memoize((observed: Observation): BudgetVerdict | undefined => {
   const { campaign, hub, budgets: { items, problem } = { items: [] } } = observed
   if (hub.kind !== 'known') return undefined
   if (problem !== undefined)
@@ -70,7 +70,10 @@ function describeUnlimited({ spec }: FederatedRound): ConditionState | undefined
   return spec.privacy?.guarantee && { status: 'True', ...campaignProblem('NotLimited', spec.dataset) }
 }
 
-function findMissingGuarantee({ spec }: FederatedRound, budgets: readonly Budget[]): Verdict | undefined {
+function findMissingGuarantee(
+  { spec }: FederatedRound,
+  budgets: readonly Budget[],
+): BudgetVerdict | undefined {
   const type = spec.privacy?.guarantee?.type
   const budget = budgets.find((each) => type === undefined || !isAdmitted(type, each.spec.protects))
   if (!budget) return undefined
@@ -86,7 +89,7 @@ function findMissingGuarantee({ spec }: FederatedRound, budgets: readonly Budget
   )
 }
 
-function reserve(observed: Observation, state: CampaignState, budgets: readonly Budget[]): Verdict {
+function reserve(observed: Observation, state: CampaignState, budgets: readonly Budget[]): BudgetVerdict {
   const { campaign } = observed
   const fresh = createEntry(campaign, getRevision(observed))
   // The guarantee is unreachable, which fails the campaign.

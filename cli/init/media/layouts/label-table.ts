@@ -7,7 +7,7 @@ import type { Settings } from '../../settings.ts'
 import { convertCells } from '../../tables/given.ts'
 import { type Profile, profileColumns } from '../../tables/profile.ts'
 import { type ReadOptions, readTable } from '../../tables/read-table.ts'
-import type { Table } from '../../tables/table.ts'
+import type { ColumnTable } from '../../tables/table.ts'
 import { toBoxes } from './boxes.ts'
 import { isTable, type Layout, type Listing, listTopDirectories, toStem } from './layout.ts'
 import { readClassFolders } from './class-folders.ts'
@@ -59,7 +59,7 @@ function isIncidental(listing: Listing, file: string, { table, labels, count = 0
   return table !== undefined && !hasClasses && !isNumeric
 }
 
-function describeLabel(table: Table | undefined, fileColumn: string | undefined) {
+function describeLabel(table: ColumnTable | undefined, fileColumn: string | undefined) {
   const { label, isNamed } = guessLabel(
     profileColumns(table ? [table] : []).filter(({ name }) => name !== fileColumn),
   )
@@ -67,11 +67,11 @@ function describeLabel(table: Table | undefined, fileColumn: string | undefined)
   return { isNamed, hasClasses, isNumeric: label?.isNumeric }
 }
 
-export async function readCells(path: string, options: Partial<ReadOptions> = {}): Promise<Table> {
+export async function readCells(path: string, options: Partial<ReadOptions> = {}): Promise<ColumnTable> {
   return await readTable({ path, isDirectory: options.files !== undefined }, { ...READING, ...options })
 }
 
-async function readAsGiven(path: string, settings: Settings): Promise<Table> {
+async function readAsGiven(path: string, settings: Settings): Promise<ColumnTable> {
   const { csv, sheet, rename } = settings
   return convertCells(await readCells(path, { csv, rename, ...(sheet && { sheet }) }), settings)
 }
@@ -119,7 +119,7 @@ function looksLikeClasses({ isNumeric, values }: Profile): boolean {
 }
 
 /** Returns the columns that name many of the files, the most likely first. An extension is the best evidence. */
-function rankFileColumns(table: Table, media: readonly string[]): string[] {
+function rankFileColumns(table: ColumnTable, media: readonly string[]): string[] {
   const stems = new Set(media.map(toStem))
   const columns = [...table.columns].map(([name, { first }]) => {
     const cells = first.filter((cell) => stems.has(toStem(cell)))

@@ -4,7 +4,7 @@ import { removeMediaExtension } from '#data-readers/folders/file-names.ts'
 import type { Files } from '#data-readers/folders/labels/labeled-files.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import type { Settings } from '../../settings.ts'
-import type { Table } from '../../tables/table.ts'
+import type { ColumnTable } from '../../tables/table.ts'
 
 /** The names are paths below the directory, with `/` as the separator. */
 export interface Listing {
@@ -26,7 +26,7 @@ export interface Layout {
   readonly count?: number
   /** With class directories: the class of each file that is in one. */
   readonly parents?: readonly string[]
-  readonly table?: Table
+  readonly table?: ColumnTable
   /** The file of each row of the table. Default: the cells of `labels.fileColumn`. */
   readonly rowFiles?: readonly string[]
   /** The label's column, classes and ignored values, as far as the layout declares them. */

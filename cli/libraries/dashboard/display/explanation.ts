@@ -2,7 +2,7 @@
 import { describeInputs } from '#insights/verdict/describe-inputs.ts'
 import type { TwoClasses } from '#insights/verdict/explanation.ts'
 import { SAMPLES } from '#insights/verdict/format.ts'
-import type { Verdict } from '#insights/verdict/verdict.ts'
+import type { FederationVerdict } from '#insights/verdict/verdict.ts'
 import { truncateMiddle } from '#util/text/shorten.ts'
 import { formatShare } from './format.ts'
 import { createDisclosure, createTable, element, type Markup } from './markup.ts'
@@ -19,7 +19,7 @@ export interface Figure {
   notes?: readonly string[]
 }
 
-export function createInputsFigure(verdict: Verdict): Figure | undefined {
+export function createInputsFigure(verdict: FederationVerdict): Figure | undefined {
   const inputs = describeInputs(verdict)
   if (!inputs) return undefined
   const largest = Math.max(...inputs.rows.map(({ importance }) => importance))
@@ -46,7 +46,7 @@ export function createInputsFigure(verdict: Verdict): Figure | undefined {
 
 /** The matrix of the test set only stands in for the campaign's own. */
 export function listErrorFigures(
-  { explanation = {}, scoredOn, seeds }: Verdict,
+  { explanation = {}, scoredOn, seeds }: FederationVerdict,
   hasOwnMatrix: boolean,
 ): Figure[] {
   const { twoClasses, confusion } = explanation

@@ -1,6 +1,6 @@
 // Lays out a verdict for the campaign page and the report: the overall scores, and a table with a plot in each row.
 import { type ColumnKey, describeBaseline, describeVerdict } from '#insights/verdict/describe.ts'
-import type { Scores, Verdict } from '#insights/verdict/verdict.ts'
+import type { Scores, FederationVerdict } from '#insights/verdict/verdict.ts'
 
 /** In drawing order. The start is often so bad that it would squeeze the others together. */
 const PLOTTED = ['baseline', 'alone', 'federated'] as const
@@ -37,7 +37,7 @@ export interface VerdictView {
   notes: readonly string[]
 }
 
-export function createVerdictView(verdict: Verdict): VerdictView {
+export function createVerdictView(verdict: FederationVerdict): VerdictView {
   const { sentence, caption, columns, rows, nextStep = [], notes } = describeVerdict(verdict)
   const { nodes } = verdict.seeds ?? verdict
   const lines = rows.map((row) => row.scores)
@@ -64,7 +64,7 @@ export function createVerdictView(verdict: Verdict): VerdictView {
 
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
-function listScoreLabels(verdict: Verdict): [ColumnKey, label: string, note: string][] {
+function listScoreLabels(verdict: FederationVerdict): [ColumnKey, label: string, note: string][] {
   return [
     ['baseline', 'Baseline', capitalize(describeBaseline(verdict))],
     ['start', 'Starting version', 'Before round 1'],
@@ -76,7 +76,7 @@ function listScoreLabels(verdict: Verdict): [ColumnKey, label: string, note: str
 }
 
 /** All rows share one axis, on which better is to the right. */
-function plotScores(scores: Scores, all: readonly Scores[], better: Verdict['better']): Shape[] {
+function plotScores(scores: Scores, all: readonly Scores[], better: FederationVerdict['better']): Shape[] {
   const values = all.flatMap((each) => PLOTTED.flatMap((mark) => each[mark] ?? []))
   const low = Math.min(...values)
   const high = Math.max(...values)

@@ -1,7 +1,7 @@
 // A comparison of campaigns, as plain JSON. Lists named `values` are in the order of `campaigns`.
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import type { Curve } from '../curve.ts'
-import type { Verdict } from '../verdict/verdict.ts'
+import type { FederationVerdict } from '../verdict/verdict.ts'
 
 export const MAX_COMPARED = 10
 
@@ -34,7 +34,7 @@ export interface ComparedCampaign {
   /** The metrics of a trivial predictor. */
   baseline?: { type: string; metrics: Record<string, number> } | undefined
   /** Absent until a round has been evaluated. */
-  verdict?: Verdict | undefined
+  verdict?: FederationVerdict | undefined
   /** The confusion matrix that the nodes measured, and its round. */
   confusion?:
     | (Pick<EvaluationStatus, 'round' | 'coverage'> & { rows: NonNullable<EvaluationStatus['confusion']> })

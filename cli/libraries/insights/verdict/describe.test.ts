@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { describeVerdict } from './describe.ts'
-import { Verdict, type NodeScores, type Scores, type ShownVerdict } from './verdict.ts'
+import { FederationVerdict, type NodeScores, type Scores, type ShownVerdict } from './verdict.ts'
 
 const CLEAR = { value: 0.4, margin: 0.05 }
 
@@ -200,8 +200,7 @@ describe('the table', () => {
 
 it('rejects scores that privacy protects when a verdict is stored', () => {
   const facts = verdict(scores(0.8, 0.03))
-  expect([true, false].map((isStorable) => Verdict.safeParse({ ...facts, isStorable }).success)).toEqual([
-    true,
-    false,
-  ])
+  expect(
+    [true, false].map((isStorable) => FederationVerdict.safeParse({ ...facts, isStorable }).success),
+  ).toEqual([true, false])
 })

@@ -6,7 +6,7 @@ import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import { sum } from '#util/sum.ts'
 import type { CampaignSource } from '../campaign-source.ts'
 import { getMetric } from '../curve.ts'
-import type { NotCompared, ShownVerdict, Verdict } from './verdict.ts'
+import type { NotCompared, ShownVerdict, FederationVerdict } from './verdict.ts'
 
 type Spec = Partial<FederatedRoundSpec>
 type Result = Pick<EvaluationStatus, 'metrics' | 'metricError' | 'coverage' | 'baseline' | 'withheld'> & {
@@ -28,7 +28,7 @@ export function chooseMetric({ until, evaluation }: Spec, available: readonly st
 export function summarizeCampaign(
   source: CampaignSource,
   notCompared: NotCompared = 'Cluster',
-): Verdict | undefined {
+): FederationVerdict | undefined {
   const { campaign, record } = source
   const spec = campaign?.spec ?? record?.spec.campaign.spec ?? {}
   const result = findResult(source)
@@ -58,21 +58,21 @@ export function summarizeCampaign(
 }
 
 /** Replaces scores that `privacy` protects with those that the campaign has released. */
-export function toStorable(verdict: ShownVerdict, source: CampaignSource): Verdict | undefined {
+export function toStorable(verdict: ShownVerdict, source: CampaignSource): FederationVerdict | undefined {
   if (verdict.isStorable) return { ...verdict, isStorable: true }
   if (verdict.scoredOn !== 'TestSet') return summarizeCampaign(source, 'Private')
   const { seeds } = verdict
   return { ...dropOwnScores(verdict), ...(seeds && { seeds: dropOwnScores(seeds) }), isStorable: true }
 }
 
-function dropOwnScores<Table extends Pick<Verdict, 'nodes'>>(table: Table): Table {
+function dropOwnScores<Table extends Pick<FederationVerdict, 'nodes'>>(table: Table): Table {
   return { ...table, nodes: table.nodes.map(({ own: _own, ...onTestSet }) => onTestSet) }
 }
 
 function describeTask(
   spec: Spec,
   notCompared: NotCompared,
-): Pick<Verdict, 'scoredOn' | 'notCompared' | 'isPersonal'> {
+): Pick<FederationVerdict, 'scoredOn' | 'notCompared' | 'isPersonal'> {
   if (getTaskType(spec) !== 'Training') return { scoredOn: 'Nodes', notCompared: 'NoTraining' }
   if (getContainerTrainer(spec)) return { scoredOn: 'Nodes', notCompared: 'ContainerTrainer' }
   return { scoredOn: 'HeldOut', notCompared, ...(spec.personalization && { isPersonal: true }) }

@@ -56,7 +56,7 @@ const Seeds = z.object({
 })
 export type Seeds = z.output<typeof Seeds>
 
-export const Verdict = z.object({
+export const FederationVerdict = z.object({
   formatVersion: z.literal(1),
   /** See ShownVerdict. */
   isStorable: z.literal(true),
@@ -106,11 +106,11 @@ export const Verdict = z.object({
     ])
     .optional(),
 })
-export type Verdict = z.output<typeof Verdict>
-export type NotCompared = NonNullable<Verdict['notCompared']>
+export type FederationVerdict = z.output<typeof FederationVerdict>
+export type NotCompared = NonNullable<FederationVerdict['notCompared']>
 
 /**
  * Under `privacy`, scores on the nodes' own samples are not storable: only the terminal may show them. Records, reports
- * and exports take a Verdict, whose type and schema both reject such scores.
+ * and exports take a FederationVerdict, whose type and schema both reject such scores.
  */
-export type ShownVerdict = Omit<Verdict, 'isStorable'> & { isStorable: boolean }
+export type ShownVerdict = Omit<FederationVerdict, 'isStorable'> & { isStorable: boolean }

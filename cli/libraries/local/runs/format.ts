@@ -3,7 +3,7 @@
 import * as z from 'zod'
 import { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { type Finding, SEVERITIES } from '#insights/finding.ts'
-import { Verdict } from '#insights/verdict/verdict.ts'
+import { FederationVerdict } from '#insights/verdict/verdict.ts'
 import { formatVersion } from '#util/files/format-version.ts'
 
 const text = z.string()
@@ -37,7 +37,7 @@ const StoredRecord = CampaignRecordSpec.extend({
 const KeptCampaign = z.object({
   namespace: text,
   record: StoredRecord,
-  verdict: Verdict.optional(),
+  verdict: FederationVerdict.optional(),
   notice: text.optional(),
   findings: z.array(StoredFinding),
 })

@@ -2,7 +2,7 @@
 import { buildRecord } from '#crds/campaign-record/build.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
 import { endedWith, FIRST_ROUND_MS, loggedRound, recordedCampaign } from '#crds/testing/records.ts'
-import type { Verdict } from '#insights/verdict/verdict.ts'
+import type { FederationVerdict } from '#insights/verdict/verdict.ts'
 import type { KeptCampaign, KeptRun } from '../runs/format.ts'
 
 const score = (alone: number, federated: number) => ({
@@ -15,7 +15,7 @@ const score = (alone: number, federated: number) => ({
   overBaseline: { value: federated - 0.6, margin: 0.04 },
 })
 
-export const VERDICT: Verdict = {
+export const VERDICT: FederationVerdict = {
   formatVersion: 1,
   isStorable: true,
   metric: 'accuracy',

@@ -3,7 +3,7 @@
 import { type EncodedFiles, selectFiles } from '#data-readers/folders/encoded-files.ts'
 import { FileSet } from '#data-readers/folders/file-set.ts'
 import { FileStore } from '#data-readers/folders/file-store.ts'
-import type { Table } from '#data-readers/read.ts'
+import type { SampleTable } from '#data-readers/read.ts'
 import type { SampleSet } from '#data-readers/sample-set.ts'
 import { selectSamples } from '#data-readers/windows/select.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
@@ -26,7 +26,7 @@ export class DeviceReader {
   readonly #cache: RecordCache | undefined
   readonly #files = new Map<ListedFiles, EncodedFiles>()
   readonly #stores = new Map<string, FileStore>()
-  readonly #tables = new Map<string, Table>()
+  readonly #tables = new Map<string, SampleTable>()
   #keptBytes = 0
 
   constructor(data: ReadonlyMap<string, DeviceData>, cache: RecordCache | undefined) {
@@ -34,7 +34,7 @@ export class DeviceReader {
     this.#cache = cache
   }
 
-  async read(device: string): Promise<Table | SampleSet> {
+  async read(device: string): Promise<SampleTable | SampleSet> {
     const data = this.#data.get(device)
     if (!data) throw new Error(`unknown device ${device}`)
     if ('reason' in data) throw new TrainingFailure(data.reason, data.message)
@@ -47,7 +47,7 @@ export class DeviceReader {
     return new FileSet(rows ? selectFiles(files, rows) : files, table.folders[0], { store })
   }
 
-  #select(device: string, table: Table, rows: Uint32Array): Table {
+  #select(device: string, table: SampleTable, rows: Uint32Array): SampleTable {
     const kept = this.#tables.get(device)
     if (kept) return kept
     const selected = selectSamples(table, rows)

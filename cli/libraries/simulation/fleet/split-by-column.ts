@@ -1,7 +1,7 @@
 // Assigns rows to devices by a column of the data file. The training pod's reader reads that column together with the
 // samples. Every file format therefore works, and a skipped row cannot shift the assignment.
 import { access } from 'node:fs/promises'
-import type { Table } from '#data-readers/read.ts'
+import type { SampleTable } from '#data-readers/read.ts'
 import { KeyColumn } from '#data-readers/table/key-column.ts'
 import { withFileErrors } from '#util/files/bounded.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
@@ -9,7 +9,7 @@ import { FleetError, MAX_DEVICES } from './fleet.ts'
 import { readSharedTable } from './tables.ts'
 
 interface PartitionedTable {
-  readonly table: Table
+  readonly table: SampleTable
   /** Row indices by device. */
   readonly rows: ReadonlyMap<string, Uint32Array>
 }

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import type { z } from 'zod'
 import { toDataReport } from '#data-readers/dataset.ts'
-import { readTable, type Table, type TableOptions } from '#data-readers/read.ts'
+import { readTable, type SampleTable, type TableOptions } from '#data-readers/read.ts'
 import { concatenateStarts } from '#data-readers/windows/inputs.ts'
 import { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { TrainingFailure, type FailureReason } from '#federation/wire/training-failures.ts'
@@ -16,7 +16,7 @@ import { resolveDatasetPath } from '#local/device-data.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { type ListedFiles, listFolders } from './listed-files.ts'
 
-export type SharedData = Table | ListedFiles
+export type SharedData = SampleTable | ListedFiles
 
 export interface DeviceRows {
   readonly table: SharedData
@@ -30,7 +30,7 @@ export type DeviceData = DeviceRows | { readonly reason: FailureReason; readonly
 export async function readColumns(
   path: string,
   { labelColumns, ...model }: Candidate['dataset'],
-): Promise<Table> {
+): Promise<SampleTable> {
   return await readTable(path, labelColumns, { maximumBytes: 2 ** 30, maximumRows: 10_000_000, ...model })
 }
 
@@ -39,7 +39,7 @@ export async function readSharedTable(
   path: string,
   { unusedColumns, ...dataset }: Candidate['dataset'] & Pick<TableOptions, 'unusedColumns'>,
   key?: KeyColumn,
-): Promise<Table> {
+): Promise<SampleTable> {
   const configuration = toConfiguration(path, dataset)
   const table = await readTable(path, dataset.labelColumns, {
     ...configuration,
@@ -93,7 +93,7 @@ export async function readSharedData(
     throw new TrainingFailure('DatasetUnreadable', 'no data found; expected a directory under data/')
   const configure = (path: string): DatasetConfiguration => toConfiguration(path, dataset)
   if (hasFiles(dataset)) return await listFolders([configure(first), ...others.map(configure)])
-  const tables = [await readSharedTable(first, dataset)] as [Table, ...Table[]]
+  const tables = [await readSharedTable(first, dataset)] as [SampleTable, ...SampleTable[]]
   for (const path of others) tables.push(await readSharedTable(path, dataset))
   return others.length === 0 ? tables[0] : combineTables(tables)
 }
@@ -106,7 +106,7 @@ function formatIssues({ issues }: z.ZodError): string {
   return issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ')
 }
 
-function combineTables(tables: readonly [Table, ...Table[]]): Table {
+function combineTables(tables: readonly [SampleTable, ...SampleTable[]]): SampleTable {
   const [first] = tables
   const other = tables.find(({ featureColumns }) => featureColumns.join() !== first.featureColumns.join())
   if (other)
@@ -142,7 +142,7 @@ function combineTables(tables: readonly [Table, ...Table[]]): Table {
 
 /** Each file numbers its own rows, so the numbers are interleaved to keep them distinct. */
 function concatenateRows(
-  tables: readonly Table[],
+  tables: readonly SampleTable[],
   key: 'labelRows' | 'readingRows' | 'featureRows',
 ): number[] {
   return tables.flatMap((table, file) => Array.from(table[key] ?? [], (row) => row * tables.length + file))

@@ -1,5 +1,5 @@
 // What the signs look at: one node's rows as its reader returned them, and the samples that they became.
-import type { Table } from '#data-readers/read.ts'
+import type { SampleTable } from '#data-readers/read.ts'
 import { expandArrays } from '#data-readers/table/arrays.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import type { Rows } from '#data-readers/table/table.ts'
@@ -9,7 +9,7 @@ export interface NodeTable {
   readonly node: string
   readonly dataset: NodeDataset
   readonly rows: Rows
-  readonly samples: Table
+  readonly samples: SampleTable
 }
 
 export interface Column {

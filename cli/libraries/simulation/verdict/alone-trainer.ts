@@ -10,7 +10,7 @@ import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
 import { type EvaluationSettings, isBetter } from '#federation/metrics/settings.ts'
 import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import type { Inputs } from '#insights/verdict/explanation.ts'
-import type { Verdict } from '#insights/verdict/verdict.ts'
+import type { FederationVerdict } from '#insights/verdict/verdict.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { RecordCache } from '#util/cache/record-cache.ts'
 import { getErrorMessage } from '#util/errors.ts'
@@ -61,7 +61,7 @@ export interface Scored {
   readonly scoredOn: 'TestSet' | 'HeldOut'
   readonly samples: number
   readonly arePeriods: boolean
-  readonly weights?: Verdict['weights']
+  readonly weights?: FederationVerdict['weights']
   /** One evaluation for each block. `unweighted` counts the samples of each class. */
   readonly blocks: Readonly<Record<'start' | 'alone' | 'federated' | 'unweighted', readonly NodeEvaluation[]>>
 }

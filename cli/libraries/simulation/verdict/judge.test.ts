@@ -7,7 +7,7 @@ import { expect, it } from 'vitest'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
 import { toStorable } from '#insights/verdict/from-campaign.ts'
-import { type ShownVerdict, Verdict } from '#insights/verdict/verdict.ts'
+import { type ShownVerdict, FederationVerdict } from '#insights/verdict/verdict.ts'
 import { sum } from '#util/sum.ts'
 import type { RunResult } from '../engine/engine.ts'
 import { prepareSimulation } from '../prepare.ts'
@@ -48,7 +48,7 @@ it('scores the rows that the nodes held out, and says what it cannot compare', a
     },
   })
   const { evaluation: result, initial } = best?.run.round.status ?? {}
-  const { overall, nodes, metric } = Verdict.parse(best?.verdict)
+  const { overall, nodes, metric } = FederationVerdict.parse(best?.verdict)
   expect([metric, overall.samples, overall.baseline]).toEqual(['auc', 80, 0.5])
   expect(overall.federated).toBeCloseTo(result?.metrics['auc'] ?? NaN, 5)
   expect(overall.start).toBeCloseTo(initial?.metrics['auc'] ?? NaN, 5)
@@ -78,7 +78,7 @@ it("scores each node on its own rows beside a test set, and rebuilds the campaig
     },
   })
   const { global: plain, ...personal } = all
-  const { nodes, overall, explanation } = Verdict.parse(plain?.verdict)
+  const { nodes, overall, explanation } = FederationVerdict.parse(plain?.verdict)
   expect([overall.samples, ...nodes.map(({ own }) => own?.samples)]).toEqual([200, 50, 30, undefined])
   expect(explanation?.inputs).toMatchObject({ samples: 200, shuffles: 10, total: 3 })
   const [first, second] = explanation?.inputs?.ranked ?? []
@@ -107,7 +107,7 @@ it('explains the model of a single node, which has nothing to compare', async ()
     one: { evaluation, participants: { profiles: ['gateway'] }, completion: { minUpdates: 1 } },
   }
   const { one } = await judge({ data: { a: 100 }, test: 200, rounds })
-  const { notCompared, scoredOn, explanation } = Verdict.parse(one?.verdict)
+  const { notCompared, scoredOn, explanation } = FederationVerdict.parse(one?.verdict)
   expect([notCompared, scoredOn, explanation?.inputs?.samples]).toEqual(['OneNode', 'HeldOut', 50])
   expect(explanation?.inputs?.ranked[0]?.name).toBe('input 1')
 })
@@ -127,8 +127,8 @@ it('repeats only the rounds that a node trained in, for at most eight nodes', as
   const alone = sampled?.verdict?.nodes.flatMap((node) => node.alone ?? []) ?? []
   expect(alone).toHaveLength(2)
   expect(alone).toContainEqual(expect.closeTo(sampled?.run.rounds[0]?.test?.['auc'] ?? NaN, 6))
-  expect(Verdict.safeParse(all?.verdict).success).toBe(false)
-  const stored = Verdict.parse(toStorable(all!.verdict!, { campaign: all!.run.round }))
+  expect(FederationVerdict.safeParse(all?.verdict).success).toBe(false)
+  const stored = FederationVerdict.parse(toStorable(all!.verdict!, { campaign: all!.run.round }))
   const { overall, nodes, omittedNodes, scoredOn, explanation } = stored
   expect([all?.verdict?.nodes[0]?.own?.samples, nodes.some(({ own }) => own)]).toEqual([8, false])
   expect(sum(explanation?.confusion?.flatMap(({ predicted }) => predicted) ?? [])).toBe(200)

@@ -4,7 +4,7 @@ import { readDataset } from '#data-readers/dataset.ts'
 import { FileSet } from '#data-readers/folders/file-set.ts'
 import { FileStore } from '#data-readers/folders/file-store.ts'
 import { isFileDataset, listFiles } from '#data-readers/folders/open.ts'
-import type { Table } from '#data-readers/read.ts'
+import type { SampleTable } from '#data-readers/read.ts'
 import {
   applySplit,
   type LabeledSource,
@@ -38,7 +38,7 @@ export interface ScoredSamples extends Blocks {
   readonly anomalies?: Float32Array | undefined
   readonly hasRoughWeights?: boolean | undefined
   /** Absent for images and audio. */
-  readonly table?: Pick<Table, 'featureSizes'> | undefined
+  readonly table?: Pick<SampleTable, 'featureSizes'> | undefined
 }
 
 export interface NodeSamples extends AsyncDisposable {
@@ -90,7 +90,7 @@ export async function openNodeSamples(
 }
 
 /** A camera may still be adding frames, so a pod's files are listed only once. */
-async function readNodeData(data: NodeData, { cache, signal }: Reading): Promise<Table | SampleSet> {
+async function readNodeData(data: NodeData, { cache, signal }: Reading): Promise<SampleTable | SampleSet> {
   if (!('path' in data)) return await new DeviceReader(new Map([['', data]]), cache).read('')
   if (!isFileDataset(data)) return await readDataset(data)
   return new FileSet(await listFiles(data, { signal }), data, {
@@ -116,7 +116,10 @@ export async function openTestSet(
   }
 }
 
-function findDependence({ rows, groups, spans, splitsGroups }: Table, samples: Uint32Array): Dependence {
+function findDependence(
+  { rows, groups, spans, splitsGroups }: SampleTable,
+  samples: Uint32Array,
+): Dependence {
   return {
     ...(groups && { groups: pickRows(groups, rows, samples) }),
     ...(spans && !splitsGroups && { spans: pickRows(spans, rows, samples) }),

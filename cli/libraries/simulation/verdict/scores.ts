@@ -8,7 +8,12 @@ import { decodeTarget } from '#federation/metrics/statistics/index.ts'
 import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { readWeighted } from '#federation/metrics/weights.ts'
 import { chooseMetric } from '#insights/verdict/from-campaign.ts'
-import { MIN_HELD_OUT, type NodeScores, type Scores, type Verdict } from '#insights/verdict/verdict.ts'
+import {
+  MIN_HELD_OUT,
+  type NodeScores,
+  type Scores,
+  type FederationVerdict,
+} from '#insights/verdict/verdict.ts'
 import { sumBy } from '#util/sum.ts'
 import type { AloneResult, Scored } from './alone-trainer.ts'
 import { joinBlocks } from './blocks.ts'
@@ -22,7 +27,7 @@ import {
 } from './jackknife.ts'
 
 type Comparison = Pick<
-  Verdict,
+  FederationVerdict,
   'metric' | 'better' | 'scoredOn' | 'baselineType' | 'weights' | 'overall' | 'nodes'
 >
 type Evaluations = readonly NodeEvaluation[]

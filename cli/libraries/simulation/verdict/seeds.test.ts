@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { describeVerdict } from '#insights/verdict/describe.ts'
 import { toStorable } from '#insights/verdict/from-campaign.ts'
-import { type Scores, type ShownVerdict, Verdict } from '#insights/verdict/verdict.ts'
+import { type Scores, type ShownVerdict, FederationVerdict } from '#insights/verdict/verdict.ts'
 import { addSeeds } from './seeds.ts'
 
 function toVerdict(federated: number, others: Partial<ShownVerdict> = {}): ShownVerdict {
@@ -26,7 +26,7 @@ function toVerdict(federated: number, others: Partial<ShownVerdict> = {}): Shown
 
 it("widens the interval by the seeds' t interval, and leaves the first seed's own scores as they are", () => {
   const first = toVerdict(0.9)
-  const all = Verdict.parse(
+  const all = FederationVerdict.parse(
     addSeeds(first, [toVerdict(0.8), undefined, toVerdict(0.85), toVerdict(9, { metric: 'loss' })]),
   )
   expect([all.overall, all.nodes]).toEqual([first.overall, first.nodes])
@@ -48,10 +48,12 @@ it("widens the interval by the seeds' t interval, and leaves the first seed's ow
 it('stores no mean of scores that privacy protects', () => {
   const all = addSeeds(toVerdict(0.9, { isStorable: false }), [toVerdict(0.8, { isStorable: false })])
   expect(JSON.stringify(all.seeds)).toContain('"own"')
-  expect(JSON.stringify(Verdict.parse(toStorable(all, {})))).not.toContain('"own"')
+  expect(JSON.stringify(FederationVerdict.parse(toStorable(all, {})))).not.toContain('"own"')
 })
 
 it('names a node whose mean leaves out seeds', () => {
-  const all = Verdict.parse(addSeeds(toVerdict(0.9), [toVerdict(0.8), toVerdict(0.8, { nodes: [] })]))
+  const all = FederationVerdict.parse(
+    addSeeds(toVerdict(0.9), [toVerdict(0.8), toVerdict(0.8, { nodes: [] })]),
+  )
   expect(describeVerdict(all).notes).toContain('Some nodes have a score with fewer of the seeds: a (2).')
 })

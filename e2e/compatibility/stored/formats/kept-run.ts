@@ -1,5 +1,5 @@
 // The runs that a campaign folder keeps.
-import type { Verdict } from '#insights/verdict/verdict.ts'
+import type { FederationVerdict } from '#insights/verdict/verdict.ts'
 import type { KeptCampaign } from '#local/runs/format.ts'
 import type * as Runs from '#local/runs/store.ts'
 
@@ -15,7 +15,7 @@ const SCORES = {
   overAlone: { value: 0.2, margin: 0.05 },
   overBaseline: { value: 0.4, margin: 0.06 },
 }
-const VERDICT: Verdict = {
+const VERDICT: FederationVerdict = {
   formatVersion: 1,
   isStorable: true,
   metric: 'accuracy',

@@ -10,9 +10,9 @@ import { describeRejections } from '#federation/wire/reports/rejections.ts'
 import { listOutliers } from '../../../campaigns/results/round-outliers.ts'
 import type { NodeResults } from './campaign-results.ts'
 import { type Connection, diagnoseConnection } from './connection.ts'
-import type { Verdict } from './page.ts'
+import type { ListedState } from './page.ts'
 
-type Warning = Pick<Verdict, 'reason' | 'message'>
+type Warning = Pick<ListedState, 'reason' | 'message'>
 
 export const TRAINING_POD = 'the training pod'
 
@@ -50,11 +50,11 @@ export class CampaignActivity {
     return counted.get(current.number).has(node) || this.#isWithController(node, current.number)
   }
 
-  diagnoseEnded(node: string): Verdict {
+  diagnoseEnded(node: string): ListedState {
     return this.#findFailure(node) ?? { state: 'Finished', ...this.#findWarning(node) }
   }
 
-  diagnose(node: string, facts: NodeFacts, nowMs: number): Verdict {
+  diagnose(node: string, facts: NodeFacts, nowMs: number): ListedState {
     const cause = diagnoseConnection(TRAINING_POD, facts, this.getConnection(node), nowMs)
     // A failure is history once the node is cut off.
     if (cause?.state === 'Unreachable') return this.#explainUnreachable(node, cause)
@@ -65,14 +65,14 @@ export class CampaignActivity {
     return cause.state === 'Idle' && !cause.reason ? this.#diagnoseWithoutPod(node) : cause
   }
 
-  #diagnoseWithoutPod(node: string): Verdict {
+  #diagnoseWithoutPod(node: string): ListedState {
     const current = this.#current
     if (this.hasUploaded(node)) return { state: 'Uploaded' }
     if (!current?.isChosen(node) || !current.isCollecting()) return { state: 'Idle' }
     return toApiCause('Pending', { reason: 'PodPending', pod: undefined })
   }
 
-  #explainUnreachable(node: string, cause: NodeCause): Verdict {
+  #explainUnreachable(node: string, cause: NodeCause): ListedState {
     const { presence } = this.#campaign
     const zone = presence.getZone(node)
     const wasConnected = presence.getReportedState(node)?.connected === true
@@ -81,7 +81,7 @@ export class CampaignActivity {
     return { state: 'Unreachable', reason: 'ControllerUnreachable', message }
   }
 
-  #findFailure(node: string): Verdict | undefined {
+  #findFailure(node: string): ListedState | undefined {
     const failure = this.#current?.getFailure(node)
     return (
       failure && {

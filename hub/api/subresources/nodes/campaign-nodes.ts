@@ -24,7 +24,7 @@ import {
   type NodeEntry,
   pickProblem,
   stateFilter,
-  type Verdict,
+  type ListedState,
 } from './page.ts'
 
 const Parameters = CommonQuery.extend({ state: stateFilter(CAMPAIGN_STATES) })
@@ -83,7 +83,7 @@ export function listCampaignNodes(
 }
 
 /** A node that is still working, or that has a problem, shows that instead. */
-function withExclusion(verdict: Verdict, { cause, exclusion }: NodeFacts): Verdict {
+function withExclusion(verdict: ListedState, { cause, exclusion }: NodeFacts): ListedState {
   const isResting = verdict.state === 'Idle' || verdict.state === 'Uploaded'
   return isResting && cause?.reason === undefined ? { ...verdict, ...exclusion } : verdict
 }

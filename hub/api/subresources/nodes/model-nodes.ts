@@ -14,7 +14,7 @@ import {
   type Listing,
   type NodesRequest,
 } from './connection.ts'
-import { buildPage, CommonQuery, formatTime, type NodeEntry, type Verdict, stateFilter } from './page.ts'
+import { buildPage, CommonQuery, formatTime, type NodeEntry, type ListedState, stateFilter } from './page.ts'
 
 const MAX_VERSIONS = 50
 const Parameters = CommonQuery.extend({ state: stateFilter(MODEL_STATES), version: integer.optional() })
@@ -29,7 +29,7 @@ export function listModelNodes(model: Model, { uid, roster, nowMs }: NodesReques
   const toEntry = ([name, facts]: [string, NodeFacts]): Entry => {
     const agent = model.agents.of(name)
     const target = model.isActive ? model.getTarget(name) : undefined
-    const { state, reason, message }: Verdict =
+    const { state, reason, message }: ListedState =
       diagnoseConnection('the agent', facts, getConnection(agent), nowMs) ??
       diagnoseVersion(agent, target, held.has(name))
     return { name, zone: facts.zone, state, reason, message, agent, target }
@@ -65,7 +65,11 @@ function getConnection({ isConnected, isUnseen, silentSinceMs = 0, record }: Age
   return { isConnected, lastSeenMs: Math.max(isUnseen ? 0 : silentSinceMs, record?.lastReportMs ?? 0) }
 }
 
-function diagnoseVersion(agent: AgentView, target: NodeTarget | undefined, hasHoldLabel: boolean): Verdict {
+function diagnoseVersion(
+  agent: AgentView,
+  target: NodeTarget | undefined,
+  hasHoldLabel: boolean,
+): ListedState {
   const { version = 0, digest, failureReason: reason, failureMessage: message = '' } = agent.record ?? {}
   const targetVersion = target?.version.version
   const isAllowed = version === targetVersion && digest === target?.version.digest
@@ -77,7 +81,7 @@ function diagnoseVersion(agent: AgentView, target: NodeTarget | undefined, hasHo
   return toApiCause(failure ? 'Failed' : problem.reason === 'Held' ? 'Held' : 'Pending', problem)
 }
 
-function findWarning({ record, details }: AgentView): Pick<Verdict, 'reason' | 'message'> {
+function findWarning({ record, details }: AgentView): Pick<ListedState, 'reason' | 'message'> {
   if (record?.failureReason) return { reason: record.failureReason, message: record.failureMessage }
   if (record?.personal?.reason) return { reason: record.personal.reason, message: record.personal.message }
   if (!hasDrifted(details?.drift)) return {}

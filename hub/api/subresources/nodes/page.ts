@@ -12,13 +12,13 @@ const MAX_ZONES = 500
 /** One collector's report can have 200 KB. */
 const MAX_ITEM_BYTES = 2 ** 20
 
-export interface Verdict {
+export interface ListedState {
   readonly state: string
   readonly reason?: string | undefined
   readonly message?: string | undefined
 }
 
-export interface NodeEntry extends Verdict {
+export interface NodeEntry extends ListedState {
   readonly name: string
   readonly zone: string
 }

@@ -16,7 +16,7 @@ import {
   formatTime,
   type NodeEntry,
   pickProblem,
-  type Verdict,
+  type ListedState,
   stateFilter,
 } from './page.ts'
 
@@ -63,14 +63,14 @@ export function listProfileNodes(collectors: Collectors, request: NodesRequest):
   }
 }
 
-function diagnose(collector: CollectorView | undefined, facts: NodeFacts, nowMs: number): Verdict {
+function diagnose(collector: CollectorView | undefined, facts: NodeFacts, nowMs: number): ListedState {
   const connection = collector ?? { isConnected: false, lastSeenMs: 0 }
   const failSafe = collector?.isConnected ? describeFailSafe(collector.report) : undefined
   if (failSafe) return { state: 'FailSafe', ...failSafe }
   return diagnoseConnection('the collector', facts, connection, nowMs) ?? diagnoseSources(collector)
 }
 
-function diagnoseSources(collector: CollectorView | undefined): Verdict {
+function diagnoseSources(collector: CollectorView | undefined): ListedState {
   const { sensors = [], actuators = [], offers } = collector?.report ?? {}
   const failing = [...sensors, ...actuators, ...(offers?.models ?? [])].find(
     (each) => each.problemReason !== '',

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
-import { type Table, readTable } from '../../read.ts'
+import { type SampleTable, readTable } from '../../read.ts'
 import type { TableSettings } from '../../table/settings.ts'
 
 const LIMITS = { maximumBytes: 1e6, maximumRows: 1e5 }
@@ -20,7 +20,7 @@ afterAll(async () => {
 
 type Given = Partial<TableSettings>
 
-async function read(content: string | Buffer, settings: Given): Promise<Table> {
+async function read(content: string | Buffer, settings: Given): Promise<SampleTable> {
   const path = join(folder, 'rows.csv')
   await writeFile(path, content)
   return await readTable(path, settings.labelColumns ?? ['y'], { ...LIMITS, ...settings })

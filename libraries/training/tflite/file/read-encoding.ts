@@ -3,7 +3,7 @@ import { ModelError } from '../../errors.ts'
 import { quote } from '../../graph/graph.ts'
 import { type Encoding, readGrids, STORED_ARRAYS, STORED_RANGES, toRange } from './encoding.ts'
 import { QUANTIZATION, TENSOR } from './schema.ts'
-import { damagedError, type Table } from './table-reader.ts'
+import { damagedError, type TableReader } from './table-reader.ts'
 import { getTypeName } from './unsupported.ts'
 
 const NONE = new Uint8Array()
@@ -13,7 +13,7 @@ const SUPPORTED = 'convert it with 8-bit integers or with float16 weights'
 type Content = Pick<Encoding, 'shape' | 'data'>
 
 /** Returns undefined if the tensor's values are stored as they are. */
-export function readEncoding(tensor: Table, name: string, content: Content): Encoding | undefined {
+export function readEncoding(tensor: TableReader, name: string, content: Content): Encoding | undefined {
   const type = getTypeName(tensor)
   const table = tensor.table(TENSOR.quantization)
   const reject = (problem: string): never => {
@@ -34,7 +34,7 @@ function isStorable(type: string, { data }: Content): type is Encoding['type'] {
 }
 
 function readParameters(
-  table: Table | undefined,
+  table: TableReader | undefined,
   { shape }: Content,
 ): Pick<Encoding, keyof typeof UNSCALED> | undefined {
   const scales = table?.elements(QUANTIZATION.scale, 4) ?? NONE

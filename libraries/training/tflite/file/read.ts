@@ -13,7 +13,7 @@ import { decodeValues, STORED_ARRAYS } from './encoding.ts'
 import { isTflite, type Operator, type Options, type Port, type Tensor, type TfliteModel } from './model.ts'
 import { readEncoding } from './read-encoding.ts'
 import * as schema from './schema.ts'
-import { damagedError, Table } from './table-reader.ts'
+import { damagedError, TableReader } from './table-reader.ts'
 import { assertOperators, assertPlain, type OperatorCode, toTensorType } from './unsupported.ts'
 
 const { BUFFER, CODE, METADATA, MODEL, OPERATOR, SIGNATURE, SUBGRAPH, TENSOR, TENSOR_MAP } = schema
@@ -28,7 +28,8 @@ export function readTflite(bytes: Uint8Array, isSupported: (operator: string) =>
   const codes = root.tables(MODEL.codes, LIMITS.entries, 'operator codes').map(readCode)
   const operators = graph.tables(SUBGRAPH.operators, LIMITS.operators, 'operators')
   const stored = graph.tables(SUBGRAPH.tensors, LIMITS.tensors, 'tensors')
-  const getCode = (operator: Table): OperatorCode => pick(codes, operator.int(OPERATOR.code), 'operator code')
+  const getCode = (operator: TableReader): OperatorCode =>
+    pick(codes, operator.int(OPERATOR.code), 'operator code')
   assertOperators(operators.map(getCode), isSupported)
   const signatures = root.tables(MODEL.signatures, LIMITS.entries, 'signatures')
   if (graphs.length > 1 || signatures.length > 1) {
@@ -73,11 +74,11 @@ export function assertDataWithinLimit(
     )
 }
 
-function openRoot(bytes: Uint8Array): Table {
+function openRoot(bytes: Uint8Array): TableReader {
   if (!isTflite(bytes)) throw damagedError(`it lacks the identifier ${schema.IDENTIFIER}`)
   if (bytes.length > DEFAULT_LIMITS.bytes)
     throw new ModelError(`the model has ${bytes.length} bytes; the limit is ${DEFAULT_LIMITS.bytes}`)
-  const root = Table.root(bytes)
+  const root = TableReader.root(bytes)
   const version = root.int(MODEL.version)
   if (version !== schema.SCHEMA_VERSION) throw damagedError(`its schema version is ${version}, not 3`)
   return root
@@ -90,19 +91,19 @@ function pick<Item>(items: readonly Item[], index: number, what: string): Item {
 }
 
 /** Codes above 126 are only in the newer field, and old files have only the older one. */
-function readCode(table: Table): OperatorCode {
+function readCode(table: TableReader): OperatorCode {
   const code = Math.max(table.byte(CODE.deprecatedCode), table.int(CODE.code))
   const name = schema.OPERATOR_NAMES[code] ?? `number ${code}`
   return { name, custom: table.string(CODE.customCode), version: table.int(CODE.version, 1) }
 }
 
 /** An offset above 1 places the data after the FlatBuffer. */
-function readBuffer(table: Table): Uint8Array {
+function readBuffer(table: TableReader): Uint8Array {
   const offset = table.long(BUFFER.offset)
   return offset > 1 ? table.range(offset, table.long(BUFFER.size)) : table.bytes(BUFFER.data)
 }
 
-function readTensor(table: Table, buffers: readonly Uint8Array[]): Tensor {
+function readTensor(table: TableReader, buffers: readonly Uint8Array[]): Tensor {
   const name = table.string(TENSOR.name)
   assertPlain(table, name)
   const readShape = (id: number): number[] => table.ints(id, DEFAULT_LIMITS.rank, 'dimensions in a tensor')
@@ -130,7 +131,11 @@ function decodeConstant(tensor: Tensor): Tensor {
   return tensor.data && tensor.encoding ? { ...tensor, data: toBytes(decodeValues(tensor.encoding)) } : tensor
 }
 
-function readOperator(table: Table, { name, version }: OperatorCode, tensors: readonly Tensor[]): Operator {
+function readOperator(
+  table: TableReader,
+  { name, version }: OperatorCode,
+  tensors: readonly Tensor[],
+): Operator {
   const readList = (id: number): number[] => table.ints(id, LIMITS.operands, 'operands in an operator')
   return {
     name,
@@ -143,7 +148,7 @@ function readOperator(table: Table, { name, version }: OperatorCode, tensors: re
   }
 }
 
-function readOptions(operator: Table, name: string): Options | undefined {
+function readOptions(operator: TableReader, name: string): Options | undefined {
   const table = operator.table(OPERATOR.options)
   const type = operator.byte(OPERATOR.optionsType)
   if (!table || type === 0) return undefined
@@ -160,7 +165,7 @@ function readOptions(operator: Table, name: string): Options | undefined {
 }
 
 function readSignature(
-  table: Table,
+  table: TableReader,
   tensors: readonly Tensor[],
   graph: Pick<TfliteModel, 'inputs' | 'outputs'>,
 ): TfliteModel['signature'] {

@@ -38,15 +38,15 @@ export function damagedError(problem: string): ModelError {
   return new ModelError(`the .tflite file is damaged or truncated: ${problem}; convert or copy it again`)
 }
 
-export class Table {
+export class TableReader {
   readonly #file: File
   readonly #position: number
   readonly #vtable: number
   readonly #fields: number
 
-  static root(bytes: Uint8Array): Table {
+  static root(bytes: Uint8Array): TableReader {
     const file = new File(bytes)
-    return new Table(file, file.follow(0))
+    return new TableReader(file, file.follow(0))
   }
 
   private constructor(file: File, position: number) {
@@ -116,13 +116,13 @@ export class Table {
     return this.#map(id, { limit, what }, (at) => this.#file.at(at, 4).getInt32(at, true))
   }
 
-  table(id: number): Table | undefined {
+  table(id: number): TableReader | undefined {
     const at = this.#find(id)
-    return at === undefined ? undefined : new Table(this.#file, this.#file.follow(at))
+    return at === undefined ? undefined : new TableReader(this.#file, this.#file.follow(at))
   }
 
-  tables(id: number, limit: number, what: string): Table[] {
-    return this.#map(id, { limit, what }, (at) => new Table(this.#file, this.#file.follow(at)))
+  tables(id: number, limit: number, what: string): TableReader[] {
+    return this.#map(id, { limit, what }, (at) => new TableReader(this.#file, this.#file.follow(at)))
   }
 
   #map<Item>(

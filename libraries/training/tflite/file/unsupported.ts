@@ -2,7 +2,7 @@
 import { ModelError } from '../../errors.ts'
 import { quote } from '../../graph/graph.ts'
 import { ELEMENT_BYTES, TENSOR, type TensorType, TYPE_NAMES } from './schema.ts'
-import type { Table } from './table-reader.ts'
+import type { TableReader } from './table-reader.ts'
 
 export interface OperatorCode {
   readonly name: string
@@ -64,7 +64,7 @@ export function assertOperators(used: readonly OperatorCode[], isSupported: (nam
   if (problems.length > 0) throw new ModelError(`the .tflite file has ${problems.join('. It also has ')}`)
 }
 
-export function assertPlain(tensor: Table, name: string): void {
+export function assertPlain(tensor: TableReader, name: string): void {
   if (tensor.has(TENSOR.sparsity)) fail(name, 'is sparse; convert without EXPERIMENTAL_SPARSITY')
   if (tensor.byte(TENSOR.isVariable) !== 0) fail(name, 'keeps state between calls; convert a stateless model')
   if (tensor.int(TENSOR.externalBuffer) !== 0)
@@ -72,7 +72,7 @@ export function assertPlain(tensor: Table, name: string): void {
 }
 
 /** For a tensor that is not quantized. */
-export function toTensorType(tensor: Table, name: string): TensorType {
+export function toTensorType(tensor: TableReader, name: string): TensorType {
   const type = getTypeName(tensor)
   if (Object.hasOwn(ELEMENT_BYTES, type)) return type as TensorType
   return fail(
@@ -85,7 +85,7 @@ function fail(tensor: string, problem: string): never {
   throw new ModelError(`tensor ${quote(tensor)} of the .tflite file ${problem}`)
 }
 
-export function getTypeName(tensor: Table): string {
+export function getTypeName(tensor: TableReader): string {
   const code = tensor.byte(TENSOR.type)
   return TYPE_NAMES[code] ?? `of type ${code}`
 }

@@ -2,12 +2,12 @@
 import { Table } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { createVerdictView, type VerdictView } from '#dashboard/display/verdict.ts'
-import type { Verdict } from '#insights/verdict/verdict.ts'
+import type { FederationVerdict } from '#insights/verdict/verdict.ts'
 import { Scroller } from '../components/data-table.tsx'
 import { Card, Lines, Notes } from '../components/layout.tsx'
 import { State } from '../components/state.tsx'
 
-export function VerdictCard({ verdict }: { verdict: Verdict }): ReactNode {
+export function VerdictCard({ verdict }: { verdict: FederationVerdict }): ReactNode {
   const view = createVerdictView(verdict)
   return (
     <Card title={view.title} description={view.caption}>
