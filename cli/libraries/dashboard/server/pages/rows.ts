@@ -1,6 +1,7 @@
 // Reduces objects to the rows of the overview, whose size then depends on neither rounds nor nodes.
 import { withCoverage } from '#crds/common/coverage.ts'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
+import { parseMetricColumn } from '#crds/campaign-record/released-messages.ts'
 import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
 import type { RoundSummary } from '#crds/round-summary/summary.ts'
 import { type CampaignSource, getFinalPhase } from '#insights/campaign-source.ts'
@@ -78,19 +79,12 @@ function readMetric(round: Measured | undefined, name = ''): CampaignRow['metric
 }
 
 function findRecordedMetric(spec: CampaignRecordSpec): CampaignRow['metric'] {
-  const { outcome, publishedRound, rounds, best, metricName } = spec
+  const { outcome, publishedRound, rounds, best, metricName = '' } = spec
   const number = (outcome === 'Completed' ? publishedRound : undefined) ?? rounds.at(-1)?.round
   const shown = [...rounds, best].find((each) => each?.round === number)
-  return readMetric(shown, metricName) ?? parseMetricColumn(spec)
-}
-
-/** Adapter for record format 1, which may have thinned out the round that its METRIC column shows. */
-function parseMetricColumn({
-  metric = '',
-  metricName: name = '',
-}: CampaignRecordSpec): CampaignRow['metric'] {
-  const [value = NaN, metricError] = metric.split('±').map((text) => Number.parseFloat(text))
-  return Number.isFinite(value) ? readMetric({ metrics: { [name]: value }, metricError }, name) : undefined
+  const column = parseMetricColumn(spec.metric)
+  const fromColumn = column && { metrics: { [metricName]: column.value }, metricError: column.error }
+  return readMetric(shown, metricName) ?? readMetric(fromColumn, metricName)
 }
 
 const listTrend = (oldestFirst: readonly Measured[], name = ''): number[] =>
