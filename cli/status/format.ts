@@ -1,4 +1,5 @@
 // Fits the state of the fleet on one screen, and counts what it leaves out.
+import { refersToMessage } from '#crds/problems/advice.ts'
 import { countOf } from '#insights/diagnosis/symptom.ts'
 import { type Finding, SEVERITIES } from '#insights/finding.ts'
 import { describeParticipation } from '#insights/participation.ts'
@@ -76,8 +77,7 @@ function formatFinding([first, ...alike]: readonly Finding[], view: View): strin
   return [
     formatHeading(first, view),
     ...formatField('Cause', first.cause, view),
-    // The next step may refer to the message.
-    ...formatField('Message', /\bmessage names\b/.test(first.next) ? (first.detail ?? '') : '', view),
+    ...formatField('Message', refersToMessage(first) ? (first.detail ?? '') : '', view),
     ...formatField('Affects', names(first.affected), view),
     ...formatNextStep(first, view),
     ...formatField('Also in', names(alike), view),

@@ -7,7 +7,6 @@ export type Severity = (typeof SEVERITIES)[number]
 export interface Advice {
   readonly severity: Severity
   readonly cause: string
-  /** `tributary status` adds the problem's message if this has the words "message names". */
   readonly next: string
   readonly command?: string | undefined
   /** The cause is in the hub, not in the object that reports it. */
@@ -30,6 +29,9 @@ const withSeverity =
 export const critical = withSeverity('Critical')
 export const warning = withSeverity('Warning')
 export const info = withSeverity('Info')
+
+/** `tributary status` shows a problem's message only if the next step refers to it in these words. */
+export const refersToMessage = ({ next }: Pick<Advice, 'next'>): boolean => /\bmessage names\b/.test(next)
 
 /** Returns undefined for a reason that this release does not know. */
 export function findRow<T>(table: Readonly<Record<string, T>>, reason: string): T | undefined {
