@@ -45,6 +45,10 @@ export async function readSystem(client: KubeClient): Promise<SystemState> {
   return { namespace, lease, pods: found, unreadyNodes, hasAgents, pinnedVolume }
 }
 
+export async function findSystemNamespace(client: KubeClient): Promise<string> {
+  return (await findLease(client))?.metadata.namespace ?? DEFAULT_SYSTEM_NAMESPACE
+}
+
 async function readPinnedVolume(
   client: KubeClient,
   found: readonly Pod[],

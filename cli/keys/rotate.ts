@@ -1,14 +1,13 @@
 // Rotates keys in three steps. Each step is one write of the key's Secret, so the command can be repeated at any point.
 import { join } from 'node:path'
 import { sanitize } from '#insights/sanitize.ts'
-import { DEFAULT_SYSTEM_NAMESPACE } from '#insights/snapshot.ts'
 import { readBounded } from '#util/files/bounded.ts'
 import * as keyring from '#operator/bootstrap/keyring.ts'
 import { requireSecret, writeSecret } from '#operator/bootstrap/trust.ts'
 import { edgeModels } from '#operator/runtime/custom-resources.ts'
 import type { ConnectionFlags } from '../cluster/connection.ts'
 import { ClusterReader } from '../cluster/reader.ts'
-import { readSystem } from '../cluster/system.ts'
+import { findSystemNamespace } from '../cluster/system.ts'
 import { describeGaps, type Gap, isRotating, type StoredKey } from './gaps.ts'
 import { type Installation, readFleet, readKey, requestReport, withSubject } from './installation.ts'
 import { planAddition, planReplacement } from './new-key.ts'
@@ -45,7 +44,7 @@ export async function runKeys(
 ): Promise<void> {
   using reader = new ClusterReader({ ...flags, requestTimeout: 60 })
   const { client } = reader
-  const namespace = flags.namespace ?? (await readSystem(client)).namespace ?? DEFAULT_SYSTEM_NAMESPACE
+  const namespace = flags.namespace ?? (await findSystemNamespace(client))
   const rotation = { ...flags, client, namespace, names: [...new Set(names)], now }
   if (names.length > 0) await rotate(rotation)
   else for (const line of await describeKeys(rotation, now())) print(line)
