@@ -3,7 +3,7 @@ import { appendCoverage } from '#crds/common/coverage.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import { describeGuarantee, describeUnprotected } from '#crds/edge-model/privacy-text.ts'
 import type { VersionSummary } from '#federation/wire/subresources.ts'
-import { describeVerdict } from '#training/tflite/quantized/verdict.ts'
+import { formatVerdictLine } from '#training/tflite/quantized/verdict.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { alignColumns } from '../output/table.ts'
 
@@ -46,7 +46,7 @@ export function formatVersions(items: readonly VersionSummary[], isWide: boolean
   })
   const forms = items.flatMap(({ version, quantization, nodes }, index) =>
     quantization && (isWide || index === 0 || nodes.count > 0)
-      ? `${quantization.offered ? 'note' : 'warning'}: ${describeVerdict(quantization, `v${version}`)}`
+      ? formatVerdictLine(quantization, `v${version}`)
       : [],
   )
   return [table, ...warnings, ...forms.map(sanitize)].join('\n')

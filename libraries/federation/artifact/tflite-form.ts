@@ -2,7 +2,7 @@
 import { isSafetensors } from '#util/safetensors/header.ts'
 import { applyRecipe, FORM_KEY, readOmission } from '#training/tflite/recipe.ts'
 import { readRecord } from '#training/tflite/quantized/record.ts'
-import { describeVerdict } from '#training/tflite/quantized/verdict.ts'
+import { formatVerdictLine } from '#training/tflite/quantized/verdict.ts'
 
 /**
  * Returns undefined if the version has no such form. Check the result against the signed digest.
@@ -20,5 +20,5 @@ export function readTfliteOmission(onnx: Uint8Array): string | undefined {
 /** Returns a line for the user if the file is a version of a quantized source. */
 export function describeQuantizedForm(onnx: Uint8Array, name: string): string[] {
   const verdict = readRecord(onnx)?.verdict
-  return verdict ? [`${verdict.offered ? 'note' : 'warning'}: ${describeVerdict(verdict, name)}`] : []
+  return verdict ? [formatVerdictLine(verdict, name)] : []
 }

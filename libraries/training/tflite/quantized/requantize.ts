@@ -40,7 +40,10 @@ const MIN_WIDTH = 1e-6
 
 type Changed = ReadonlyMap<Tensor, Float32Array>
 
-/** In the result, `file` and all encodings are those of the form. Decoded `data` is still that of the source. */
+/**
+ * Takes bytes instead of an open source, because it overwrites the copy that it opens. In the result, `file` and all
+ * encodings are those of the form. Decoded `data` is still that of the source.
+ */
 export function requantize(sourceFile: Uint8Array, weights: Weights, ranges: Ranges): QuantizedSource {
   const source = openSource(sourceFile)
   const changed = listChanged(source, weights)

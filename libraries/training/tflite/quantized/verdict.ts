@@ -64,6 +64,11 @@ export function describeVerdict(verdict: QuantizationVerdict, subject: string): 
   return `${form} is ${offered ? 'offered' : 'withheld'}: ${[finding, note, instead].filter(Boolean).join('; ')}`
 }
 
+/** The same sentence as a line of a command's output. */
+export function formatVerdictLine(verdict: QuantizationVerdict, subject: string): string {
+  return `${verdict.offered ? 'note' : 'warning'}: ${describeVerdict(verdict, subject)}`
+}
+
 function describeMetric({ metric, quantized, float32, limit, samples, nodes }: QuantizationVerdict): string {
   const [own, other, worst] = [quantized, float32, limit].map((value) => Number(value?.toPrecision(4)))
   return `its ${metric} is ${own}, against ${other} in float32 (limit: ${worst}, samples: ${samples}, nodes: ${nodes})`
