@@ -11,6 +11,7 @@ import {
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { compose, epsilonOf } from '#federation/privacy/accountant.ts'
 import { campaignCurve, type Mechanism } from '#federation/privacy/mechanism.ts'
+import { hasFile } from './imports/lineage.ts'
 
 /** What a campaign with a guarantee has released by the time that it publishes. */
 export interface Spending {
@@ -73,11 +74,7 @@ export function composePrivacy(
 
 /** A file that is imported again, such as a pulled version with `push --force`, keeps the guarantee that it had. */
 export function findPrivacyOfFile({ lineage }: Lineage, digest: string): VersionPrivacy | undefined {
-  const hasFile = (each: Version): boolean =>
-    [each, each.origin, each.quantization?.offered === false ? undefined : each.tflite].some(
-      (file) => file?.digest === digest,
-    )
-  return lineage.findLast((each) => each.privacy && hasFile(each))?.privacy
+  return lineage.findLast((each) => each.privacy && hasFile(each, digest))?.privacy
 }
 
 /** Follows the parents until one has a statement, which covers everything before it, or is a file from the user. */

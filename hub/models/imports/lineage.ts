@@ -50,15 +50,21 @@ export function findSourceEntry(model: Lineage, sourceId: string): ImportEntry |
   return listImports(model).findLast((each) => each.sourceId === sourceId)
 }
 
-/** Returns the newest version that has this file, as supplied or in a published form. The version may be pruned or lost. */
+/** Whether the version has this file, as supplied or in a published form. A withheld form is another version's file. */
+export function hasFile(
+  version: Pick<VersionRecord, 'digest' | 'origin' | 'tflite' | 'quantization'>,
+  digest: string,
+): boolean {
+  const form = version.quantization?.offered === false ? undefined : version.tflite
+  return [version, version.origin, form].some((file) => file?.digest === digest)
+}
+
+/** Returns the newest version that has this file. The version may be pruned or lost. */
 export function findVersionWithFile(model: Lineage, digest: string): number | undefined {
-  const otherForms = model.lineage.flatMap(({ version, origin, tflite, quantization }) =>
-    [origin, quantization?.offered === false ? undefined : tflite].map((file) => ({
-      version,
-      digest: file?.digest,
-    })),
+  const others = [...model.history.record.lost, ...listImports(model)].filter(
+    (each) => each.digest === digest,
   )
-  const files = [...model.lineage, ...otherForms, ...model.history.record.lost, ...listImports(model)]
-  const numbers = files.flatMap((each) => (each.digest === digest ? (each.version ?? []) : []))
+  const files = [...model.lineage.filter((each) => hasFile(each, digest)), ...others]
+  const numbers = files.flatMap((each) => each.version ?? [])
   return numbers.length === 0 ? undefined : numbers.reduce((a, b) => Math.max(a, b))
 }
