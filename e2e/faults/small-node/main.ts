@@ -124,8 +124,9 @@ async function trainOversized(cluster: Cluster): Promise<Row[]> {
     { what: 'the end of the campaign', timeoutMs: TIMEOUT_MS, intervalMs: 1000 },
     async () => {
       const { phase, conditions, participants } = (await getRound(cluster, REF))?.status ?? {}
+      const reasons = participants && [...new Set(participants.map((each) => each.reason))]
       if (phase === 'Failed' || phase === 'Completed')
-        return participants?.map((each) => each.reason).join(' and ') ?? conditions?.[0]?.reason ?? phase
+        return reasons?.join(' and ') ?? conditions?.[0]?.reason ?? phase
       for (const node of nodes) {
         const [container] = (await getPod(cluster, node, 'training')).status.containerStatuses ?? []
         if (container?.lastState.terminated?.reason === 'OOMKilled') killed.add(node)
