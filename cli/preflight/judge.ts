@@ -2,6 +2,7 @@
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { classifyReadiness } from '#crds/problems/nodes/classify.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
+import type { PreflightReason } from '#crds/problems/preflight.ts'
 import { PreflightResult as Result } from '#federation/wire/reports/preflight.ts'
 import { tryParseJson } from '#util/attempt.ts'
 import { formatBinaryBytes as formatSize } from '#util/text/bytes.ts'
@@ -11,7 +12,7 @@ import { USER } from '#operator/pods/edge-pod.ts'
 import { findObstacle } from '#operator/pods/taints.ts'
 import { toNodeView, toPodView } from '#operator/runtime/views.ts'
 import type { SiteProbeAnswer } from '#federation/sites/documents.ts'
-import { getFix, type Reason, isSite } from './fixes.ts'
+import { getFix, isSite } from './fixes.ts'
 import type { Subject } from './types.ts'
 
 const OF_POD = ['node', 'arch', 'security', 'image'] as const
@@ -20,7 +21,7 @@ export type Row = Record<(typeof CHECKS)[number], Outcome>
 type Some = Partial<Record<keyof Row, Outcome | undefined>>
 export interface Outcome extends Partial<ReturnType<typeof getFix>> {
   readonly status: 'Passed' | 'Failed' | 'NotRun'
-  readonly reason?: Reason
+  readonly reason?: PreflightReason
   /** What was measured, what is wrong, or why the check was not run. */
   readonly message?: string | undefined
 }
@@ -32,7 +33,7 @@ const MAX_SKEW_SECONDS = 30
 
 const pass = (message?: string): Outcome => ({ status: 'Passed', message })
 const skip = (message: string): Outcome => ({ status: 'NotRun', message })
-const fail = (reason: Reason, message: string): Outcome => ({ status: 'Failed', reason, message })
+const fail = (reason: PreflightReason, message: string): Outcome => ({ status: 'Failed', reason, message })
 const FORBIDDEN = fail('PodSecurity', "the namespace's Pod Security level forbids host paths")
 const NO_POD = skip('a site runs no pod')
 const WITHOUT_POD = { arch: NO_POD, security: NO_POD, image: NO_POD }

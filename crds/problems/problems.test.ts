@@ -6,6 +6,7 @@ import { openApiSchema } from '../definition.ts'
 import { KINDS } from '../kinds.ts'
 import { type Advice, fillCommand, fillText } from './advice.ts'
 import { AGENT_ADVICE, PARTICIPANT_ADVICE } from './nodes/reasons.ts'
+import { PREFLIGHT_ADVICE } from './preflight.ts'
 import { REASONS } from './problems.ts'
 import type { Rows } from './row.ts'
 
@@ -15,7 +16,10 @@ const ALL: Advice[] = [
   ),
   ...[PARTICIPANT_ADVICE, AGENT_ADVICE].flatMap((table) => Object.values(table)),
 ].flatMap((advice) => [advice, ...Object.values(advice.byCondition ?? {})])
-const TEXT = ALL.flatMap(({ cause, next, command = '' }) => [cause, next, command]).join('\n')
+const TEXT = [
+  ...ALL.flatMap(({ cause, next, command = '' }) => [cause, next, command]),
+  ...Object.values(PREFLIGHT_ADVICE).map(({ next }) => next),
+].join('\n')
 const read = (file: string): string => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8')
 
 it.each([

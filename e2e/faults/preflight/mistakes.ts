@@ -4,8 +4,8 @@ import { run } from '#build/common/run.ts'
 import { imageArchive } from '#build/images/build.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
 import { toolPath } from '#build/tools/tools.ts'
-import type { Reason } from '#cli/preflight/fixes.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
+import type { PreflightReason } from '#crds/problems/preflight.ts'
 import { sandboxImage } from '#e2e/cluster/netns/node-config.ts'
 import { hubAddress, listObjects } from '#e2e/product/install.ts'
 import type { PreflightSite } from '#e2e/product/preflight-scenario.ts'
@@ -15,7 +15,7 @@ import type { Node, Pod } from '#operator/kube/resources.ts'
 type Step = (site: PreflightSite, node: string, printed: string) => Promise<unknown>
 
 export interface Mistake {
-  readonly reason: Reason
+  readonly reason: PreflightReason
   readonly seed: Step
   /** Runs the printed command. */
   readonly fix?: Step
