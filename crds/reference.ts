@@ -46,7 +46,7 @@ function explain({ cause, next, byCondition = {} }: Advice, note?: string): stri
 /** Advice is written for a terminal, so it marks neither fields nor links. */
 const toMarkdown = (text: string): string =>
   fillText(text, {}).replaceAll(
-    /docs\/([\w/-]+\.md)|\b[a-z]\w+(?:\.[a-z][\w[\]]*)+/g,
+    /docs\/([\w/-]+\.md(?:#[\w-]+)?)|\b[a-z]\w+(?:\.[a-z][\w[\]]*)+/g,
     (field, page?: string) => (page ? `[${page}](../${page})` : `\`${field}\``),
   )
 

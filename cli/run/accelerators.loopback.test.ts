@@ -62,6 +62,6 @@ it('fails and suggests a fix if the campaign requires a GPU and none is availabl
   const { run } = start('GPU', NO_DRIVER, { completion: { minUpdates: 2, maxAttempts: 1 } })
   expect(await run.ended, run.errors).toBe(1)
   expect(run.output).toMatch(
-    /GpuUnusable: training.device is GPU, but .*\(docs\/guides\/gpu.md\); set it to Auto to fall back to the CPU/,
+    /GpuUnusable: training.device is GPU, but .*\(docs\/kinds\/federatedround.md#gpus\); set it to Auto to fall back to the CPU/,
   )
 })

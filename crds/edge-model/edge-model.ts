@@ -130,7 +130,7 @@ const PersonalizationStatus = z
             .string()
             .max(64)
             .describe(
-              'Why the node serves the global model; docs/guides/personalization.md lists the reasons.',
+              'Why the node serves the global model; docs/kinds/federatedround.md#personalization lists the reasons.',
             ),
         }),
       )

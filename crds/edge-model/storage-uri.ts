@@ -21,5 +21,5 @@ export const StorageUri = patternString(
   2048,
   Object.keys(FORMS).join(' or '),
 ).describe(
-  'Location of the file: configmap://NAME/KEY (same namespace, below 1 MiB), https://HOST/PATH, oci://HOST/REPOSITORY:TAG or @DIGEST, s3://BUCKET/KEY, hf://OWNER/REPO[:REVISION]/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version of another EdgeModel. In a Hugging Face revision, write a slash as %2F. Do not URL-encode an S3 key. docs/guides/sources.md describes credentials.',
+  'Location of the file: configmap://NAME/KEY (same namespace, below 1 MiB), https://HOST/PATH, oci://HOST/REPOSITORY:TAG or @DIGEST, s3://BUCKET/KEY, hf://OWNER/REPO[:REVISION]/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version of another EdgeModel. In a Hugging Face revision, write a slash as %2F. Do not URL-encode an S3 key. docs/kinds/edgemodel.md#source describes credentials.',
 )

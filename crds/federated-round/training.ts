@@ -149,7 +149,7 @@ export const Evaluation = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'Metrics to compute; docs/guides/metrics.md defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision. With a container trainer: the metrics to compute from its statistics, which are forwarded only if this is set.',
+        'Metrics to compute; docs/kinds/federatedround.md#metrics defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision. With a container trainer: the metrics to compute from its statistics, which are forwarded only if this is set.',
       ),
     deadlineSeconds: seconds(1, 86400)
       .default(120)

@@ -8,7 +8,7 @@ import { AnyMetricName, declaresMetric, IS_BUILTIN, USES_CONTAINER } from './tra
 export const Until = z
   .object({
     metric: AnyMetricName.describe(
-      `Evaluation metric: ${METRIC_NAMES.join(', ')}, or one that trainer.container.metrics declares. docs/guides/metrics.md defines them and says which apply to a loss.`,
+      `Evaluation metric: ${METRIC_NAMES.join(', ')}, or one that trainer.container.metrics declares. docs/kinds/federatedround.md#metrics defines them and says which apply to a loss.`,
     ),
     atLeast: z
       .number()

@@ -32,7 +32,7 @@ export const ACCOUNT = {
     conditions: { AccountComplete: 'Warning' },
     advice: warning(
       'The account lacks rounds that published versions state, so it understates the privacy loss of data set {dataset}.',
-      'Restore the budget from a backup, or lower spec.epsilon by what the version states (docs/guides/privacy-budgets.md).',
+      'Restore the budget from a backup, or lower spec.epsilon by what the version states (docs/kinds/privacybudget.md#back-up-and-restore).',
       LIST_BUDGETS,
     ),
     note: 'The budget was created after those campaigns were deleted, or does not admit their guarantee.',

@@ -94,7 +94,7 @@ spec:
                         oci://HOST/REPOSITORY:TAG or @DIGEST, s3://BUCKET/KEY,
                         hf://OWNER/REPO[:REVISION]/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version
                         of another EdgeModel. In a Hugging Face revision, write a slash as %2F. Do not
-                        URL-encode an S3 key. docs/guides/sources.md describes credentials."
+                        URL-encode an S3 key. docs/kinds/edgemodel.md#source describes credentials."
                     digest:
                       description: Expected digest of the file, sha256:HEX. Required for https.
                       type: string
@@ -1644,7 +1644,8 @@ spec:
                           reason:
                             type: string
                             maxLength: 64
-                            description: Why the node serves the global model; docs/guides/personalization.md lists the reasons.
+                            description: Why the node serves the global model; docs/kinds/federatedround.md#personalization lists the
+                              reasons.
                           message:
                             type: string
                             maxLength: 512

@@ -1330,9 +1330,10 @@ spec:
                         - Stratified
                         - Groups
                     metrics:
-                      description: "Metrics to compute; docs/guides/metrics.md defines them. until.metric is always added. Default:
-                        all that suit the model, except auc and averagePrecision. With a container trainer:
-                        the metrics to compute from its statistics, which are forwarded only if this is set."
+                      description: "Metrics to compute; docs/kinds/federatedround.md#metrics defines them. until.metric is always
+                        added. Default: all that suit the model, except auc and averagePrecision. With a
+                        container trainer: the metrics to compute from its statistics, which are forwarded
+                        only if this is set."
                       minItems: 1
                       maxItems: 16
                       type: array
@@ -2360,8 +2361,8 @@ spec:
                             -'"
                       description: "Evaluation metric: loss, accuracy, meanAbsoluteError, meanSquaredError, balancedAccuracy,
                         macroF1, auc, averagePrecision, meanIoU, dice, rootMeanSquaredError, r2, or one that
-                        trainer.container.metrics declares. docs/guides/metrics.md defines them and says which
-                        apply to a loss."
+                        trainer.container.metrics declares. docs/kinds/federatedround.md#metrics defines them
+                        and says which apply to a loss."
                     atLeast:
                       description: Stop after the first round whose metric is at least this value.
                       type: number

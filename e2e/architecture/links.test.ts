@@ -22,6 +22,9 @@ function listAnchors(page: string): string[] {
   )
 }
 
+/** A page that has moved keeps only a title and one paragraph, which links to the new place. */
+const isStub = (page: string): boolean => readFileSync(page, 'utf8').trim().split('\n\n').length <= 2
+
 it('has no link to a missing file or heading in the docs', () => {
   const links = PAGES.flatMap((page) =>
     [...readFileSync(page, 'utf8').matchAll(/\]\(([\w./-]*)(?:#([\w-]+))?\)/g)].map(([, path, anchor]) => ({
@@ -35,6 +38,20 @@ it('has no link to a missing file or heading in the docs', () => {
   )
   expect(links.length).toBeGreaterThan(100)
   expect(broken).toEqual([])
+})
+
+it('names only existing pages and headings in the source, and no stub', () => {
+  const sources = [':!*.md', ':!*.test.ts', ':!e2e/compatibility/recorded']
+  const pattern = String.raw`\bdocs/[a-z0-9/-]+\.md(#[a-z0-9-]+)?`
+  const found = execFileSync('git', ['grep', '-IohE', pattern, '--', ...sources], { cwd: checkoutFolder })
+  const names = [...new Set(found.toString().trim().split('\n'))]
+  const wrong = names.filter((name) => {
+    const [path = '', anchor] = name.split('#')
+    const page = join(checkoutFolder, path)
+    return !existsSync(page) || isStub(page) || (anchor && !listAnchors(page).includes(anchor))
+  })
+  expect(names.length).toBeGreaterThan(30)
+  expect(wrong).toEqual([])
 })
 
 it('keeps the pages that the messages of release 0.3.0 name', () => {

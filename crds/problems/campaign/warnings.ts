@@ -32,7 +32,7 @@ export const WARNINGS = {
     conditions: { UpdatesHidden: 'Warning' },
     advice: warning(
       "The masked groups change between rounds, so the hub can estimate each node's update from their sums.",
-      'Remove spec.participants.perRound, or recreate the campaign with a Rows guarantee (docs/guides/secure-aggregation.md).',
+      'Remove spec.participants.perRound, or recreate the campaign with a Rows guarantee (docs/guides/privacy.md#hide-updates-from-the-hub).',
       DESCRIBE_CAMPAIGN,
     ),
   },
@@ -64,7 +64,7 @@ export const WARNINGS = {
     conditions: { Evaluated: 'Warning' },
     advice: warning(
       'The last round lacks a metric that the spec asks for.',
-      'Correct spec.evaluation.metrics or spec.until.metric (docs/guides/metrics.md). To change spec.evaluation, create another FederatedRound.',
+      'Correct spec.evaluation.metrics or spec.until.metric (docs/kinds/federatedround.md#metrics). To change spec.evaluation, create another FederatedRound.',
     ),
     note: 'The metric does not apply to the model or the data, or no node sent statistics or a value for it.',
   },
@@ -147,7 +147,7 @@ export const WARNINGS = {
     conditions: { LocalStateIntact: 'Warning' },
     advice: warning(
       "A node's campaign directory was deleted or damaged, so it trained without its local state.",
-      'Check the disk and the cleanup jobs of the node that the message names (docs/guides/edge.md).',
+      'Check the disk and the cleanup jobs of the node that the message names (docs/guides/operations.md#campaign-directory).',
     ),
     note: 'A container trainer, a strategy, a codec or personalization keeps such state.',
   },

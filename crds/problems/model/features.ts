@@ -119,7 +119,7 @@ export const FEATURES = {
     message: describeExportFailure,
     advice: warning(
       'Versions are not exported, because the hub has no credentials for spec.publishTo.',
-      'Add them to the Secret that the message names (docs/guides/export.md).',
+      'Add them to the Secret that the message names (docs/kinds/edgemodel.md#exports).',
     ),
   },
   PublishDenied: {
@@ -127,7 +127,7 @@ export const FEATURES = {
     message: describeExportFailure,
     advice: warning(
       "Versions are not exported, because the server of spec.publishTo denies the hub's request.",
-      'Renew the credentials, or let them write there (docs/guides/export.md).',
+      'Renew the credentials, or let them write there (docs/kinds/edgemodel.md#exports).',
     ),
   },
   VersionTaken: {

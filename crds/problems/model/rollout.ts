@@ -48,7 +48,7 @@ export const ROLLOUT = {
     phase: 'RollingOut',
     advice: info(
       'Nodes wait for a local confirmation of the version.',
-      'Confirm it on each node (docs/guides/edge.md), or unset spec.rollout.requireConfirmation.',
+      'Confirm it on each node (docs/kinds/edgemodel.md#override-a-rollout-on-one-node), or unset spec.rollout.requireConfirmation.',
     ),
   },
   AwaitingPin: {

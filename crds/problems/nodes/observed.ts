@@ -225,7 +225,7 @@ export const OBSERVED = {
     traits: ['Behind', 'Benign', 'Weak'],
     agent: info(
       'The node is held at its version.',
-      'To release it, remove the label tributary.dev/hold or the local override (docs/guides/edge.md).',
+      'To release it, remove the label tributary.dev/hold or the local override (docs/kinds/edgemodel.md#override-a-rollout-on-one-node).',
     ),
   },
   Starting: { message: ({ program }: { program: string }) => `${program} has not connected to the hub yet` },

@@ -96,7 +96,7 @@ spec:
                         - rule: self.matches(r'^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*|oci:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)+(:[a-zA-Z0-9_][-._a-zA-Z0-9]*|(:[a-zA-Z0-9_][-._a-zA-Z0-9]*)?@sha256:[0-9a-f]{64})|s3:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/.*[^/]|hf:\/\/[a-zA-Z0-9_][-._a-zA-Z0-9]*\/[a-zA-Z0-9_][-._a-zA-Z0-9]*(:[^\s/:]+)?\/.*[^/]|edgemodel:\/\/([-a-z0-9]+\/)?[-a-z0-9.]+:[1-9][0-9]{0,8})$')
                           message: must be configmap://NAME/KEY or https://HOST/PATH or oci://HOST/REPOSITORY:TAG (or @DIGEST) or s3://BUCKET/KEY or hf://OWNER/REPO[:REVISION]/PATH or edgemodel://[NAMESPACE/]NAME:VERSION
                           messageExpression: "'\"' + self + '\": must be configmap://NAME/KEY or https://HOST/PATH or oci://HOST/REPOSITORY:TAG (or @DIGEST) or s3://BUCKET/KEY or hf://OWNER/REPO[:REVISION]/PATH or edgemodel://[NAMESPACE/]NAME:VERSION'"
-                      description: "Location of the file: configmap://NAME/KEY (same namespace, below 1 MiB), https://HOST/PATH, oci://HOST/REPOSITORY:TAG or @DIGEST, s3://BUCKET/KEY, hf://OWNER/REPO[:REVISION]/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version of another EdgeModel. In a Hugging Face revision, write a slash as %2F. Do not URL-encode an S3 key. docs/guides/sources.md describes credentials."
+                      description: "Location of the file: configmap://NAME/KEY (same namespace, below 1 MiB), https://HOST/PATH, oci://HOST/REPOSITORY:TAG or @DIGEST, s3://BUCKET/KEY, hf://OWNER/REPO[:REVISION]/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version of another EdgeModel. In a Hugging Face revision, write a slash as %2F. Do not URL-encode an S3 key. docs/kinds/edgemodel.md#source describes credentials."
                     digest:
                       description: Expected digest of the file, sha256:HEX. Required for https.
                       type: string
@@ -1521,7 +1521,7 @@ spec:
                           reason:
                             type: string
                             maxLength: 64
-                            description: Why the node serves the global model; docs/guides/personalization.md lists the reasons.
+                            description: Why the node serves the global model; docs/kinds/federatedround.md#personalization lists the reasons.
                           message:
                             type: string
                             maxLength: 512

@@ -44,7 +44,7 @@ const describeRestart = ({ isLocal }: Context): string =>
 const RECORD_DUE_MS = 120_000
 const RECORD_NOT_WRITTEN = warning(
   'The campaign has ended, but its CampaignRecord is not final. Deleting the campaign would lose rounds.',
-  'Read its event RecordNotWritten, and check that the hub is up (docs/guides/history.md).',
+  'Read its event RecordNotWritten, and check that the hub is up (docs/kinds/campaignrecord.md#when-a-record-is-missing).',
   DESCRIBE_CAMPAIGN,
 )
 

@@ -29,7 +29,7 @@ export async function describeOversizedModel(file: string): Promise<string | und
   const digest = await withFileErrors(file, 'read', () => computeFileDigest(file))
   const source = `{ storageUri: "https://HOST/${basename(file)}", digest: "${digest}" }`
   const problem = `${file} has ${size} bytes, but a ConfigMap holds at most 1 MiB, so this source works only locally`
-  return `spec.source.storageUri: ${problem}; for a cluster, put the file on an HTTPS server and set spec.source to ${source}, or use a registry, a bucket or kubectl tributary push (docs/guides/sources.md)`
+  return `spec.source.storageUri: ${problem}; for a cluster, put the file on an HTTPS server and set spec.source to ${source}, or use a registry, a bucket or kubectl tributary push (docs/kinds/edgemodel.md#source)`
 }
 
 export function describeTooLarge(file: string, size: number): string {

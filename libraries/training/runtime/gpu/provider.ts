@@ -22,12 +22,12 @@ export function gpuOptions(
 /** Returns undefined if a GPU is usable. Otherwise returns the reason and a remedy. */
 export async function findGpuProblem(): Promise<string | undefined> {
   if (!listSupportedBackends().some(({ name }) => name === 'webgpu'))
-    return 'this ONNX Runtime has no WebGPU provider: use an image with one that has (docs/guides/gpu.md)'
+    return 'this ONNX Runtime has no WebGPU provider: use an image with one that has (docs/kinds/federatedround.md#gpus)'
   try {
     await (await holdGpu()).release()
     return undefined
   } catch {
-    return 'no Vulkan driver offers a GPU: give the pod one by resources and runtimeClassName (docs/guides/gpu.md)'
+    return 'no Vulkan driver offers a GPU: give the pod one by resources and runtimeClassName (docs/kinds/federatedround.md#gpus)'
   }
 }
 
