@@ -12,6 +12,7 @@ import type { OwnLoss } from './supervision.ts'
 
 const TOLERANCE = 1e-6
 const WHITE = 255
+const MAX_LOSS_GROWTH = 10
 const RESHAPING: ReadonlySet<string> = new Set(['Identity', 'Reshape', 'Flatten', 'Squeeze', 'Unsqueeze'])
 
 interface Pair {
@@ -112,16 +113,12 @@ async function classify(lossAt: LossAt, mixesRows: boolean): Promise<NonNullable
   // A Softmax over soft labels reads only the differences between predictions, and a cosine only their direction.
   const isAbsolute = differ(no, await at(0, 3, 4)) && differ(aboveNo, await at(0, 2, 2))
   if (isAbsolute && aboveYes <= yes && isBelow(yes, belowYes) && isBelow(belowNo, no)) return 'Logits'
-  const signsOfOther = [
-    isBelow(aboveYes, yes),
-    isBelow(belowYes, yes),
-    isBelow(aboveNo, no),
-    // The loss of a rate can also fall below 0, where no rate lies. That of smoothed logits falls just above 1 too.
-    isBelow(belowNo, no) && isBelow(await at(1, 1.1), yes),
-    // A hinge loss rises only below the label. A loss that sorts the batch moves the measured row, and so looks flat.
-    isBelow(yes, belowYes) ? aboveYes === yes : mixesRows,
-  ]
-  return signsOfOther.includes(true) ? 'Other' : 'Values'
+  const fallsAwayFromLabel = isBelow(aboveYes, yes) || isBelow(belowYes, yes) || isBelow(aboveNo, no)
+  // Falling below 0 is not enough, because the loss of a rate does that too.
+  const isSmoothedLogits = isBelow(belowNo, no) && isBelow(await at(1, 1.1), yes)
+  // A hinge loss rises only below the label. A loss that sorts the batch moves the measured row, and so looks flat.
+  const isHingeOrSorted = isBelow(yes, belowYes) ? aboveYes === yes : mixesRows
+  return [fallsAwayFromLabel, isSmoothedLogits, isHingeOrSorted].includes(true) ? 'Other' : 'Values'
 }
 
 /** A loss that divides, thresholds or masks its labels stays within its usual range, and must keep receiving 255. */
@@ -131,7 +128,7 @@ async function breaksAtWhite(lossAt: LossAt): Promise<boolean> {
   const right = await at(1)
   const white = await at(WHITE)
   // Some write the Dice loss as the negated coefficient, which lies between -1 and 0.
-  return isBelow(white, right < 0 ? -1 : 0) || white > 10 * Math.max(1, Math.abs(wrong))
+  return isBelow(white, right < 0 ? -1 : 0) || white > MAX_LOSS_GROWTH * Math.max(1, Math.abs(wrong))
 }
 
 async function dependsOnPrediction(lossAt: LossAt, label: number): Promise<boolean> {
