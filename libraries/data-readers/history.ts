@@ -69,7 +69,9 @@ function findStates(
       const start = spans[2 * sample] as number
       const end = spans[2 * sample + 1] as number
       const next = findFirst(trained, (time) => time >= start)
-      if (next % 2 === 1 || (trained[next] ?? Infinity) <= end) states[sample] = TRAINED
+      // `trained` alternates starts and ends.
+      const startsInside = next % 2 === 1
+      if (startsInside || (trained[next] ?? Infinity) <= end) states[sample] = TRAINED
     }
   }
   if (!groups) return states

@@ -20,6 +20,8 @@ import { summarizeTable } from './survey.ts'
 import { withReport } from './table/report.ts'
 import { areWindows, extendToLabels } from './windows/time-split.ts'
 
+const MAX_HELD_OUT_EXCESS = 1.25
+
 /** Returns a SampleSet unchanged. */
 export function toSampleSet(read: Dataset | SampleSet): SampleSet {
   if ('divide' in read) return read
@@ -93,7 +95,7 @@ function noteHeldLabels(
     ...(unused > 0
       ? [`${unused} samples are not used, because their window or held label crosses the split`]
       : []),
-    ...(heldOut.length > 1.25 * wanted
+    ...(heldOut.length > MAX_HELD_OUT_EXCESS * wanted
       ? [
           `${heldOut.length} samples are held out instead of ${wanted}, because a held label stays on one side; to train on more, lower the label's carryForwardSeconds`,
         ]

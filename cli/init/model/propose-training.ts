@@ -7,6 +7,7 @@ const ROUNDS = 40
 const PATIENCE = 10
 /** With fewer steps a round learns little. With more, nodes whose data differs drift apart. */
 const STEPS_PER_ROUND = 20
+const NODE_SAMPLES = { few: 600, many: 5000 }
 /** Divided by the number of samples, so that the weight decay matters less as the evidence grows. */
 const PENALTY = 3
 const MAX_WEIGHT_DECAY = 0.02
@@ -19,7 +20,7 @@ const FEWEST_SAMPLES = 5
 export function withTraining(proposal: Proposal, isBuiltIn: boolean, isCertain: boolean): Proposal {
   const total = Math.max(1, sum(proposal.rows.values()))
   const perNode = total / Math.max(1, proposal.rows.size)
-  const batchSize = perNode < 600 ? 16 : perNode < 5000 ? 32 : 128
+  const batchSize = perNode < NODE_SAMPLES.few ? 16 : perNode < NODE_SAMPLES.many ? 32 : 128
   const { optimizer, reason } = chooseOptimizer(proposal, total, isBuiltIn)
   const holdout = proposeHoldout(proposal)
   return extendCampaign(isCertain ? withSmallSurvey(proposal) : proposal, {

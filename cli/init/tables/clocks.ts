@@ -6,6 +6,7 @@ import { type Cells, toCells } from './table.ts'
 const DAY_SECONDS = 86_400
 /** Fewer values may be intervals, such as 6 or 12 hours. */
 const MIN_STEPS = 7
+const MIN_TICKS = 0.9
 /** One day, as a duration and as a date in both of Excel's calendars. */
 const END_OF_DAY = /^(?:86400|1899-12-31T00:00:00|1904-01-02T00:00:00)$/
 
@@ -31,7 +32,7 @@ function divideDay(seconds: readonly number[], cells: readonly string[]): boolea
   const ticks = listSteps(cells.map(Number)).filter((change) =>
     [0, step, DAY_SECONDS - step].includes(Math.abs(change)),
   )
-  return ticks.length > 0.9 * cells.length
+  return ticks.length > MIN_TICKS * cells.length
 }
 
 function toClock(text: string): string {

@@ -27,6 +27,11 @@ export interface Grouping extends Pick<Proposal, 'warnings' | 'doubt'> {
 }
 
 const MAX_SHARED = 0.1
+/** A group decides the label if shuffled rows change it this many times as often. */
+const MIN_CHANGE_RATIO = 20
+/** The default split trains on this share of the rows. */
+const TRAINED_SHARE = 0.8
+const MAX_SPANNING = 0.25
 const RECORDING = /^(.*\d)[-_/][a-z]{0,5}\d{1,3}(?:\.[a-z]\w{1,3})?$/i
 
 export function chooseGroup(columns: readonly Profile[], request: GroupRequest): Grouping {
@@ -142,14 +147,16 @@ function decidesLabel(group: Profile, label: Profile | undefined): boolean {
   const countChanges = (all: readonly string[]): number =>
     sumBy(all.keys(), (at) => Number(at > 0 && all[at] !== all[at - 1]))
   const groups = Map.groupBy(labels, (_label, row) => keys[row]).values()
-  return sumBy(groups, countChanges) < countChanges(shuffle(labels)) / 20
+  return sumBy(groups, countChanges) < countChanges(shuffle(labels)) / MIN_CHANGE_RATIO
 }
 
 /** Whether the groups of a node's last fifth of rows often have earlier rows too. */
 function spansSplit({ cells }: Profile): boolean {
   return cells.some((first) => {
-    const border = Math.floor(first.length * 0.8)
+    const border = Math.floor(first.length * TRAINED_SHARE)
     const earlier = new Set(first.slice(0, border))
-    return first.slice(border).filter((text) => earlier.has(text)).length > (first.length - border) / 4
+    return (
+      first.slice(border).filter((text) => earlier.has(text)).length > (first.length - border) * MAX_SPANNING
+    )
   })
 }

@@ -26,6 +26,12 @@ const VALUE_NAMES = [...VALUE_COLUMNS, 'varvalue']
 const MARKERS = ['unavailable', 'unknown']
 const ROUND_STEPS = [86_400, 3600, 900, 300, 60, 10, 1]
 const DAY_SECONDS = 86_400
+/** A tag is regular if `share` of its intervals are within one part in `jitterParts` of the median. */
+const REGULAR = { share: 0.8, jitterParts: 10 }
+/** A round step may differ from a regular interval by one part in this many. */
+const ROUNDING_PARTS = 50
+/** A reading is held, and a step may last, for this many usual intervals. */
+const MAX_INTERVALS = 1.5
 
 /** Returns undefined for a wide table. */
 export function findLogColumns(
@@ -112,7 +118,7 @@ export function describeLog(
   const { stepSeconds = request.settings.longForm?.stepSeconds ?? chooseStep(paces.get(leader)) } =
     request.settings
   const intervals = [...paces.values()].map(({ seconds, isRegular }) =>
-    isRegular ? Math.ceil(1.5 * seconds) : DAY_SECONDS,
+    isRegular ? Math.ceil(MAX_INTERVALS * seconds) : DAY_SECONDS,
   )
   const { carryForwardSeconds = Math.max(Math.ceil(stepSeconds), ...intervals) } =
     request.settings.columns?.find(({ name }) => name === '*') ?? {}
@@ -160,14 +166,17 @@ interface Pace {
 function measurePace(series: readonly (readonly number[])[]): Pace {
   const steps = series.flatMap(listSteps).flatMap((ms) => (ms > 0 ? ms / 1000 : []))
   const seconds = getQuantile(steps)
-  const usual = steps.filter((step) => Math.abs(step - seconds) <= seconds / 10)
-  return { readings: steps.length, seconds, isRegular: usual.length > 0.8 * steps.length }
+  const usual = steps.filter((step) => Math.abs(step - seconds) <= seconds / REGULAR.jitterParts)
+  return { readings: steps.length, seconds, isRegular: usual.length > REGULAR.share * steps.length }
 }
 
 /** A step with fewer digits hides a clock's jitter. Without a regular interval, any round number near the usual one will do. */
 function chooseStep({ seconds = NaN, isRegular = false }: Partial<Pace> = {}): number {
-  const unit = ROUND_STEPS.find((step) => step <= 1.5 * seconds)
+  const unit = ROUND_STEPS.find((step) => step <= MAX_INTERVALS * seconds)
   if (!isRegular) return unit ?? 1
   const near = ROUND_STEPS.map((step) => Math.round(seconds / step) * step)
-  return near.find((step) => Math.abs(step - seconds) <= seconds / 50) ?? Number(seconds.toPrecision(2))
+  return (
+    near.find((step) => Math.abs(step - seconds) <= seconds / ROUNDING_PARTS) ??
+    Number(seconds.toPrecision(2))
+  )
 }

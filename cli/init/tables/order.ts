@@ -43,7 +43,17 @@ const MAX_GROUP_COLUMNS = 3
 const MAX_SMOOTHED = 2000
 const MIN_SMOOTHING = 3
 const DAY_MS = 86_400_000
-const DEFAULT_WINDOW = 24
+/** Up to this share of a series' times may repeat. */
+const MAX_REPEATED = 0.01
+const MIN_SORTED = 0.95
+/** A column can name the series only if its values repeat. An unnamed number must also have few values. */
+const SERIES_KEY = { minRepeats: 1.5, maxValues: 100 }
+const WINDOW_ROWS = { daily: 14, monthly: 12, other: 24 }
+const MIN_WINDOWS_PER_SERIES = 5
+/** A gap is longer than this many usual steps: halfway between jitter and a missing row. */
+const GAP_STEPS = 1.5
+/** If gaps are frequent, as weekends are in business days, skipping their windows would leave too few. */
+const MAX_SKIPPED_WINDOWS = 0.25
 
 export function findOrder(columns: readonly Profile[], request: OrderRequest): Order {
   const { isSeries, settings, ignored = [] } = request
@@ -94,7 +104,7 @@ function listWarnings(clock: Clock | undefined, series: Order['series'], isSerie
     ? `the dates of ${name} are closest together if they begin with the year; check time.pattern, which is ${JSON.stringify(pattern)}`
     : `the dates of ${name} may begin with the day or the month; check time.format, which is ${format}, or set time.pattern if they begin with the year`
   const repeats = `the times of ${name} repeat; name the columns that tell the series apart with --set groupBy=COLUMN, or combine the rows of one time with --set stepSeconds=N`
-  const isRepeated = isSeries && getRepeatedShare(series) > 0.01
+  const isRepeated = isSeries && getRepeatedShare(series) > MAX_REPEATED
   return [...(clock.isAmbiguous ? [order] : []), ...(isRepeated ? [repeats] : [])]
 }
 
@@ -153,9 +163,11 @@ function readClock(
   return { time: { ...time, timeOfDayColumn: hours.name }, times: exact, isAmbiguous }
 }
 
+const isMidnight = (time: number): boolean => Number.isNaN(time) || time % DAY_MS === 0
+
 function findHours(times: Clock['times'], columns: readonly Profile[], given?: string): Profile | undefined {
   if (given !== undefined) return findColumn('--set time.timeOfDayColumn', given, columns)
-  return times.every((own) => own.every((value) => !(value % DAY_MS))) ? columns.find(isTimeOfDay) : undefined
+  return times.every((own) => own.every(isMidnight)) ? columns.find(isTimeOfDay) : undefined
 }
 
 function isTimeOfDay({ kind, name, values }: Profile): boolean {
@@ -165,7 +177,7 @@ function isTimeOfDay({ kind, name, values }: Profile): boolean {
 
 function isSorted({ times }: Clock): boolean {
   const steps = times.flatMap(listSteps)
-  return [1, -1].some((sign) => steps.filter((step) => step * sign >= 0).length > steps.length * 0.95)
+  return [1, -1].some((sign) => steps.filter((step) => step * sign >= 0).length > steps.length * MIN_SORTED)
 }
 
 const findGivenGroups = (
@@ -186,7 +198,7 @@ export function findSeries(
     (column) =>
       mayIdentify(column) &&
       column.name !== clock?.time.timeOfDayColumn &&
-      column.cells.every((first) => new Set(first).size <= first.length / 1.5),
+      column.cells.every((first) => new Set(first).size <= first.length / SERIES_KEY.minRepeats),
   )
   const subjects = findSubjects(columns).filter(({ column }) => repeating.includes(column))
   const named = [
@@ -196,7 +208,7 @@ export function findSeries(
   const texts = repeating.filter(({ isNumeric }) => !isNumeric)
   const interleaved = [...named, ...texts].find((column) => label?.isNumeric && smoothsLabel(column, label))
   if (!clock) return [...(interleaved ? [interleaved] : []), ...named].slice(0, 1)
-  const few = repeating.filter(({ values }) => values.size <= 100)
+  const few = repeating.filter(({ values }) => values.size <= SERIES_KEY.maxValues)
   const found = separateSeries(clock, [...named, ...texts, ...few], tags)
   // The times of different subjects need not coincide, but no window may mix them.
   const subject = subjects.find(
@@ -224,15 +236,15 @@ function separateSeries(
   tags: readonly Profile[],
 ): Profile[] {
   let best = { groups: [] as Profile[], share: getRepeatedShare(divide(times, tags)) }
-  for (let count = 0; count < MAX_GROUP_COLUMNS && best.share > 0.01; count++) {
+  for (let count = 0; count < MAX_GROUP_COLUMNS && best.share > MAX_REPEATED; count++) {
     const { groups: before } = best
     for (const column of new Set(candidates)) {
       const groups = [...before, column]
       const share = getRepeatedShare(divide(times, [...tags, ...groups]))
-      if (share < best.share - 0.01) best = { groups, share }
+      if (share < best.share - MAX_REPEATED) best = { groups, share }
     }
   }
-  return best.share > 0.01 ? [] : best.groups
+  return best.share > MAX_REPEATED ? [] : best.groups
 }
 
 function divide(times: Clock['times'], groups: readonly Profile[]): number[][] {
@@ -256,12 +268,14 @@ export function chooseWindow(
     .filter((step) => step > 0)
   const step = getQuantile(steps)
   const days = Math.round(step / DAY_MS)
-  const usual = days === 1 ? 14 : days >= 28 && days <= 31 ? 12 : DEFAULT_WINDOW
-  const longest = series.length > 0 ? Math.floor(getQuantile(series.map(({ length }) => length)) / 5) : usual
+  const isMonthly = days >= 28 && days <= 31
+  const usual = WINDOW_ROWS[days === 1 ? 'daily' : isMonthly ? 'monthly' : 'other']
+  const medianRows = getQuantile(series.map(({ length }) => length))
+  const longest = series.length > 0 ? Math.floor(medianRows / MIN_WINDOWS_PER_SERIES) : usual
   const rows = Math.max(1, Math.min(usual, longest, maximumRows))
-  // If gaps are frequent, as weekends are in business days, skipping their windows would leave too few.
-  const gaps = steps.filter((other) => other > 1.5 * step).length
-  return { rows, ...(gaps * rows < steps.length / 4 && { maximumGapSeconds: (1.5 * step) / 1000 }) }
+  const gapMs = GAP_STEPS * step
+  const skipped = rows * steps.filter((other) => other > gapMs).length
+  return { rows, ...(skipped < steps.length * MAX_SKIPPED_WINDOWS && { maximumGapSeconds: gapMs / 1000 }) }
 }
 
 export function getQuantile(values: readonly number[], share = 0.5): number {

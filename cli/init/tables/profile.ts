@@ -62,6 +62,12 @@ const CODE = /^0\d+$/
 const WEIGHT_NAME = /^(?:sample|sampling|case|instance|row)[\W_]?weights?$/i
 const ID_NAME = /(?:^|[\W_])(?:id|uuid|guid)$|^id[\W_]|^(?:index|row[\W_]?(?:number|names?)?|unnamed: \d+)$/i
 const CAMEL_ID_NAME = /[a-z]I[Dd]$/
+/** A column with more than `values` values is free text if over one row in `rowsPerRare` has a rare one. */
+const SCATTERED = { values: 10, rowsPerRare: 5 }
+/** In its first `rows`, a counter has `share` of its steps within one part in `jitterParts` of the expected one. */
+const COUNTER = { rows: 1000, share: 0.95, jitterParts: 100 }
+const MIN_PARSED = 0.9
+const MONTH_DAYS = 31
 const TIME_NAME = /time|date|^(?:ts|t|epoch|step)$/i
 
 const hasDigit = (text: string): boolean => /\d/.test(text)
@@ -178,7 +184,8 @@ function findTextKind({ values }: Omit<Profile, 'kind'>): Kind {
   if (texts.every((text) => /[:.]/.test(text) && parseTimeOfDay(text) !== undefined)) return 'clock'
   const rows = sum(values.values())
   const rareRows = sumBy(values.values(), (count) => (count < RARE_ROWS ? count : 0))
-  const isScattered = values.size > rows / 2 || (values.size > 10 && rareRows > rows / 5)
+  const isScattered =
+    values.size > rows / 2 || (values.size > SCATTERED.values && rareRows > rows / SCATTERED.rowsPerRare)
   const isListable = texts.length <= MAX_CATEGORIES && texts.every(({ length }) => length <= MAX_NAME_LENGTH)
   return isListable && !isScattered ? 'category' : 'text'
 }
@@ -187,13 +194,13 @@ function findTextKind({ values }: Omit<Profile, 'kind'>): Kind {
 function countsRows({ name, cells, isInteger }: Omit<Profile, 'kind'>): boolean {
   const isTime = TIME_NAME.test(name)
   if (!isInteger && !isTime) return false
-  const starts = cells.map((first) => first.slice(0, 1000))
+  const starts = cells.map((first) => first.slice(0, COUNTER.rows))
   // The hour of the day rises too, but it repeats.
-  if (starts.some((first) => new Set(first).size < first.length * 0.95)) return false
+  if (starts.some((first) => new Set(first).size < first.length * COUNTER.share)) return false
   const steps = starts.flatMap((first) => listSteps(first.map(toNumber)))
   const expected = isTime ? (steps[0] ?? 0) : 1
-  const regular = steps.filter((step) => Math.abs(step - expected) < expected / 100)
-  return regular.length > steps.length * 0.95
+  const regular = steps.filter((step) => Math.abs(step - expected) < expected / COUNTER.jitterParts)
+  return regular.length > steps.length * COUNTER.share
 }
 
 export function listSteps(values: readonly number[]): number[] {
@@ -221,17 +228,17 @@ export function listNotations(
   })
   const most = Math.max(...read.map(({ count }) => count))
   const best = read
-    .filter(({ count }) => count === most && count > texts.length * 0.9)
+    .filter(({ count }) => count === most && count > texts.length * MIN_PARSED)
     .map(({ notation }) => notation)
   // A format only adds a notation to those of Auto.
   return best[0] === usual[0] ? best.filter(({ format }) => !format) : best
 }
 
-/** Monthly data has no day. Three short numbers may also begin with the year. The dates of up to 31 years would fit that reading by chance. */
+/** Returns patterns for monthly data, and for short dates that begin with the year. Too few dates would fit the latter by chance. */
 function listPatterns(texts: readonly string[]): Notation[] {
   if (/^\d{4}-\d\d$/.test(texts[0] ?? '')) return [{ pattern: '%Y-%m' }]
   const [, mark, rest = ''] = /^\d\d([-./])\d\d?\1\d\d?(?!\d)(.*)$/.exec(texts[0] ?? '') ?? []
-  if (mark === undefined || texts.length <= 31 || rest.includes('%')) return []
+  if (mark === undefined || texts.length <= MONTH_DAYS || rest.includes('%')) return []
   const parts = ['%H', '%M', '%S', '%f']
   return [{ pattern: `%y${mark}%m${mark}%d${rest.replaceAll(/\d+/g, (digits) => parts.shift() ?? digits)}` }]
 }

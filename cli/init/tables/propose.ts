@@ -35,6 +35,7 @@ const MAX_WINDOW_VALUES = 32_768
 const MAX_NAMES = 10
 /** A survey needs 20 values on some node, after others were held out. */
 const ENOUGH_VALUES = 40
+const SPARSE_SHARE = 0.75
 
 /** Throws a Question if a flag is needed. `model` is the signature of the user's model. */
 export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signature): Proposal {
@@ -148,7 +149,7 @@ function isSparse({ kind, values, cells, missing }: Profile, label: Profile | un
   return cells.every((first, node) => {
     const used = first.filter((_, row) => !label?.missing.has(label.cells[node]?.[row] ?? ''))
     const present = used.filter((text) => !missing.has(text)).length
-    return present < Math.min(ENOUGH_VALUES * parts, 0.75 * used.length)
+    return present < Math.min(ENOUGH_VALUES * parts, SPARSE_SHARE * used.length)
   })
 }
 

@@ -36,6 +36,12 @@ const QUANTITY = /time|date|year|^yr|month|mnth|week|day|doy|hour|cycle|age$|per
 export const MANY_SUBJECTS = 10
 export const FEW_SUBJECTS = 3
 const MAX_COUNTED = 2000
+const MIN_COUNTED_RISES = 0.8
+const MIN_VALUES_PER_MISSING = 50
+/** The mean number of rows that each value needs. */
+const MIN_REPEATS = { person: 1.1, other: 1.5 }
+const MAX_RUNS_PER_VALUE = 1.5
+const MIN_UNSHARED = 0.9
 
 const toPlain = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\d]/gu, '')
 export const isNamedLikeSubject = (name: string): boolean =>
@@ -45,7 +51,9 @@ export const isNamedLikeSubject = (name: string): boolean =>
 export function mayIdentify({ kind, isInteger, missing, values, size }: Profile): boolean {
   const isDiscrete =
     kind === 'number' || kind === 'constant' ? isInteger : ['category', 'identifier', 'text'].includes(kind)
-  return isDiscrete && size === undefined && sum(missing.values()) <= sum(values.values()) / 50
+  return (
+    isDiscrete && size === undefined && sum(missing.values()) <= sum(values.values()) / MIN_VALUES_PER_MISSING
+  )
 }
 
 /** Returns the likeliest column first. */
@@ -71,7 +79,8 @@ function rate(column: Profile, columns: readonly Profile[]): (Subject & { score:
   const subject = { column, isPerson, isNamed, fewest }
   const repeats = sumBy(cells, ({ length }) => length) / layout.distinct
   // Such a number is no input, although there are no rows to keep together.
-  if (repeats < (isPerson ? 1.1 : 1.5)) return isPerson ? { ...subject, fewest: 0, score: 0 } : undefined
+  if (repeats < MIN_REPEATS[isPerson ? 'person' : 'other'])
+    return isPerson ? { ...subject, fewest: 0, score: 0 } : undefined
   const points = isNamed ? rateNamed(subject, layout) : rateUnnamed(subject, layout, columns)
   return points === undefined ? undefined : { ...subject, score: points }
 }
@@ -122,7 +131,7 @@ function describeLayout({ cells }: Profile): Layout {
   return { sizes, runs, distinct: sumBy(sizes, ({ size }) => size) }
 }
 
-const isContiguous = ({ runs, distinct }: Layout): boolean => runs <= 1.5 * distinct
+const isContiguous = ({ runs, distinct }: Layout): boolean => runs <= MAX_RUNS_PER_VALUE * distinct
 const isNumbered = ({ values }: Profile): boolean => [...values.keys()].every((text) => /\d/.test(text))
 const { compare } = new Intl.Collator('en', { numeric: true })
 const isAscending = (texts: readonly string[]): boolean =>
@@ -136,7 +145,7 @@ function isSortedLike(column: Profile): boolean {
 
 /** Whether the nodes share few values. */
 function areApart({ sizes, distinct }: Layout): boolean {
-  return sizes.length > 1 && new Set(sizes.flatMap((own) => [...own.keys()])).size >= 0.9 * distinct
+  return sizes.length > 1 && new Set(sizes.flatMap((own) => [...own.keys()])).size >= MIN_UNSHARED * distinct
 }
 
 /** Whether most rows add 1. With `within`, any rise will do, if it starts again when that column changes. */
@@ -147,7 +156,10 @@ function isCounter({ cells }: Profile, within?: Profile): boolean {
     const getStep = (row: number): number => (numbers[row] as number) - (numbers[row - 1] ?? NaN)
     const starts = [...numbers.keys()].filter((row) => row > 0 && keys[row] !== keys[row - 1])
     const rises = sumBy(numbers.keys(), (row) => Number(within ? getStep(row) > 0 : getStep(row) === 1))
-    return rises >= 0.8 * (numbers.length - starts.length - 1) && starts.every((row) => getStep(row) <= 0)
+    return (
+      rises >= MIN_COUNTED_RISES * (numbers.length - starts.length - 1) &&
+      starts.every((row) => getStep(row) <= 0)
+    )
   })
   return fitting.every(Boolean)
 }

@@ -19,6 +19,9 @@ export function hashText(text: string, seed = 0): number {
 
 const EMPTY = -1
 
+/** Spare slots keep the probe sequences short. */
+const SLOTS_PER_KEY = 1.4
+
 /** Maps hashes to 32-bit integers, with open addressing. */
 export class HashMap {
   readonly #keys: Float64Array
@@ -26,7 +29,7 @@ export class HashMap {
 
   /** @param capacity must be at least the number of keys that will be set */
   constructor(capacity: number) {
-    const slots = Math.ceil(capacity * 1.4) + 1
+    const slots = Math.ceil(capacity * SLOTS_PER_KEY) + 1
     this.#keys = new Float64Array(slots).fill(EMPTY)
     this.#values = new Int32Array(slots)
   }

@@ -8,6 +8,9 @@ import { corrupt } from './errors.ts'
 
 /** The signature, a block header, and the STREAMINFO block. */
 const HEADER_BYTES = 42
+/** The block header of STREAMINFO: type 0 and 34 bytes. */
+const STREAMINFO = 34
+const LAST_BLOCK = 0x80
 const MIN_FRAME_BYTES = 9
 /** Uncompressed, the largest frame has 65,535 samples of 32 bits in 8 channels. */
 const MAX_FRAME_BYTES = 2 ** 21 + 2 ** 14
@@ -18,7 +21,7 @@ const CRC_16 = Uint16Array.from({ length: 256 }, (_, byte) => {
 })
 
 export function parseFlac(file: Buffer): Recording {
-  if (file.length < HEADER_BYTES || (file.readUInt32BE(4) & 0x7fffffff) !== 34) throw corrupt('FLAC')
+  if (file.length < HEADER_BYTES || (file.readUInt32BE(4) & 0x7fffffff) !== STREAMINFO) throw corrupt('FLAC')
   const packed = file.readUInt32BE(18)
   const sampleRate = packed >>> 12
   const channels = ((packed >> 9) & 7) + 1
@@ -47,7 +50,7 @@ export function parseFlac(file: Buffer): Recording {
 
 function skipMetadata(file: Buffer): Buffer {
   for (let at = 4; at + 4 <= file.length;) {
-    const isLast = (file[at] as number) >= 0x80
+    const isLast = (file[at] as number) >= LAST_BLOCK
     at += 4 + file.readUIntBE(at + 1, 3)
     if (isLast) return file.subarray(at)
   }

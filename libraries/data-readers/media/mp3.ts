@@ -10,6 +10,7 @@ const BIT_RATES = {
   first: [0, 32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320],
   later: [0, 8, 16, 24, 32, 40, 48, 56, 64, 80, 96, 112, 128, 144, 160],
 }
+const BYTES_PER_KILOBIT = 125
 const SAMPLE_RATES = [44_100, 48_000, 32_000]
 /** By the version's code: MPEG 2.5, reserved, MPEG 2 and MPEG 1. */
 const RATE_FACTORS = [0.25, 0, 0.5, 1]
@@ -63,16 +64,17 @@ function* listFrames(file: Buffer): Generator<Frame> {
 function readHeader(file: Buffer, start: number): Frame | undefined {
   if (file[start] !== 0xff || start + 4 > file.length) return undefined
   const header = file.readUInt32BE(start)
-  if ((header & 0xe60000) !== 0xe20000) return undefined
+  const isLayer3 = (header & 0xe60000) === 0xe20000
+  if (!isLayer3) return undefined
   const factor = RATE_FACTORS[(header >> 19) & 3] as number
   const [samples, bitRates] = factor === 1 ? [1152, BIT_RATES.first] : [576, BIT_RATES.later]
   const bitRate = bitRates[(header >> 12) & 15]
   const sampleRate = factor * Number(SAMPLE_RATES[(header >> 10) & 3])
   if (!bitRate || !sampleRate) return undefined
-  const end = start + Math.floor((125 * samples * bitRate) / sampleRate) + ((header >> 9) & 1)
-  return end > file.length
-    ? undefined
-    : { start, end, sampleRate, samples, channels: ((header >> 6) & 3) === 3 ? 1 : 2 }
+  const padding = (header >> 9) & 1
+  const isMono = ((header >> 6) & 3) === 3
+  const end = start + Math.floor((BYTES_PER_KILOBIT * samples * bitRate) / sampleRate) + padding
+  return end > file.length ? undefined : { start, end, sampleRate, samples, channels: isMono ? 1 : 2 }
 }
 
 /** An encoder's first frame may have no audio, but the numbers of samples that it added at both ends. */

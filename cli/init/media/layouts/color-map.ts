@@ -11,8 +11,8 @@ import { type Layout, type Listing, noteUnread } from './layout.ts'
 import { peek } from './peek.ts'
 
 const COLOR_MAPS = ['labelmap.txt', 'label_colors.txt', 'class_dict.csv']
-/** The offset of a PNG's color type. Its second bit is set unless the pixels are gray. */
-const COLOR_TYPE = 25
+/** The offset of a PNG's color type, and the bit that is set there unless the pixels are gray. */
+const COLOR_TYPE = { offset: 25, hasColor: 2 }
 const PROBES = 20
 const MAX_PROBE_BYTES = 2 ** 24
 
@@ -36,7 +36,7 @@ export async function withColorMap(
 async function readClasses(path: string, masks: readonly string[]) {
   const lines = await readColorMap(path)
   const names = lines.map(({ name }) => name)
-  const isGray = ((await peek(masks[0] ?? '')).charCodeAt(COLOR_TYPE) & 2) === 0
+  const isGray = ((await peek(masks[0] ?? '')).charCodeAt(COLOR_TYPE.offset) & COLOR_TYPE.hasColor) === 0
   // Models usually score the background first, wherever the export lists it.
   const classes = [...new Set([...names.filter((name) => !isGray && name === 'background'), ...names])]
   if (classes.length < 2 || classes.length > OTHER_COLOR || (isGray && classes.length < names.length))

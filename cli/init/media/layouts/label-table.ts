@@ -20,6 +20,8 @@ const READING = { label: undefined, expandsArrays: false, budget: { kept: 10_000
 const BOX_COLUMN = /^x_?min$|(?:^|\.)bbox/i
 const PLAIN_TABLE = /^[^/]+\.(?:[ct]sv|parquet|jsonl)$/i
 const MAX_TABLES = 20
+/** Beside class directories, a table must list this share of the files. */
+const MIN_LISTED = 0.9
 
 export async function readLabelTable(listing: Listing): Promise<Layout | undefined> {
   const { type = 'Table', file: given } = listing.settings?.labels ?? {}
@@ -33,9 +35,9 @@ async function findLabelTable(listing: Listing): Promise<Layout | undefined> {
   const dirs = listTopDirectories(listing.media)
   const rank = (name: string): number =>
     name.split('/').length -
-    Number(PLAIN_TABLE.test(name)) / 2 -
-    2 * Number(/train|label/i.test(name)) +
-    4 * Number(/test|val|submission/i.test(name))
+    (PLAIN_TABLE.test(name) ? 0.5 : 0) -
+    (/train|label/i.test(name) ? 2 : 0) +
+    (/test|val|submission/i.test(name) ? 4 : 0)
   const tables = listing.others.filter(
     (name) => (isTable(name) || name.endsWith('.json')) && !dirs.includes(name.split('/')[0] ?? ''),
   )
@@ -55,7 +57,7 @@ async function findLabelTable(listing: Listing): Promise<Layout | undefined> {
 function isIncidental(listing: Listing, file: string, { table, labels, count = 0 }: Layout): boolean {
   if (PLAIN_TABLE.test(file)) return false
   const { isNamed, hasClasses, isNumeric } = describeLabel(table, labels.fileColumn)
-  if (readClassFolders(listing)) return !isNamed || count < 0.9 * listing.media.length
+  if (readClassFolders(listing)) return !isNamed || count < MIN_LISTED * listing.media.length
   return table !== undefined && !hasClasses && !isNumeric
 }
 

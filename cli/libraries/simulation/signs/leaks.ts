@@ -16,6 +16,11 @@ export interface Input {
 }
 
 const MIN_ROWS = 50
+/** With fewer errors by chance, a column may avoid them all by luck. */
+const MIN_CHANCE_ERRORS = MIN_ROWS / 2
+const MAX_BORDER_SHARE = 0.25
+/** A column has a usual value if at least one row in this many has it. */
+const ROWS_PER_USUAL = 5
 /** The share of the label's variation that one column may leave unexplained. With two even classes, 0.04 is 1 % of the rows. */
 const MAX_ERROR = { numbers: 0.01, classes: 0.04 }
 /** Rules may leave this share of the errors that the most frequent class makes. */
@@ -23,8 +28,8 @@ const MAX_RULE_ERROR = 0.1
 const MAX_RULES = 6
 const MIN_RULE_ROWS = 5
 const MIN_PURITY = 0.97
-/** Measurements rarely follow from others this exactly, unless the label was computed from them. */
 const MAX_TERMS = 4
+/** Measurements rarely follow from others this exactly, unless the label was computed from them. */
 const MAX_RESIDUAL = 0.002
 
 /** Returns the columns of each leak. */
@@ -45,13 +50,15 @@ function predictsAlone(input: Input, { labels, hasClasses }: Examples): boolean 
       return hasClasses ? Number(difference !== 0) : difference ** 2
     })
   const chance = measure(labels)
-  if (chance === 0 || (hasClasses && chance < MIN_ROWS / 2)) return false
+  if (chance === 0 || (hasClasses && chance < MIN_CHANCE_ERRORS)) return false
   const keys = input.values.map((value) => (Number.isNaN(value) ? Number.MAX_VALUE : value))
   const order = [...labels.keys()].sort((one, other) => (keys[one] as number) - (keys[other] as number))
   // Even a perfect column has a change of label between two of its classes or categories.
   const borders = hasClasses ? new Set(input.hasClasses ? keys : labels).size - 1 : 0
   const error = measure(order.map((row) => labels[row] as number)) - borders
-  return borders < chance / 4 && error <= chance * MAX_ERROR[hasClasses ? 'classes' : 'numbers']
+  return (
+    borders < chance * MAX_BORDER_SHARE && error <= chance * MAX_ERROR[hasClasses ? 'classes' : 'numbers']
+  )
 }
 
 const countErrors = (labels: readonly number[], rows: readonly number[]): number =>
@@ -68,7 +75,7 @@ function findRules({ inputs, labels }: Examples): Input[] {
   const tests = inputs.flatMap((input) => listTests(input).map((test) => ({ input, test })))
   const used = new Set<Input>()
   let mistakes = 0
-  for (let rule = 0; rule < MAX_RULES && baseline >= MIN_ROWS / 2; rule++) {
+  for (let rule = 0; rule < MAX_RULES && baseline >= MIN_CHANCE_ERRORS; rule++) {
     const options = tests.flatMap(({ input, test }) => {
       const taken = rows.filter(test)
       const wrong = countErrors(labels, taken)
@@ -88,12 +95,11 @@ function findRules({ inputs, labels }: Examples): Input[] {
   return []
 }
 
-/** A column has a usual value if that fills a fifth of it. */
 function listTests({ values }: Input): ((row: number) => boolean)[] {
   const [usual = []] = [...Map.groupBy(values, (value) => value).values()].sort(
     (one, other) => other.length - one.length,
   )
-  if (usual.length < values.length / 5) return []
+  if (usual.length < values.length / ROWS_PER_USUAL) return []
   const isUsual = (row: number): boolean => values[row] === usual[0] || Object.is(values[row], usual[0])
   return [isUsual, (row) => !isUsual(row)]
 }

@@ -10,6 +10,10 @@ const DAY_MS = 86_400_000
 const MIN_SHORTENING = 3
 /** No more dates than a month has days can also be those of successive years. */
 const MONTH_DAYS = 31
+/** In a nearly sorted table, fewer than one step in this many goes against its direction. */
+const STEPS_PER_JUMP = 10
+const MIN_PERIODS_COVERED = 4
+const MIN_DISTINCT_TIMES = 0.9
 const YEAR_FIRST = 'the year; set time.pattern, such as "%y.%m.%d %H:%M:%S"'
 /** The other ways to read the three numbers of a date, by the notation that the reader detected. */
 const READINGS: Readonly<Record<string, Readonly<Record<string, Swap>>>> = {
@@ -102,6 +106,9 @@ function hasJumps({ groups, detected = [] }: Rows, times: Float64Array): boolean
   }
   const period = [...series.values()].reduce((total, { first, end }) => total + end - first, 0)
   const jumps = Math.min(forward, backward)
-  const isSuspect = jumps > detected.length && jumps < (forward + backward) / 10 && path > 4 * period
-  return isSuspect && new Set(times).size * series.size > 0.9 * (forward + backward)
+  const isSuspect =
+    jumps > detected.length &&
+    jumps < (forward + backward) / STEPS_PER_JUMP &&
+    path > MIN_PERIODS_COVERED * period
+  return isSuspect && new Set(times).size * series.size > MIN_DISTINCT_TIMES * (forward + backward)
 }

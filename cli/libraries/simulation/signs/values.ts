@@ -11,8 +11,10 @@ const USUAL_MARKER = /^(?:-|([789])\1+$|9$)/
 /** Surveys count down from these for each kind of missing answer, as in -9, -8 and -7. */
 const NINES = /^-?9+$/
 const MAX_NEIGHBORS = 2
-/** A sum covers this many rows, and exceeds each of them by a factor that chance does not reach. */
+/** A zero must be this many deviations from all other values, and an unusual marker this many ranges. */
+const MIN_GAP = { deviations: 3, ranges: 2 }
 const MIN_TERMS = 5
+/** A sum exceeds each of its terms by this factor, which chance does not reach. */
 const MIN_EXCESS = 3
 /** A sum of fewer rows happens by chance, as with a rainy day, unless the column has several. */
 const MIN_SINGLE_TERMS = 50
@@ -55,7 +57,7 @@ function areOutside(markers: readonly number[], others: Float32Array): boolean {
 }
 
 const getMinGap = (value: number, deviation: number, range: number): number =>
-  value === 0 ? 3 * deviation : 2 * range
+  value === 0 ? MIN_GAP.deviations * deviation : MIN_GAP.ranges * range
 
 /** Returns the rows that are the sum of the rows since the previous sum, or of all other rows. */
 export function findSums(count: number, get: (row: number) => number): number[] {

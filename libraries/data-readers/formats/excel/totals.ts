@@ -104,6 +104,7 @@ async function readTables(parts: XmlParts, sheet: string): Promise<TotalsRanges>
 
 export function toColumn(reference: string): number {
   let column = 0
+  // The five low bits of a letter are its place in the alphabet, in either case.
   for (let at = 0; reference.charCodeAt(at) > 64; at++) column = column * 26 + (reference.charCodeAt(at) & 31)
   return column - 1
 }

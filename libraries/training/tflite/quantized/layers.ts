@@ -5,6 +5,8 @@ import { isScaled, readValues, type Scaled, type Tensor, type TfliteModel } from
 import { damagedError } from '../file/table-reader.ts'
 import { LAYERS } from '../weights.ts'
 
+const MAX_SCALE_ERROR = 0.01
+
 export interface IntegerLayer {
   readonly input: Scaled
   readonly kernel: Scaled
@@ -43,7 +45,7 @@ export function assertBiasScale(layer: IntegerLayer): void {
   const step = readGrid(output.encoding).scale
   const isOff = (value: number, channel: number): boolean => {
     const share = Math.abs(scaleOf(channel) / (grids[channel % grids.length]?.scale ?? 1) - 1)
-    return share > 0.01 && Math.abs(value) * share > step
+    return share > MAX_SCALE_ERROR && Math.abs(value) * share > step
   }
   if (grids.length === 0 || (readValues(bias) as Float32Array).some(isOff))
     throw damagedError(
