@@ -25,9 +25,7 @@ type Found = Pick<PreflightResult, 'access' | 'fits' | 'tableBytes' | 'missingCo
 const DECODED_FILES = 32
 const SIZE_STEP = 8 * 2 ** 20
 /** These keep the result within the 4,096 bytes of a termination message. */
-const MAX_COLUMNS = 8
-const MAX_NAME = 80
-const MAX_MESSAGE = 600
+const LIMITS = { columns: 8, name: 80, message: 600 }
 
 export async function checkData(dataset: string, dir: string, request: PreflightRequest): Promise<Found> {
   let access: Found['access']
@@ -42,7 +40,7 @@ export async function checkData(dataset: string, dir: string, request: Preflight
     const known = error instanceof TrainingFailure ? error.message : redactError(error)
     const dataError = truncate(
       redactNumbers(error instanceof DatasetFailure ? error.problem : known),
-      MAX_MESSAGE,
+      LIMITS.message,
     )
     return { access, fits: false, ...(findMissingColumns(error) ?? { dataError }) }
   }
@@ -72,9 +70,9 @@ async function checkNames(settings: DatasetConfiguration): Promise<Found> {
 
 function findMissingColumns(error: unknown): Found | undefined {
   const places = error instanceof DatasetFailure ? error.places : []
-  const names = [...new Set(places.flatMap(({ absent }) => absent?.names ?? []))].slice(0, MAX_COLUMNS)
+  const names = [...new Set(places.flatMap(({ absent }) => absent?.names ?? []))].slice(0, LIMITS.columns)
   return names.length > 0
-    ? { fits: false, missingColumns: names.map((name) => truncate(name, MAX_NAME)) }
+    ? { fits: false, missingColumns: names.map((name) => truncate(name, LIMITS.name)) }
     : undefined
 }
 

@@ -12,9 +12,10 @@ const RULES = {
 }
 /** In an OPC UA status code, one of the two highest bits marks an uncertain or bad value. */
 const UA_UNCERTAIN = 2 ** 30
-/** In an OPC DA quality, these bits are the status and substatus. A good value is plain or locally overridden. */
+/** In an OPC DA quality, these bits are the status and substatus. */
 const DA_STATUS = 0xfc
 const DA_GOOD = 0xc0
+/** Good, but locally overridden. */
 const DA_OVERRIDE = 0xd8
 
 export interface Quality {

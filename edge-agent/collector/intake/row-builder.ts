@@ -27,9 +27,8 @@ export const MAX_CLOCK_SKEW_MS = 60_000
 const GRACE_MS = 5_000
 const HOUR_MS = 3_600_000
 /** Number of steps kept per device. */
-const MIN_STEPS = 2
-const MAX_STEPS = 8
-/** Limit on devices × steps × properties. Above this limit, each device keeps only MIN_STEPS steps. */
+const KEPT_STEPS = { min: 2, max: 8 }
+/** Limit on devices × steps × properties. Above this limit, each device keeps only KEPT_STEPS.min steps. */
 const MAX_AGGREGATES = 50_000
 /** Limits persisted steps to about a tenth of the database. */
 const BYTES_PER_AGGREGATE = 4_000
@@ -145,7 +144,7 @@ export class RowBuilder {
     // Extend the deadline: the broker may have queued more readings for this step.
     if (step.isOpen)
       step.dueMs = Math.max(step.dueMs, Math.max(nowMs, step.beginMs + this.#stepMs) + GRACE_MS)
-    if (device.steps.push(step) > MIN_STEPS) this.#spareSteps -= 1
+    if (device.steps.push(step) > KEPT_STEPS.min) this.#spareSteps -= 1
     this.#save(device, step)
     return true
   }
@@ -184,8 +183,8 @@ export class RowBuilder {
     const newestMs = Math.max(...steps.filter((step) => !isFuture(step)).map((step) => step.beginMs))
     if (Number.isFinite(newestMs) && beginMs > newestMs + this.#stepMs) this.#gaps += 1
     const opened = new Step(this.#sensor.properties, beginMs)
-    if (steps.length < MIN_STEPS || (steps.length < MAX_STEPS && this.#spareSteps >= 1)) {
-      if (steps.push(opened) > MIN_STEPS) this.#spareSteps -= 1
+    if (steps.length < KEPT_STEPS.min || (steps.length < KEPT_STEPS.max && this.#spareSteps >= 1)) {
+      if (steps.push(opened) > KEPT_STEPS.min) this.#spareSteps -= 1
       return opened
     }
     const evicted = pickStepToEvict(steps, beginMs, newestMs)
@@ -255,7 +254,7 @@ export class RowBuilder {
     this.#closeIf(first, () => true)
     for (const index of first.steps.keys()) this.#state.delete(`step/${index}/${first.name}`)
     if (first.carried) this.#state.delete(`carried/${first.name}`)
-    this.#spareSteps += Math.max(0, first.steps.length - MIN_STEPS)
+    this.#spareSteps += Math.max(0, first.steps.length - KEPT_STEPS.min)
     return this.#devices.delete(first.name)
   }
 

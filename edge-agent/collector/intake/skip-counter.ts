@@ -38,8 +38,7 @@ const HARMLESS = new Set([
 const HIGH_SHARE = 0.1
 const MIN_SKIPS = 5
 /** The drop rate covers two periods. A period ends once it meets both minimums, or after MAX_PERIOD_MS. */
-const PERIOD_MS = 150_000
-const PERIOD_READINGS = 20
+const MIN_PERIOD = { ms: 150_000, readings: 20 }
 const MAX_PERIOD_MS = 3_600_000
 
 interface Period {
@@ -80,7 +79,7 @@ export class SkipCounter {
   advance(nowMs: number): void {
     const ageMs = Math.abs(nowMs - (this.#startMs ??= nowMs))
     const { taken, skipped } = this.#current
-    if (ageMs < (taken + skipped >= PERIOD_READINGS ? PERIOD_MS : MAX_PERIOD_MS)) return
+    if (ageMs < (taken + skipped >= MIN_PERIOD.readings ? MIN_PERIOD.ms : MAX_PERIOD_MS)) return
     this.#previous = this.#current
     this.#current = emptyPeriod()
     this.#startMs = nowMs

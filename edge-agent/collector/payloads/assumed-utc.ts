@@ -3,9 +3,7 @@ import { LruMap } from '#util/lru-map.ts'
 
 const MINUTE_MS = 60_000
 /** Time zones differ from UTC by 1 to 14 hours, in multiples of 15 minutes. */
-const QUARTER_MS = 15 * MINUTE_MS
-const MIN_OFFSET_MS = 60 * MINUTE_MS
-const MAX_OFFSET_MS = 14 * 60 * MINUTE_MS
+const OFFSET_MS = { step: 15 * MINUTE_MS, min: 60 * MINUTE_MS, max: 14 * 60 * MINUTE_MS }
 const TOLERANCE_MS = 3 * MINUTE_MS
 
 export class AssumedUtcTracker {
@@ -18,10 +16,10 @@ export class AssumedUtcTracker {
     this.count += 1
     const distanceMs = Math.abs(timeMs - arrivedMs)
     if (distanceMs <= TOLERANCE_MS) this.#confirmed.set(device, true)
-    const offsetMs = Math.round(distanceMs / QUARTER_MS) * QUARTER_MS
+    const offsetMs = Math.round(distanceMs / OFFSET_MS.step) * OFFSET_MS.step
     const isOffset =
-      offsetMs >= MIN_OFFSET_MS &&
-      offsetMs <= MAX_OFFSET_MS &&
+      offsetMs >= OFFSET_MS.min &&
+      offsetMs <= OFFSET_MS.max &&
       Math.abs(distanceMs - offsetMs) <= TOLERANCE_MS
     return isOffset && (timeMs > arrivedMs || this.#confirmed.get(device) === undefined)
   }

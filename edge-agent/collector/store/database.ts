@@ -33,8 +33,7 @@ const MAX_USED_SHARE = 0.9
 /** One transaction writes at most this fraction of the database's size limit. */
 const MAX_BATCH_SHARE = 0.05
 /** Limits the rows deleted and the pages freed in one cleanup, so that new rows do not wait long. */
-const MAX_DELETED_ROWS = 100_000
-const MAX_FREED_PAGES = 10_000
+const MAX_PER_CLEANUP = { rows: 100_000, pages: 10_000 }
 /** SQLITE_CORRUPT and SQLITE_NOTADB. */
 const CORRUPT_CODES = new Set([11, 26])
 
@@ -153,7 +152,7 @@ export class SensorDatabase {
     }
     const excessPages = (this.#queryNumber('PRAGMA page_count') ?? 0) - this.#pages
     if (excessPages > 0)
-      this.#database.exec(`PRAGMA incremental_vacuum(${Math.min(excessPages, MAX_FREED_PAGES)})`)
+      this.#database.exec(`PRAGMA incremental_vacuum(${Math.min(excessPages, MAX_PER_CLEANUP.pages)})`)
   }
 
   #deleteOldest(count: number): void {
@@ -161,7 +160,7 @@ export class SensorDatabase {
     if (count <= 0 || first === undefined) return
     this.#database
       .prepare('DELETE FROM readings WHERE rowid < ?')
-      .run(first + Math.min(count, MAX_DELETED_ROWS))
+      .run(first + Math.min(count, MAX_PER_CLEANUP.rows))
   }
 
   #usedPages(): number {

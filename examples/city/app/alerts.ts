@@ -18,8 +18,7 @@ export interface AlertState {
 }
 
 /** Consecutive predictions that raise an alert, and that end it. */
-const RAISE_AFTER = 2
-const END_AFTER = 2
+const STREAK = { raise: 2, end: 2 }
 const INITIAL: AlertState = { alert: undefined, timeMs: -Infinity, contradictions: 0 }
 
 /** A repeated prediction counts once. A stale or untrained one neither raises nor ends an alert. */
@@ -32,6 +31,6 @@ export function updateAlert(previous: AlertState | undefined, prediction: Predic
   if (timeMs === state.timeMs) return { ...state, alert }
   const isBlocked = value === 1
   const contradictions = isBlocked === (alert !== undefined) ? 0 : state.contradictions + 1
-  if (contradictions < (isBlocked ? RAISE_AFTER : END_AFTER)) return { alert, timeMs, contradictions }
+  if (contradictions < (isBlocked ? STREAK.raise : STREAK.end)) return { alert, timeMs, contradictions }
   return { alert: isBlocked ? { segment, sinceMs: timeMs, isStale } : undefined, timeMs, contradictions: 0 }
 }

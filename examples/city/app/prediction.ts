@@ -16,8 +16,7 @@ export type Level = 'free' | 'slow' | 'jammed'
 /** A slowdown is the travel time divided by the free-flow time. The limit is about walking pace. */
 export const MAX_SLOWDOWN = 10
 /** The levels of the traffic example: two thirds and two fifths of the speed limit. */
-const SLOW_FROM = 1.5
-const JAMMED_FROM = 2.5
+const LEVEL_FROM = { slow: 1.5, jammed: 2.5 }
 /** Version 1 is the imported file, whose weights are random. */
 const FIRST_TRAINED_VERSION = 2
 
@@ -26,6 +25,6 @@ export function isUsable({ value, modelVersion, isStale }: Prediction): boolean 
 }
 
 export function getLevel(slowdown: number): Level {
-  if (slowdown >= JAMMED_FROM) return 'jammed'
-  return slowdown >= SLOW_FROM ? 'slow' : 'free'
+  if (slowdown >= LEVEL_FROM.jammed) return 'jammed'
+  return slowdown >= LEVEL_FROM.slow ? 'slow' : 'free'
 }

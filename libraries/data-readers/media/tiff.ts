@@ -1,11 +1,7 @@
 // Reads the TIFF tags that the decoder misreads or does not expose.
 import { MediaError } from './errors.ts'
 
-const SUBFILE_TYPE = 254
-const BITS = 258
-const COMPRESSION = 259
-const PHOTOMETRIC = 262
-const ORIENTATION = 274
+const TAG = { subfileType: 254, bits: 258, compression: 259, photometric: 262, orientation: 274 }
 /** The bit of the subfile type that marks a smaller copy of another page. */
 const REDUCED = 1
 /** Also ends a chain of directories that loops. */
@@ -21,22 +17,24 @@ type Tags = ReadonlyMap<number, number>
 /** Rejects the kinds of TIFF that the decoder misreads, or reports only as corrupt. */
 export function checkTiff(tiff: Uint8Array): void {
   const [tags = new Map<number, number>()] = readDirectories(tiff)
-  if (tags.get(PHOTOMETRIC) === YCBCR && !JPEG.includes(tags.get(COMPRESSION) ?? 1))
+  if (tags.get(TAG.photometric) === YCBCR && !JPEG.includes(tags.get(TAG.compression) ?? 1))
     throw new MediaError('UnsupportedFormat', 'YCbCr TIFF without JPEG compression; convert it to RGB')
-  const bits = tags.get(BITS) ?? 1
+  const bits = tags.get(TAG.bits) ?? 1
   if (bits > 8 && bits < 16) throw new MediaError('BitDepth', 'TIFF with 9 to 15 bits; convert it to 16 bits')
 }
 
 /** Counts the pages after the first that are thumbnails or overviews, unless the first is one too. */
 export function countThumbnails(tiff: Uint8Array): number {
-  const isReduced = [...readDirectories(tiff)].map((tags) => ((tags.get(SUBFILE_TYPE) ?? 0) & REDUCED) !== 0)
+  const isReduced = [...readDirectories(tiff)].map(
+    (tags) => ((tags.get(TAG.subfileType) ?? 0) & REDUCED) !== 0,
+  )
   return isReduced[0] ? 0 : isReduced.filter(Boolean).length
 }
 
 /** Also takes EXIF data, which has the structure of a TIFF. */
 export function readOrientationTag(tiff: Uint8Array): number | undefined {
   const [tags] = readDirectories(tiff)
-  return tags?.get(ORIENTATION)
+  return tags?.get(TAG.orientation)
 }
 
 /** Yields each directory's tags that have one integer. A truncated file is left to the decoder. */

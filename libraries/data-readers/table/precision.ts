@@ -13,8 +13,7 @@ export const LOST_IN_FLOAT32: Diagnosis = {
 /** Smaller values are not checked, which also exempts geographic coordinates. */
 const MIN_MAGNITUDE = 1000
 /** Warn only if at least 90 % of a column's increments have the same sign and at least 5 % are lost. */
-const MIN_MONOTONIC_SHARE = 0.9
-const MIN_LOST_SHARE = 0.05
+const MIN_SHARE = { monotonic: 0.9, lost: 0.05 }
 
 interface Steps {
   place: number
@@ -47,8 +46,8 @@ export class PrecisionCheck {
   findLosses(): { readonly role: ColumnRole; readonly place: number }[] {
     return [...this.#columns].flatMap(([role, { ups, downs, lost, firstLost }]) => {
       const steps = ups + downs
-      const isCounter = Math.max(ups, downs) >= steps * MIN_MONOTONIC_SHARE
-      return lost > 0 && lost >= steps * MIN_LOST_SHARE && isCounter ? [{ role, place: firstLost }] : []
+      const isCounter = Math.max(ups, downs) >= steps * MIN_SHARE.monotonic
+      return lost > 0 && lost >= steps * MIN_SHARE.lost && isCounter ? [{ role, place: firstLost }] : []
     })
   }
 }

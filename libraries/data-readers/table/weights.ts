@@ -4,8 +4,7 @@ import { MismatchError } from './errors.ts'
 import type { Rows } from './table.ts'
 
 /** Within these limits, float32 holds a batch's total weight, its reciprocal, and the square of a weighted gradient. */
-const MIN_WEIGHT = 1e-30
-const MAX_WEIGHT = 1e12
+const WEIGHT = { min: 1e-30, max: 1e12 }
 
 export const NO_WEIGHT: Diagnosis = {
   what: 'has no number, but is the weightColumn',
@@ -43,7 +42,7 @@ export function takeWeights(
     const start = row * (width + 1)
     const weight = values[start + width] as number
     others.set(values.subarray(start, start + width), row * width)
-    weights[row] = weight >= 0 && weight < MIN_WEIGHT ? 0 : weight
+    weights[row] = weight >= 0 && weight < WEIGHT.min ? 0 : weight
   }
   const featureColumns = part === 'features' ? table.featureColumns.slice(0, -1) : table.featureColumns
   return { ...table, featureColumns, [part]: others, weights }
@@ -53,7 +52,7 @@ export function takeWeights(
 export function checkWeights(weights: Float32Array | undefined, weightColumn = ''): void {
   if (!weights || weights.length === 0) return
   const title = `weightColumn ${quote(weightColumn)}`
-  const wrong = weights.reduce((count, weight) => count + Number(!(weight >= 0 && weight <= MAX_WEIGHT)), 0)
+  const wrong = weights.reduce((count, weight) => count + Number(!(weight >= 0 && weight <= WEIGHT.max)), 0)
   if (wrong > 0) {
     throw new MismatchError(
       `${title} is missing, negative or above 1e12 for ${wrong} of ${weights.length} samples; correct or rescale the weights, or use 0 to skip a sample`,

@@ -25,7 +25,7 @@ export interface LongForm {
   readonly stepSeconds?: number | undefined
 }
 
-/** Columns of a long-form row: the tag's index in `listTags` (or UNUSED), the input value and the label value. */
+// Columns of a long-form row: the tag's index in `listTags` (or UNUSED), the input value and the label value.
 export const TAG = 0
 export const INPUT = 1
 export const LABEL = 2

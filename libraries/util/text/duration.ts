@@ -1,4 +1,5 @@
 // Formats durations, with the precision that suits a measurement, an estimate, a setting or an age.
+
 const SECOND = 1000
 const MINUTE = 60_000
 const HOUR = 3_600_000

@@ -31,8 +31,8 @@ export function drawSpeeds(seed: number, devices: readonly DeviceSettings[]): De
         : speed.min * (speed.max / speed.min) ** uniform
   }
   return devices.map(({ secondsPerStep = DEFAULT_STEP, bytesPerSecond, uploadBytesPerSecond }) => {
-    // A link that is slow in one direction is slow in the other too.
     const step = drawScale()
+    // A link that is slow in one direction is slow in the other too.
     const link = drawScale()
     return {
       secondsPerStep: step(secondsPerStep),

@@ -15,15 +15,14 @@ const SIZES: readonly Unit[] = ['bytes', 'kB', 'MB', 'GB', 'TB'].map((name, powe
   size: 1000 ** power,
 }))
 /** A larger unit is used once the value reaches this many of that unit, for example 5 minutes. */
-const MIN_TIME_UNITS = 5
-const MIN_SIZE_UNITS = 1
+const MIN_UNITS = { time: 5, size: 1 }
 
 export function chooseTimeUnit(maxSeconds: number): Unit {
-  return findLargestUnit(TIMES, maxSeconds / MIN_TIME_UNITS)
+  return findLargestUnit(TIMES, maxSeconds / MIN_UNITS.time)
 }
 
 export function chooseSizeUnit(maxBytes: number): Unit {
-  return findLargestUnit(SIZES, maxBytes / MIN_SIZE_UNITS)
+  return findLargestUnit(SIZES, maxBytes / MIN_UNITS.size)
 }
 
 function findLargestUnit(units: readonly Unit[], value: number): Unit {

@@ -5,8 +5,8 @@ import { sum } from '#util/sum.ts'
 import type { NodeTable } from './node-table.ts'
 
 const MAX_PER_READING = 5
-/** A step is meant to combine readings, so it is suspect only if it leaves few samples. */
 const MAX_READINGS = 10
+/** A step is meant to combine readings, so it is suspect only if it leaves few samples. */
 const FEW_SAMPLES = 100
 
 export function listCountSigns({

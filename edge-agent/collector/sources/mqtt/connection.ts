@@ -41,8 +41,7 @@ const WRONG_VERSION = new Set<unknown>([1, 132])
 const TEMPORARY = new Set<unknown>([3, 136, 137, 139, 159])
 const SESSION_TAKEN_OVER = 142
 /** This many disconnects within this time suggest a session takeover, which many brokers do not report. */
-const SUSPICIOUS_LOSSES = 4
-const SUSPICIOUS_MS = 120_000
+const SUSPICIOUS = { losses: 4, withinMs: 120_000 }
 const TAKEOVER_MESSAGE =
   'another client may be using the same client id: give each connection its own clientId, with {node}'
 
@@ -74,7 +73,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
   /** A takeover is still reported after reconnecting, because two clients with the same id keep evicting each other. */
   override get problem(): Problem | undefined {
     const { address, warning } = this.options
-    const isTakenOver = performance.now() - this.#takenOverMs < SUSPICIOUS_MS
+    const isTakenOver = performance.now() - this.#takenOverMs < SUSPICIOUS.withinMs
     if (isTakenOver) return { reason: 'SourceUnreachable', message: `${address}: ${TAKEOVER_MESSAGE}` }
     if (super.problem || warning === undefined) return super.problem
     return { reason: 'SourceUnreachable', message: `${address}: ${warning}` }
@@ -181,9 +180,9 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     const nowMs = performance.now()
     const isLoss = wasConnected && (cause === undefined || isReset(cause))
     this.#lossesMs = isLoss
-      ? [...this.#lossesMs.filter((lossMs) => nowMs - lossMs < SUSPICIOUS_MS), nowMs]
+      ? [...this.#lossesMs.filter((lossMs) => nowMs - lossMs < SUSPICIOUS.withinMs), nowMs]
       : []
-    if (cause?.code === SESSION_TAKEN_OVER || this.#lossesMs.length >= SUSPICIOUS_LOSSES)
+    if (cause?.code === SESSION_TAKEN_OVER || this.#lossesMs.length >= SUSPICIOUS.losses)
       this.#takenOverMs = nowMs
     else if (!wasConnected) this.#takenOverMs = -Infinity
   }

@@ -30,9 +30,8 @@ const EMPTY_CHECKS = 2
 const CHECK_MS = 150
 /** A message that arrives this soon after an acknowledgment was probably blocked by flow control. */
 const WAITED_MS = 50
-/** Values of the Retain Handling subscription option. */
-const SEND_RETAINED = 0
-const NO_RETAINED = 2
+/** Values of the subscription option. */
+const RETAIN_HANDLING = { send: 0, skip: 2 }
 /** Makes MQTT.js move on without acknowledging the packet. Delaying the callback would block the connection. */
 const DEFER_ACK = new Error('acknowledged later')
 
@@ -71,7 +70,7 @@ export class MqttInbox {
 
   async subscribe(): Promise<void> {
     const { filter, wantsRetained, expirySeconds, session } = this.#subscription
-    const rh = wantsRetained ? SEND_RETAINED : NO_RETAINED
+    const rh = wantsRetained ? RETAIN_HANDLING.send : RETAIN_HANDLING.skip
     // Subscribe before unsubscribing, so that no message is lost on topics that both filters match.
     await this.#client.subscribeAsync(filter, { qos: expirySeconds > 0 ? 1 : 0, rh })
     if (expirySeconds > 0) session.markPersistent()

@@ -21,8 +21,8 @@ const KEYS = 2_048
 const toChunkKey = (chunk: number) => `${PREFIX}${chunk % KEYS}`
 /** Receipts are stored in numbered chunks, so that a commit writes only the newest chunk. */
 const CHUNK_LENGTH = 64
-/** Limits on the number of receipts. The maximum is the number of possible packet identifiers. */
 const MIN_RECEIPTS = 2_048
+/** The number of possible packet identifiers. */
 const MAX_RECEIPTS = 65_535
 /** Limits receipts to about a tenth of the database. */
 const BYTES_PER_RECEIPT = 160

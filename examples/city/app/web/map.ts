@@ -14,8 +14,7 @@ interface Point {
 const MARGIN = 80
 const JUNCTION_RADIUS = 25
 /** Distances from the middle of the street. */
-const LANE = 19
-const CURB = 52
+const DISTANCE = { lane: 19, curb: 52 }
 
 const MARKERS = {
   incident: { text: '!', outline: 'M0-35 32 21H-32Z', name: 'Blocked lane' },
@@ -50,7 +49,11 @@ export class MapDrawing {
     show(
       'map-roads',
       ...roads.map(({ name, state }) => {
-        const road = drawRoad(state, this.#beside(name, 0.13, LANE), this.#beside(name, 0.87, LANE))
+        const road = drawRoad(
+          state,
+          this.#beside(name, 0.13, DISTANCE.lane),
+          this.#beside(name, 0.87, DISTANCE.lane),
+        )
         road.append(svg('title', {}, `${name}: ${ROAD_STATES[state]}`))
         return road
       }),
@@ -61,9 +64,11 @@ export class MapDrawing {
     const relieved = roads.filter(({ plan, state }) => plan === 'relief' && state !== 'stale')
     show(
       'map-markers',
-      drawMarker('station', { x: station.x, y: station.y + CURB }),
-      ...relieved.map(({ name }) => drawMarker('relief', this.#beside(name, 0.7, CURB))),
-      ...incidents.map(({ segment }) => drawMarker('incident', this.#beside(segment, 0.45, 2 * LANE))),
+      drawMarker('station', { x: station.x, y: station.y + DISTANCE.curb }),
+      ...relieved.map(({ name }) => drawMarker('relief', this.#beside(name, 0.7, DISTANCE.curb))),
+      ...incidents.map(({ segment }) =>
+        drawMarker('incident', this.#beside(segment, 0.45, 2 * DISTANCE.lane)),
+      ),
     )
     for (const junction of find('map-junctions').children)
       junction.classList.toggle('chosen', [route.from, route.to].includes(junction.textContent))

@@ -8,8 +8,7 @@ export const NO_FILE = -1
 export const SEVERAL_FILES = -2
 
 /** Hash seeds, which keep whole paths and their ends apart. */
-const WHOLE = 0
-const END = 1
+const SEED = { whole: 0, end: 1 }
 
 export class NameMatcher {
   readonly #files: HashMap
@@ -20,8 +19,8 @@ export class NameMatcher {
     this.#files = new HashMap(keys)
     for (let index = 0; index < files.count; index++) {
       for (const [at, end] of listEnds(lowerMediaExtension(files.getName(index))).entries()) {
-        this.#add(hashText(end, at === 0 ? WHOLE : END), index)
-        this.#add(hashText(removeMediaExtension(end), at === 0 ? WHOLE : END), index)
+        this.#add(hashText(end, at === 0 ? SEED.whole : SEED.end), index)
+        this.#add(hashText(removeMediaExtension(end), at === 0 ? SEED.whole : SEED.end), index)
       }
     }
   }
@@ -29,8 +28,8 @@ export class NameMatcher {
   /** Returns the file's index, NO_FILE or SEVERAL_FILES. */
   match(cell: string): number {
     const [path = '', ...ends] = listEnds(normalizeCell(cell))
-    let found = this.#find(path, WHOLE) ?? this.#find(path, END)
-    for (const end of ends) found ??= this.#find(end, WHOLE)
+    let found = this.#find(path, SEED.whole) ?? this.#find(path, SEED.end)
+    for (const end of ends) found ??= this.#find(end, SEED.whole)
     return found ?? NO_FILE
   }
 

@@ -13,9 +13,7 @@ const MAX_FLOAT32 = (2 - 2 ** -23) * 2 ** 127
 /** Values below this magnitude need no float32 precision check. */
 const LARGE = 1000
 /** The precision check samples the first 1000 rows, then 16 consecutive rows of every 1024. */
-const FIRST_ROWS = 1000
-const SAMPLE_PERIOD = 1024
-const SAMPLE_ROWS = 16
+const SAMPLED = { first: 1000, period: 1024, rows: 16 }
 
 const NOT_ONE_VALUE: Diagnosis = {
   what: 'holds a list, an object or bytes',
@@ -151,7 +149,7 @@ export class TypedCells {
 
   /** Precision loss affects a whole column, so a sample of rows is enough. */
   #samplePrecision(value: number, role: ColumnRole, place: number): void {
-    if (Math.abs(value) < LARGE || (place > FIRST_ROWS && place % SAMPLE_PERIOD >= SAMPLE_ROWS)) return
+    if (Math.abs(value) < LARGE || (place > SAMPLED.first && place % SAMPLED.period >= SAMPLED.rows)) return
     this.#cells.precision.record(role, place, value)
   }
 

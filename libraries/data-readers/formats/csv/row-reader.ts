@@ -39,9 +39,7 @@ const MAX_NOTES = 3
 const POINTS: Partial<Record<Delimiter, PointMeaning>> = { ',': 'decimal', ';': 'unknown' }
 
 /** These budgets limit how many bytes of scanned rows the precision check samples. */
-const INITIAL_BYTES = 16_384
-const SAMPLE_BYTES = 2048
-const SAMPLE_SHARE = 0.01
+const SAMPLED = { initialBytes: 16_384, rowBytes: 2048, share: 0.01 }
 const LONG_NUMBER = /\d[\d.,]{7}/
 
 interface Context {
@@ -315,8 +313,8 @@ export class CsvRowReader {
 
   /** Checks a sample of the scanned rows, which is enough because precision loss affects a whole column. */
   #samplePrecision(bytes: Buffer, start: number, end: number, line: number): void {
-    if (this.#sampledBytes > INITIAL_BYTES + this.#bytes * SAMPLE_SHARE) return
-    const text = bytes.toString('latin1', start, Math.min(end, start + SAMPLE_BYTES))
+    if (this.#sampledBytes > SAMPLED.initialBytes + this.#bytes * SAMPLED.share) return
+    const text = bytes.toString('latin1', start, Math.min(end, start + SAMPLED.rowBytes))
     this.#sampledBytes += text.length
     if (!LONG_NUMBER.test(text)) return
     // Drop the last line, which may be truncated.

@@ -21,8 +21,7 @@ export interface Workbook {
 }
 
 /** These parts stay in memory. */
-const MAX_STRING_BYTES = 64 * 2 ** 20
-const MAX_LIST_BYTES = 16 * 2 ** 20
+const MAX_PART_BYTES = { strings: 64 * 2 ** 20, list: 16 * 2 ** 20 }
 /** The built-in number formats of ECMA-376, part 1, section 18.8.30, as ranges of ids. */
 const BUILT_IN: readonly (readonly [first: number, last: number, kind: NumberKind])[] = [
   [14, 22, 'date'],
@@ -47,7 +46,7 @@ export async function openWorkbook(parts: XmlParts, wanted: string | undefined):
           sheets.push({ name: decodeXml(name), path, isVisible: state === 'visible' })
       },
     },
-    MAX_LIST_BYTES,
+    MAX_PART_BYTES.list,
   )
   const sheet = sheets.find(({ name, isVisible }) =>
     wanted === undefined ? isVisible : name.trim().toLowerCase() === wanted.trim().toLowerCase(),
@@ -80,7 +79,7 @@ async function readTargets(parts: XmlParts): Promise<Map<string | undefined, str
         targets.set(type === 'worksheet' ? Id : type, posix.resolve('/xl', decodeXml(Target)).slice(1))
       },
     },
-    MAX_LIST_BYTES,
+    MAX_PART_BYTES.list,
   )
   return targets
 }
@@ -111,7 +110,7 @@ async function readStrings(parts: XmlParts, path = 'xl/sharedStrings.xml'): Prom
     if (tag === 'si') strings.push(current.take())
     else current.close(tag, text)
   }
-  await parts.read(path, { close }, MAX_STRING_BYTES)
+  await parts.read(path, { close }, MAX_PART_BYTES.strings)
   return strings
 }
 
@@ -136,7 +135,7 @@ async function readKinds(parts: XmlParts, path = 'xl/styles.xml'): Promise<Numbe
         if (tag === 'cellXfs') isInCellStyles = false
       },
     },
-    MAX_LIST_BYTES,
+    MAX_PART_BYTES.list,
   )
   return kinds
 }

@@ -31,8 +31,7 @@ export interface Shard {
 }
 
 /** A header may have the page's smallest and largest value. */
-const SHORT_HEADER = 2 ** 14
-const LONG_HEADER = 2 ** 24
+const HEADER_BYTES = { short: 2 ** 14, long: 2 ** 24 }
 const MAX_PAGE_BYTES = 2 ** 30
 /** A page is in memory as it is stored and unpacked, beside the previous one. */
 const PAGE_COPIES = 4
@@ -125,7 +124,7 @@ async function readHeader(file: FileHandle, [start, end]: Range) {
     }
     return { ...parquetHeader(reader), length: reader.offset }
   }
-  const header = await parse(SHORT_HEADER).catch(() => parse(LONG_HEADER))
+  const header = await parse(HEADER_BYTES.short).catch(() => parse(HEADER_BYTES.long))
   const { compressed_page_size: stored, uncompressed_page_size: unpacked } = header
   const limit = Math.floor(Math.min(MAX_PAGE_BYTES, memoryLimit() / PAGE_COPIES))
   if (!(stored >= 0 && unpacked >= 0)) throw new Error('a page has no size')

@@ -14,11 +14,9 @@ import { queryInProcess } from './query-process.ts'
 import { TypedRows } from '../common/typed-rows.ts'
 
 /** The header byte that marks WAL mode, and its offset. */
-const WAL_VERSION = 2
-const VERSION_OFFSET = 18
+const WAL_MARK = { byte: 2, offset: 18 }
 /** Timeout and poll interval while a writer holds the lock. */
-const BUSY_MS = 10_000
-const RETRY_MS = 10
+const LOCKED = { timeoutMs: 10_000, retryMs: 10 }
 /** Yield to the event loop after this many cells. */
 const BATCH_CELLS = 10_000
 const TABLES =
@@ -72,8 +70,8 @@ async function readFileState(file: string): Promise<State> {
 
 async function isWalMode(path: string): Promise<boolean> {
   await using file = await open(path)
-  const { buffer } = await file.read(Buffer.alloc(1), 0, 1, VERSION_OFFSET)
-  return buffer[0] === WAL_VERSION
+  const { buffer } = await file.read(Buffer.alloc(1), 0, 1, WAL_MARK.offset)
+  return buffer[0] === WAL_MARK.byte
 }
 
 async function readDatabase<Result>(
@@ -114,7 +112,10 @@ async function readRows(
   if (type === 'view') {
     // Release the lock. Otherwise a writer could wait for the lock and thereby block the child process.
     database.exec('COMMIT')
-    await addRows(rows, queryInProcess({ location: location.href, sql, timeoutMs: BUSY_MS, batchRows }))
+    await addRows(
+      rows,
+      queryInProcess({ location: location.href, sql, timeoutMs: LOCKED.timeoutMs, batchRows }),
+    )
   } else {
     const count = rows.checkRowCount((limit) => countRows(database, table + where, limit))
     await addRows(rows, query(database, sql, batchRows), count)
@@ -129,15 +130,15 @@ async function readRows(
 /** Polls for the read lock. SQLite's busy timeout would block the thread and make it unstoppable. */
 async function beginReading(database: DatabaseSync): Promise<void> {
   database.exec('BEGIN')
-  for (let waited = 0; ; waited += RETRY_MS) {
+  for (let waited = 0; ; waited += LOCKED.retryMs) {
     try {
       database.exec('SELECT 1 FROM sqlite_schema LIMIT 1')
       return
     } catch (error) {
       // The low byte of an extended result code is the primary result code.
-      if (((getErrorCode(error) ?? 0) & 0xff) !== BUSY || waited >= BUSY_MS) throw error
+      if (((getErrorCode(error) ?? 0) & 0xff) !== BUSY || waited >= LOCKED.timeoutMs) throw error
     }
-    await setTimeout(RETRY_MS)
+    await setTimeout(LOCKED.retryMs)
   }
 }
 

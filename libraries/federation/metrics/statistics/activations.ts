@@ -6,11 +6,10 @@ import type { Statistic } from '../../wire/generated/tributary.ts'
 import { addCounts, increment, toSparse } from './statistic.ts'
 
 /** The bins cover these powers of 2 times the source's range. A layer that started near 0 can grow that much. */
-const LOWEST = -6
-const HIGHEST = 24
+const POWER = { lowest: -6, highest: 24 }
 const BINS_PER_OCTAVE = 4
 /** Bin 0 counts the samples that do not reach this side at all. */
-const BINS = (HIGHEST - LOWEST) * BINS_PER_OCTAVE + 2
+const BINS = (POWER.highest - POWER.lowest) * BINS_PER_OCTAVE + 2
 /** The number of samples that a node measures, unless the floor needs more. It also bounds one node's influence. */
 export const CALIBRATION_SAMPLES = 256
 /** In a large fleet, a few nodes with extreme data must not coarsen everyone's form. */
@@ -26,7 +25,7 @@ export class ActivationCollector {
   add(reach: Float32Array): void {
     this.#sides = reach.length
     reach.forEach((value, side) => {
-      const bin = Math.ceil(BINS_PER_OCTAVE * (Math.log2(value) - LOWEST)) + 1
+      const bin = Math.ceil(BINS_PER_OCTAVE * (Math.log2(value) - POWER.lowest)) + 1
       increment(this.#counts, side * BINS + (value > 0 ? Math.min(BINS - 1, Math.max(1, bin)) : 0))
     })
   }
@@ -78,7 +77,9 @@ export class ActivationPool {
       const counts = Array.from({ length: BINS }, (_count, bin) => this.#counts.get(side * BINS + bin) ?? 0)
       let clippable = CLIPPED_SHARE * sum(counts)
       const bin = counts.findLastIndex((count) => (clippable -= count) < 0)
-      return bin < 1 ? 0 : Number((HEADROOM * 2 ** ((bin - 1) / BINS_PER_OCTAVE + LOWEST)).toPrecision(3))
+      return bin < 1
+        ? 0
+        : Number((HEADROOM * 2 ** ((bin - 1) / BINS_PER_OCTAVE + POWER.lowest)).toPrecision(3))
     })
   }
 }
