@@ -4,9 +4,9 @@ const TEST = '\\.test\\.ts$|/testing/|\\.case\\.ts$'
 const KUBERNETES_CLIENT = 'node_modules/@kubernetes/'
 const CDK8S = 'node_modules/(cdk8s|cdk8s-plus-[0-9]+|constructs)/'
 
-/** The tables of strategies, codecs, metrics, losses, optimizers, personalization methods, schedules, trainer settings and verdicts. */
+/** The tables of campaign types, strategies, codecs, metrics, losses, optimizers, personalization methods, schedules, trainer settings and verdicts. */
 const OPTION_TABLES =
-  '^libraries/federation/(aggregation/(configuration|preconditions)|codecs/configuration|(metrics|privacy|trainer)/settings)\\.ts$|^libraries/training/(choice|configuration|data/output-kind|runtime/schedule|tflite/quantized/verdict)\\.ts$'
+  '^libraries/federation/(campaign-types|aggregation/(configuration|preconditions)|codecs/configuration|(metrics|privacy|trainer)/settings)\\.ts$|^libraries/training/(choice|configuration|data/output-kind|runtime/schedule|tflite/quantized/verdict)\\.ts$'
 /** Helpers without imports, which the kinds and the browser may use too. */
 const PURE_HELPERS = '^libraries/util/(sum\\.ts$|text/)'
 /** Code that reads the node's token or sends requests with it. */
@@ -95,7 +95,7 @@ const rules = [
     'The terminal, the dashboard server and the browser share this code.',
     sourcesUnder('cli/libraries/insights'),
     {
-      pathNot: `^(cli/libraries/insights|crds)/|node_modules/zod/|${PURE_HELPERS}`,
+      pathNot: `^(cli/libraries/insights|crds)/|^libraries/federation/campaign-types\\.ts$|node_modules/zod/|${PURE_HELPERS}`,
       dependencyTypesNot: ['type-only'],
     },
   ),

@@ -7,8 +7,9 @@ import fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
 import { readDatasetConfiguration } from '#data-readers/configuration.ts'
 import { readDataset } from '#data-readers/dataset.ts'
+import { countStatistics } from '#edge-agent/trainer/campaign-types/statistics.ts'
 import { OnnxTrainer } from '#edge-agent/trainer/onnx/onnx-trainer.ts'
-import { getEvaluationSettings, getSplitSettings } from '#edge-agent/trainer/participant/job-settings.ts'
+import { getEvaluationSettings, getDataSettings } from '#edge-agent/trainer/participant/job-settings.ts'
 import { getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { readWeighted } from '#federation/metrics/weights.ts'
 import {
@@ -170,9 +171,13 @@ async function work({ below, task }: Campaign, { files, proposal: { plan }, minC
   const trainer = new OnnxTrainer({ readData })
   const request = getStatisticsRequest(plan)
   if (request)
-    return { result: await trainer.computeStatistics({ kind: 'statistics', request }).catch(orReason) }
+    return {
+      result: await countStatistics({ readData })
+        .computeStatistics?.({ kind: 'statistics', request }, AbortSignal.any([]))
+        .catch(orReason),
+    }
   const { local } = plan.training
-  const job = { ...MODELS[below ? 'classes' : 'numbers'], ...getSplitSettings(local), state: {}, minCount }
+  const job = { ...MODELS[below ? 'classes' : 'numbers'], ...getDataSettings(local), state: {}, minCount }
   const output = {
     stateFolder: dir,
     outputFolder: dir,

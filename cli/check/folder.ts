@@ -11,7 +11,7 @@ import { listMissingStandIns } from '#local/folder/download-models.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { readPrograms } from '#local/folder/programs.ts'
 import { validateReferences } from '#local/folder/references.ts'
-import { hasTrainer } from '#local/folder/trainers.ts'
+import { runsUserCode } from '#local/folder/trainers.ts'
 import type { DataOptions } from '#start-check/data.ts'
 import { blocksRun, type StartFinding, toAdvice, toBlocker } from '#start-check/finding.ts'
 import { describeOutdatedSchema } from '../new/editor-schema.ts'
@@ -52,7 +52,7 @@ export async function checkFolder(
   const outdated = await attempt(() => Promise.resolve().then(() => describeOutdatedSchema(path)))
   if (outdated !== undefined) findings.push({ kind: 'Advice', file: path, message: outdated })
   const flags = [
-    ...(found.rounds.some(hasTrainer) ? ['--allow-trainer'] : []),
+    ...(found.rounds.some(runsUserCode) ? ['--allow-trainer'] : []),
     ...(hasPrograms ? ['--allow-programs'] : []),
   ]
   // Campaigns that share a model or data have the same findings.

@@ -1,7 +1,7 @@
 // Compiles a folder's model as the hub would. Samples are then validated against its shapes and classes.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { type FolderManifests, type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
 import { loadModelBytes } from '#simulation/model-bytes.ts'
@@ -28,7 +28,7 @@ export async function compileForInspection(
     const sources = await readModelSources([model], others, [place, path])
     const bytes = await loadModelBytes(sources, model)
     const { manifest } = await compileCampaign(spec, bytes)
-    const all = getTaskType(spec) === 'Evaluation' && { fraction: 1 }
+    const all = !getCampaignType(spec).hasUpdates && { fraction: 1 }
     const warnings = [...sources.warnings, ...warnAboutNormalization(readModel(bytes))]
     return { spec, manifest, holdout: { ...getHoldout(spec), ...all }, warnings }
   } catch (error) {

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import {
   type FolderManifests,
   listDataDirs,
@@ -14,7 +15,6 @@ import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
 import { buildNodes } from '#local/folder/nodes.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
-import { hasTrainer } from '#local/folder/trainers.ts'
 import { InvalidFolderError, SelectorConflictError } from '#local/folder/errors.ts'
 import {
   type NodeDataset,
@@ -102,7 +102,7 @@ export async function planInspection(path: string, device?: string): Promise<Pla
 /** Throws if no campaign is left to inspect. The built-in reader's verdict would say nothing about a trainer's. */
 function listTrainerNotes({ rounds }: FolderManifests['found']): string[] {
   const notes = rounds
-    .filter(hasTrainer)
+    .filter(({ spec }) => !getCampaignType(spec).usesReaders)
     .map(
       ({ metadata, spec }) =>
         `FederatedRound ${JSON.stringify(metadata.name)}: data set ${JSON.stringify(spec.dataset)} is not inspected, because the container trainer reads it in its own way; try it with \`tributary run --allow-trainer\``,
@@ -159,7 +159,7 @@ async function planRounds(folder: Folder): Promise<FolderPlan> {
   const targets = new Map<string, Target>()
   const tests: FolderPlan['tests'][number][] = []
   const notes = new Set<string>()
-  for (const round of found.rounds.filter((each) => !hasTrainer(each))) {
+  for (const round of found.rounds.filter(({ spec }) => getCampaignType(spec).usesReaders)) {
     const { spec } = round
     const model = findCampaignModel(found, round)
     // A Statistics task has no model.

@@ -3,7 +3,7 @@ import { appendCoverage, formatCoverage } from '#crds/common/coverage.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
-import { getContainerTrainer, getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { METRIC_NAMES } from '#federation/metrics/settings.ts'
 import { describeProtection } from '#insights/protection.ts'
 import { formatBaselineType } from '#insights/verdict/describe.ts'
@@ -44,13 +44,13 @@ function describeSubject({ spec, status = {} }: Campaign): string {
   if (!status.evaluation) return ''
   const { round, evaluations, coverage } = status.evaluation
   const nodes = coverage ? formatCoverage(coverage) : `${evaluations} ${evaluations === 1 ? 'node' : 'nodes'}`
-  const isEvaluation = getTaskType(spec) === 'Evaluation'
+  const { hasUpdates, usesReaders } = getCampaignType(spec)
+  const model = hasUpdates ? `round ${round}` : `version ${status.baseVersion ?? 0}`
   // The trainer chooses the samples, which need not be held out.
-  if (getContainerTrainer(spec))
-    return `, ${isEvaluation ? `version ${status.baseVersion ?? 0}` : `round ${round}`} as evaluated by the trainer on ${nodes}`
-  if (isEvaluation) return `, version ${status.baseVersion ?? 0} on all samples of ${nodes}`
+  if (!usesReaders) return `, ${model} as evaluated by the trainer on ${nodes}`
+  if (!hasUpdates) return `, ${model} on all samples of ${nodes}`
   const models = spec.personalization ? ", each with the node's personal model" : ''
-  return `, round ${round} on the held-out samples of ${nodes}${models}`
+  return `, ${model} on the held-out samples of ${nodes}${models}`
 }
 
 interface Column {
@@ -115,7 +115,7 @@ function formatTrainingLoss(
   const loss = history.find(({ round }) => round === evaluation?.round)?.trainingLoss
   if (loss === undefined) return []
   // A note about the missing loss follows, which would read as a contradiction.
-  const isOnlyLoss = getContainerTrainer(spec) && evaluation?.metrics['loss'] === undefined
+  const isOnlyLoss = !getCampaignType(spec).alwaysReportsLoss && evaluation?.metrics['loss'] === undefined
   const source = isOnlyLoss ? ' (from the train task; the evaluate task gave no loss)' : ''
   return [`training loss ${formatNumber(loss)}${source}`]
 }

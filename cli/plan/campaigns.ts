@@ -2,8 +2,8 @@
 import type { ModelSize } from '#crds/estimate/bytes.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getZoneDeadline, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
-import { getTaskType } from '#crds/federated-round/spec-access.ts'
-import type { TaskType } from '#crds/federated-round/task.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import type { TaskName } from '#federation/campaign-types.ts'
 import { FileError } from '#util/files/bounded.ts'
 import {
   type FolderManifests,
@@ -25,7 +25,7 @@ import { planProfile, type ProfilePlan } from './estimates.ts'
 export interface CampaignPlan {
   readonly namespace: string
   readonly name: string
-  readonly task: TaskType
+  readonly task: TaskName
   /** The time that a node has. With zones, it is the zone's deadline. */
   readonly deadlineSeconds: number
   readonly linkFraction?: number
@@ -64,7 +64,7 @@ async function planCampaign(folder: Folder, campaign: Manifest<FederatedRoundSpe
   const plan = {
     namespace,
     name,
-    task: getTaskType(spec),
+    task: getCampaignType(spec).task,
     deadlineSeconds,
     ...(linkFraction && { linkFraction }),
   }

@@ -1,12 +1,12 @@
 // Makes a node's row from the manifests, the node and its probe. Pure. A check passes only on evidence.
 import { parseQuantity } from '#crds/common/quantity.ts'
+import { getPodLimit } from '#crds/federated-round/spec-access.ts'
 import { classifyReadiness } from '#crds/problems/nodes/classify.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
 import type { PreflightReason } from '#crds/problems/preflight.ts'
 import { PreflightResult as Result } from '#federation/wire/reports/preflight.ts'
 import { tryParseJson } from '#util/attempt.ts'
 import { formatBinaryBytes as formatSize } from '#util/text/bytes.ts'
-import { getPodLimit } from '#operator/federated-round/memory.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'
 import { USER } from '#operator/pods/edge-pod.ts'
 import { findObstacle } from '#operator/pods/taints.ts'

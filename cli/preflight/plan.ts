@@ -1,5 +1,5 @@
 // Gathers what all probes of a campaign share, and what the operator and the hub would say about the campaign.
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { formatFinding, locate } from '#local/folder/finding.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { assessSituation } from '#operator/federated-round/situation.ts'
@@ -62,7 +62,7 @@ async function checkManifests(
 }
 
 function buildRequest({ round, protection }: Input, compiled?: CompiledLocally): Plan['request'] {
-  if (getContainerTrainer(round.spec)) return { depth: 'Access' }
+  if (!getCampaignType(round.spec).usesReaders) return { depth: 'Access' }
   if (protection) return { depth: 'Names' }
   const { input, label, loss, scoring } = compiled?.manifest ?? {}
   return { depth: 'Samples', model: input && { input, label, loss, scoring } }

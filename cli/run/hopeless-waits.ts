@@ -2,8 +2,8 @@
 // nodes and files from the start, so this shortens such a wait. The operator then fails the campaign in its usual way.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { findCondition } from '#crds/common/find-condition.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
-import { hasTrainer } from '#local/folder/trainers.ts'
 import { toKey } from '#operator/kube/types.ts'
 import { type FederatedRoundResource, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { getCandidates } from '#simulation/candidates.ts'
@@ -17,7 +17,9 @@ export function endHopelessWaits(
   print: (line: string) => void,
 ): Disposable {
   const open = new Map(
-    folder.rounds.filter((round) => !hasTrainer(round)).map((round) => [toKey(round.metadata), round]),
+    folder.rounds
+      .filter(({ spec }) => getCampaignType(spec).usesReaders)
+      .map((round) => [toKey(round.metadata), round]),
   )
   const unsubscribe = caches.campaigns.subscribe(({ object }) => {
     const round = open.get(toKey(object.metadata))

@@ -2,7 +2,7 @@ import { basename, join } from 'node:path'
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { DATA_DIR } from '#local/folder/manifests.ts'
-import { formatCommand, hasTrainer } from '#local/folder/trainers.ts'
+import { formatCommand, runsUserCode } from '#local/folder/trainers.ts'
 
 export const CLUSTER_DIFFERENCES = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
 Not tested locally: scheduling, image pulls, memory limits, Pod Security, leader election, network links (docs/guides/local.md).`
@@ -56,7 +56,7 @@ export function formatClusterCommands(folder: CampaignFolder): string {
   const { path, manifests, rounds, profiles, hasNodeManifests } = folder
   const files = [...formatModelSteps(folder), ...(hasNodeManifests ? ['remove the Node manifests'] : [])]
   const install = 'install the chart (docs/guides/install.md)'
-  const trainers = rounds.some(hasTrainer)
+  const trainers = rounds.some(runsUserCode)
     ? [
         `push the trainer's image and allow it in the chart (tributary check ${formatCommand([path])} prints the values)`,
       ]

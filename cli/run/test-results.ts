@@ -1,13 +1,13 @@
 // After a completed run: scores the served models on the test sets.
 import { join } from 'node:path'
-import { getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { readCampaignManifest } from '#local/campaign-start.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel, getCampaignModel, getClassNames } from '#local/folder/campaign-model.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
-import { hasTrainer } from '#local/folder/trainers.ts'
+import { runsUserCode } from '#local/folder/trainers.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { openTestSamples, type TestSamples } from '#simulation/test-samples.ts'
 import { describeUndecoded, readTestSet, type TestSet } from '#simulation/test-set.ts'
@@ -27,12 +27,15 @@ export interface TestContext extends RunOutput {
   readonly signal: AbortSignal
 }
 
-/** Throws InvalidFolderError. Statistics tasks have no test set, and only a container trainer can read its data. */
+function hasTestSet({ spec }: Round): boolean {
+  const { hasMetrics, usesReaders } = getCampaignType(spec)
+  return hasMetrics && usesReaders
+}
+
+/** Throws InvalidFolderError. */
 export async function readTestSets(folder: CampaignFolder): Promise<TestSets> {
   const tests = new Map<Round, TestSet>()
-  for (const round of folder.rounds.filter(
-    (each) => getTaskType(each.spec) !== 'Statistics' && !hasTrainer(each),
-  ))
+  for (const round of folder.rounds.filter(hasTestSet))
     tests.set(
       round,
       await readTestSet(folder.path, resolveDataset(folder, round), getCampaignModel(folder, round).spec),
@@ -54,7 +57,7 @@ export async function printTestResults(campaign: LocalCampaign, context: TestCon
     if (!(await printAgentResults(campaign, { folder, model, publisher, test, print, screen, signal })))
       allServeLatest = false
   }
-  if (folder.rounds.some(hasTrainer))
+  if (folder.rounds.some(runsUserCode))
     printDetail(
       context,
       '\nnote: with a container trainer, no test set is scored and no device is trained alone for comparison',

@@ -1,5 +1,5 @@
 // Adds to a container campaign's results what `tributary run` has no other place for.
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { andMore } from '#util/text/shorten.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import type { TrainerRecord } from '#local/pods/trainers.ts'
@@ -31,7 +31,7 @@ export function listLocalWarnings(campaign: Campaign, records: readonly TrainerR
 
 function listTrainerNotes(campaign: Campaign, records: readonly TrainerRecord[]): string[] {
   // The built-in engine's notes are read from its logs.
-  if (!getContainerTrainer(campaign.spec)) return []
+  if (!getCampaignType(campaign.spec).runsUserCode) return []
   const notes = [...formatNodeNotes(campaign.status?.data), ...formatLogHint(campaign, records)]
   return notes.map((line) => escapeControlChars(line))
 }

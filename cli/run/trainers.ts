@@ -8,7 +8,7 @@ import { isSafetensors } from '#util/safetensors/header.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { type Finding, locate } from '#local/folder/finding.ts'
-import { findClosedDatasets, formatCommand, hasTrainer, NO_GRAPH } from '#local/folder/trainers.ts'
+import { findClosedDatasets, formatCommand, NO_GRAPH, runsUserCode } from '#local/folder/trainers.ts'
 import { chooseThreads, withTrainerDefaults } from '#local/pods/trainer-command.ts'
 import type { LocalTrainersOptions } from '#local/pods/trainers.ts'
 import { getCandidates } from '#simulation/candidates.ts'
@@ -18,7 +18,7 @@ export function validateTrainers(
   { path, rounds, profiles }: CampaignFolder,
   isAllowed: boolean,
 ): (string | Finding)[] {
-  return rounds.filter(hasTrainer).flatMap((round): (string | Finding)[] => {
+  return rounds.filter(runsUserCode).flatMap((round): (string | Finding)[] => {
     const command = getContainerTrainer(round.spec)?.command
     const closed = findClosedDatasets(round, profiles).map((text) => locate(round, 'spec.dataset', text))
     const unset =
@@ -32,7 +32,7 @@ export function validateTrainers(
 /** Returns an error for each campaign that gives a safetensors model to the built-in engine. */
 export async function findMissingTrainers(folder: CampaignFolder): Promise<Finding[]> {
   const errors: Finding[] = []
-  for (const round of folder.rounds.filter((each) => !hasTrainer(each))) {
+  for (const round of folder.rounds.filter((each) => !runsUserCode(each))) {
     const model = findCampaignModel(folder, round)
     // The hub reports a wrong digest.
     const bytes = model && (await loadSourceBytes(folder, model).catch(() => undefined))
@@ -53,7 +53,7 @@ export async function prepareTrainers(
   folder: CampaignFolder,
   { out, environment, print }: TrainerSetup,
 ): Promise<LocalTrainersOptions | undefined> {
-  const rounds = folder.rounds.filter(hasTrainer)
+  const rounds = folder.rounds.filter(runsUserCode)
   if (rounds.length === 0) return undefined
   const atOnce = rounds
     .map((round) => Math.min(getCandidates(folder, round).size, round.spec.participants.perRound ?? Infinity))

@@ -2,7 +2,7 @@ import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { publishesModel } from '#crds/federated-round/spec-access.ts'
 import type { Dashboard } from '#dashboard/server/http/server.ts'
 import { describeQuantizedForm, extractTflite } from '#federation/artifact/tflite-form.ts'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
@@ -199,7 +199,7 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
   if (csv !== undefined) await withFileErrors(csv, 'write', () => writeFile(csv, formatResultsCsv(runs)))
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, renderPlot(runs)))
   if (out === undefined) {
-    if (runs.some(({ round, final }) => final && isTrainingSpec(round.spec)))
+    if (runs.some(({ round, final }) => final && publishesModel(round.spec)))
       print('\nNo model was saved. To save it for `tributary predict`, add --out DIRECTORY.')
     return
   }

@@ -1,5 +1,5 @@
 // Formats the results of a simulation: the comparison, then each campaign's details and the devices that had problems.
-import { getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { formatSeconds } from '#util/text/duration.ts'
 import { formatList } from '#util/text/shorten.ts'
@@ -14,7 +14,7 @@ const MAX_WARNINGS = 10
 const MAX_NAMED_DEVICES = 5
 
 export function formatSummary(runs: readonly RunResult[]): string[] {
-  const compared = runs.filter(({ round }) => getTaskType(round.spec) !== 'Statistics')
+  const compared = runs.filter(({ round }) => getCampaignType(round.spec).hasMetrics)
   return [...(compared.length > 0 ? [`\n${formatResultsTable(compared)}`] : []), ...runs.flatMap(formatRun)]
 }
 

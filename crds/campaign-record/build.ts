@@ -5,7 +5,7 @@ import { COPY_OF_LABEL } from '../common/names.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '../federated-round/federated-round.ts'
 import { formatMetricValue } from '../federated-round/privacy-status.ts'
 import type { EvaluationStatus } from '../federated-round/results.ts'
-import { getTaskType } from '../federated-round/spec-access.ts'
+import { getCampaignType } from '../federated-round/spec-access.ts'
 import { toRecordedRound, type LoggedRound, type RecordedRound } from '../round-summary/stored.ts'
 import type { CampaignRecordSpec } from './campaign-record.ts'
 import { MAX_SPEC_BYTES, measureJson, RECORD_FORMAT_VERSION } from './limits.ts'
@@ -81,7 +81,7 @@ function describeCampaign(
     name: metadata.name,
     uid: original.uid,
     createdAt: original.createdAt,
-    task: getTaskType(spec),
+    task: getCampaignType(spec).task,
     ...withoutUndefined({
       model: spec.modelRef?.name,
       copyOf: copyOf === '' ? undefined : copyOf,

@@ -3,7 +3,7 @@
 import type { DownloadType, UploadCodec } from '#federation/codecs/configuration.ts'
 import { flattenUnion } from '../common/unions.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
-import { getTaskType } from '../federated-round/spec-access.ts'
+import { getCampaignType } from '../federated-round/spec-access.ts'
 
 export interface ModelSize {
   /** The exchanged parameters as float32, with running state. With adapters or a frozen backbone, only the trained part. */
@@ -40,7 +40,7 @@ export interface RoundBytes {
 
 export function getEncoding(spec: FederatedRoundSpec): Encoding {
   const { transfer, aggregation, privacy } = spec
-  if (getTaskType(spec) !== 'Training') return { download: 'Full' }
+  if (!getCampaignType(spec).hasUpdates) return { download: 'Full' }
   return {
     upload: flattenUnion(transfer.upload.codec) as NonNullable<Encoding['upload']>,
     download: transfer.download.type,

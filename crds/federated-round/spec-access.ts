@@ -1,6 +1,7 @@
-// Reads the fields of a FederatedRound that depend on its task. The rules in task.ts guarantee what is present.
+// Reads the fields of a FederatedRound that depend on its type. The rules in task.ts guarantee what is present.
+import { parseQuantity } from '../common/quantity.ts'
+import { type CampaignType, findType } from '#federation/campaign-types.ts'
 import type { FederatedRoundSpec } from './federated-round.ts'
-import type { TaskType } from './task.ts'
 import type { ContainerTrainer } from './trainer.ts'
 
 type With<Field extends keyof FederatedRoundSpec> = FederatedRoundSpec & {
@@ -15,13 +16,20 @@ type Training = NonNullable<FederatedRoundSpec['training']>
 /** The spec of a campaign that trains with the built-in engine. */
 export type BuiltinSpec = TrainingSpec & { training: Training & { loss: NonNullable<Training['loss']> } }
 
-export const getTaskType = ({ task }: Pick<FederatedRoundSpec, 'task'>): TaskType => task?.type ?? 'Training'
+export function getCampaignType({
+  task,
+  trainer,
+}: Pick<FederatedRoundSpec, 'task' | 'trainer'>): CampaignType {
+  return findType(task?.type, trainer?.type)
+}
 
-export const isTrainingSpec = (spec: FederatedRoundSpec): spec is TrainingSpec =>
-  getTaskType(spec) === 'Training'
+/** Such a campaign names a model and a number of rounds. */
+export const publishesModel = (spec: FederatedRoundSpec): spec is TrainingSpec =>
+  getCampaignType(spec).publishes
 
+/** For code that reads the settings of the built-in engine's training, such as its optimizer. */
 export const isBuiltinSpec = (spec: FederatedRoundSpec): spec is BuiltinSpec =>
-  isTrainingSpec(spec) && getContainerTrainer(spec) === undefined
+  getCampaignType(spec).name === 'BuiltinTraining'
 
 /** For code that supports only the built-in engine's training, after its caller has rejected everything else. */
 export function toBuiltinSpec(spec: FederatedRoundSpec): BuiltinSpec {
@@ -29,13 +37,29 @@ export function toBuiltinSpec(spec: FederatedRoundSpec): BuiltinSpec {
   throw new Error('expected spec.task.type Training and spec.trainer.type Builtin')
 }
 
-/** Undefined if the built-in engine trains. */
+/** The settings of a container trainer; undefined for every other engine. */
 export const getContainerTrainer = ({
   trainer,
 }: Pick<FederatedRoundSpec, 'trainer'>): ContainerTrainer | undefined => trainer?.container
 
+/** The metrics that the campaign's own code declares. Tributary's engines declare none. */
+export const getDeclaredMetrics = (
+  spec: Pick<FederatedRoundSpec, 'trainer'>,
+): ContainerTrainer['metrics'] | undefined => getContainerTrainer(spec)?.metrics
+
+/** The names under which the declared metrics are shown, in the order of the spec. */
+export function listDeclaredMetrics(spec: FederatedRoundSpec): string[] {
+  return (getDeclaredMetrics(spec) ?? []).map(({ name, reportAs = name }) => reportAs)
+}
+
 /** Tasks that do not train have one round. */
 export const getRounds = ({ rounds }: Pick<FederatedRoundSpec, 'rounds'>): number => rounds ?? 1
+
+/** The memory limit of a training pod, in bytes. */
+export function getPodLimit({ template }: FederatedRoundSpec): number | undefined {
+  const limit = Math.floor(parseQuantity(template.resources.limits?.['memory']) ?? 0)
+  return limit > 0 ? Math.min(limit, Number.MAX_SAFE_INTEGER) : undefined
+}
 
 export const getSeed = ({ training }: Pick<FederatedRoundSpec, 'training'>): number => training?.seed ?? 0
 

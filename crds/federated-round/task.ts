@@ -1,12 +1,17 @@
 // spec.task of a FederatedRound, and the rules for which fields each task requires or rejects.
 import * as z from 'zod'
+import type { EnumOf, TaskName } from '#federation/campaign-types.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { required, rule, validations, type Rule } from '../common/rules.ts'
 import { StatisticsTask } from './statistics.ts'
 import { USES_CONTAINER } from './trainer.ts'
 
-const TaskType = z.enum(['Training', 'Evaluation', 'Statistics'])
-export type TaskType = z.output<typeof TaskType>
+const TASK_TYPES = {
+  Training: 'Training',
+  Evaluation: 'Evaluation',
+  Statistics: 'Statistics',
+} as const satisfies EnumOf<TaskName>
+const TaskType = z.enum(TASK_TYPES)
 
 const EvaluationTask = z
   .object({
@@ -31,7 +36,7 @@ export const Task = z
   .describe('What the campaign does. If unset, it trains. Immutable.')
 
 const trains = (self: string): string => `!has(${self}.task) || ${self}.task.type == 'Training'`
-const isNot = (type: TaskType): string => `!has(self.task) || self.task.type != '${type}'`
+const isNot = (type: TaskName): string => `!has(self.task) || self.task.type != '${type}'`
 
 /** The API server fills in defaults before it runs rules, so a field with a default may only keep that value. */
 type UnusedFields = Readonly<Record<string, string>>

@@ -1,6 +1,7 @@
 // The one summary of a finished round. Every status, record, curve and export derives from it; see rules.ts.
 import * as z from 'zod'
 import { Coverage } from '../common/coverage-fields.ts'
+import type { TaskTraits } from '#federation/campaign-types.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import { MetricError, RoundClipping } from '../federated-round/privacy-status.ts'
 import { Baseline, count, Metrics } from '../federated-round/results.ts'
@@ -92,7 +93,7 @@ export const ONLY_FROM_HUB = [
 export type ReportedRound = Omit<RoundSummary, (typeof ONLY_FROM_HUB)[number]>
 
 /** Summarizes the state that the hub discloses. The values are not rounded yet. */
-export function toRoundSummary(state: RoundState, isTraining: boolean): ReportedRound {
+export function toRoundSummary(state: RoundState, { hasUpdates }: TaskTraits): ReportedRound {
   const { attempt, trainingLoss, trainer, cutOff = 0 } = state
   return {
     round: state.round,
@@ -106,7 +107,7 @@ export function toRoundSummary(state: RoundState, isTraining: boolean): Reported
     metricError: state.metricError,
     coverage: state.coverage,
     clipping: state.clipping,
-    trainingLoss: isTraining && Number.isFinite(trainingLoss) ? trainingLoss : undefined,
+    trainingLoss: hasUpdates && Number.isFinite(trainingLoss) ? trainingLoss : undefined,
     trainingMetrics: unlessEmpty(trainer?.training),
     receivedMetrics: unlessEmpty(trainer?.received),
     cutOff: cutOff > 0 ? cutOff : undefined,

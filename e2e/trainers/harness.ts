@@ -104,7 +104,7 @@ export class TrainerHarness implements AsyncDisposable {
 
   /** Starts Tributary's side. */
   async listen(): Promise<void> {
-    const { trainer } = await openContainerEngine({
+    const trainer = await openContainerEngine({
       folder: this.folder,
       node: 'edge-a',
       log: pino({ level: 'silent' }),

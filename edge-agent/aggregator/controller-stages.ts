@@ -2,12 +2,12 @@
 // and opens the rounds that the hub plans. It sends committed updates to the hub for merging.
 import type { Logger } from 'pino'
 
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { buildCommit } from '#federation/coordinator/campaign/commit.ts'
 import { Round } from '#federation/coordinator/campaign/round.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { failOutdatedPods } from '#federation/coordinator/nodes/outdated-pods.ts'
-import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import type { TierPlan } from '#federation/wire/generated/tributary.ts'
 import type { WallClock } from '#util/clock.ts'
@@ -71,7 +71,7 @@ export class ControllerStages implements Stages {
 
   async #start(campaign: Campaign, { start }: TierPlan): Promise<boolean> {
     if (!start || campaign.start) return false
-    await campaign.saveStart(toStartRecord(start, usesTrainer(campaign.plan)))
+    await campaign.saveStart(toStartRecord(start, getPlanType(campaign.plan).hasGraphs))
     return true
   }
 

@@ -20,12 +20,11 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
 
-/** @param hasTrainer whether a container trains, which needs no graphs */
-export function toStartRecord(start: CampaignStart, hasTrainer = false): StartRecord {
+export function toStartRecord(start: CampaignStart, hasGraphs = true): StartRecord {
   return {
     baseVersion: start.baseVersion,
     baseDigest: start.baseDigest,
-    graphs: toGraphsRecord(start.graphs, hasTrainer),
+    graphs: toGraphsRecord(start.graphs, hasGraphs),
     parameters: requireField(start.parameters, 'start.parameters'),
     trainableCount: start.trainableCount,
     tensors: start.tensors.map(({ dimensions, trainable }) => ({ shape: dimensions, trainable })),
@@ -33,10 +32,10 @@ export function toStartRecord(start: CampaignStart, hasTrainer = false): StartRe
   }
 }
 
-function toGraphsRecord(graphs: CompiledGraphs | undefined, hasTrainer: boolean): StartRecord['graphs'] {
+function toGraphsRecord(graphs: CompiledGraphs | undefined, hasGraphs: boolean): StartRecord['graphs'] {
   const { manifest, trainingStep, evaluation } = requireField(graphs, 'start.graphs')
   const record = { ...listGraphBlobs(graphs), manifest: requireField(manifest, 'start.graphs.manifest') }
-  if (hasTrainer) return record
+  if (!hasGraphs) return record
   return {
     ...record,
     trainingStep: requireField(trainingStep, 'start.graphs.training_step'),

@@ -1,17 +1,12 @@
 // The Trainer seam, and the messages between the main thread and the built-in engine's thread. Jobs carry the paths of
 // verified files.
 import type { LocalReport } from '#data-readers/table/notes.ts'
+import type { CampaignTypeName } from '#federation/campaign-types.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { RowsGuarantee } from '#federation/privacy/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import type { UpdateMetrics } from '#federation/trainer/report.ts'
-import type {
-  Blob,
-  CompiledGraphs,
-  FormEvaluation,
-  HoldoutSplit,
-  Statistics,
-} from '#federation/wire/generated/tributary.ts'
+import type { FormEvaluation, HoldoutSplit, Statistics } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
@@ -40,6 +35,8 @@ export interface GraphFiles extends ModelFiles, StepFiles {
 }
 
 export interface DataJob {
+  /** Whose module in campaign-types/ runs the job. Default: BuiltinTraining. */
+  readonly type?: CampaignTypeName
   /** If one thread trains for several simulated nodes, this selects the node whose samples are used. */
   readonly device?: string
   readonly holdoutFraction: number
@@ -134,13 +131,13 @@ export interface SurveyJob extends DataJob {
   readonly labels?: number | undefined
 }
 
-export interface StatisticsJob extends Pick<DataJob, 'device'> {
+export interface StatisticsJob extends Pick<DataJob, 'type' | 'device'> {
   readonly kind: 'statistics'
   /** A StatisticsRequest as JSON. */
   readonly request: string
 }
 
-export type Job = TrainJob | EvaluateJob | SurveyJob | StatisticsJob
+export type Job = TrainJob<ModelFiles> | EvaluateJob<ModelFiles> | SurveyJob | StatisticsJob
 
 export interface TrainJobResult {
   readonly samples: number
@@ -200,12 +197,6 @@ export interface Trainer<Files = GraphFiles> {
   survey(job: SurveyJob, signal: AbortSignal): Promise<Summary>
   computeStatistics(job: StatisticsJob, signal: AbortSignal): Promise<EvaluateJobResult>
   close(): Promise<void>
-}
-
-/** A trainer, with the function that finds the files it needs among an assignment's blobs. */
-export interface Engine<Files extends ModelFiles = ModelFiles> {
-  readonly trainer: Trainer<Files>
-  readonly resolveFiles: (graphs: CompiledGraphs, toPath: (blob: Blob) => string) => Files
 }
 
 export type ThreadReply =

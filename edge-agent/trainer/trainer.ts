@@ -14,7 +14,7 @@ import { reclaimCachesOnFullDisk, removeCaches } from '../state-dir/cache-dir.ts
 import { waitForDeletion } from '../state-dir/deleted-dir.ts'
 import { type HandoverSettings, HandoverState } from './handover/handover.ts'
 import { ClientState } from './outbox/client-state.ts'
-import type { Engine } from './jobs.ts'
+import type { Trainer, ModelFiles } from './jobs.ts'
 import { type Masker, openMasker } from './masking/masker.ts'
 import { UpdateResender } from './outbox/update-resender.ts'
 import { JsonFile } from '#util/json-file.ts'
@@ -49,7 +49,7 @@ export interface TrainOptions extends BuiltinOptions {
   /** With secure aggregation: the public key that verifies the other members' certificates. */
   readonly operatorKey?: string | undefined
   /** Replaces both the built-in engine and a container trainer. */
-  readonly engine?: Engine
+  readonly engine?: Trainer<ModelFiles>
   /** Sees each assignment first. A site checks it against what its owner has approved. */
   readonly guardWork?: (execute: ExecuteWork) => ExecuteWork
   /** The `require.minCount` of a site's policy. */
@@ -79,7 +79,7 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   reclaimCachesOnFullDisk(options.workFolder)
   const masker = await openMasker(options, { campaign, node, log, random, outbox, state, http: uplink })
   const opened = await openEngine(options, journal)
-  const engine = privacy?.guardEngine(opened) ?? opened
+  const trainer = privacy?.guardEngine(opened) ?? opened
   const execute: ExecuteWork = async (work, key, signal) => {
     if (work.kind === 'train' && state instanceof HandoverState) await state.recordAssignment(work.value)
     return await executeWork(context, work, key, signal)
@@ -104,7 +104,7 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   const recordUpdate = async () => await privacy?.recordUpdate(outbox)
   const callbacks = { notify, reportKept, onAccepted, hasSeenController, recordUpdate }
   const settings = { retrains: splitsInBlocks(options), minCount: options.minCount }
-  const context: WorkContext = { ...shared, ...files, ...callbacks, ...engine, ...settings, http: uplink }
+  const context: WorkContext = { ...shared, ...files, ...callbacks, ...settings, trainer, http: uplink }
   let isFinished = false
   try {
     const listener = createListener({ ...shared, participant, resender, hasSeenController }, options)
@@ -120,7 +120,7 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
     await journal.close()
     shutdown.abort(new Error('the campaign is over'))
     participant.stop('the process is stopping')
-    await engine.trainer.close()
+    await trainer.close()
     // Wait for pending writes. Otherwise they could corrupt the state of the next pod that uses this directory.
     await Promise.all([participant.idle(), resender.idle(), masker?.close()])
     await Promise.all([memories.parent.flush(), memories.acceptances.flush()])
@@ -149,7 +149,7 @@ async function failOnDeletion(folders: readonly string[], signal: AbortSignal): 
   throw new Error(await waitForDeletion(folders, signal))
 }
 
-async function openEngine(options: TrainOptions, journal: CrashJournal): Promise<Engine> {
+async function openEngine(options: TrainOptions, journal: CrashJournal): Promise<Trainer<ModelFiles>> {
   const { trainerFolder: folder, node, log, engine } = options
   if (engine) return engine
   if (folder === undefined) return createBuiltinEngine(options, journal)

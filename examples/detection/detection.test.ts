@@ -84,7 +84,11 @@ describe('detection example', () => {
 
   it('hands every tensor to a container trainer, and serves boxes for a JPEG from its weights', async () => {
     const model = getPath((await compiler.admit(MODEL, undefined, JSON.stringify({ image: {} }))).described)
-    const compiled = await compiler.compile(model, { configuration: '{}', trainer: { runningState: [] } })
+    const compiled = await compiler.compile(model, {
+      type: 'ContainerTraining',
+      configuration: '{}',
+      trainer: { runningState: [] },
+    })
     const manifest = getPath(compiled.manifest)
     const { names, parameters, parameterCount } = TensorDescriptor.parse(JSON.parse(readText(manifest)))
     const recorded = decodeModel(readFileSync(MODEL)).metadataProps.find(

@@ -1,5 +1,7 @@
 // Builds the campaign state for the operator. The state is rebuilt on every request; results/ has the stored parts.
+import { getPlanType } from '#federation/campaign-types.ts'
 import { announce } from '#federation/capabilities/capabilities.ts'
+import { getAnswers } from '#federation/coordinator/campaign/answers.ts'
 import { getProtection } from '#federation/coordinator/plan/protection.ts'
 import { serializeProtection } from '#federation/privacy/settings.ts'
 import {
@@ -20,7 +22,6 @@ import { describeClipping } from '#federation/coordinator/merging/influence.ts'
 import { buildParticipantStates } from '#federation/coordinator/nodes/states.ts'
 import { RETAINED_ROUNDS } from '#federation/coordinator/placement.ts'
 import { isMeasuredLoss } from '#federation/coordinator/plan/measured-loss.ts'
-import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
 import { sumBy } from '#util/sum.ts'
 import { discloseCampaign, discloseRound } from './disclosure.ts'
@@ -192,8 +193,9 @@ function getRoundReason(campaign: Campaign, round: Round): Pick<RoundState, 'rea
   return { reason: found?.reason ?? '', message: found?.message ?? '' }
 }
 
-function countExpected({ counted, plan }: Campaign, { number, attempt, evaluations }: Round): number {
-  const received = plan.task ? evaluations : counted.get(number)
+function countExpected(campaign: Campaign, round: Round): number {
+  const { attempt } = round
+  const received = getAnswers(campaign, round)
   const expected = new Set(attempt.participants)
   for (const node of attempt.probing?.nodes ?? []) expected.delete(node)
   for (const node of received.keys()) expected.add(node)
@@ -205,7 +207,8 @@ type Contribution = Pick<UpdateRecord, 'samples' | 'loss'>
 
 /** The round's updates, or the responses to a task. */
 function listContributions({ counted, plan }: Campaign, round: Round): readonly Contribution[] {
-  if (plan.task) return [...round.evaluations.values()].map(({ samples }) => ({ samples, loss: 0 }))
+  if (!getPlanType(plan).hasUpdates)
+    return [...round.evaluations.values()].map(({ samples }) => ({ samples, loss: 0 }))
   return round.commit?.updates ?? [...counted.get(round.number).values()]
 }
 
@@ -216,7 +219,7 @@ function sumContributions(
   const countSamples = (all: readonly Contribution[]) => sumBy(all, (update) => update.samples)
   const weightedLoss = sumBy(updates, (update) => update.samples * update.loss)
   const weight = countSamples(updates.filter(({ loss }) => isMeasuredLoss(plan, loss)))
-  const unknown = usesTrainer(plan) ? Number.NaN : 0
+  const unknown = getPlanType(plan).alwaysReportsLoss ? 0 : Number.NaN
   return {
     received: updates.length,
     samples: countSamples(updates),

@@ -1,10 +1,10 @@
 // Selects the nodes that evaluate the merged parameters, skipping nodes that failed, were cut off or are still training.
 // A node is still training if it missed this round or, with FedBuff, if its update has not been merged yet.
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { findTrainingRound } from '#federation/coordinator/placement.ts'
 import { isLastRound } from '#federation/coordinator/plan/plan.ts'
-import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 
 /** A container trainer that gave one of these answers is free. Without its node, the round may look like the best. */
 const ANSWERED_FAILURES = new Set(['TrainerFailed', 'TrainerResultInvalid', 'TrainingDiverged'])
@@ -14,7 +14,7 @@ export function selectEvaluators(campaign: Campaign, round: Round): string[] {
   const candidates = listCandidates(campaign, round).filter(
     (node) => !failed.has(node) && !round.isCutOff(node),
   )
-  const nodes = usesTrainer(campaign.plan) ? adaptToTrainers(round, candidates) : candidates
+  const nodes = getPlanType(campaign.plan).isInterruptible ? candidates : adaptToTrainers(round, candidates)
   return nodes.filter((node) => campaign.getPod(node) !== undefined)
 }
 

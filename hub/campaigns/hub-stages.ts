@@ -1,10 +1,10 @@
 // The hub's campaign steps: compile the graphs, open the planned rounds, and merge each round's updates into the next
 // round's parameters.
+import { getPlanType } from '#federation/campaign-types.ts'
 import {
   ModelRejectedError,
   type CompiledTraining,
   type CompileSettings,
-  type ModelCompiler,
 } from '#federation/coordinator/compiler.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { raceAbort } from '#util/sleep.ts'
@@ -12,21 +12,21 @@ import { getErrorMessage } from '#util/errors.ts'
 import type { AttemptRecord, ResultRecord } from '#federation/coordinator/store/records.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import { type MergedWithDeltas, withDeltas, withoutDeltas } from '#federation/coordinator/merging/deltas.ts'
-import { chooseDeltaBase, type Published } from '#federation/coordinator/merging/delta-base.ts'
+import type { MergedWithDeltas } from '#federation/coordinator/merging/deltas.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
-import { getEvaluatedVersion, getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
+import { getEvaluatedVersion } from '#federation/coordinator/plan/task.ts'
 import { GroupRunner, type GroupRunnerContext } from '#federation/coordinator/groups/runner.ts'
 import { failOutdatedPods } from '#federation/coordinator/nodes/outdated-pods.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import { describeLargestUpdate } from '#federation/coordinator/summary/largest-update.ts'
-import { getCompileSettings, limitWarnings } from './compile-settings.ts'
-import { listSurveyOutliers } from './results/round-outliers.ts'
-import { dropFinalStatistics, dropStatistics, summarizeRound } from './results/summarize-round.ts'
+import { getHubType, getCompileSettings } from '../campaign-types/index.ts'
+import type { MergeStepContext } from '../campaign-types/hub-type.ts'
+import { limitWarnings } from './compile-warnings.ts'
+import { listSurveyOutliers, addRoundOutliers } from './results/round-outliers.ts'
+import { dropFinalStatistics, dropStatistics } from './results/summarize-round.ts'
 import { getRoundLog } from './round-log/round-log.ts'
 import { skipMerge, validateVersion } from './tasks.ts'
 import { selectEvaluators } from './evaluators.ts'
-import { mergeRound, type MergeContext, type Merged } from '#federation/coordinator/merging/merging.ts'
 import { dropNoiseKeys } from '#federation/coordinator/merging/noise-key.ts'
 import { getNodesGuarantee } from '#federation/coordinator/plan/protection.ts'
 import { saveHistories } from './planning/history-file.ts'
@@ -40,14 +40,11 @@ import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { awaitsSurvey, type BaseVersion, beginTraining, validateSurvey } from './survey-phase.ts'
 import { putGraphs } from './put-graphs.ts'
 
-export interface HubStagesContext extends MergeContext, GroupRunnerContext {
+export interface HubStagesContext extends MergeStepContext, GroupRunnerContext {
   readonly spares: SpareFiles
-  readonly compiler: ModelCompiler
   readonly metrics: HubMetrics
   /** Returns the `wanted` version if it exists, or else the served one. Undefined until the model is admitted. */
   readonly baseVersion: (modelUid: string, wanted: number) => BaseVersion | undefined
-  /** The newest version published by a campaign. */
-  readonly published: (campaign: Campaign) => Published
   /** Called once for each merged round. */
   readonly onMerge?: ((campaign: Campaign, round: Round) => void) | undefined
 }
@@ -72,7 +69,7 @@ export class HubStages implements Stages {
     await saveHistories(campaign)
     checkEnough(campaign, clock.now())
     if (campaign.start) return beginTraining(campaign, clock)
-    if (campaign.failure || plan.finished || getStatisticsRequest(plan) !== undefined) return
+    if (campaign.failure || plan.finished || !getPlanType(plan).needsModel) return
     const base = this.#context.baseVersion(plan.modelUid, getEvaluatedVersion(plan))
     if (base) await this.#prepareStart(campaign, base)
   }
@@ -87,7 +84,7 @@ export class HubStages implements Stages {
   /** The sizes decide which nodes are surveyed, and the survey does not change them. */
   async #measure(campaign: Campaign, base: BaseVersion): Promise<void> {
     const { blobs } = this.#context
-    const settings = getCompileSettings(campaign, base, undefined)
+    const settings = getCompileSettings(campaign.plan, base)
     const configuration = JSON.stringify({
       ...parseTraining(campaign.plan.training),
       classWeights: undefined,
@@ -110,7 +107,7 @@ export class HubStages implements Stages {
       campaign.changed()
       return
     }
-    const compiled = await this.#compile(campaign, base, getCompileSettings(campaign, base, survey))
+    const compiled = await this.#compile(campaign, base, getCompileSettings(campaign.plan, base, survey))
     if (compiled) {
       await blobs.hold(async () => {
         const record = {
@@ -139,7 +136,8 @@ export class HubStages implements Stages {
 
   async afterCommit(campaign: Campaign, round: Round): Promise<boolean> {
     const { blobs, metrics, clock, logger, spares } = this.#context
-    if (campaign.plan.task) {
+    const { merge } = getHubType(campaign.plan)
+    if (!merge) {
       await skipMerge(campaign, round, clock.now())
       return true
     }
@@ -148,8 +146,7 @@ export class HubStages implements Stages {
     const stopTimer = metrics.mergeSeconds.startTimer()
     try {
       await blobs.hold(async () => {
-        const { parameters, state, ...clipping } = await mergeRound(campaign, round, this.#context)
-        const result = { ...(await this.#addDeltas(campaign, { parameters, state }, round)), ...clipping }
+        const result = await merge(campaign, round, this.#context)
         await campaign.locked(() => recordResult(campaign, round, { ...result, mergedMs: clock.now() }))
       })
     } catch (error) {
@@ -171,7 +168,9 @@ export class HubStages implements Stages {
 
   async close(campaign: Campaign, round: Round, closedMs: number): Promise<void> {
     const sent = campaign.sent.read()
-    const results = await summarizeRound(campaign, round, this.#context.createNoiseKey)
+    const outliers = addRoundOutliers(campaign, round)
+    const summaries = await getHubType(campaign.plan).summarize(campaign, round, this.#context.createNoiseKey)
+    const results = { ...summaries, outliers }
     await round.save('closed', { closedMs, results, sent })
     campaign.sent.subtract(sent)
     await getRoundLog(campaign, this.#context.logger).update()
@@ -201,24 +200,6 @@ export class HubStages implements Stages {
       const reason = error instanceof ModelRejectedError ? error.reason : 'CompilerFailed'
       await campaign.locked(() => campaign.saveFailure({ reason, message }))
       return undefined
-    }
-  }
-
-  /** Adds download deltas to the merged parameters. If that fails, the round continues without deltas. */
-  async #addDeltas(campaign: Campaign, merged: Merged, round: Round): Promise<MergedWithDeltas> {
-    const { uid, start, signal, download } = campaign
-    const origin = chooseDeltaBase(campaign, round, this.#context.published(campaign))
-    const context = { ...this.#context, tensors: start?.tensors ?? [], signal }
-    try {
-      return await raceAbort(withDeltas(merged, download, origin, context), signal)
-    } catch (error) {
-      signal.throwIfAborted()
-      const details = { err: error, campaign: uid, round: round.number }
-      this.#context.logger.warn(
-        details,
-        'failed to compute parameter delta; nodes will download full parameters',
-      )
-      return withoutDeltas(merged, origin)
     }
   }
 }

@@ -1,10 +1,10 @@
 // Builds the record that opens a round or a new attempt. A round keeps its parameters and settings across attempts,
 // even if the plan changes later.
+import { getPlanType } from '#federation/campaign-types.ts'
 import { learningRateAt } from '#training/runtime/schedule.ts'
 import { chooseClippingNorm } from '#federation/coordinator/merging/influence.ts'
 import { recordLimits } from '#federation/coordinator/plan/trainer-limits.ts'
 import { parseSchedule } from '#federation/coordinator/plan/plan.ts'
-import { getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { findBestRound } from '#federation/coordinator/summary/finished-rounds.ts'
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
@@ -63,7 +63,7 @@ function getAttemptBasis({ plan, current }: Campaign): Basis | undefined {
 }
 
 function getNextBasis(campaign: Campaign): Basis | undefined {
-  if (getStatisticsRequest(campaign.plan) !== undefined) return NO_MODEL
+  if (!getPlanType(campaign.plan).needsModel) return NO_MODEL
   const basis = getRoundBasis(campaign)
   const best = basis && findBestRound(campaign)
   return best ? { ...basis, bestRound: best.round } : basis

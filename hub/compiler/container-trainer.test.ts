@@ -31,7 +31,11 @@ async function writeTemp(bytes: Uint8Array): Promise<string> {
 }
 
 const getPath = (made: CompilerOutput | undefined): string => (made as OutputFile).path
-const settings = { configuration: '{}', trainer: { runningState: DEFAULT_RUNNING_STATE } }
+const settings = {
+  type: 'ContainerTraining',
+  configuration: '{}',
+  trainer: { runningState: DEFAULT_RUNNING_STATE },
+} as const
 
 describe('the compiler for a container trainer', () => {
   it('admits, describes and publishes a safetensors model, and encodes the version as a delta', async () => {

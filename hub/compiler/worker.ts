@@ -1,4 +1,5 @@
 // The compiler's child process runs one job and writes the results to files. Importing this file runs nothing.
+import type { CampaignTypeName } from '#federation/campaign-types.ts'
 import { ownRole } from '#util/process/role.ts'
 import { serveParent } from '#util/process/serve-parent.ts'
 import type { CompilerResults, CompilerWork } from './jobs.ts'
@@ -14,11 +15,12 @@ async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[k
     case 'compare':
       return (await import('./signature/compare.ts')).compare(job, output).catch(rejectModel)
     case 'compile':
-      return job.settings.trainer
-        ? (await import('./compile-tensors.ts')).compileTensors(job.model, job.settings, output)
-        : (await import('./compile.ts')).compile(job, output)
-    case 'publish':
-      return (await import('./publish.ts')).publish(job, output)
+      return (await loadModelSteps(job.settings.type)).compile(job.model, job.settings, output)
+    case 'publish': {
+      const { publish } = await loadModelSteps(job.type)
+      if (!publish) throw new Error(`a campaign of type ${job.type} publishes nothing`)
+      return publish(job, output)
+    }
     case 'delta':
       return (await import('./deltas.ts')).encodeDelta(job, output)
     case 'quantize':
@@ -28,6 +30,10 @@ async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[k
     case 'tflite':
       return (await import('./tflite-form.ts')).extractTfliteForm(job.model, output).catch(rejectModel)
   }
+}
+
+async function loadModelSteps(type: CampaignTypeName | undefined) {
+  return (await import('../campaign-types/index.ts')).getModelSteps(type)
 }
 
 if (ownRole() === 'compiler') await serveParent(async (work) => runJob(work as CompilerWork))

@@ -14,7 +14,7 @@ import type { ModelRegistry } from '../recovery/adoption.ts'
 import type { Deletions } from '../recovery/deletions.ts'
 
 export interface Publication
-  extends Pick<VersionRecord, 'rounding' | 'coverage'>, Pick<PublishParts, 'formResults'> {
+  extends Pick<VersionRecord, 'rounding' | 'coverage'>, Pick<PublishParts, 'type' | 'formResults'> {
   readonly campaign: string
   readonly round: number
   readonly baseVersion: number
@@ -121,6 +121,7 @@ export async function waitForConfirmation(model: Model): Promise<void> {
 
 export function toPublishParts(blobs: PublisherContext['blobs'], publication: Publication): PublishParts {
   return {
+    type: publication.type,
     model: blobs.path(publication.modelDigest),
     manifest: blobs.path(publication.compilationDigest),
     parameters: blobs.path(publication.parametersDigest),

@@ -2,7 +2,7 @@
 // and the status keeps that time until the copy exists. Retries and missed runs thus create no extra copies.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { RetrainingStatus } from '#crds/edge-model/retraining.ts'
-import { getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { publishesModel, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { formatTimestamp } from '../runtime/conditions.ts'
@@ -80,8 +80,8 @@ function evaluateReadiness(spec: Spec, original: CampaignView | undefined, model
     message,
   })
   if (!original) return { status: 'False', ...modelProblem('CampaignNotFound', name) }
-  if (!isTrainingSpec(original.spec)) {
-    const message = `FederatedRound "${name}" has task.type ${getTaskType(original.spec)} and trains no model`
+  if (!publishesModel(original.spec)) {
+    const message = `FederatedRound "${name}" has task.type ${getCampaignType(original.spec).task} and trains no model`
     return notReady('CampaignOfOtherModel', message)
   }
   const trained = original.spec.modelRef.name
@@ -110,7 +110,7 @@ function evaluateSchedule(
     campaigns.some(({ name }) => name === getCopyName(original.name, timeMs))
   const running = campaigns.find(
     ({ spec: each, hasEnded, deleting }) =>
-      isTrainingSpec(each) && each.modelRef.name === model.name && !hasEnded && !deleting,
+      publishesModel(each) && each.modelRef.name === model.name && !hasEnded && !deleting,
   )
   const rule = toCronRule(spec)
   const nextMs = rule && nextRunAfter(rule, now)

@@ -1,6 +1,6 @@
 // Finds the fields of a campaign that the hub's release would ignore or misread. Pure.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getContainerTrainer, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { CAPABILITIES, type Capability } from '#federation/capabilities/capabilities.ts'
 import { MEAN_METRICS } from '#federation/metrics/settings.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
@@ -16,7 +16,7 @@ type Uses = Record<string, (spec: FederatedRoundSpec, profiles: Observation['pro
 /** The fields that need each capability. */
 const FIELDS = {
   tasks: {
-    'task.type': (spec) => !isTrainingSpec(spec),
+    'task.type': (spec) => !getCampaignType(spec).hasUpdates,
     'training.loss.type': ({ training }) => training?.loss?.type === 'Model',
     'training.classWeights': ({ training }) => training?.classWeights === 'SquareRoot',
     'training.augmentation': ({ training }) => training?.augmentation !== undefined,
@@ -33,12 +33,11 @@ const FIELDS = {
   },
   independentRows: { 'privacy.guarantee': ({ privacy }) => privacy?.guarantee?.type === 'Rows' },
   sampleWeights: { 'dataset with a weightColumn': usesWeights },
-  trainers: { trainer: (spec) => getContainerTrainer(spec) !== undefined },
+  trainers: { trainer: (spec) => getCampaignType(spec).capability === 'trainers' },
 } satisfies Partial<Record<Capability, Uses>>
 
-/** Container trainers and Statistics tasks do not apply weights. */
 function usesWeights(spec: FederatedRoundSpec, profiles: Observation['profiles']): boolean {
-  if (getContainerTrainer(spec) || spec.task?.type === 'Statistics') return false
+  if (!getCampaignType(spec).allows.sampleWeights) return false
   return profiles.some(({ spec: { datasets } }) =>
     datasets.some(({ name, weightColumn }) => name === spec.dataset && weightColumn !== undefined),
   )

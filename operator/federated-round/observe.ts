@@ -1,6 +1,6 @@
 // Gathers the input for a FederatedRound decision. An unreachable hub is reported as a value, not thrown.
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { publishesModel } from '#crds/federated-round/spec-access.ts'
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { DEFAULT_ANOMALY_QUANTILE } from '#federation/metrics/settings.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
@@ -87,7 +87,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   const planned = { ...basics, ...(await fetchPlanning(sources, basics)) }
   // Only training has a completion record. Other tasks publish nothing, so they may run again after a restore.
   const observed =
-    planned.hub.kind === 'known' && isTrainingSpec(campaign.spec)
+    planned.hub.kind === 'known' && publishesModel(campaign.spec)
       ? { ...planned, ...(await fetchCompletionRecord(sources, campaign)) }
       : planned
   return { ...observed, budgets: await observeBudgets(sources, observed) }

@@ -2,7 +2,7 @@
 // The hub and the pods check the same again; here it fails early, with a remedy. Pure.
 import type { FileDataset } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { serializeProtection } from '#federation/privacy/settings.ts'
 import {
   findUnreachableEpsilon,
@@ -17,7 +17,7 @@ export function findModelConflict(
   spec: FederatedRoundSpec,
   { data = {}, survey }: Pick<ModelView, 'data' | 'survey'>,
 ): string | undefined {
-  if (!spec.privacy || getContainerTrainer(spec)) return undefined
+  if (!spec.privacy || !getCampaignType(spec).usesReaders) return undefined
   const problem =
     checkSurvey(survey) ??
     checkAnomalies(data) ??

@@ -1,11 +1,10 @@
 // Warns about privacy settings that make a campaign useless, or hide less than they seem to. `check` and `plan` use this too. Pure.
 import type { FileDataset } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getBestMetric, getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getBestMetric, getDeclaredMetrics, listDeclaredMetrics } from '#crds/federated-round/spec-access.ts'
 import { findUnreachableEpsilon, resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import { UNCOVERED, maySkipRows } from '#federation/privacy/uncovered.ts'
 import { listLosses } from '#training/configuration.ts'
-import { listDeclaredMetrics } from './trainer-plan.ts'
 import type { ModelView } from './types.ts'
 
 /** The norm of the noise in the mean, in clipping norms, above which softmax regression loses over 7 points. */
@@ -45,7 +44,7 @@ export function checkReleasedMetric(spec: FederatedRoundSpec): string | undefine
   if (!spec.privacy?.guarantee) return undefined
   const metric = getBestMetric(spec)
   const start = `the guarantee releases only ${metric}`
-  if (getContainerTrainer(spec))
+  if (getDeclaredMetrics(spec))
     return listDeclaredMetrics(spec).includes(metric)
       ? undefined
       : `${start}, which trainer.container.metrics does not declare: declare it, or choose a declared metric with privacy.guarantee.maxMetric and until.metric`

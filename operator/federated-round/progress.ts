@@ -1,6 +1,6 @@
 // Reads a campaign's progress from the hub's state. Pure.
 import { appendCoverage } from '#crds/common/coverage.ts'
-import { getBestMetric, getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { getBestMetric, getRounds, publishesModel } from '#crds/federated-round/spec-access.ts'
 import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import type {
   CampaignState,
@@ -10,6 +10,7 @@ import type {
   RoundState,
 } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { getOperatorType } from './campaign-types/index.ts'
 import type { Observation } from './types.ts'
 
 /** A trainer's metric may have the name of an inherited property, such as `constructor`. */
@@ -48,12 +49,7 @@ export function findCompletion(observed: Observation, done: RoundState): Problem
   const early = describeReachedTarget(observed, done) ?? describePlateau(observed, done)
   if (early) return early
   if (done.round < getRounds(spec)) return undefined
-  const messages = {
-    Training: `all ${getRounds(spec)} rounds are done`,
-    Evaluation: `${done.received} of ${done.wanted} nodes ${done.noMetrics === undefined ? 'evaluated the model' : 'answered, but none sent a metric'}`,
-    Statistics: `${done.received} of ${done.wanted} nodes sent statistics`,
-  }
-  return { reason: 'RoundsDone', message: messages[getTaskType(spec)] }
+  return { reason: 'RoundsDone', message: getOperatorType(spec).describeCompletion(done, spec) }
 }
 
 /** A round that lacks the metric or most evaluations shows nothing about progress, so it never ends the campaign. */
@@ -82,7 +78,7 @@ function describeReachedTarget(observed: Observation, round: RoundState): Proble
 /** Returns the number of the round that must be published, now that `done` has finished. */
 export function findRoundToPublish(observed: Observation, done: RoundState): number | undefined {
   const { spec } = observed.campaign
-  if (!isTrainingSpec(spec) || spec.publish === 'Never') return undefined
+  if (!publishesModel(spec) || spec.publish === 'Never') return undefined
   if (spec.publish !== 'EveryRound' && !findCompletion(observed, done)) return undefined
   return findResultRound(observed, done)?.round
 }

@@ -3,11 +3,11 @@ import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import { getContainerTrainer, getRounds } from '#crds/federated-round/spec-access.ts'
 import { findUnreachableEpsilon } from '#federation/privacy/settings-from-spec.ts'
 import type { Orders, SiteAssignment, Terms } from '#federation/sites/documents.ts'
+import { getOperatorType } from '../federated-round/campaign-types/index.ts'
+import type { PlanSubject } from '../federated-round/campaign-types/operator-type.ts'
 import type { Caches } from '../runtime/caches.ts'
 import { describeModel } from '../federated-round/observe.ts'
 import { type Candidate, compareNames, findCandidates } from '../federated-round/participants/participants.ts'
-import { buildWorkPlan } from '../federated-round/plan.ts'
-import type { PlanSubject } from '../federated-round/task-plan.ts'
 import type { NodeDataset } from '../federated-round/training-pod/dataset-config.ts'
 import { inferRevision } from '../privacy-budget/mechanism.ts'
 import type { SiteResource } from '../runtime/custom-resources.ts'
@@ -75,7 +75,7 @@ function buildTerms(
 ): Terms {
   const { campaign, model } = subject
   const { spec } = campaign
-  const { training, task, podLimitBytes } = buildWorkPlan(subject, inferRevision(campaign))
+  const { training, task, podLimitBytes } = getOperatorType(spec).planWork(subject, inferRevision(campaign))
   const modelUid = model?.signedUid ?? model?.uid ?? ''
   return {
     dataset: spec.dataset,

@@ -1,6 +1,7 @@
 // What a campaign would send, in the owner's words. A topic without a text is not sent: fields.ts drops its fields.
 // Pure.
 import { createStrategy } from '#federation/aggregation/create-strategy.ts'
+import { type CampaignType, getPlanType, type Disclosure } from '#federation/campaign-types.ts'
 import { parseStrategy } from '#federation/coordinator/plan/plan.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import type { ReviewFacts } from '../review/facts.ts'
@@ -9,11 +10,10 @@ import { getMinCount, getOwnMinCount } from '../review/rules.ts'
 
 type Describe = (facts: ReviewFacts) => string | false | undefined
 
-const trains = ({ activities }: Proposal): boolean => activities.includes('Training')
-const isCounting = ({ activities }: Proposal): boolean => activities.includes('Statistics')
+const typeOf = ({ plan }: Proposal): CampaignType => getPlanType(plan)
 /** With `privacy`, the pod itself withholds much; see edge-agent/trainer/privacy/disclosure.ts. */
 const isPlain = ({ plan }: Proposal): boolean => !isPrivate(plan)
-const when = (proposal: Proposal): string => (trains(proposal) ? 'each round' : 'once')
+const when = (proposal: Proposal): string => (typeOf(proposal).hasUpdates ? 'each round' : 'once')
 const withNoise = ({ rows }: Proposal): string => (rows ? 'with noise' : 'without noise')
 
 const TOPICS = {
@@ -21,7 +21,6 @@ const TOPICS = {
     proposal.activities.includes('Survey') &&
     `once, from ${getMinCount(proposal)} samples on: the count, mean and deviation of each column and of the label, and the count of each class`,
   cells: ({ proposal }) =>
-    isCounting(proposal) &&
     `once, for each column and group above: counts, missing values, mean, deviation, and histogram or category counts; cells below ${getMinCount(proposal)} rows are suppressed`,
   update: describeUpdate,
   training: describeTraining,
@@ -30,19 +29,16 @@ const TOPICS = {
     `each round: keys and key shares for the masks${protection.guarantee ? '' : ', and the masked number of samples'}`,
   metrics: describeMetrics,
   sums: describeSums,
-  initial: ({ proposal }) =>
-    trains(proposal) && isPlain(proposal) && 'once: the same evaluation of the initial model',
-  trainer: ({ trainer, proposal }) =>
-    trainer && `${when(proposal)}: the trainer's warnings${isPlain(proposal) ? ' and training metrics' : ''}`,
+  initial: ({ proposal }) => isPlain(proposal) && 'once: the same evaluation of the initial model',
+  trainer: ({ proposal }) =>
+    `${when(proposal)}: the trainer's warnings${isPlain(proposal) ? ' and training metrics' : ''}`,
   counts: ({ proposal }) =>
     isPlain(proposal) && `${when(proposal)}: the exact numbers of rows, samples and skipped rows`,
   notes: ({ proposal, policy }) =>
     isPlain(proposal) &&
     `${when(proposal)}: ${policy.messages === 'Full' ? 'notes' : 'whether there are notes'} on the data${proposal.retrains ? ', and whether it has too few rows or no record for this retraining' : ''}`,
-  state: ({ proposal }) =>
-    !isCounting(proposal) && `${when(proposal)}: whether the samples have changed, and whether a GPU is used`,
-  columns: ({ proposal, trainer }) =>
-    proposal.sendsColumns && !trainer && 'with each result: a digest of the column names',
+  state: ({ proposal }) => `${when(proposal)}: whether the samples have changed, and whether a GPU is used`,
+  columns: ({ proposal }) => proposal.sendsColumns && 'with each result: a digest of the column names',
   failure: ({ policy }) =>
     `on a failure: its reason${policy.messages === 'Full' ? ' and message' : ', without details'}`,
   protocol: () => "always: the site's release and state, and the round that it works on",
@@ -53,10 +49,28 @@ const TOPICS = {
 
 export type Topic = keyof typeof TOPICS
 
+/** A campaign sends another topic only if its type lists it. */
+const EVERY_TYPE: readonly Exclude<Topic, Disclosure>[] = [
+  'survey',
+  'masking',
+  'counts',
+  'notes',
+  'failure',
+  'protocol',
+  'serving',
+]
+
 /** Returns the text of each topic that the campaign sends. */
 export function describeTopics(facts: ReviewFacts): Map<Topic, string> {
-  const described = Object.entries(TOPICS).map(([topic, describe]) => [topic, describe(facts)] as const)
+  const described = Object.entries(TOPICS)
+    .filter(([topic]) => isSent(typeOf(facts.proposal), topic))
+    .map(([topic, describe]) => [topic, describe(facts)] as const)
   return new Map(described.flatMap(([topic, text]) => (text ? [[topic as Topic, text]] : [])))
+}
+
+function isSent({ sends }: CampaignType, topic: string): boolean {
+  const isListed = (list: readonly string[]): boolean => list.includes(topic)
+  return isListed(EVERY_TYPE) || isListed(sends)
 }
 
 function fromMinCount({ dataset, proposal }: ReviewFacts): string {
@@ -64,34 +78,31 @@ function fromMinCount({ dataset, proposal }: ReviewFacts): string {
   return minCount === undefined ? '' : `, from ${minCount} samples on`
 }
 
-function describeUpdate(facts: ReviewFacts): string | false {
+function describeUpdate(facts: ReviewFacts): string {
   const { proposal, model } = facts
-  if (!trains(proposal)) return false
   const controls = createStrategy(parseStrategy(proposal.plan.training)).sections.length > 0
-  const what = `the change of the ${model?.parameters} shared parameters${controls ? ", and of the strategy's control values" : ''}`
+  const what = `${typeOf(proposal).words.update(model?.parameters ?? 0)}${controls ? ", and of the strategy's control values" : ''}`
   const mask = proposal.protection.secureAggregation ? 'masked' : 'unmasked'
   return `each round${fromMinCount(facts)}: ${what}, ${mask} and ${withNoise(proposal)}`
 }
 
-function describeTraining({ proposal }: ReviewFacts): string | false {
-  if (!trains(proposal)) return false
+function describeTraining({ proposal }: ReviewFacts): string {
   if (!isPlain(proposal)) return 'each round: progress in tenths'
   const { needsInitialLoss } = createStrategy(parseStrategy(proposal.plan.training))
   return `with each update: the numbers of training samples and steps, the progress, and the mean loss ${needsInitialLoss ? 'before and ' : ''}during training`
 }
 
-function describeMetrics(facts: ReviewFacts): string | false {
-  const { proposal, trainer } = facts
-  if (isCounting(proposal)) return false
-  const start = `${when(proposal)}, on ${trains(proposal) ? 'the held-out' : 'all'} samples${fromMinCount(facts)}`
-  if (isPlain(proposal))
-    return `${start}: ${trainer ? "the trainer's loss, declared metrics" : 'loss, metrics'} and sample count`
+function describeMetrics(facts: ReviewFacts): string {
+  const { proposal } = facts
+  const { hasUpdates, words } = typeOf(proposal)
+  const start = `${when(proposal)}, on ${hasUpdates ? 'the held-out' : 'all'} samples${fromMinCount(facts)}`
+  if (isPlain(proposal)) return `${start}: ${words.metrics} and sample count`
   const metric = proposal.protection.guarantee?.metric.name ?? 'loss and metrics to three digits'
   return `${start}: ${metric}, unmasked and ${withNoise(proposal)}`
 }
 
 function describeSums({ proposal, dataset }: ReviewFacts): string | false {
-  if (isCounting(proposal) || !isPlain(proposal)) return false
+  if (!isPlain(proposal)) return false
   const { minCount } = dataset.require
   const parts =
     minCount === undefined

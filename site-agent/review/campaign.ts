@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { existsSync } from 'node:fs'
 import type { Logger } from 'pino'
 import { ensureIdentityKey } from '#edge-agent/state-dir/identity.ts'
+import { getPlanType } from '#federation/campaign-types.ts'
 import { type SiteAnswer, type SiteAssignment, digestValue } from '#federation/sites/documents.ts'
 import type { SiteCampaign } from '#federation/wire/generated/tributary.ts'
 import { getErrorMessage } from '#util/errors.ts'
@@ -98,7 +99,7 @@ export class CampaignJudge {
     const { dataset, trainer } = checkRules(policy, proposal)
     const files = await locateDataset(dataset, proposal)
     account.check(proposal, dataset)
-    const needsModel = !proposal.activities.includes('Statistics')
+    const { needsModel } = getPlanType(proposal.plan)
     const model = needsModel ? this.#getModel(proposal, offer) : undefined
     if (!offer || (needsModel && !model)) return { state: 'Checking' }
     const budget = account.describe(proposal.dataset, dataset, proposal)

@@ -1,14 +1,14 @@
 // The child process in which a site compiles a model with its own release. It never opens a data set.
-import { compile } from '#hub/compiler/compile.ts'
+import { getType } from '#federation/campaign-types.ts'
+import { getModelSteps } from '#hub/campaign-types/index.ts'
 import { rename, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readManifest } from '#training/manifest.ts'
+import { readManifest, elementCount } from '#training/manifest.ts'
 import type { CompilerOutput, OutputFile } from '#federation/coordinator/compiler.ts'
 import { digestValue } from '#federation/sites/documents.ts'
 import { blobFile } from '#federation/wire/blob-files.ts'
 import { listGraphBlobs, toCompiledGraphs } from '#federation/wire/graphs.ts'
 import { putGraphs } from '#hub/campaigns/put-graphs.ts'
-import { compileTensors } from '#hub/compiler/compile-tensors.ts'
 import { createOutputWriter } from '#hub/compiler/output.ts'
 import { computeFileDigest } from '#util/digest.ts'
 import { fsyncPath } from '#util/files/durable.ts'
@@ -19,9 +19,7 @@ import { type OwnModel, type ReviewJob, digestLayout } from './model.ts'
 
 async function review({ model, settings, dir }: ReviewJob): Promise<OwnModel> {
   const output = createOutputWriter(join(dir, 'output'))
-  const compiled = await (settings.trainer
-    ? compileTensors(model, settings, output)
-    : compile({ kind: 'compile', model, settings }, output))
+  const compiled = await getModelSteps(settings.type).compile(model, settings, output)
   const put = async (file: CompilerOutput) => {
     const { path, byteLength: size } = file as OutputFile
     const blob = { digest: await computeFileDigest(path), size }
@@ -32,8 +30,9 @@ async function review({ model, settings, dir }: ReviewJob): Promise<OwnModel> {
   const graphs = await putGraphs({ put }, compiled)
   await rm((compiled.parameters as OutputFile).path)
   const descriptor: unknown = JSON.parse(await readFile(blobFile(dir, graphs.manifest), 'utf8'))
-  const identity = settings.trainer
-    ? { digest: digestValue(graphs), operators: "the trainer's own code" }
+  const { computation } = getType(settings.type).words
+  const identity = computation
+    ? { digest: digestValue(graphs), operators: computation }
     : await identifyModel(
         await readFile(model),
         settings.evaluationOnly ? undefined : readManifest(descriptor),
@@ -42,7 +41,8 @@ async function review({ model, settings, dir }: ReviewJob): Promise<OwnModel> {
     ...identity,
     graphs: listGraphBlobs(toCompiledGraphs(graphs)),
     parameters:
-      compiled.parameters.byteLength / 4 - sumBy(compiled.localRanges ?? [], ({ start, end }) => end - start),
+      sumBy(compiled.tensors, ({ shape }) => elementCount(shape)) -
+      sumBy(compiled.localRanges ?? [], ({ start, end }) => end - start),
     layout: digestLayout(descriptor),
   }
 }

@@ -1,4 +1,5 @@
 // Tells the owner what a campaign computes and what would leave the site. Pure.
+import { getPlanType } from '#federation/campaign-types.ts'
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { tryParseJson } from '#util/attempt.ts'
@@ -55,26 +56,24 @@ function describeReading({ data: { featureColumns, labelColumns, ...others } }: 
 }
 
 function describeSettings({ plan, retrains, rows }: Proposal): Lines {
-  const request = getStatisticsRequest(plan)
-  if (request !== undefined) return formatFields(parseStatisticsRequest(request))
-  const {
-    local: { evaluation, trainer, ...local },
-    survey,
-    ...texts
-  } = plan.training
-  const shown = plan.task
-    ? { training: texts.training, evaluation, trainer }
-    : { ...texts, evaluation, trainer }
+  const { hasUpdates, needsModel, settingsField } = getPlanType(plan)
+  if (!needsModel) return formatFields(parseStatisticsRequest(getStatisticsRequest(plan)))
+  const { local, survey, ...texts } = plan.training
+  const { epochs, learningRate, seed, holdoutFraction, holdoutSplit, evaluation } = local
+  const shown = {
+    ...(hasUpdates ? texts : { training: texts.training }),
+    evaluation,
+    ...(settingsField && { [settingsField]: local[settingsField] }),
+  }
+  const split = holdoutSplit.split('_').at(-1)?.toLowerCase()
   const parsed = Object.entries(shown).map(([name, json]) => [name, json && tryParseJson(json)] as const)
   return [
     retrains &&
       !rows &&
-      local.holdoutSplit === HoldoutSplit.TAIL &&
+      holdoutSplit === HoldoutSplit.TAIL &&
       'a retraining: it also trains on every other block of the held-out tail',
-    !plan.task &&
-      formatFields({ ...local, holdoutSplit: local.holdoutSplit.split('_').at(-1)?.toLowerCase() }).join(
-        ', ',
-      ),
+    hasUpdates &&
+      formatFields({ epochs, learningRate, seed, holdoutFraction, holdoutSplit: split }).join(', '),
     ...formatFields({ ...Object.fromEntries(parsed), survey }),
   ]
 }
@@ -83,7 +82,7 @@ function describePrivacy({
   protection: { guarantee, secureAggregation },
   rows,
   epsilon = 0,
-  activities,
+  plan,
 }: Proposal): Lines {
   const loss = `epsilon ${roundEpsilon(epsilon)} at delta ${guarantee?.delta}`
   if (rows)
@@ -96,7 +95,7 @@ function describePrivacy({
     secureAggregation &&
       `Updates are masked in groups of at least ${secureAggregation.minMembers}. The center can fill a group with its own members.`,
     "Only a Rows guarantee protects the site from the center and counts in the site's budget. This campaign has none.",
-    !activities.includes('Statistics') &&
+    getPlanType(plan).needsModel &&
       'The center chooses the parameters, and crafted ones can reveal single samples.',
   ]
 }

@@ -4,6 +4,7 @@ import { totalmem } from 'node:os'
 import { basename, join } from 'node:path'
 import * as z from 'zod'
 import { type Dependencies, softwareVersion } from '#edge-agent/actions/context.ts'
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Blob, SiteCampaign } from '#federation/wire/generated/tributary.ts'
 import type { CompileSettings } from '#federation/coordinator/compiler.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
@@ -12,7 +13,7 @@ import { listGraphBlobs } from '#federation/wire/graphs.ts'
 import { requireField } from '#federation/wire/training-failures.ts'
 import { downloadBlob } from '#federation/wire/transfer/download.ts'
 import type { HubHttp } from '#federation/wire/transfer/http.ts'
-import { getCompileSettings } from '#hub/campaigns/compile-settings.ts'
+import { getCompileSettings } from '#hub/campaign-types/index.ts'
 import { tryParseJson } from '#util/attempt.ts'
 import { readFileBounded } from '#util/files/bounded.ts'
 import { formatVersion } from '#util/files/format-version.ts'
@@ -107,8 +108,8 @@ export async function reviewModel(
 
 /** Before the survey, the model is compiled without class weights, which do not change its digest. */
 function toSettings({ plan }: Proposal, classes: readonly number[]): CompileSettings {
-  const settings = getCompileSettings({ plan }, {}, undefined)
-  if (plan.task || settings.trainer) return settings
+  const settings = getCompileSettings(plan, {})
+  if (!getPlanType(plan).allows.classWeights) return settings
   const configuration = parseTraining(plan.training)
   const { classWeights: scheme } = configuration
   if (typeof scheme !== 'string') return settings

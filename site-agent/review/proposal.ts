@@ -1,8 +1,8 @@
 // Parses an assignment with the site's own schemas, and derives from it what the policy asks about. Pure.
 import * as z from 'zod'
+import { getPlanType, type CampaignType } from '#federation/campaign-types.ts'
 import { CampaignPlanSchema, type CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import { getProtection, isPrivate } from '#federation/coordinator/plan/protection.ts'
-import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { epsilonOf } from '#federation/privacy/accountant.ts'
 import { campaignCurve } from '#federation/privacy/mechanism.ts'
 import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
@@ -47,7 +47,8 @@ export function readProposal(assignment: SiteAssignment): Proposal {
     name,
     modelUid: base?.modelUid ?? '',
   })
-  if ((terms.trainer !== undefined) !== usesTrainer(plan))
+  const type = getPlanType(plan)
+  if ((terms.trainer !== undefined) !== type.runsUserCode)
     throw new Refusal("a trainer's name and settings must come together")
   const protection = getProtection(plan)
   const { guarantee } = protection
@@ -58,9 +59,9 @@ export function readProposal(assignment: SiteAssignment): Proposal {
     rounds,
     protection,
     retrains,
-    activities: listActivities(plan),
+    activities: plan.training.survey ? [type.task, 'Survey'] : [type.task],
     sendsColumns: !isPrivate(plan) && terms.data['csv'] === undefined,
-    rows: guarantee?.type === 'Rows' ? checkRows(guarantee, terms) : undefined,
+    rows: guarantee?.type === 'Rows' ? checkRows(guarantee, terms, type) : undefined,
     epsilon: guarantee && epsilonOf(campaignCurve(toMechanism(guarantee), rounds), guarantee.delta),
   }
 }
@@ -73,17 +74,12 @@ const RowSettings = z.object({
     .optional(),
 })
 
-function checkRows(guarantee: RowsGuarantee, { trainer, data }: Terms): RowsGuarantee {
+function checkRows(guarantee: RowsGuarantee, { data }: Terms, { allows }: CampaignType): RowsGuarantee {
   const { window, csv } = parseSettings(RowSettings, data)
   if (window?.everySeconds) throw new Refusal(UNCOVERED.everySeconds)
   if (maySkipRows(csv)) throw new Refusal(UNCOVERED.skipLines)
-  if (guarantee.independentRows && trainer === undefined) return guarantee
+  if (guarantee.independentRows && allows.rowsGuarantee) return guarantee
   throw new Refusal(
     'a Rows guarantee needs the built-in engine, and a campaign that was created after release 0.3.0',
   )
-}
-
-function listActivities({ task, training }: CheckedCampaignPlan): Activity[] {
-  if (task) return [task.kind.$case === 'statistics' ? 'Statistics' : 'Evaluation']
-  return training.survey ? ['Training', 'Survey'] : ['Training']
 }

@@ -1,4 +1,5 @@
 // Checks a campaign against the rules of the policy, which no approval overrides. Pure.
+import { getPlanType } from '#federation/campaign-types.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
@@ -61,9 +62,7 @@ function findMissingCount(
   proposal: Proposal,
 ): string | undefined {
   if (getMinCount(proposal) >= minCount) return undefined
-  const field = proposal.activities.includes('Statistics')
-    ? 'task.statistics.minCellCount'
-    : 'survey.minSamples'
+  const field = getPlanType(proposal.plan).hasMetrics ? 'survey.minSamples' : 'task.statistics.minCellCount'
   return `${field} of at least ${minCount}`
 }
 
@@ -74,8 +73,7 @@ export function getOwnMinCount({ require }: DatasetPolicy, { rows }: Proposal): 
 
 /** The fewest samples that a summary, bin or confusion matrix describes. Infinity if the campaign sends none. */
 export function getMinCount({ plan, data }: Proposal): number {
-  const request = getStatisticsRequest(plan)
-  if (request !== undefined) return getCellFloor(request, data)
+  if (!getPlanType(plan).hasMetrics) return getCellFloor(getStatisticsRequest(plan), data)
   if (isPrivate(plan)) return Infinity
   const { survey, local } = plan.training
   return Math.min(

@@ -1,8 +1,8 @@
 // Assignments as the operator makes them.
+import { getOperatorType } from '#operator/federated-round/campaign-types/index.ts'
 import { aCampaign } from '#operator/testing/builders.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
 import type { SiteAssignment } from '#federation/sites/documents.ts'
-import { buildWorkPlan } from '#operator/federated-round/plan.ts'
 
 export const ROWS_SPEC = {
   privacy: { guarantee: { type: 'Rows', epsilon: 3, delta: 1e-5, maxRounds: 2, rows: { minRows: 100 } } },
@@ -14,10 +14,8 @@ export const VISITS_DATA = {
 }
 
 export function anAssignment(spec: object = {}, terms: object = {}, uid = 'c1'): SiteAssignment {
-  const { training, task } = buildWorkPlan(
-    { campaign: aCampaign({ rounds: 2, ...spec }), model: {} },
-    NEWEST_REVISION,
-  )
+  const campaign = aCampaign({ rounds: 2, ...spec })
+  const { training, task } = getOperatorType(campaign.spec).planWork({ campaign, model: {} }, NEWEST_REVISION)
   const all = {
     dataset: 'visits',
     data: VISITS_DATA,

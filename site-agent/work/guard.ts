@@ -1,7 +1,8 @@
 // Checks each assignment of the hub against the approved campaign, and replaces the hub's graphs with the site's own.
 import { copyFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Work, GraphWork } from '#edge-agent/trainer/participant/assignments.ts'
+import { type Work, type GraphWork, usesModel } from '#edge-agent/trainer/participant/assignments.ts'
+import { SETTINGS_FIELDS, getPlanType } from '#federation/campaign-types.ts'
 import { sleep, raceAbort } from '#util/sleep.ts'
 import type { ExecuteWork } from '#edge-agent/trainer/participant/participant.ts'
 import { createStrategy } from '#federation/aggregation/create-strategy.ts'
@@ -21,7 +22,7 @@ import { AnsweredRounds } from './rounds.ts'
 
 /** After an edit of the campaign, the hub may be ahead of the site, which then replaces this process. */
 const CATCH_UP_MS = 3_000
-const FIXED = ['epochs', 'seed', 'holdoutFraction', 'holdoutSplit', 'evaluation', 'trainer'] as const
+const FIXED = ['epochs', 'seed', 'holdoutFraction', 'holdoutSplit', 'evaluation', ...SETTINGS_FIELDS] as const
 
 export function guardSiteWork(job: TrainingJob, paths: SitePaths, execute: ExecuteWork): ExecuteWork {
   return async (work, key, signal) => {
@@ -31,7 +32,7 @@ export function guardSiteWork(job: TrainingJob, paths: SitePaths, execute: Execu
     })
     const { plan } = job.proposal
     const run = () => execute(own, key, signal)
-    if (work.kind !== 'survey' && !plan.task) return await run()
+    if (usesModel(work) && getPlanType(plan).hasUpdates) return await run()
     return await new AnsweredRounds(paths, plan.uid).answerOnce(digestSettings(job.proposal), run)
   }
 }
@@ -48,7 +49,7 @@ async function admit(
     await sleep(CATCH_UP_MS, signal)
     throw error
   }
-  if (work.kind === 'survey' || work.kind === 'statistics') return work
+  if (!usesModel(work)) return work
   // The survey has just ended. The site replaces this process once it has compiled the scaled model.
   if (!graphs) return await raceAbort(new Promise<never>(() => undefined), signal)
   if (digestValue(listGraphBlobs(work.value.graphs)) !== graphs.announced)

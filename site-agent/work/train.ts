@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { Context } from '#edge-agent/actions/context.ts'
 import { runTraining, type TrainOptions } from '#edge-agent/trainer/trainer.ts'
 import { withExclusiveDir } from '#edge-agent/state-dir/exclusive.ts'
+import { getPlanType } from '#federation/campaign-types.ts'
 import { getHistoryName } from '#federation/history-dir.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { makeDirectory } from '#util/files/records.ts'
@@ -24,7 +25,7 @@ export async function trainAtSite(
   const folder = join(paths.agent, 'personal', plan.namespace, model, plan.uid)
   if (handover) await makeDirectory(folder)
   const historyDir = join(paths.history, getHistoryName(plan.modelUid, job.proposal.dataset))
-  if (job.proposal.activities.includes('Training') && !job.trainer) await makeDirectory(historyDir)
+  if (getPlanType(plan).allows.history) await makeDirectory(historyDir)
   return await withExclusiveDir(workFolder, { ...options, now: context.now }, async () => {
     await using trainer = job.trainer && (await startRegisteredTrainer(job.trainer, job.files, context))
     const restartIfHung = (error: unknown): never => {

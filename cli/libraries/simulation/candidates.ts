@@ -1,9 +1,9 @@
 // Uses the operator's selection logic to find a campaign's eligible devices, data paths and bandwidth limits.
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { getCampaignDataConfig } from '#local/folder/dataset.ts'
 import { type Finding, locate } from '#local/folder/finding.ts'
-import { hasTrainer } from '#local/folder/trainers.ts'
 import {
   findAugmentationMismatch,
   findDataMismatch,
@@ -19,7 +19,7 @@ export function validateCandidates(
 ): Finding[] {
   const mismatches = findMismatches(folder, round)
   if (mismatches.length > 0) return mismatches
-  if (hasTrainer(round)) return []
+  if (!getCampaignType(round.spec).usesReaders) return []
   let problem: string | undefined
   for (const { dataset } of getCandidates(folder, round).values()) {
     problem = validateDataset(dataset)
@@ -35,7 +35,7 @@ export function findMismatches(
   round: Manifest<FederatedRoundSpec>,
 ): Finding[] {
   // A container trainer reads the data in its own way.
-  if (hasTrainer(round)) return []
+  if (!getCampaignType(round.spec).usesReaders) return []
   const { metadata, spec } = round
   const config = getCampaignDataConfig(folder, round)
   const ofProfiles = folder.profiles

@@ -1,7 +1,8 @@
 // Compiles a campaign's model in this process, for baselines and for data inspection.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import { buildTrainingConfig, SPLITS } from '#operator/federated-round/plan.ts'
+import { buildTrainingConfig } from '#operator/federated-round/campaign-types/builtin.ts'
+import { SPLITS } from '#operator/federated-round/campaign-types/training-plan.ts'
 import { BatchSizeError } from '#training/compiler/batch-size.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { listInputs, mergeInputs } from '#training/data/inputs.ts'

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { readBounded } from '#util/files/bounded.ts'
 import { listDataDirs, readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { type Downloader, downloadModels } from '#local/folder/download-models.ts'
@@ -11,7 +12,6 @@ import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError, SelectorConflictError } from '#local/folder/errors.ts'
 import { type Finding, inField } from '#local/folder/finding.ts'
-import { hasTrainer } from '#local/folder/trainers.ts'
 import { validateCandidates } from './candidates.ts'
 import { listVirtualDevices } from './fleet-data.ts'
 import { MAX_FLEET_BYTES, readFleet } from './fleet/fleet.ts'
@@ -51,12 +51,13 @@ function adviseGroups(error: unknown): never {
 /** Returns an error for each feature that cannot be simulated, so that no feature is silently ignored. */
 function findUnsupportedFeatures(round: Manifest<FederatedRoundSpec>): Finding[] {
   const { spec } = round
+  const type = getCampaignType(spec)
   const toError = (field: string, text: string): Finding => inField(round, field, text)
   const zones = 'Zones cannot be simulated; remove spec.hierarchy or run the campaign on a cluster'
   const version = 'a simulation has only version 1, the model file; remove the field or use `tributary run`'
-  const trainer = 'a Container trainer cannot be simulated; use `tributary run --allow-trainer`'
+  const trainer = `a ${type.trainer} trainer cannot be simulated; use \`tributary run --allow-trainer\``
   return [
-    ...(hasTrainer(round) ? [toError('spec.trainer.type', trainer)] : []),
+    ...(type.allows.simulation ? [] : [toError('spec.trainer.type', trainer)]),
     ...((spec.task?.evaluation?.version ?? 1) > 1 ? [toError('spec.task.evaluation.version', version)] : []),
     ...(spec.hierarchy.type === 'Zones' ? [toError('spec.hierarchy.type', zones)] : []),
     ...validateNotSuspended(round),

@@ -1,9 +1,9 @@
 // Judges the data that the nodes could read: whether it fits their pods, and whether it looks like what the user meant.
+import { getPodLimit } from '#crds/federated-round/spec-access.ts'
 import { BYTES_PER_VALUE } from '#data-readers/table/memory.ts'
 import { formatMemoryLimit, formatMemoryNeed } from '#util/memory-quantity.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { locate } from '#local/folder/finding.ts'
-import { getPodLimit } from '#operator/federated-round/memory.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { type Sign, Signs } from '#simulation/signs/signs.ts'
 import { MEMORY_LIMIT_LOW, type Round, type StartFinding, toAdvice, toBlocker } from './finding.ts'

@@ -3,12 +3,12 @@ import { mkdtempDisposable, readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ModelSize } from '#crds/estimate/bytes.ts'
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { CompiledTraining, CompilerOutput } from '#federation/coordinator/compiler.ts'
 import { type CheckedCampaignPlan, validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
-import { getCompileSettings, warnOfWithheldForm } from '#hub/campaigns/compile-settings.ts'
+import { getModelSteps, getCompileSettings } from '#hub/campaign-types/index.ts'
+import { warnOfWithheldForm } from '#hub/campaigns/compile-warnings.ts'
 import { admit } from '#hub/compiler/admit.ts'
-import { compileTensors } from '#hub/compiler/compile-tensors.ts'
-import { compile } from '#hub/compiler/compile.ts'
 import { createOutputWriter, type WriteOutput } from '#hub/compiler/output.ts'
 import { rejectModel } from '#hub/compiler/reject-model.ts'
 import { sumBy } from '#util/sum.ts'
@@ -29,7 +29,7 @@ export interface CompiledLocally {
   readonly size: ModelSize
   readonly podBytes: number | undefined
   readonly warnings: readonly string[]
-  /** Absent for a container trainer. */
+  /** Absent for a type without graphs. */
   readonly manifest?: TrainingManifest
 }
 
@@ -60,20 +60,12 @@ export async function compileLocally(
   const classes = new Array<number>(survey?.classes ?? 0).fill(1)
   const unlearnt = survey ? undefined : getDataNeedingSurvey(serializeDataSpec(model.spec))
   const base = { unlearnt, quantization: getQuantization(await readFile(path), model) }
-  const settings = getCompileSettings(
-    { plan },
-    base,
-    survey && { nodes: 0, samples: 0, columns: [], classes },
-  )
-  const compiled = await (
-    settings.trainer
-      ? compileTensors(path, settings, output)
-      : compile({ kind: 'compile', model: path, settings }, output)
-  ).catch(rejectModel)
+  const settings = getCompileSettings(plan, base, survey && { nodes: 0, samples: 0, columns: [], classes })
+  const compiled = await getModelSteps(settings.type).compile(path, settings, output).catch(rejectModel)
   const { podBytes } = compiled
   const warnings = [...warnOfWithheldForm(plan, base), ...(compiled.warnings ?? [])]
   const result = { parameterCount, size: toModelSize(compiled), podBytes, warnings }
-  if (settings.trainer) return result
+  if (!getPlanType(plan).hasGraphs) return result
   const manifest = JSON.parse(await readFile(getPath(compiled.manifest), 'utf8')) as TrainingManifest
   const ofInputs = warnAboutNormalization(readModel(await readFile(path)))
   return { ...result, manifest, warnings: [...ofInputs, ...warnings] }

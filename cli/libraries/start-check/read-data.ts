@@ -7,10 +7,11 @@ import type { Dataset } from '#data-readers/dataset.ts'
 import type { SampleSet } from '#data-readers/sample-set.ts'
 import type { Rows } from '#data-readers/table/table.ts'
 import { CampaignSamples, type ReadData } from '#edge-agent/trainer/data/campaign-samples.ts'
-import { getSplitSettings } from '#edge-agent/trainer/participant/job-settings.ts'
+import { getDataSettings } from '#edge-agent/trainer/participant/job-settings.ts'
 import { checkSampleCount } from '#edge-agent/trainer/privacy/rows-job.ts'
 import { computeStatistics } from '#edge-agent/trainer/statistics/compute-statistics.ts'
 import { createDataReader } from '#edge-agent/trainer/thread/data-reader.ts'
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import { getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import type { Guarantee } from '#federation/privacy/settings.ts'
@@ -53,15 +54,14 @@ async function prepareSamples(
   read: ReadData,
   { plan, guarantee, manifest }: DataJob,
 ): Promise<Summary | undefined> {
-  const request = getStatisticsRequest(plan)
-  if (request !== undefined) {
+  if (!getPlanType(plan).needsModel) {
     const data = await read(undefined)
-    if (!('divide' in data)) computeStatistics(data, request)
+    if (!('divide' in data)) computeStatistics(data, getStatisticsRequest(plan))
     return undefined
   }
   const { local, survey } = plan.training
   const samples = new CampaignSamples(read)
-  const split = getSplitSettings(local)
+  const split = getDataSettings(local)
   const summary = survey && (await samples.survey({ kind: 'survey', ...split, ...survey }))
   const rows = guarantee?.type === 'Rows' ? { guarantee, secret: new Uint8Array() } : undefined
   if (manifest) {

@@ -1,12 +1,12 @@
 // Decides whether a folder's campaigns would start, without starting anything. Every rule comes from the operator, the
 // hub or the training pod, so a Blocker is a failure that a run would report later.
 import { isPauseReason } from '#crds/federated-round/participants.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { Reason } from '#crds/problems/problems.ts'
 import { validateVersion } from '#hub/campaigns/tasks.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { locate } from '#local/folder/finding.ts'
-import { hasTrainer } from '#local/folder/trainers.ts'
 import { assessSituation } from '#operator/federated-round/situation.ts'
 import type { Observation } from '#operator/federated-round/types.ts'
 import { checkData, type DataOptions } from './data.ts'
@@ -48,7 +48,9 @@ export async function checkStart(
     situation.push(
       toBlocker({ ...locate(round, 'spec.task.evaluation.version', version.message), ...version }),
     )
-  const cause = hasTrainer(round) ? 'the trainer reads it, and no trainer was run' : options.withoutData
+  const cause = getCampaignType(round.spec).usesReaders
+    ? options.withoutData
+    : 'the trainer reads it, and no trainer was run'
   if (situation.some(isBlocker)) return [...findings, ...situation]
   const { manifest, podBytes } = compiled ?? {}
   const data =

@@ -5,8 +5,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 
 import { ensureIdentityKey } from '#edge-agent/state-dir/identity.ts'
-import type { Engine } from '#edge-agent/trainer/jobs.ts'
-import { resolveModelFiles } from '#edge-agent/trainer/participant/graph-files.ts'
+import type { Trainer, ModelFiles } from '#edge-agent/trainer/jobs.ts'
 import { runTraining } from '#edge-agent/trainer/trainer.ts'
 import { CAMPAIGN } from '#federation/coordinator/testing/plans.ts'
 import { type PlainUpdate, TestOperator } from '#federation/privacy/masking/testing/members.ts'
@@ -68,21 +67,18 @@ export async function runSyntheticPod({ folder, train, ...options }: SyntheticPo
   })
 }
 
-function createEngine(train: SyntheticPod['train']): Engine {
+function createEngine(train: SyntheticPod['train']): Trainer<ModelFiles> {
   const unsupported = async (): Promise<never> => Promise.reject(new Error('this engine has no data'))
   return {
-    resolveFiles: resolveModelFiles,
-    trainer: {
-      train: async ({ round, outputFolder, outputName }) => {
-        const { values, samples } = train(round)
-        const bytes = toBytes(values)
-        await writeDurably(join(outputFolder, outputName), bytes)
-        return { samples, steps: 1, loss: 0, state: [], digest: computeDigest(bytes), size: bytes.byteLength }
-      },
-      evaluate: async () => Promise.resolve({ samples: 1, metrics: { loss: 0 } }),
-      survey: unsupported,
-      computeStatistics: unsupported,
-      close: async () => Promise.resolve(),
+    train: async ({ round, outputFolder, outputName }) => {
+      const { values, samples } = train(round)
+      const bytes = toBytes(values)
+      await writeDurably(join(outputFolder, outputName), bytes)
+      return { samples, steps: 1, loss: 0, state: [], digest: computeDigest(bytes), size: bytes.byteLength }
     },
+    evaluate: async () => Promise.resolve({ samples: 1, metrics: { loss: 0 } }),
+    survey: unsupported,
+    computeStatistics: unsupported,
+    close: async () => Promise.resolve(),
   }
 }

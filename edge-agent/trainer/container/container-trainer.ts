@@ -9,7 +9,6 @@ import { selectWarnings } from '#federation/trainer/report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 import type {
-  Engine,
   EvaluateJob,
   EvaluateJobResult,
   ModelFiles,
@@ -20,7 +19,6 @@ import type {
 } from '../jobs.ts'
 import type { StateVector } from '../outbox/client-state.ts'
 import { writeUpdate } from '../outbox/write-update.ts'
-import { resolveModelFiles } from '../participant/graph-files.ts'
 import { limitReported, tooFewSamplesError } from '../privacy/min-count.ts'
 import { InvalidResultError } from './failures.ts'
 import { GlobalModel } from './global-model.ts'
@@ -42,15 +40,16 @@ export interface ContainerOptions {
 
 const PROGRESS_INTERVAL_MS = 1000
 
-export async function openContainerEngine({ folder: path, node, log }: ContainerOptions): Promise<Engine> {
+export async function openContainerEngine({
+  folder: path,
+  node,
+  log,
+}: ContainerOptions): Promise<Trainer<ModelFiles>> {
   const folder = new SharedFolder(path)
   const broker = await TaskBroker.open(folder, log)
   const stop = await serveTasks(broker, folder)
   log.info({ folder: path }, 'serving tasks to the container trainer')
-  return {
-    trainer: new ContainerTrainer({ folder, broker, node, log, stop }),
-    resolveFiles: resolveModelFiles,
-  }
+  return new ContainerTrainer({ folder, broker, node, log, stop })
 }
 
 interface Parts extends Pick<ContainerOptions, 'node' | 'log'> {

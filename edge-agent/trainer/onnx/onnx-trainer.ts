@@ -1,5 +1,4 @@
 // Trains and evaluates with ONNX Runtime in the training thread. On one processor, a job always gives the same bits.
-import { type LocalReport, toSentReport } from '#data-readers/table/notes.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
@@ -9,10 +8,11 @@ import type { Summary } from '#federation/survey/summary.ts'
 import { TrainingDiverged } from '#training/errors.ts'
 import type { Progress, SampleSource, TrainingManifest } from '#training/index.ts'
 import { BufferPool } from '#training/runtime/buffer-pool.ts'
-import { FeatureCache, type FeatureCacheSettings } from '#training/runtime/features/feature-cache.ts'
+import { FeatureCache } from '#training/runtime/features/feature-cache.ts'
 import { newBatch } from '#training/runtime/samples.ts'
 
-import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
+import type { RunnerSettings } from '../campaign-types/node-type.ts'
+import { CampaignSamples, type DividedSamples } from '../data/campaign-samples.ts'
 import { hasSamples, hasSparseOutput, hasTrainingSamples } from '../data/count-samples.ts'
 import { HistoryStore } from '../data/history-store.ts'
 import { digestHeldOut } from '../data/held-out-digest.ts'
@@ -23,18 +23,16 @@ import type {
   EvaluateJobResult,
   EvaluateJob,
   SplitSizes,
-  StatisticsJob,
   SurveyJob,
   TrainJobResult,
   TrainJob,
   TrainerProgress,
 } from '../jobs.ts'
-import { type LoadedTrainers, type LoadSettings, loadTrainers, readManifestFile } from './load-trainers.ts'
+import { type LoadedTrainers, loadTrainers, readManifestFile } from './load-trainers.ts'
 import { trainLocally } from './local-training.ts'
 import { ParameterFile } from './parameter-file.ts'
 import { getEvaluationMinimum, tooFewSamplesError, WITHHELD_EVALUATION } from '../privacy/min-count.ts'
 import { checkManifest, checkSampleCount, createSteps, evaluateWithNoise } from '../privacy/rows-job.ts'
-import { computeStatistics } from '../statistics/compute-statistics.ts'
 import { type ClientVectors, getPersonalParameters } from './personalization.ts'
 import type { FormRequest } from './quantized-form.ts'
 
@@ -43,19 +41,8 @@ interface JobInputs {
   readonly samples: DividedSamples
 }
 
-export interface OnnxTrainerSettings extends LoadSettings {
-  readonly readData: ReadData
-  /** Where the sample record is persisted. Without this file, the record is kept only in memory. */
-  readonly samplesFile?: string
-  /** See ThreadSettings. */
-  readonly historyDir?: string | undefined
-  readonly onRead?: (report: LocalReport) => void
-  /** Where the features of a frozen backbone are kept. Without it, every epoch runs the backbone. */
-  readonly featureCache?: FeatureCacheSettings | undefined
-}
-
 export class OnnxTrainer {
-  readonly #settings: OnnxTrainerSettings
+  readonly #settings: RunnerSettings
   readonly #parameters = new ParameterFile()
   readonly #memory = new BufferPool()
   readonly #samples: CampaignSamples
@@ -64,7 +51,7 @@ export class OnnxTrainer {
   readonly #purged = new WeakSet<DividedSamples>()
   #trainers: { readonly graphs: string; readonly loaded: LoadedTrainers } | undefined
 
-  constructor(settings: OnnxTrainerSettings) {
+  constructor(settings: RunnerSettings) {
     this.#settings = settings
     const history = settings.historyDir === undefined ? undefined : new HistoryStore(settings.historyDir)
     this.#samples = new CampaignSamples(settings.readData, settings.samplesFile, settings.onRead, history)
@@ -133,20 +120,6 @@ export class OnnxTrainer {
       ...countSamples(job, samples),
       ...(job.digestsHeldOut && { heldOutDigest: await digestHeldOut(samples.heldOut, manifest) }),
     }
-  }
-
-  async computeStatistics({ device, request }: StatisticsJob): Promise<EvaluateJobResult> {
-    const data = await this.#settings.readData(device)
-    if ('divide' in data) {
-      await data.close?.()
-      throw new TrainingFailure(
-        'DatasetMismatch',
-        'a Statistics task counts the columns of a table, but the data set has images or audio; name a table in spec.dataset',
-      )
-    }
-    const result = computeStatistics(data, request)
-    this.#settings.onRead?.(result.data)
-    return { ...result, data: toSentReport(result.data), metrics: {} }
   }
 
   async survey(job: SurveyJob, signal?: AbortSignal): Promise<Summary> {

@@ -9,8 +9,10 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { WAITING_IDLE_REASONS } from '#federation/wire/protocol.ts'
 
-export type Work =
-  | GraphWork
+export type Work = GraphWork | DataQuery
+
+/** Work that needs only the node's data. */
+export type DataQuery =
   | { readonly kind: 'survey'; readonly value: SurveyAssignment }
   | { readonly kind: 'statistics'; readonly value: StatisticsAssignment }
 
@@ -18,6 +20,8 @@ export type Work =
 export type GraphWork =
   | { readonly kind: 'train'; readonly value: TrainAssignment }
   | { readonly kind: 'evaluate'; readonly value: EvaluateAssignment }
+
+export const usesModel = (work: Work): work is GraphWork => work.kind === 'train' || work.kind === 'evaluate'
 
 export interface WorkOutcome {
   readonly key: string

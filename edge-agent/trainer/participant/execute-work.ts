@@ -7,32 +7,31 @@ import type {
   EvaluationResult,
   LocalTraining,
   ParticipantMessage,
-  StatisticsAssignment,
-  SurveyAssignment,
   TrainAssignment,
 } from '#federation/wire/generated/tributary.ts'
 
-import type { Work } from './assignments.ts'
+import { type Work, usesModel } from './assignments.ts'
 import { describeDataFreeError } from '#util/redact-errors.ts'
 import { digestTraining } from '#federation/wire/training-digest.ts'
-import { requireField } from '#federation/wire/training-failures.ts'
 import { hasHeldOutChanged } from './held-out-file.ts'
 import { evaluateInitial, InitialEvaluationFile } from './initial-evaluation.ts'
 import {
   getContainerSettings,
   getEvaluationSettings,
-  getSplitSettings,
   getTrainSettings,
+  getDataSettings,
 } from './job-settings.ts'
 import { readMetrics, saveMetrics } from './metrics-file.ts'
-import type { Engine, EvaluateJob, ModelFiles, TrainJob, TrainerProgress } from '../jobs.ts'
+import type { EvaluateJob, ModelFiles, TrainJob, TrainerProgress, Trainer } from '../jobs.ts'
 import type { FinishedUpdate } from '../outbox/outbox.ts'
 import { type DownloadContext, prepare, type Prepared } from './prepare-work.ts'
+import { answerQuery } from './queries.ts'
 import { isStateLost, type StateFacts, StateLossFile } from './state-loss.ts'
 import { type SendContext, submitUpdate, recoverLastUpdate } from '../outbox/submit-update.ts'
 import type { StoredUpdate, UnsettledUpdates } from '../outbox/unsettled.ts'
 
-export interface WorkContext extends SendContext, DownloadContext, Engine {
+export interface WorkContext extends SendContext, DownloadContext {
+  readonly trainer: Trainer<ModelFiles>
   readonly unsettled: UnsettledUpdates
   /** Whether updates may have gone to an edge controller. Such updates are lost if the controller is lost. */
   readonly hasSeenController: () => boolean
@@ -54,8 +53,7 @@ export async function executeWork(
   key: string,
   signal: AbortSignal,
 ): Promise<ParticipantMessage | undefined> {
-  if (work.kind === 'survey') return await survey(context, work.value, signal)
-  if (work.kind === 'statistics') return await computeStatistics(context, work.value, signal)
+  if (!usesModel(work)) return await answerQuery(context, work, signal)
   if (work.kind === 'evaluate') return await evaluate(context, work.value, signal)
   const campaignKey = `${context.campaign} ${key}`
   const found = await findFinished(context, work.value, campaignKey)
@@ -224,28 +222,6 @@ async function buildTrainerReport(
   return warnings.length === 0 ? {} : { trainer: { round: 0, training: {}, received: {}, warnings } }
 }
 
-async function computeStatistics(
-  { trainer }: WorkContext,
-  { round, request }: StatisticsAssignment,
-  signal: AbortSignal,
-): Promise<ParticipantMessage> {
-  const answer = await trainer.computeStatistics({ kind: 'statistics', request }, signal)
-  return { kind: { $case: 'evaluation', value: { round, parametersDigest: '', ...answer } } }
-}
-
-async function survey(
-  { trainer, retrains }: WorkContext,
-  { round, training, minimumSamples, columns, labels }: SurveyAssignment,
-  signal: AbortSignal,
-): Promise<ParticipantMessage> {
-  const settings = getSplitSettings(requireField(training, 'training'))
-  const answer = await trainer.survey(
-    { kind: 'survey', minimumSamples, columns, labels, retrains, ...settings },
-    signal,
-  )
-  return { kind: { $case: 'summary', value: { round, ...answer } } }
-}
-
 async function getCommonJobFields(
   { state, node, retrains, minCount }: WorkContext,
   { round, graphs, parameters, training }: Prepared,
@@ -254,7 +230,7 @@ async function getCommonJobFields(
     graphs,
     parameters,
     learningRate: training.learningRate,
-    ...getSplitSettings(training),
+    ...getDataSettings(training),
     retrains,
     minCount,
     ...getContainerSettings(round, training, node),

@@ -1,10 +1,16 @@
 // Maps the blobs of a compiled model to their paths on the node.
+import type { CampaignType } from '#federation/campaign-types.ts'
 import type { Blob, CompiledGraphs } from '#federation/wire/generated/tributary.ts'
 
 import { requireField } from '#federation/wire/training-failures.ts'
 import type { GraphFiles, ModelFiles } from '../jobs.ts'
 
-export function resolveModelFiles(graphs: CompiledGraphs, toPath: (blob: Blob) => string): ModelFiles {
+export function resolveFiles(
+  type: CampaignType,
+  graphs: CompiledGraphs,
+  toPath: (blob: Blob) => string,
+): ModelFiles {
+  if (type.hasGraphs) return resolveGraphFiles(graphs, toPath)
   return {
     manifest: toPath(requireField(graphs.manifest, 'graphs.manifest')),
     base: graphs.base && toPath(graphs.base),

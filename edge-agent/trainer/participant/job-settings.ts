@@ -1,15 +1,16 @@
 // Extracts an assignment's settings. Settings, parameters, samples and state fully determine a job's result.
+import { getAssignedType } from '#federation/campaign-types.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import type { LocalTraining, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 
 import type { EvaluateJob, TrainJob } from '../jobs.ts'
 import { roundSeed, roundingSeed } from './seed.ts'
 
-export function getSplitSettings(
+export function getDataSettings(
   training: LocalTraining,
-): Pick<EvaluateJob, 'holdoutFraction' | 'holdoutSplit' | 'campaignSeed'> {
+): Pick<EvaluateJob, 'type' | 'holdoutFraction' | 'holdoutSplit' | 'campaignSeed'> {
   const { holdoutFraction, holdoutSplit, seed: campaignSeed } = training
-  return { holdoutFraction, holdoutSplit, campaignSeed }
+  return { type: getAssignedType(training).name, holdoutFraction, holdoutSplit, campaignSeed }
 }
 
 export function getEvaluationSettings({ evaluation }: LocalTraining): Pick<EvaluateJob, 'evaluation'> {

@@ -2,6 +2,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
+import { getAssignedType } from '#federation/campaign-types.ts'
 import { blobFile, DownloadError } from '#federation/wire/blob-files.ts'
 import type {
   Blob,
@@ -16,12 +17,12 @@ import { downloadBlob } from '#federation/wire/transfer/download.ts'
 import type { VerifiedFiles } from '#federation/wire/verified-files.ts'
 import { describeDataFreeError } from '#util/redact-errors.ts'
 
-import type { Engine, ModelFiles } from '../jobs.ts'
+import type { ModelFiles } from '../jobs.ts'
 import { retryLogger, type SendContext } from '../outbox/submit-update.ts'
+import { resolveFiles } from './graph-files.ts'
 import { reconstructParameters } from './parameter-deltas.ts'
 
-export interface DownloadContext
-  extends Pick<SendContext, 'http' | 'random' | 'log'>, Pick<Engine, 'resolveFiles'> {
+export interface DownloadContext extends Pick<SendContext, 'http' | 'random' | 'log'> {
   readonly blobFolder: string
   readonly verified: VerifiedFiles
 }
@@ -50,7 +51,7 @@ export async function prepare(
   const { blobFolder, verified } = context
   const fetched: string[] = []
   for (const blob of Object.values(listGraphBlobs(graphs))) fetched.push(await fetch(blob))
-  const files = context.resolveFiles(graphs, (blob) => blobFile(blobFolder, blob))
+  const files = resolveFiles(getAssignedType(training), graphs, (blob) => blobFile(blobFolder, blob))
   const deltaContext = { blobFolder, verified, manifest: files.manifest, fetch }
   const reconstructed = await reconstructParameters(parameters, assignment.deltas, deltaContext)
   const path = reconstructed ?? (await fetch(parameters, 'parameters'))

@@ -1,19 +1,20 @@
 // Compares an assignment with the pod's own privacy settings, which come from the operator and not from the hub.
+import { getAssignedType } from '#federation/campaign-types.ts'
 import type { Protection, RowsGuarantee } from '#federation/privacy/settings.ts'
 import { HoldoutSplit, type LocalTraining } from '#federation/wire/generated/tributary.ts'
 import { requireField, TrainingFailure } from '#federation/wire/training-failures.ts'
 
-import type { GraphWork, Work } from '../participant/assignments.ts'
+import { type GraphWork, type Work, usesModel } from '../participant/assignments.ts'
 
 /** @throws TrainingFailure unless the settings cover everything that the work would release */
 export function checkWork(work: Work, { guarantee }: Protection): asserts work is GraphWork {
-  if (work.kind === 'survey' || work.kind === 'statistics')
+  if (!usesModel(work))
     throw rejectAssignment(
       `the hub asked for ${work.kind === 'survey' ? 'a survey' : 'statistics'} of the data`,
     )
   const { round, graphs } = work.value
   const training = requireField(work.value.training, 'training')
-  if (!(training.holdoutFraction < 1)) throw rejectAssignment('the hub asked for an Evaluation task')
+  if (!getAssignedType(training).hasUpdates) throw rejectAssignment('the hub asked for an Evaluation task')
   if (work.kind === 'train' && work.value.measureInitialLoss)
     throw rejectAssignment('the hub asked for the loss on the training samples')
   if (!guarantee) return

@@ -9,7 +9,7 @@ import { toTrainingFailure, TrainingFailure } from '#federation/wire/training-fa
 import { computeDigest } from '#util/digest.ts'
 import { describeDataFreeError } from '#util/redact-errors.ts'
 
-import type { Engine, ModelFiles, RowsJob, SplitSizes, Trainer } from '../jobs.ts'
+import type { ModelFiles, RowsJob, SplitSizes, Trainer } from '../jobs.ts'
 import type { Outbox } from '../outbox/outbox.ts'
 import { type GraphWork, workKey } from '../participant/assignments.ts'
 import type { ExecuteWork } from '../participant/participant.ts'
@@ -98,10 +98,9 @@ export class PodPrivacy {
     }
   }
 
-  guardEngine(engine: Engine): Engine {
-    const { trainer } = engine
+  guardEngine(trainer: Trainer<ModelFiles>): Trainer<ModelFiles> {
     const reject = async (): Promise<never> => await Promise.reject(rejectAssignment('a summary of the data'))
-    const guarded: Trainer<ModelFiles> = {
+    return {
       train: async (job, onProgress, signal) => {
         await this.#releases?.checkTraining(job.round)
         const result = await trainer
@@ -127,7 +126,6 @@ export class PodPrivacy {
       computeStatistics: reject,
       close: async () => await trainer.close(),
     }
-    return { ...engine, trainer: guarded }
   }
 
   #newRowsJob(): { rows?: RowsJob } {

@@ -8,8 +8,7 @@ import type { CrashJournal } from '#util/process/crash-journal.ts'
 import { memoryLimit } from '#util/process/memory.ts'
 
 import { createDataLog } from '../data/data-log.ts'
-import type { Engine, GraphFiles } from '../jobs.ts'
-import { resolveGraphFiles } from '../participant/graph-files.ts'
+import type { Trainer, ModelFiles } from '../jobs.ts'
 import { chooseHeapLimits } from './heap-limits.ts'
 import { JournaledTrainer } from './journaled-trainer.ts'
 import { TrainerThread } from './trainer-thread.ts'
@@ -33,12 +32,11 @@ export interface BuiltinOptions {
   readonly dataLog?: Logger | undefined
 }
 
-export function createBuiltinEngine(options: BuiltinOptions, journal: CrashJournal): Engine<GraphFiles> {
+export function createBuiltinEngine(options: BuiltinOptions, journal: CrashJournal): Trainer<ModelFiles> {
   const { dataset, softwareVersion, pod, log } = options
   logKernels(log)
   const fingerprint = { dataset, softwareVersion, pod, memoryBytes: memoryLimit() }
-  const trainer = new JournaledTrainer(createThread(options), journal, fingerprint)
-  return { trainer, resolveFiles: resolveGraphFiles }
+  return new JournaledTrainer(createThread(options), journal, fingerprint)
 }
 
 function createThread(options: BuiltinOptions): TrainerThread {

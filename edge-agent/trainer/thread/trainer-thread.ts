@@ -24,6 +24,7 @@ import type {
   TrainJob,
   Trainer,
   TrainerProgress,
+  ModelFiles,
 } from '../jobs.ts'
 
 /** How long to wait for a canceled job to stop. An optimizer step is much shorter. */
@@ -37,7 +38,7 @@ interface TrainerThreadOptions {
 
 type JobWorker = RequestWorker<Job, ThreadReply, TrainerProgress>
 
-export class TrainerThread implements Trainer {
+export class TrainerThread implements Trainer<ModelFiles> {
   readonly #entry: URL
   readonly #settings: object
   readonly #options: TrainerThreadOptions
@@ -51,14 +52,14 @@ export class TrainerThread implements Trainer {
   }
 
   async train(
-    job: TrainJob,
+    job: TrainJob<ModelFiles>,
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
   ): Promise<TrainJobResult> {
     return expectReply(await this.#request(job, signal, onProgress), 'trained', toError).result
   }
 
-  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult> {
+  async evaluate(job: EvaluateJob<ModelFiles>, signal: AbortSignal): Promise<EvaluateJobResult> {
     return expectReply(await this.#request(job, signal), 'evaluated', toError).result
   }
 

@@ -7,27 +7,50 @@ import type { LocalReport } from '#data-readers/table/notes.ts'
 import { serveRequests } from '#util/worker-requests.ts'
 
 import { redactError } from '#util/redact-errors.ts'
-import { toTrainingFailure } from '#federation/wire/training-failures.ts'
+import { toTrainingFailure, TrainingFailure } from '#federation/wire/training-failures.ts'
 import { reclaimCachesOnFullDisk } from '../../state-dir/cache-dir.ts'
+import { openRunners } from '../campaign-types/index.ts'
+import type { RunnerSettings, JobRunner } from '../campaign-types/node-type.ts'
 import type { DecodeNotice, Job, ReadNotice, ThreadReply, ThreadSettings, TrainerProgress } from '../jobs.ts'
-import { OnnxTrainer } from '../onnx/onnx-trainer.ts'
 import { createDataReader, locateCache } from './data-reader.ts'
 
 const PROGRESS_INTERVAL_MS = 1000
 
-export function serveJobs(port: MessagePort, trainer: OnnxTrainer, { reportsProgress = true } = {}): void {
+export function serveJobs(port: MessagePort, context: RunnerSettings, { reportsProgress = true } = {}): void {
+  const findRunner = openRunners(context)
   serveRequests<Job, ThreadReply, TrainerProgress>(port, {
     // A canceled job stops only at its next optimizer step, and the next job waits for that.
     async handle(job, signal, report) {
-      if (job.kind === 'survey') return { kind: 'surveyed', result: await trainer.survey(job, signal) }
-      if (job.kind === 'statistics')
-        return { kind: 'evaluated', result: await trainer.computeStatistics(job) }
-      if (job.kind === 'evaluate') return { kind: 'evaluated', result: await trainer.evaluate(job, signal) }
       const onProgress = reportsProgress ? throttle(report) : () => undefined
-      return { kind: 'trained', result: await trainer.train(job, onProgress, signal) }
+      const reply = await runJob(findRunner(job.type), job, onProgress, signal)
+      if (reply) return reply
+      throw new TrainingFailure(
+        'InternalError',
+        `this pod cannot ${job.kind} for a campaign of type ${job.type}`,
+      )
     },
     toFailure: (error) => toTrainingFailure(error, redactError),
   })
+}
+
+async function runJob(
+  runner: JobRunner,
+  job: Job,
+  onProgress: (progress: TrainerProgress) => void,
+  signal: AbortSignal,
+): Promise<ThreadReply | undefined> {
+  switch (job.kind) {
+    case 'survey':
+      return runner.survey && { kind: 'surveyed', result: await runner.survey(job, signal) }
+    case 'statistics':
+      return (
+        runner.computeStatistics && { kind: 'evaluated', result: await runner.computeStatistics(job, signal) }
+      )
+    case 'evaluate':
+      return runner.evaluate && { kind: 'evaluated', result: await runner.evaluate(job, signal) }
+    case 'train':
+      return runner.train && { kind: 'trained', result: await runner.train(job, onProgress, signal) }
+  }
 }
 
 function throttle(send: (progress: TrainerProgress) => void): (progress: TrainerProgress) => void {
@@ -52,17 +75,14 @@ if (parentPort && settings?.role === 'trainer') {
   const onRead = (data: LocalReport) => {
     port.postMessage({ kind: 'read', data } satisfies ReadNotice)
   }
-  serveJobs(
-    port,
-    new OnnxTrainer({
-      shardEntry,
-      readData,
-      onRead,
-      samplesFile,
-      historyDir,
-      featureCache,
-      holdsOneGraph: true,
-      gpuFolder: dirname(samplesFile),
-    }),
-  )
+  serveJobs(port, {
+    shardEntry,
+    readData,
+    onRead,
+    samplesFile,
+    historyDir,
+    featureCache,
+    holdsOneGraph: true,
+    gpuFolder: dirname(samplesFile),
+  })
 }

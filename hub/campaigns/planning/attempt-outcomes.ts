@@ -1,5 +1,6 @@
 // Reads from an ended attempt what became of each node. A node is never blamed for an outage of the hub or of its edge
 // controller.
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { CountedUpdate } from '#federation/coordinator/campaign/counted-updates.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
@@ -42,7 +43,7 @@ function createAbsenceFinder(campaign: Campaign, round: Round): (node: string) =
   const { openedMs, deadlineMs, surveys } = round.attempt
   const endedMs = (round.commit ?? round.short)?.closedMs ?? openedMs
   const wasRestarted = startedMs > openedMs && startedMs <= endedMs
-  if (surveys || plan.task || wasRestarted) return () => undefined
+  if (surveys || !getPlanType(plan).hasUpdates || wasRestarted) return () => undefined
   const seconds = Math.max(0, endedMs - openedMs) / 1000
   const ended = { round: round.number, openedMs, seconds }
   const missed = { ...ended, kind: 'missed', seconds: (deadlineMs - openedMs) / 1000 } as const

@@ -4,7 +4,7 @@ import type { FormEvaluation } from '#federation/wire/generated/tributary.ts'
 import { computeDigest } from '#util/digest.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { FormAggregator } from './form-results.ts'
-import { warnOfWithheldForm } from '../compile-settings.ts'
+import { warnOfWithheldForm } from '../compile-warnings.ts'
 
 const report = (samples: number, accuracy: number, file = 'form'): FormEvaluation => ({
   digest: computeDigest(Buffer.from(file)),

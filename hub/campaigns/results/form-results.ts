@@ -1,7 +1,7 @@
 // Combines the nodes' evaluations of a round's quantized form, and chooses the next round's activation ranges.
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
-import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import { ActivationPool } from '#federation/metrics/statistics/activations.ts'
 import { increment } from '#federation/metrics/statistics/statistic.ts'
@@ -16,9 +16,7 @@ const MAX_NOTE_LENGTH = 400
 /** Returns why the nodes of such a campaign never evaluate a quantized form. */
 export function explainNoFormEvaluation(plan: Campaign['plan']): string | undefined {
   if (isPrivate(plan)) return 'nodes neither evaluate nor calibrate a quantized form under privacy'
-  return usesTrainer(plan)
-    ? 'a container trainer neither evaluates nor calibrates a quantized form'
-    : undefined
+  return getPlanType(plan).withoutQuantizedForm
 }
 
 interface Form {

@@ -1,4 +1,5 @@
 // Explains why a round has no metrics.
+import type { CampaignType } from '#federation/campaign-types.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 
 const MAX_QUOTED_LENGTH = 512
@@ -7,7 +8,7 @@ const NO_EVALUATION =
 
 export function explainMissingMetrics(
   round: Pick<Round, 'result' | 'listFailures' | 'evaluations' | 'missingEvaluations'>,
-  hasTrainer = false,
+  { runsUserCode }: CampaignType,
 ): string {
   const failed = round
     .listFailures()
@@ -16,7 +17,9 @@ export function explainMissingMetrics(
   const [first] = failed
   const example =
     first && `${first.participant}: ${first.reason}: ${first.message.slice(0, MAX_QUOTED_LENGTH)}`
-  const silent = hasTrainer ? [...round.evaluations.values()].filter(({ samples }) => samples > 0).length : 0
+  const silent = runsUserCode
+    ? [...round.evaluations.values()].filter(({ samples }) => samples > 0).length
+    : 0
   const isWithheld = [...round.evaluations.values()].some(({ isBelowFloor }) => isBelowFloor)
   const tooFew = isWithheld ? ", or fewer than a task's survey.minSamples or a site's require.minCount" : ''
   const causes = [
@@ -25,7 +28,7 @@ export function explainMissingMetrics(
       silent,
       "reported no value for any metric: compare trainer.container.metrics with the dropped names in a trainer's log",
     ],
-    [round.evaluations.size - silent, `${hasTrainer ? NO_EVALUATION : 'had no held-out samples'}${tooFew}`],
+    [round.evaluations.size - silent, `${runsUserCode ? NO_EVALUATION : 'had no held-out samples'}${tooFew}`],
     [round.missingEvaluations().length, 'disconnected or missed the evaluation deadline'],
   ] as const
   const found = causes

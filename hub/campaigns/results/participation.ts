@@ -1,5 +1,6 @@
 // Tracks which nodes were asked and never counted. Each round's results carry the tally forward, so a round is added
 // exactly once, also after a crash. Pure.
+import type { TaskTraits } from '#federation/campaign-types.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import type { ParticipationRecord } from '#federation/coordinator/store/results.ts'
 
@@ -18,10 +19,10 @@ export interface RoundParticipation {
   readonly bufferSize?: number | undefined
 }
 
-export function readParticipation(round: Round, isTask: boolean): RoundParticipation {
+export function readParticipation(round: Round, { hasUpdates }: TaskTraits): RoundParticipation {
   const { participants, askedBefore = [] } = round.attempt
   const merged = round.commit?.updates.map(({ participant }) => participant) ?? []
-  const counted = isTask ? [...round.evaluations.keys()] : merged
+  const counted = hasUpdates ? merged : [...round.evaluations.keys()]
   return { round: round.number, asked: [...participants, ...askedBefore], counted }
 }
 

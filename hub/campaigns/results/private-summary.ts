@@ -1,11 +1,12 @@
 // A round's metrics in a campaign with privacy settings. A guarantee releases one metric per round, with its noise's
 // standard deviation. That deviation depends only on public numbers.
 import { clamp } from '#federation/aggregation/clipping.ts'
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import { getGuarantee } from '#federation/coordinator/plan/protection.ts'
-import { getTrainer, usesTrainer } from '#federation/coordinator/planned-trainer.ts'
+import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { EvaluationRecord, ResultsRecord, SummaryRecord } from '#federation/coordinator/store/results.ts'
 import { findMetric } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
@@ -38,7 +39,7 @@ export function summarizePrivately(
   const covered = evaluations.filter((evaluation) => isCovered(evaluation)).length
   const summary = addCoverage({ evaluations: evaluations.length, ...release }, covered, round.attempt)
   if (Object.keys(summary.metrics).length > 0) return { summary }
-  return { summary, noMetrics: obstacle ?? explainMissingMetrics(round, usesTrainer(plan)) }
+  return { summary, noMetrics: obstacle ?? explainMissingMetrics(round, getPlanType(plan)) }
 }
 
 function combine(plan: Plan, evaluations: readonly EvaluationRecord[], createKey: () => Uint8Array): Release {

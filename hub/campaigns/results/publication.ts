@@ -1,4 +1,5 @@
 // Describes the model version that a finished round becomes.
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { type Published, findDeltaChain } from '#federation/coordinator/merging/delta-base.ts'
@@ -14,7 +15,8 @@ import { explainNoFormEvaluation } from './form-results.ts'
 /** Throws unless the round is one of the retained finished rounds, the best round or the last finite one. */
 export function buildPublication(campaign: Campaign, number: number, published: Published): Publication {
   const { uid, start, plan, rounds } = campaign
-  if (plan.task)
+  const type = getPlanType(plan)
+  if (!type.publishes)
     throw new RequestError('invalid', 'NothingToPublish', `campaign ${uid} does not train a model`)
   if (!start) throw new RequestError('missing', 'CampaignUnknown', `campaign ${uid} has not started`)
   const finished = findFinishedRound(campaign, number)
@@ -24,6 +26,7 @@ export function buildPublication(campaign: Campaign, number: number, published: 
     throw new RequestError('conflict', 'ModelNotFinite', `the model of round ${number} is not finite`)
   const { parameters, summary, participants, samples } = finished
   return {
+    type: type.name,
     campaign: uid,
     round: number,
     baseVersion: start.baseVersion,

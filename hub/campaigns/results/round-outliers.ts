@@ -1,18 +1,16 @@
 // Applies the outlier rules to a campaign's records.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
-import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { isMeasuredLoss } from '#federation/coordinator/plan/measured-loss.ts'
-import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
-import type { EvaluationRecord, Outlier, OutliersRecord } from '#federation/coordinator/store/results.ts'
+import type { Outlier, OutliersRecord } from '#federation/coordinator/store/results.ts'
 import { describeDistant } from '#federation/coordinator/summary/distant-nodes.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import { formatValue } from '#federation/coordinator/summary/largest-update.ts'
-import { findMetric, readEvaluationSettings } from '#federation/metrics/settings.ts'
+import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import type { Outliers } from '#federation/wire/generated/tributary.ts'
+import { getHubType } from '#hub/campaign-types/index.ts'
 import { memoizeLast } from '#util/memoize.ts'
-import { getLossActivation, listLosses } from '#training/configuration.ts'
 import { listNumberColumns, listSurveyedColumns } from '#training/data/learned-scales.ts'
 import { addOutliers, MAX_OUTLIERS } from './outliers.ts'
 
@@ -44,7 +42,7 @@ export function addRoundOutliers(
   const minimumSamples = readEvaluationSettings(plan.training.local.evaluation)?.minimumSamples ?? 0
   const values = {
     round: round.number,
-    isClassification: isClassification(campaign, evaluations),
+    isClassification: getHubType(plan).isClassification(plan, evaluations),
     updates: updates.map((update) =>
       isMeasuredLoss(plan, update.loss) ? update : { ...update, loss: undefined },
     ),
@@ -56,16 +54,6 @@ export function addRoundOutliers(
     ),
   }
   return addOutliers(values, getEarlierOutliers(campaign))
-}
-
-/** A container trainer's loss is unknown unless the campaign names it. Its declared metrics then decide. */
-function isClassification({ plan }: Campaign, evaluations: readonly EvaluationRecord[]): boolean {
-  const trainer = getTrainer(plan)
-  if (trainer?.training?.loss)
-    return listLosses('Classes').some((type) => type === trainer.training?.loss?.type)
-  if (trainer) return trainer.metrics.some(({ as }) => findMetric(as)?.appliesTo === 'Classes')
-  if (plan.task) return evaluations.some(({ metrics }) => 'accuracy' in metrics)
-  return getLossActivation(parseTraining(plan.training).loss) !== undefined
 }
 
 function getEarlierOutliers(campaign: Campaign): OutliersRecord {

@@ -1,10 +1,10 @@
 // Computes a round's results, once, when it closes. The nodes' statistics are read from disk a few at a time and added
 // in order of node name, so memory does not grow with their size and a repeat after a crash gives the same bits.
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
-import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
-import { getTrainer, usesTrainer } from '#federation/coordinator/planned-trainer.ts'
+import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { EvaluationRecord, ResultsRecord, SummaryRecord } from '#federation/coordinator/store/results.ts'
 import type { NodeStatistics } from '#federation/coordinator/store/statistics-files.ts'
 import {
@@ -14,7 +14,7 @@ import {
 } from '#federation/coordinator/summary/finished-rounds.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { EvaluationAggregator } from '#federation/metrics/summarize.ts'
-import { StatisticsAggregator } from '#federation/statistics/summarize.ts'
+import type { Summaries } from '#hub/campaign-types/hub-type.ts'
 import { addCoverage, isCovered } from './coverage.ts'
 import { findDivergence } from './divergence.ts'
 import { FormAggregator } from './form-results.ts'
@@ -22,7 +22,6 @@ import { hasHeldOutChanged } from './held-out.ts'
 import { explainMissingMetrics } from './no-metrics.ts'
 import { addParticipation, readParticipation } from './participation.ts'
 import { summarizePrivately } from './private-summary.ts'
-import { addRoundOutliers } from './round-outliers.ts'
 import { summarizeTrainers } from './trainer-results.ts'
 
 const CONCURRENT_READS = 16
@@ -32,21 +31,15 @@ interface StoredEvaluation {
   readonly record: EvaluationRecord
 }
 
-/** The caller must hold the campaign's lock. */
-export async function summarizeRound(
+/** For every type whose nodes report metrics. The caller must hold the campaign's lock. */
+export async function summarizeMetrics(
   campaign: Campaign,
   round: Round,
   createNoiseKey?: () => Uint8Array,
-): Promise<ResultsRecord> {
-  const outliers = addRoundOutliers(campaign, round)
-  const request = getStatisticsRequest(campaign.plan)
-  if (request !== undefined) {
-    const summary = { evaluations: round.evaluations.size, metrics: {} }
-    return { summary, outliers, statistics: await summarizeColumns(round, request) }
-  }
+): Promise<Summaries> {
   const earlier = findNewestResults(campaign)
   const participation = addParticipation(earlier?.participation, {
-    ...readParticipation(round, campaign.plan.task !== undefined),
+    ...readParticipation(round, getPlanType(campaign.plan)),
     bufferSize: campaign.lateRule?.bufferSize,
   })
   const carried = {
@@ -56,7 +49,7 @@ export async function summarizeRound(
   }
   const trainers = summarizeTrainers(campaign, round, earlier)
   if (isPrivate(campaign.plan))
-    return { ...summarizePrivately(campaign, round, createNoiseKey), ...trainers, outliers, ...carried }
+    return { ...summarizePrivately(campaign, round, createNoiseKey), ...trainers, ...carried }
   const summary = await summarize(campaign, round, listEvaluations(round), (record, { statistics }) => ({
     ...record,
     statistics,
@@ -65,10 +58,9 @@ export async function summarizeRound(
     summary,
     ...(await summarizeForm(campaign, round)),
     ...trainers,
-    outliers,
     noMetrics:
       Object.keys(summary.metrics).length === 0
-        ? explainMissingMetrics(round, usesTrainer(campaign.plan))
+        ? explainMissingMetrics(round, getPlanType(campaign.plan))
         : undefined,
     initial: (await summarizeInitial(campaign, round)) ?? earlier?.initial,
     ...carried,
@@ -147,15 +139,7 @@ async function summarizeForm({ start, plan }: Campaign, round: Round): Promise<P
   return { form: total.summarize(round.result?.ranges?.values) }
 }
 
-async function summarizeColumns(round: Round, request: string): Promise<string> {
-  const total = new StatisticsAggregator(parseStatisticsRequest(request))
-  await forEachStored(listEvaluations(round), ({ zone }, { statistics }) => {
-    if (statistics) total.add({ zone, statistics })
-  })
-  return JSON.stringify(total.summarize())
-}
-
-async function forEachStored(
+export async function forEachStored(
   evaluations: readonly StoredEvaluation[],
   visit: (record: EvaluationRecord, stored: NodeStatistics) => void,
 ): Promise<void> {
@@ -169,7 +153,7 @@ async function forEachStored(
   }
 }
 
-function listEvaluations(round: Round): StoredEvaluation[] {
+export function listEvaluations(round: Round): StoredEvaluation[] {
   return [...round.evaluations.values()].map((record) => ({ round, record }))
 }
 

@@ -2,6 +2,7 @@
 import { roundValue } from '#crds/round-summary/rounding.ts'
 import { toLoggedRound, type LoggedRound } from '#crds/round-summary/stored.ts'
 import { toRoundSummary } from '#crds/round-summary/summary.ts'
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getProtection } from '#federation/coordinator/plan/protection.ts'
@@ -20,7 +21,7 @@ export function summarizeForLog(
 ): LoggedRound {
   const details = decodeDetails(getSummary(round))
   return toLoggedRound({
-    ...toRoundSummary(buildRoundState(campaign, round), !campaign.plan.task),
+    ...toRoundSummary(buildRoundState(campaign, round), getPlanType(campaign.plan)),
     ...(details && { baseline: details.baseline, spread: summarizeSpread(details) }),
     ...measureCost(campaign, round, previous),
   })

@@ -2,6 +2,7 @@
 // reports. The hub sends the controller's assignment immediately, and again on every change.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { X509Certificate } from 'node:crypto'
+import { getPlanType } from '#federation/campaign-types.ts'
 import type {
   AggregatorHello,
   AggregatorMessage,
@@ -11,7 +12,6 @@ import type {
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import { hasControllers } from '#federation/coordinator/plan/plan.ts'
 import { getGuarantee, isProtected } from '#federation/coordinator/plan/protection.ts'
-import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { requireController } from '#federation/coordinator/campaign/authorization.ts'
 import type { Campaign, CampaignsByUid } from '#federation/coordinator/campaign/campaign.ts'
 import { zoneKey } from '#federation/coordinator/campaign/observers.ts'
@@ -84,8 +84,10 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     this.#name = hello.tier
     const { plan } = parts.campaign
     const guarantee = getGuarantee(plan)
+    const { capability } = getPlanType(plan)
+    const ofType = capability && CAPABILITIES[capability]
     const needed = [
-      usesTrainer(plan) && CAPABILITIES.trainers,
+      ofType && 'controller' in ofType && ofType,
       isProtected(plan) && CAPABILITIES.protection,
       guarantee?.type === 'Rows' && guarantee.independentRows && CAPABILITIES.independentRows,
     ]

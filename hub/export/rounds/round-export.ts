@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
 import type { LoggedRound } from '#crds/round-summary/stored.ts'
+import { getPlannedTask } from '#federation/campaign-types.ts'
 import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import type { WallClock } from '#util/clock.ts'
 import { getErrorMessage } from '#util/errors.ts'
@@ -177,9 +178,10 @@ export class RoundExport {
     return backlog
   }
 
-  #describe({ plan: { uid, namespace, name, modelUid, task } }: SourceCampaign): ExportedCampaign {
-    const kind = task ? TASKS[task.kind.$case] : 'Training'
-    return { uid, namespace, name, task: kind, model: this.#options.models.get(modelUid)?.plan.name }
+  #describe({ plan }: SourceCampaign): ExportedCampaign {
+    const { uid, namespace, name, modelUid } = plan
+    const task = getPlannedTask(plan)
+    return { uid, namespace, name, task, model: this.#options.models.get(modelUid)?.plan.name }
   }
 
   #countPending(): number {
@@ -189,8 +191,6 @@ export class RoundExport {
     return sum([...live, ...[...this.#backlogs.values()].map(({ kept }) => kept)])
   }
 }
-
-const TASKS = { evaluation: 'Evaluation', statistics: 'Statistics' } as const
 
 function getLastRound({ current }: SourceCampaign): number {
   return current ? current.number - (current.closed ? 0 : 1) : 0

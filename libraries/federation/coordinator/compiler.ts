@@ -2,6 +2,7 @@
 import type { ColumnStatistics } from '#training/data/learned-scales.ts'
 import type { Range } from '#training/local-ranges.ts'
 import type { FormResults, QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
+import type { CampaignTypeName } from '../campaign-types.ts'
 import type { QuantizationPlan } from '../wire/generated/tributary.ts'
 
 /** Bytes, or a file that the receiver now owns. BlobStore.put() moves the file into the store. */
@@ -47,6 +48,8 @@ export interface CompiledTraining {
 }
 
 export interface CompileSettings {
+  /** Whose module in hub/campaign-types compiles the model. Default: BuiltinTraining. */
+  readonly type?: CampaignTypeName | undefined
   /** JSON of a TrainingConfiguration. */
   readonly configuration: string
   /** JSON of a Personalization. */
@@ -63,7 +66,7 @@ export interface CompileSettings {
   readonly rejectsRunningStatistics?: boolean | undefined
   /** Also compiles `quantizedForm`. The model must descend from a quantized source. */
   readonly evaluatesForm?: boolean | undefined
-  /** Describes the model's tensors for a container trainer instead of compiling graphs. Ignores `configuration`. */
+  /** Only for a container trainer, which ignores `configuration`. */
   readonly trainer?: ContainerTrainerSettings | undefined
 }
 
@@ -175,7 +178,7 @@ export interface QuantizedParameters {
   readonly carry: CompilerOutput
 }
 
-export interface PublishParts {
+export interface PublishParts extends Pick<CompileSettings, 'type'> {
   /** The model file that was compiled. */
   readonly model: string
   /** The descriptor produced by compiling the model. */

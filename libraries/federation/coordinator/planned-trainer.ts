@@ -9,10 +9,6 @@ export interface TrainerPlan {
   readonly training: { readonly local: Local }
 }
 
-export function usesTrainer({ training }: TrainerPlan): boolean {
-  return training.local.trainer !== undefined
-}
-
 const parseSettings = memoize(({ trainer }: Local) => ({ settings: readTrainerSettings(trainer) }))
 
 /** Undefined if the built-in engine trains. */

@@ -1,5 +1,5 @@
 // Decides whether a campaign fits into its budgets, and what it reserves in each. Pure.
-import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { accountCurve, entryCurve, formatEpsilon, isAdmitted } from '#crds/privacy-budget/account.ts'
 import { MAX_ENTRIES, type Entry } from '#crds/privacy-budget/privacy-budget.ts'
 import { campaignProblem } from '#crds/problems/problems.ts'
@@ -78,11 +78,10 @@ function findMissingGuarantee(
   const budget = budgets.find((each) => type === undefined || !isAdmitted(type, each.spec.protects))
   if (!budget) return undefined
   const { dataset, protects } = budget.spec
-  const task = getTaskType(spec)
-  const remedy =
-    task === 'Training'
-      ? `create a campaign with privacy.guarantee.type ${protects === 'Rows' ? 'Rows or Nodes' : 'Nodes'}`
-      : `a task of type ${task} has no guarantee and cannot run on it`
+  const { task, hasUpdates } = getCampaignType(spec)
+  const remedy = hasUpdates
+    ? `create a campaign with privacy.guarantee.type ${protects === 'Rows' ? 'Rows or Nodes' : 'Nodes'}`
+    : `a task of type ${task} has no guarantee and cannot run on it`
   return denied(
     'GuaranteeMissing',
     `PrivacyBudget ${budget.name} protects the ${protects.toLowerCase()} of data set ${dataset}: ${remedy}`,

@@ -4,18 +4,16 @@ import { hash } from 'node:crypto'
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import type { DataProfile, FederatedRound, NodeView } from '#operator/runtime/types.ts'
 import { getRateLimits, type Link, type RateLimits } from '#crds/device-profile/link.ts'
-import { getContainerTrainer, getSeed } from '#crds/federated-round/spec-access.ts'
+import { getSeed } from '#crds/federated-round/spec-access.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import { selectsNode } from '#operator/runtime/nodes.ts'
+import { getOperatorType } from '../campaign-types/index.ts'
 import {
-  buildNodeDataset,
-  buildTrainerDataset,
   type NodeDataset,
   type ModelDataConfig,
   withCampaignSettings,
 } from '../training-pod/dataset-config.ts'
 import { getStatisticsDataConfig } from '../training-pod/statistics-config.ts'
-import { findDataMismatch } from './data-mismatch.ts'
 
 export interface Candidate extends RateLimits {
   node: NodeView
@@ -33,22 +31,18 @@ export function findCandidates(
 ): Candidate[] {
   const { participants, dataset } = campaign.spec
   const config = getCampaignDataConfig(campaign, data)
-  const hasTrainer = getContainerTrainer(campaign.spec) !== undefined
+  const { offerData } = getOperatorType(campaign.spec)
   const offers = participants.profiles
     .flatMap((name) => profiles.filter((profile) => profile.name === name))
     .flatMap((profile) => {
       const declared = findDataset(profile.spec, dataset)
       if (!declared) return []
+      const { isReadable, ...offered } = offerData(declared, config, profile.spec.datasets)
       const part = {
-        dataset: hasTrainer
-          ? buildTrainerDataset(declared)
-          : buildNodeDataset(declared, config, profile.spec.datasets),
+        ...offered,
         ...getRateLimits(profile.spec.link, campaign.spec.transfer.linkFraction),
         ...(profile.spec.link && { link: profile.spec.link }),
       }
-      const isReadable = hasTrainer
-        ? declared.allowTrainers === true
-        : !findDataMismatch(declared, config, profile.spec.datasets)
       const isUsable = isReadable && !isLinkUnknown(campaign, profile)
       return [{ selection: profile.spec, part, isUsable }]
     })

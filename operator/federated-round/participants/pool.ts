@@ -1,5 +1,5 @@
 // The nodes that match a campaign, and which of them can train. Cached until nodes, profiles or specs change.
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
 import { nodesByName } from '#operator/runtime/nodes.ts'
 import { memoize, memoizeLast } from '#util/memoize.ts'
@@ -38,7 +38,7 @@ export function getPoolByName(observed: Observation): ReadonlyMap<string, Candid
 export function isOutdated(observed: Observation, { node, configKey }: PodView): boolean {
   const candidate = getPoolByName(observed).get(node)
   if (configKey === undefined || candidate === undefined) return false
-  return configKey !== desiredConfigKey(candidate, getContainerTrainer(observed.campaign.spec) !== undefined)
+  return configKey !== desiredConfigKey(candidate, getCampaignType(observed.campaign.spec))
 }
 
 /** Looks up any node in the cluster, not only candidates. */

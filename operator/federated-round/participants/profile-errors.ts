@@ -1,5 +1,5 @@
 // Checks that a campaign's DeviceProfiles exist and declare the data sets and link bandwidth that it needs.
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import type { DataProfile } from '#operator/runtime/types.ts'
 import { findDatasetConflict } from '../privacy-conflicts.ts'
@@ -17,9 +17,9 @@ export function findProfileError(observed: Observation): ProfileError {
     return campaignProblem('ProfileNotFound', missingProfiles, campaign.namespace)
   if (!profiles.some(({ spec }) => spec.datasets.some((entry) => entry.name === dataset)))
     return campaignProblem('DatasetNotFound', dataset, participants.profiles)
-  const accessError = getContainerTrainer(campaign.spec)
-    ? findTrainerError(observed)
-    : (findPrivacyError(observed) ?? findReaderError(observed))
+  const accessError = getCampaignType(campaign.spec).usesReaders
+    ? (findPrivacyError(observed) ?? findReaderError(observed))
+    : findTrainerError(observed)
   if (accessError) return accessError
   const unknown = profiles.filter((profile) => isLinkUnknown(campaign, profile)).map(({ name }) => name)
   return unknown.length === 0 ? undefined : campaignProblem('LinkUnknown', unknown)

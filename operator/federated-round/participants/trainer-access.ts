@@ -1,5 +1,5 @@
 // Decides where a container trainer may run: the chart must allow it, and the node's data set must opt in. Pure.
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getContainerTrainer, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#util/memoize.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import { selectsNode } from '#operator/runtime/nodes.ts'
@@ -35,7 +35,7 @@ export const getDeniedNodes = memoize((observed: Observation): ReadonlyMap<strin
 })
 
 function listOffers({ campaign: { spec }, profiles }: Observation) {
-  if (!getContainerTrainer(spec)) return []
+  if (!getCampaignType(spec).runsUserCode) return []
   return spec.participants.profiles
     .flatMap((name) => profiles.filter((profile) => profile.name === name))
     .flatMap(({ name, spec: selection }) => {

@@ -3,7 +3,7 @@ import type { Link } from '#crds/device-profile/link.ts'
 import { resolveLink } from '#crds/device-profile/link.ts'
 import { getEncoding, type ModelSize, type SkippedRounds } from '#crds/estimate/bytes.ts'
 import type { RoundInput } from '#crds/estimate/round.ts'
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#util/memoize.ts'
 import { findLastDoneRound } from '../progress.ts'
 import type { Observation } from '../types.ts'
@@ -34,7 +34,11 @@ export function perLink<Result>(
 
 /** Whether the sizes of the first round are still a guess, which must not be held against a node. */
 export function lacksSizes({ campaign, planning, hub }: Observation): boolean {
-  return isTrainingSpec(campaign.spec) && !planning?.sizes && !(hub.kind === 'known' && hub.state.current)
+  return (
+    getCampaignType(campaign.spec).hasUpdates &&
+    !planning?.sizes &&
+    !(hub.kind === 'known' && hub.state.current)
+  )
 }
 
 /** Whether the first round must wait for the hub to compile the model, because its size decides who is asked. */

@@ -1,9 +1,9 @@
 // Sums up whether enough nodes are left for a round and, if not, whether waiting helps. Pure.
 import { campaignProblem, type Problem, type Reason } from '#crds/problems/problems.ts'
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import { memoize } from '#util/memoize.ts'
 import { formatList } from '#util/text/shorten.ts'
+import { getOperatorType } from '../campaign-types/index.ts'
 import { getPool, getUsableNodes } from '../participants/pool.ts'
 import type { Observation } from '../types.ts'
 import { assessNodes, type Exclusion, isPermanent } from './exclusions.ts'
@@ -42,7 +42,7 @@ export function countNodes(observed: Observation, kept: readonly string[] = []):
   const excluded = [...assessNodes(observed).excluded].filter(([node]) => !extra.has(node))
   for (const { node } of usable) extra.delete(node.name)
   const able = usable.length - excluded.length
-  const verb = isTrainingSpec(spec) ? 'train' : 'take part'
+  const { verb } = getOperatorType(spec)
   const message = [
     `${able} of ${getPool(observed).length} matching nodes can ${verb}, a round needs ${minUpdates}`,
     ...listNotes(observed, excluded),

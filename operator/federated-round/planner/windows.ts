@@ -1,7 +1,7 @@
 // When spec.participants.windows allows a round to start. Pure. Windows that touch or overlap count as one.
 import { nextRunAfter, validateCronRule } from '#util/cron/cron.ts'
 import type { WindowRule } from '#util/cron/windows.ts'
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#util/memoize.ts'
 import { hasSurvey } from '../plan.ts'
 import type { Observation } from '../types.ts'
@@ -35,7 +35,7 @@ function getAttemptMs(observed: Observation): number {
   const { campaign, hub } = observed
   const { completion, evaluation } = campaign.spec
   const isSurveyDue = hasSurvey(observed) && !(hub.kind === 'known' && hub.state.survey)
-  const evaluationSeconds = isTrainingSpec(campaign.spec) ? evaluation.deadlineSeconds : 0
+  const evaluationSeconds = getCampaignType(campaign.spec).hasUpdates ? evaluation.deadlineSeconds : 0
   return 1000 * (completion.deadlineSeconds * (isSurveyDue ? 2 : 1) + evaluationSeconds)
 }
 

@@ -1,7 +1,7 @@
 // Computes a FederatedRound's conditions from the observation and the assessed situation. Pure.
 import { campaignProblem, isValidReason, type Problem, type Reason } from '#crds/problems/problems.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { type ConditionInput, type ConditionState, toState } from '#operator/runtime/conditions.ts'
 import { hubUnreachable, formatTimestamp, buildKstatusConditions } from '#operator/runtime/conditions.ts'
@@ -89,7 +89,7 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
       return {
         status: 'True',
         reason: 'RoundRunning',
-        message: isTrainingSpec(spec)
+        message: getCampaignType(spec).hasUpdates
           ? describeRound(situation.round, isBuffered(spec))
           : describeTask(situation.round),
       }

@@ -1,6 +1,6 @@
 // Under `privacy`, nodes withhold their note about groups on both sides of the split. This warning replaces it, and reads
 // only the manifests. Pure.
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { Reason } from '#crds/problems/problems.ts'
 import type { Observation } from '../types.ts'
 
@@ -12,7 +12,8 @@ export function checkPrivateGroups({
   const { split } = spec.evaluation
   const { window, ahead } = model?.data ?? {}
   const hasWindows = (window?.rows ?? 1) > 1 || ahead !== undefined
-  if (!spec.privacy || split === 'Groups' || hasWindows || getContainerTrainer(spec)) return undefined
+  if (!spec.privacy || split === 'Groups' || hasWindows || !getCampaignType(spec).usesReaders)
+    return undefined
   const mayDivide = profiles
     .flatMap((profile) => profile.spec.datasets)
     .some(({ name, groupBy, time }) => name === spec.dataset && groupBy && !(time && split === 'Tail'))

@@ -8,7 +8,7 @@ import {
   MAX_OUTLIERS,
   type EvaluationStatus,
 } from '#crds/federated-round/results.ts'
-import { getBestMetric, getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getBestMetric, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { StatisticsStatus } from '#crds/federated-round/statistics.ts'
 import { roundValue, toStatusMetrics } from '#crds/round-summary/rounding.ts'
 import type { CampaignState, EvaluationSummary, NodeValue } from '#federation/wire/generated/tributary.ts'
@@ -69,7 +69,7 @@ function parseStatistics(json: string | undefined): Pick<Results, 'statistics'> 
 /** The hub reports details for the best round, the last finite one, and the newest finished one that has evaluations. */
 function buildEvaluation(observed: Observation, state: CampaignState): EvaluationStatus | undefined {
   const { campaign, model } = observed
-  if (getTaskType(campaign.spec) === 'Statistics') return undefined
+  if (!getCampaignType(campaign.spec).hasMetrics) return undefined
   const { current, history } = state
   const summary =
     findPublishedResult(observed) ??

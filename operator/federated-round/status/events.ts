@@ -4,6 +4,7 @@ import type { FederatedRoundStatus } from '#crds/federated-round/federated-round
 import { formatWithError } from '#crds/common/with-error.ts'
 import type { StatusRound } from '#crds/round-summary/stored.ts'
 import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
+import { getTask } from '#federation/campaign-types.ts'
 import type { StatusEvent } from '#operator/runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '#operator/runtime/status-events.ts'
 import { describeRejections } from '#federation/wire/reports/rejections.ts'
@@ -98,7 +99,7 @@ function describeRound(
   task: string | undefined,
 ): string {
   const clipped = clipping?.clipped ? ` (${clipping.clipped} clipped)` : ''
-  return task === undefined
+  return getTask(task).hasUpdates
     ? `round ${round}: merged ${updates} of ${wanted} updates${clipped}${cutOff ? `, and cut off ${cutOff} more` : ''}`
     : `received the results of ${updates} of ${wanted} nodes`
 }

@@ -1,4 +1,4 @@
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { classifyTrainer } from '#crds/problems/nodes/classify.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
@@ -29,7 +29,7 @@ function describeTrainerProblem(observed: Observation): string | undefined {
 
 /** A trainer that hangs, or whose pod is still starting, reports nothing. */
 function describeSilentTrainer(observed: Observation): string | undefined {
-  const [issue] = getContainerTrainer(observed.campaign.spec) ? listParticipantIssues(observed) : []
+  const [issue] = getCampaignType(observed.campaign.spec).runsUserCode ? listParticipantIssues(observed) : []
   return issue && `${issue.node} ${issue.reason}: ${issue.message}`
 }
 

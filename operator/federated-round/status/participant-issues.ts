@@ -1,6 +1,6 @@
 // Builds status.participants with one reason per node: a node problem, a reported failure, or a pod problem.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { classifySilence, classifyTrainer, classifyTrainingPod } from '#crds/problems/nodes/classify.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
 import type { Cause, NodeProblem } from '#crds/problems/nodes/observed.ts'
@@ -30,7 +30,7 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
   const selected = new Set(current?.participants)
   const findBlocker = getBlockerFinder(observed)
   const exclusions = listExclusions(observed)
-  const hasTrainer = getContainerTrainer(observed.campaign.spec) !== undefined
+  const { runsUserCode } = getCampaignType(observed.campaign.spec)
   const found: ParticipantIssue[] = []
   for (const name of listNodesToCheck(observed, participants, selected)) {
     const node = findMatchingNode(observed, name)
@@ -44,7 +44,7 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
       buffered: isBuffered(observed.campaign.spec),
     }
     const cause =
-      hasTrainer && !facts.pod?.isAtSite ? diagnoseTrainerNode(observed, name, facts) : diagnoseNode(facts)
+      runsUserCode && !facts.pod?.isAtSite ? diagnoseTrainerNode(observed, name, facts) : diagnoseNode(facts)
     if (cause) found.push({ node: name, ...toStatusCause(cause), ...pickDetails(cause), ...markSite(node) })
     if (found.length === MAX_ISSUES) break
   }

@@ -1,5 +1,5 @@
 // Warns if a retraining keeps the split of its original. See data-readers/block-split.ts for its own split. Pure.
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { Problem } from '#crds/problems/problems.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { getParticipantStates } from '../progress.ts'
@@ -10,7 +10,8 @@ const MAX_LISTED = 3
 
 export function checkRetrainingSplit(observed: Observation): Problem | undefined {
   const { retrains, spec, status } = observed.campaign
-  if (!retrains || getContainerTrainer(spec) || spec.evaluation.holdoutFraction === 0) return undefined
+  if (!retrains || !getCampaignType(spec).usesReaders || spec.evaluation.holdoutFraction === 0)
+    return undefined
   const message = describeSettings(observed) ?? describeOlderNodes(observed)
   if (message !== undefined) return { reason, message }
   // A pod that has left is no longer reported, but its rounds still count.

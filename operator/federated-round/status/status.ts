@@ -1,14 +1,16 @@
 // Builds a FederatedRound's status. Every reconcile recomputes it in full from the observation and situation.
 import { withCoverageColumn } from '#crds/common/coverage.ts'
 import { formatMetricValue } from '#crds/federated-round/privacy-status.ts'
-import { getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { getRounds, getCampaignType, listDeclaredMetrics } from '#crds/federated-round/spec-access.ts'
 import { toStatusRound, type StatusRound } from '#crds/round-summary/stored.ts'
 import { toRoundSummary } from '#crds/round-summary/summary.ts'
+import type { CampaignType } from '#federation/campaign-types.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { buildCommonStatus, isConditionTrue, formatTimestamp } from '#operator/runtime/conditions.ts'
+import { getOperatorType } from '../campaign-types/index.ts'
 import { listParticipantIssues, mergePreviousIssues } from './participant-issues.ts'
 import { buildConditions } from './conditions.ts'
 import { buildResults } from './evaluation.ts'
@@ -17,7 +19,6 @@ import type { Observation } from '../types.ts'
 import { findLastDoneRound, findPublishedResult, getMetric } from '../progress.ts'
 import { findLostProgress } from '../restore/restore.ts'
 import type { Situation } from '../situation.ts'
-import { listDeclaredMetrics } from '../trainer-plan.ts'
 import { buildPrivacyStatus } from './privacy.ts'
 import { buildSurveyStatus } from './survey.ts'
 import { buildWaitingStatus } from './waiting.ts'
@@ -69,17 +70,15 @@ function buildHubFields(
   }
 }
 
-const WORKING_PHASES = { Training: 'Training', Evaluation: 'Evaluating', Statistics: 'Collecting' }
-
 function buildTaskStatus(
   spec: FederatedRoundSpec,
   phase: string,
   rejection: string | undefined,
 ): Pick<FederatedRoundStatus, 'task' | 'phase' | 'rounds'> {
-  const task = getTaskType(spec)
+  const { task, hasMetrics } = getCampaignType(spec)
   // The hub passes through Evaluating when it closes the round of any task.
-  const isWorking = phase === 'Training' || (phase === 'Evaluating' && task === 'Statistics')
-  const working = rejection === undefined ? WORKING_PHASES[task] : 'Waiting'
+  const isWorking = phase === 'Training' || (phase === 'Evaluating' && !hasMetrics)
+  const working = rejection === undefined ? getOperatorType(spec).phase : 'Waiting'
   return {
     ...(task !== 'Training' && { task }),
     phase: isWorking ? working : phase,
@@ -171,7 +170,7 @@ function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
     ...buildSurveyStatus(observed.hub.state.survey, observed.model?.data),
     ...buildDataStatus(observed.hub.state),
     ...(trainedOn && { trainedOn: trainedOn.groups }),
-    history: buildHistory(current, history, isTrainingSpec(observed.campaign.spec)),
+    history: buildHistory(current, history, getCampaignType(observed.campaign.spec)),
     rejections: observed.hub.state.rejections?.nodes,
     ...(conflicts.length > 0 && { refusedUpdates: conflicts.slice(0, MAX_HISTORY) }),
   }
@@ -233,14 +232,14 @@ function buildMetricStatus(
 function buildHistory(
   current: RoundState | undefined,
   history: RoundState[],
-  isTraining: boolean,
+  type: CampaignType,
 ): StatusRound[] {
   const finished = [...(current ? [current] : []), ...history].filter((round) => round.phase === Phase.DONE)
   const byRound = new Map(finished.map((round) => [round.round, round]))
   return [...byRound.values()]
     .sort((a, b) => b.round - a.round)
     .slice(0, MAX_HISTORY)
-    .map((round) => toStatusRound(toRoundSummary(round, isTraining)))
+    .map((round) => toStatusRound(toRoundSummary(round, type)))
 }
 
 function buildLateStatus({ late }: RoundState): Pick<NonNullable<FederatedRoundStatus['updates']>, 'late'> {

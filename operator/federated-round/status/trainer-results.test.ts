@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { toStatusRound } from '#crds/round-summary/stored.ts'
 import { toRoundSummary } from '#crds/round-summary/summary.ts'
+import { getType } from '#federation/campaign-types.ts'
 import { describeUnreported } from '#federation/metrics/trainer.ts'
 import { TRAINER_WARNINGS } from '#federation/trainer/report.ts'
 import {
@@ -64,7 +65,9 @@ describe('what trainers report with their updates', () => {
     { kind: 'received', field: 'receivedMetrics' },
   ])('is in $field, and is not missed in the evaluation', ({ kind, field }) => {
     const trainer = { ...none, [kind]: { accuracy: 2 / 3 } }
-    const { trainingMetrics, receivedMetrics } = toStatusRound(toRoundSummary(aRoundState({ trainer }), true))
+    const { trainingMetrics, receivedMetrics } = toStatusRound(
+      toRoundSummary(aRoundState({ trainer }), getType()),
+    )
     expect({ trainingMetrics, receivedMetrics }).toEqual({ [field]: { accuracy: 0.666667 } })
     expect(report({ trainer }).warnings).toEqual([])
   })

@@ -1,7 +1,7 @@
 // Warns of nodes that were asked and never counted, because the metrics do not show how the model does on them. Pure.
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { Problem } from '#crds/problems/problems.ts'
 import { andMore } from '#util/text/shorten.ts'
+import { getOperatorType } from '../campaign-types/index.ts'
 import type { Observation } from '../types.ts'
 
 export function checkUncounted(
@@ -15,9 +15,7 @@ export function checkUncounted(
   const names = nodes.join(', ') + andMore(count - nodes.length)
   const often = rounds > 1 ? ` in at least ${rounds} rounds` : ''
   const since = sinceRound > 1 ? ` since round ${sinceRound}` : ''
-  const effect = isTrainingSpec(spec)
-    ? 'the model may fail on their data although its metrics are good'
-    : 'the metrics omit their data'
+  const effect = getOperatorType(spec).uncountedEffect
   const cutOff =
     spec.participants.overProvision === undefined ? '' : 'remove participants.overProvision, and '
   const clauses = [

@@ -5,9 +5,10 @@ import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import {
   getBestMetric,
-  getContainerTrainer,
-  getTaskType,
-  isTrainingSpec,
+  getCampaignType,
+  listDeclaredMetrics,
+  getDeclaredMetrics,
+  publishesModel,
 } from '#crds/federated-round/spec-access.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import {
@@ -40,7 +41,6 @@ import {
   getMetric,
   getParticipantStates,
 } from '../progress.ts'
-import { listDeclaredMetrics } from '../trainer-plan.ts'
 import type { Observation } from '../types.ts'
 import { checkPrivateGroups } from './divided-groups.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
@@ -88,7 +88,9 @@ export function buildWarnings(
     GuaranteeApplies: checkCoverage(observed),
     FitsMemory: checkLimits(observed, isComplete),
     StatisticsComplete:
-      isComplete && observed.campaign.spec.task?.statistics ? checkStatistics(statistics) : undefined,
+      isComplete && getCampaignType(observed.campaign.spec).collects === 'Statistics'
+        ? checkStatistics(statistics)
+        : undefined,
   }
   return Object.entries(warnings).flatMap(([type, warning]) =>
     warning ? [{ type, status: 'False' as const, ...warning }] : [],
@@ -123,7 +125,7 @@ function checkGuaranteeMetric({ campaign }: Observation): Warning {
 
 function checkEvaluated(observed: Observation, evaluation: EvaluationStatus | undefined): Warning {
   const done = findLastDoneRound(observed)
-  if (!done || getTaskType(observed.campaign.spec) === 'Statistics') return undefined
+  if (!done || !getCampaignType(observed.campaign.spec).hasMetrics) return undefined
   if (done.evaluations > 0 && done.noMetrics === undefined) return checkMetrics(observed, done, evaluation)
   const cause = `no node evaluated round ${done.round}: ${explainNoEvaluations(observed, done)}`
   const dropped = listTrainerMetrics(observed).flatMap(({ name }) => findDropNote(observed, name) ?? [])
@@ -147,7 +149,7 @@ function checkMetrics(
   const declared = listDeclaredMetrics(spec).filter((name) => !listUpdateMetrics(done).includes(name))
   const missing = listWantedMetrics(spec, declared).filter((name) => getMetric(done, name) === undefined)
   const threshold = listBlockedThreshold(observed, evaluation)
-  const causes = getContainerTrainer(spec) ? listTrainerCauses(evaluation, declared) : listCauses(evaluation)
+  const causes = getDeclaredMetrics(spec) ? listTrainerCauses(evaluation, declared) : listCauses(evaluation)
   if (missing.length === 0)
     return threshold.length === 0
       ? undefined
@@ -166,7 +168,7 @@ function listWantedMetrics(spec: FederatedRoundSpec, declared: readonly string[]
   return [...new Set([...(evaluation.metrics ?? []), ...(until ? [until.metric] : []), ...declared])]
 }
 
-const listTrainerMetrics = ({ campaign }: Observation) => getContainerTrainer(campaign.spec)?.metrics ?? []
+const listTrainerMetrics = ({ campaign }: Observation) => getDeclaredMetrics(campaign.spec) ?? []
 
 /** Finds a node's note on why it did not forward a metric that its trainer reported. */
 function findDropNote({ hub }: Observation, name: string): string | undefined {
@@ -223,7 +225,7 @@ function listBlockedThreshold(
   { campaign, model }: Observation,
   evaluation: EvaluationStatus | undefined,
 ): string[] {
-  const isWanted = model?.anomalyQuantile !== undefined && isTrainingSpec(campaign.spec)
+  const isWanted = model?.anomalyQuantile !== undefined && publishesModel(campaign.spec)
   return isWanted && evaluation?.anomalyThreshold === undefined
     ? ['without an anomaly threshold, a version serves scores but cannot classify']
     : []
@@ -257,7 +259,7 @@ function checkBaseline(observed: Observation, evaluation: EvaluationStatus): War
   )
   if (!failed) return undefined
   const values = failed.map(({ name, value, trivial }) => `${name} ${value} against ${trivial}`).join(', ')
-  const subject = isTrainingSpec(campaign.spec) ? `the model of round ${round}` : 'the model'
+  const subject = getCampaignType(campaign.spec).hasUpdates ? `the model of round ${round}` : 'the model'
   return campaignProblem(
     'NoBetterThanBaseline',
     subject,

@@ -1,5 +1,4 @@
 // Gives a training pod the directory in which its model's campaigns record what they have trained on.
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { getHistoryName, HISTORIES_DIR } from '#federation/history-dir.ts'
 import type { Container, PodSpec } from '#operator/kube/resources.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
@@ -12,7 +11,7 @@ export function withHistory(
   { spec }: FederatedRound,
   { modelUid, campaignsFolder }: { readonly modelUid: string | undefined; readonly campaignsFolder: string },
 ): PodSpec {
-  if (!isTrainingSpec(spec) || modelUid === undefined) return pod
+  if (modelUid === undefined) return pod
   const { initContainers = [], containers, volumes = [] } = pod
   const name = getHistoryName(modelUid, spec.dataset)
   const withName = (container: Container): Container => ({

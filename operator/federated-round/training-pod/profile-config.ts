@@ -1,5 +1,6 @@
 // The data set location and bandwidth limit from a DeviceProfile. A training pod is replaced if they change.
 import type { RateLimits } from '#crds/device-profile/link.ts'
+import { type CampaignType, getType } from '#federation/campaign-types.ts'
 import type { EnvironmentVariable, Pod, PodSpec, Volume } from '#operator/kube/resources.ts'
 import { memoize } from '#util/memoize.ts'
 import type { TrainingPod } from '../types.ts'
@@ -27,10 +28,10 @@ export function splitDatasetPath({ hostPath, files }: DatasetLocation): {
 /** The built-in reader gets the directory that contains the data set. A container trainer gets a named file alone. */
 export function getDataSource(
   { dataset }: Pick<TrainingPod, 'dataset'>,
-  hasTrainer: boolean,
+  { usesReaders }: CampaignType,
 ): NonNullable<Volume['hostPath']> {
   // File, because FileOrCreate would put an empty file where the data belongs.
-  if (hasTrainer && dataset.files === undefined) return { path: dataset.hostPath, type: 'File' }
+  if (!usesReaders && dataset.files === undefined) return { path: dataset.hostPath, type: 'File' }
   // With DirectoryOrCreate, a missing directory causes DatasetUnreadable, not a pod stuck in ContainerCreating.
   return { path: splitDatasetPath(dataset).dir, type: 'DirectoryOrCreate' }
 }
@@ -73,8 +74,8 @@ export function actualConfigKey({ spec }: Pod): string {
   return toConfigKey(source, spec?.containers[0]?.env ?? [])
 }
 
-export function desiredConfigKey(config: ProfileConfig, hasTrainer = false): string {
-  return toConfigKey(getDataSource(config, hasTrainer), buildProfileEnv(config))
+export function desiredConfigKey(config: ProfileConfig, type = getType()): string {
+  return toConfigKey(getDataSource(config, type), buildProfileEnv(config))
 }
 
 function toConfigKey(source: Volume['hostPath'], environment: readonly EnvironmentVariable[]): string {

@@ -1,6 +1,6 @@
 // Keeps a few pods of a campaign that has ended, because only a trainer's log has the details of a failure. Pure.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { parseParticipantDetails } from '#crds/problems/released-messages.ts'
 import type { Observation } from '../types.ts'
 import { findTrainersToStop } from './stopped-trainers.ts'
@@ -20,7 +20,7 @@ export function findRetainedPods(observed: Observation, status: FederatedRoundSt
   const ended = status.conditions?.find(
     (each) => ['Failed', 'Complete'].includes(each.type) && each.status === 'True',
   )
-  if (!ended || !getContainerTrainer(observed.campaign.spec)) return { names: new Set() }
+  if (!ended || !getCampaignType(observed.campaign.spec).runsUserCode) return { names: new Set() }
   const until = Date.parse(ended.lastTransitionTime) + UNFINISHED_POD_MS
   const nodes = (status.participants ?? [])
     .filter(({ message, details = parseParticipantDetails(message) }) => details.hasTrainerLog)

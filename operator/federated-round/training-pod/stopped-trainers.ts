@@ -1,5 +1,5 @@
 // Finds the pods whose container trainer must stop: it lost its permission, or it hangs. Pure.
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#util/memoize.ts'
 import type { PodView } from '#operator/runtime/types.ts'
 import { getParticipantStates } from '../progress.ts'
@@ -12,7 +12,7 @@ import type { Observation } from '../types.ts'
  * keep running while its DeviceProfile is missing.
  */
 export function findTrainersToStop(observed: Observation): PodView[] {
-  if (!getContainerTrainer(observed.campaign.spec)) return []
+  if (!getCampaignType(observed.campaign.spec).runsUserCode) return []
   if (findChartDenial(observed) !== undefined) return observed.pods
   const pool = getPoolByName(observed)
   return observed.pods.filter((pod) => !pool.has(pod.node) || isOutdated(observed, pod))

@@ -1,7 +1,7 @@
 // Builds a training pod. The pod meets the `restricted` Pod Security level with two exceptions: it has hostPath mounts,
 // and its init container runs as root to prepare the campaign directory (see the threat model).
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { serializeProtection } from '#federation/privacy/settings.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import { EDGE_TOKEN_SECONDS } from '#federation/wire/protocol.ts'
@@ -25,11 +25,9 @@ import type {
   Volume,
 } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
+import { getOperatorType } from '../campaign-types/index.ts'
 import type { TrainingPod } from '../types.ts'
-import { withHandover } from '#operator/pods/handover.ts'
-import { withHistory } from './history.ts'
 import { DATA_DIR, DATA_VOLUME, getDataSource, buildProfileEnv } from './profile-config.ts'
-import { withTrainer } from './trainer-sidecar.ts'
 
 export interface PodSettings extends EdgePodSettings {
   /** Directory on edge nodes that holds one subdirectory per campaign. */
@@ -53,7 +51,6 @@ export function buildTrainingPod(
   settings: PodSettings,
 ): Applied<Pod> {
   const { tolerations, imagePullSecrets, priorityClassName, runtimeClassName } = campaign.spec.template
-  const trainer = getContainerTrainer(campaign.spec)
   const spec: PodSpec = {
     restartPolicy: 'OnFailure',
     serviceAccountName: 'default',
@@ -71,11 +68,16 @@ export function buildTrainingPod(
     containers: [
       buildContainer(campaign, [...buildCampaignEnv(campaign, settings), ...buildProfileEnv(pod)], settings),
     ],
-    volumes: buildVolumes(campaign, getDataSource(pod, trainer !== undefined), settings),
+    volumes: buildVolumes(campaign, getDataSource(pod, getCampaignType(campaign.spec)), settings),
   }
   const metadata = buildPodMetadata(campaign, pod.name, COMPONENTS.training)
-  const { replacedIn, modelUid } = pod
-  const target = { modelUid, agentFolder: settings.agentFolder, campaignsFolder: settings.campaignsFolder }
+  const { replacedIn, modelUid, dataset } = pod
+  const target = {
+    modelUid,
+    dataset,
+    agentFolder: settings.agentFolder,
+    campaignsFolder: settings.campaignsFolder,
+  }
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -84,9 +86,7 @@ export function buildTrainingPod(
       annotations: buildTrustAnnotations(settings),
       labels: { ...metadata.labels, ...(replacedIn && { [LABELS.replacedIn]: replacedIn }) },
     },
-    spec: trainer
-      ? withTrainer(spec, trainer, pod.dataset)
-      : withHandover(withHistory(spec, campaign, target), campaign, target),
+    spec: getOperatorType(campaign.spec).completePod(spec, campaign, target),
   }
 }
 

@@ -2,7 +2,7 @@
 import { shortenUid } from '#crds/campaign-record/identity.ts'
 import { RECORD_FORMAT_VERSION } from '#crds/campaign-record/limits.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
-import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import {
   type CampaignIdentity,
   type CampaignSource,
@@ -53,7 +53,7 @@ function describeCampaign(
     uid,
     deleted: !source.campaign && !source.run,
     command: source.run?.command,
-    task: getTaskType(spec),
+    task: getCampaignType(spec).task,
     ...state,
     publishedRound: state.phase === 'Completed' ? findEarlierResult(source, curve) : undefined,
     model: spec.modelRef?.name,

@@ -1,5 +1,6 @@
 // Says what limits a comparison, so that nobody draws a conclusion from curves that do not measure the same thing.
 import { appendCoverage } from '#crds/common/coverage.ts'
+import { getTask } from '#federation/campaign-types.ts'
 import type { Curve } from '../curve.ts'
 import type { ComparedCampaign, ComparedMetric } from './comparison.ts'
 import type { ComparableSpec } from './settings.ts'
@@ -35,7 +36,7 @@ export function listNotes(
 
 /** By default a campaign continues from the last published version, which makes a second attempt look better. */
 function describeStarts(campaigns: readonly ComparedCampaign[]): string[] {
-  const trained = campaigns.filter(({ task, baseVersion }) => task === 'Training' && baseVersion)
+  const trained = campaigns.filter(({ task, baseVersion }) => getTask(task).publishes && baseVersion)
   return [...Map.groupBy(trained, ({ namespace, model = '' }) => `${namespace}/${model}`).values()]
     .filter((group) => new Set(group.map(({ baseVersion }) => baseVersion)).size > 1)
     .map((group) => group.map(({ label, baseVersion = 0 }) => `${label} from v${baseVersion}`).join(', '))

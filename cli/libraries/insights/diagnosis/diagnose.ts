@@ -1,5 +1,6 @@
 // Turns a snapshot of the fleet into findings. Pure, and linear in the number of objects. Each root cause is reported
 // once, with the objects that it affects. Models are diagnosed first, because profiles and campaigns depend on them.
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { type Finding, type ObjectKind, type Subject, toSubjectKey } from '../finding.ts'
 import type { Campaign, FleetSnapshot, Metadata, Model, Profile } from '../snapshot.ts'
 import { diagnoseBudget } from './budget.ts'
@@ -72,7 +73,7 @@ const toKey = (kind: ObjectKind, { namespace = '', name }: Metadata): string =>
 
 /** Campaigns with the same key do the same job, so a later one replaces an earlier one. */
 function toJobKey({ metadata, spec }: Campaign): string {
-  return [metadata.namespace, spec.task?.type ?? 'Training', spec.modelRef?.name ?? spec.dataset].join('/')
+  return [metadata.namespace, getCampaignType(spec).task, spec.modelRef?.name ?? spec.dataset].join('/')
 }
 
 function indexNewest(campaigns: readonly Campaign[]): Map<string, Campaign> {

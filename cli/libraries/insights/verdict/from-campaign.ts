@@ -1,6 +1,6 @@
 // The form of a verdict that needs only a campaign's status or record: the baseline, the starting version and the result.
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
-import { getContainerTrainer, getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import { sum } from '#util/sum.ts'
@@ -73,8 +73,8 @@ function describeTask(
   spec: Spec,
   notCompared: NotCompared,
 ): Pick<FederationVerdict, 'scoredOn' | 'notCompared' | 'isPersonal'> {
-  if (getTaskType(spec) !== 'Training') return { scoredOn: 'Nodes', notCompared: 'NoTraining' }
-  if (getContainerTrainer(spec)) return { scoredOn: 'Nodes', notCompared: 'ContainerTrainer' }
+  const { notCompared: ofType } = getCampaignType(spec)
+  if (ofType) return { scoredOn: 'Nodes', notCompared: ofType }
   return { scoredOn: 'HeldOut', notCompared, ...(spec.personalization && { isPersonal: true }) }
 }
 

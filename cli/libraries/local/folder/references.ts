@@ -2,7 +2,7 @@
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { publishesModel } from '#crds/federated-round/spec-access.ts'
 import type { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import { suggestNames } from '#util/text/close-matches.ts'
 import { hasLabels } from '#operator/federated-round/participants/profile-errors.ts'
@@ -62,7 +62,7 @@ function validateRetrainingRefs(
     const name = spec.retraining?.federatedRoundRef.name
     const campaignNames = rounds
       .filter((round) => round.metadata.namespace === metadata.namespace)
-      .filter((round) => isTrainingSpec(round.spec) && round.spec.modelRef.name === metadata.name)
+      .filter((round) => publishesModel(round.spec) && round.spec.modelRef.name === metadata.name)
       .map((round) => round.metadata.name)
     if (name === undefined || campaignNames.includes(name)) return []
     const text = `no FederatedRound ${JSON.stringify(name)} in ${folder} trains this model; ${formatAvailable(name, campaignNames)}`

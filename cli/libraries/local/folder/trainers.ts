@@ -1,15 +1,15 @@
 // Checks and describes the container trainers of a folder. `check` loads this module, so it must not import the operator.
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { getContainerTrainer, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { Manifest } from './campaign-folder.ts'
 import { escapeControlChars } from './escape.ts'
 
 export const NO_GRAPH =
   'the model is a safetensors file, which has no graph for the built-in engine; set spec.trainer, or use an ONNX file'
 
-export const hasTrainer = ({ spec }: Manifest<FederatedRoundSpec>): boolean =>
-  getContainerTrainer(spec) !== undefined
+export const runsUserCode = ({ spec }: Manifest<FederatedRoundSpec>): boolean =>
+  getCampaignType(spec).runsUserCode
 
 /** Formats a command as it would be typed into a shell. */
 export function formatCommand(command: readonly string[]): string {
@@ -23,7 +23,7 @@ export function findClosedDatasets(
   round: Manifest<FederatedRoundSpec>,
   profiles: readonly Manifest<DeviceProfileSpec>[],
 ): string[] {
-  if (!hasTrainer(round)) return []
+  if (!runsUserCode(round)) return []
   const { dataset, participants } = round.spec
   return profiles
     .filter(({ metadata }) => metadata.namespace === round.metadata.namespace)

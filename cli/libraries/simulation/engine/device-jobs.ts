@@ -1,16 +1,21 @@
 // Turns an assignment into the job that a training pod would create, and runs it on the trainer pool.
-import type { GraphWork, Work } from '#edge-agent/trainer/participant/assignments.ts'
+import { type GraphWork, type Work, usesModel } from '#edge-agent/trainer/participant/assignments.ts'
 import type { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
 import {
   getEvaluationSettings,
-  getSplitSettings,
+  getDataSettings,
   getTrainSettings,
 } from '#edge-agent/trainer/participant/job-settings.ts'
-import type { EvaluateJobResult, GraphFiles, TrainJobResult } from '#edge-agent/trainer/jobs.ts'
-import type { Summary } from '#federation/survey/summary.ts'
+import type { ModelFiles, TrainJobResult } from '#edge-agent/trainer/jobs.ts'
+import { getAssignedType, type CampaignType } from '#federation/campaign-types.ts'
+import { answerQuery } from '#edge-agent/trainer/participant/queries.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
-import type { CompiledGraphs, InitialEvaluation } from '#federation/wire/generated/tributary.ts'
-import { resolveGraphFiles as filesOf } from '#edge-agent/trainer/participant/graph-files.ts'
+import type {
+  CompiledGraphs,
+  InitialEvaluation,
+  ParticipantMessage,
+} from '#federation/wire/generated/tributary.ts'
+import { resolveFiles } from '#edge-agent/trainer/participant/graph-files.ts'
 import { evaluateInitial } from '#edge-agent/trainer/participant/initial-evaluation.ts'
 import { checkWork } from '#edge-agent/trainer/privacy/check-work.ts'
 import { discloseTraining } from '#edge-agent/trainer/privacy/disclosure.ts'
@@ -33,11 +38,8 @@ export interface WorkContext {
   readonly unsent: { initial?: InitialEvaluation | undefined }
 }
 
-export type WorkAnswer = TrainJobResult | EvaluateJobResult | SurveyAnswer
-
-interface SurveyAnswer {
-  readonly summary: Summary
-}
+/** An update, or the message that answers any other work. */
+export type WorkAnswer = TrainJobResult | ParticipantMessage
 
 export async function executeWork(
   work: Work,
@@ -46,23 +48,15 @@ export async function executeWork(
 ): Promise<WorkAnswer> {
   signal.throwIfAborted()
   if (context.protection) checkWork(work, context.protection)
-  if (work.kind === 'statistics')
-    return context.pool.computeStatistics(
-      { kind: work.kind, device: context.device, request: work.value.request },
-      signal,
-    )
-  if (work.kind !== 'survey') return runGraphs(work, context, signal)
-  const { training, minimumSamples, columns, labels } = work.value
-  const settings = { minimumSamples, columns, labels, ...getSplitSettings(required(training)) }
-  const job = { kind: work.kind, device: context.device, ...settings }
-  return { summary: await context.pool.survey(job, signal) }
+  if (usesModel(work)) return runGraphs(work, context, signal)
+  return answerQuery({ trainer: context.pool, device: context.device }, work, signal)
 }
 
 async function runGraphs(
   { kind, value }: GraphWork,
   { device, pool, blobs, state, updateFolder, unsent, protection, secrets }: WorkContext,
   signal: AbortSignal,
-): Promise<TrainJobResult | EvaluateJobResult> {
+): Promise<WorkAnswer> {
   // As on a pod, `privacy` rules out the statistics of metrics and the evaluation before round 1.
   const training = { ...required(value.training), ...(protection && { evaluation: undefined }) }
   const guarantee = protection?.guarantee
@@ -70,11 +64,12 @@ async function runGraphs(
     await state.open()
     await state.dropPending()
   }
+  const parametersDigest = required(value.parameters).digest
   const parts = {
     device,
-    graphs: getGraphFiles(required(value.graphs), blobs),
-    parameters: blobs.path(required(value.parameters).digest),
-    ...getSplitSettings(training),
+    graphs: getModelFiles(getAssignedType(training), required(value.graphs), blobs),
+    parameters: blobs.path(parametersDigest),
+    ...getDataSettings(training),
     state: await state.vectors(),
     ...(guarantee?.type === 'Rows' && {
       rows: { guarantee, secret: secrets.derive(kind, device, value.round), measuresNorms: true as const },
@@ -82,15 +77,10 @@ async function runGraphs(
   }
   const settings = getEvaluationSettings(training)
   if (kind === 'evaluate') {
-    const result = {
-      ...(await pool.evaluate(
-        { kind, ...parts, ...settings, form: { ranges: value.ranges?.values } },
-        signal,
-      )),
-      initial: unsent.initial,
-    }
+    const job = { kind, ...parts, ...settings, form: { ranges: value.ranges?.values } }
+    const result = { ...(await pool.evaluate(job, signal)), initial: unsent.initial }
     unsent.initial = undefined
-    return result
+    return { kind: { $case: 'evaluation', value: { round: value.round, parametersDigest, ...result } } }
   }
   const job = {
     kind,
@@ -113,8 +103,8 @@ export function getUpdateFileName(device: string, round: number): string {
   return `${device}.${round}.update`
 }
 
-export function getGraphFiles(graphs: CompiledGraphs, blobs: BlobStore): GraphFiles {
-  return filesOf(graphs, ({ digest }) => blobs.path(digest))
+export function getModelFiles(type: CampaignType, graphs: CompiledGraphs, blobs: BlobStore): ModelFiles {
+  return resolveFiles(type, graphs, ({ digest }) => blobs.path(digest))
 }
 
 function required<Value>(value: Value | undefined): Value {

@@ -1,7 +1,12 @@
 // A virtual device that acts like a training pod. Its speed and bandwidth determine how long a job takes.
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type WorkOutcome, decideReaction, type Work } from '#edge-agent/trainer/participant/assignments.ts'
+import {
+  type WorkOutcome,
+  decideReaction,
+  type Work,
+  usesModel,
+} from '#edge-agent/trainer/participant/assignments.ts'
 import { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
 import { discloseMessage } from '#edge-agent/trainer/privacy/disclosure.ts'
 import { getSampling, serializeProtection } from '#federation/privacy/settings.ts'
@@ -174,8 +179,9 @@ export class Device {
   }
 
   /** Returns how many batches the job processes. Evaluation and training batches are assumed equally slow. */
-  #countSteps({ kind, value }: Work): number {
-    if (kind === 'survey' || kind === 'statistics') return 0
+  #countSteps(work: Work): number {
+    if (!usesModel(work)) return 0
+    const { kind, value } = work
     const { rows } = this.#parts
     const { epochs = 1, holdoutFraction = 0 } = value.training ?? {}
     const heldOut = countHeldOut(rows, holdoutFraction)
@@ -192,24 +198,16 @@ export class Device {
     const { round } = work.value
     this.#link.finishDownload()
     if ('failure' in outcome) return this.#finishWork(running, toFailureMessage(round, outcome.failure))
-    if ('summary' in outcome.answer)
-      return this.#finishWork(running, {
-        kind: { $case: 'summary', value: { round, ...outcome.answer.summary } },
-      })
-    const parameters = 'parameters' in work.value ? work.value.parameters : undefined
-    if ('digest' in outcome.answer) {
-      const path = join(this.#context.updateFolder, getUpdateFileName(this.name, round))
-      if (this.#unsent && this.#unsent.path !== path) await rm(this.#unsent.path, { force: true })
-      const { gradientNorms = [], ...trained } = outcome.answer
-      this.#context.reports.gradientNorms.push(...gradientNorms)
-      const update = { ...trained, node: this.name, round, parameters: parameters?.digest ?? '', path }
-      this.#unsent = { ...update, key: running.key }
-      this.#trainedRound = round
-      this.#scheduleUpload(running, this.#unsent)
-      return
-    }
-    const value = { round, parametersDigest: parameters?.digest ?? '', ...outcome.answer }
-    return this.#finishWork(running, { kind: { $case: 'evaluation', value } })
+    if (!('digest' in outcome.answer)) return this.#finishWork(running, outcome.answer)
+    const path = join(this.#context.updateFolder, getUpdateFileName(this.name, round))
+    if (this.#unsent && this.#unsent.path !== path) await rm(this.#unsent.path, { force: true })
+    const { gradientNorms = [], ...trained } = outcome.answer
+    this.#context.reports.gradientNorms.push(...gradientNorms)
+    const parameters = usesModel(work) ? work.value.parameters : undefined
+    const update = { ...trained, node: this.name, round, parameters: parameters?.digest ?? '', path }
+    this.#unsent = { ...update, key: running.key }
+    this.#trainedRound = round
+    this.#scheduleUpload(running, this.#unsent)
   }
 
   #scheduleUpload(running: Running, update: Upload & { readonly key: string }): void {

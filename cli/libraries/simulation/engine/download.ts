@@ -1,6 +1,6 @@
 // Computes how many bytes a device downloads for an assignment. Like a real node, the device caches the previous
 // assignment's blobs. It downloads parameter deltas if their base is in the cache.
-import type { Work } from '#edge-agent/trainer/participant/assignments.ts'
+import { type Work, usesModel } from '#edge-agent/trainer/participant/assignments.ts'
 import type { Blob, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
 import { sumBy } from '#util/sum.ts'
@@ -11,8 +11,9 @@ export interface Download {
   readonly cached: ReadonlySet<string>
 }
 
-export function planDownload({ kind, value: assignment }: Work, cached: ReadonlySet<string>): Download {
-  if (kind === 'survey' || kind === 'statistics') return { bytes: 0, cached }
+export function planDownload(work: Work, cached: ReadonlySet<string>): Download {
+  if (!usesModel(work)) return { bytes: 0, cached }
+  const assignment = work.value
   const { graphs, parameters, deltas, keptParameters = '' } = assignment
   const control = 'serverControl' in assignment ? assignment.serverControl : undefined
   const whole = [...Object.values(listGraphBlobs(graphs)), ...(control ? [control] : [])]

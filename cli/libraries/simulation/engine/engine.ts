@@ -5,7 +5,7 @@ import type { Logger } from 'pino'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { publishesModel } from '#crds/federated-round/spec-access.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
@@ -253,7 +253,7 @@ async function buildFinalResult(
   const testStatus =
     test &&
     toEvaluationStatus({ ...test, round, evaluations: 1 }, plan.model && getClassNames(plan.model.spec))
-  const products = isTrainingSpec(spec)
+  const products = publishesModel(spec)
     ? await buildProducts({ ...plan, test: test && plan.test }, hub, round)
     : {}
   return { ...final, test: test?.metrics, testStatus, ...products }

@@ -1,5 +1,6 @@
 // Evaluates a simulated campaign's merged parameters on the test set, and builds the model that the hub would publish.
 import { readFile } from 'node:fs/promises'
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { FormSettings, ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
@@ -15,7 +16,7 @@ import { computeAnomalyScores, rateAnomalyScores, type AnomalyRates } from '../a
 import type { SharedData } from '../fleet/tables.ts'
 import type { TestPart } from '../test-draw.ts'
 import { openTestSamples } from '../test-samples.ts'
-import { getGraphFiles } from './device-jobs.ts'
+import { getModelFiles } from './device-jobs.ts'
 import type { SimulatedHub } from './hub.ts'
 import type { TrainerPool } from './trainer-pool.ts'
 
@@ -64,10 +65,12 @@ async function evaluateOnTestSet(
     minimumSamples: 0,
     anomalyQuantile: undefined,
   }
-  const graphs = getGraphFiles(toCompiledGraphs(campaign.start.graphs), hub.blobs)
+  const type = getPlanType(campaign.plan)
+  const graphs = getModelFiles(type, toCompiledGraphs(campaign.start.graphs), hub.blobs)
   try {
     const result = await pool.evaluateOnTestSet(
       {
+        type: type.name,
         graphs,
         parameters: hub.blobs.path(parameters || campaign.start.parameters.digest),
         evaluation,

@@ -1,5 +1,6 @@
 // Drives one FederatedRound to completion in virtual time, coordinating the operator, the hub and the virtual devices.
 import { toRoundSummary, type ReportedRound } from '#crds/round-summary/summary.ts'
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { ParticipantHandler } from '#federation/coordinator/nodes/participant-handler.ts'
 import { getProgressKey } from '#hub/campaigns/progress-key.ts'
@@ -199,7 +200,7 @@ export class SimulationRun {
       this.#cutOff += round.cutOff ?? 0
       this.#recordDevices(campaign.rounds.get(round.round))
       onRound({
-        ...toRoundSummary(round, !campaign.plan.task),
+        ...toRoundSummary(round, getPlanType(campaign.plan)),
         cutOff: this.#cutOff > 0 ? this.#cutOff : undefined,
         devices: { asked: this.#asked.size, merged: this.#merged.size },
         late: this.#late,

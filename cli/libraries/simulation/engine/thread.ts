@@ -3,7 +3,6 @@
 import { join } from 'node:path'
 import { parentPort, workerData } from 'node:worker_threads'
 import { serveJobs } from '#edge-agent/trainer/thread/worker.ts'
-import { OnnxTrainer } from '#edge-agent/trainer/onnx/onnx-trainer.ts'
 import { RecordCache } from '#util/cache/record-cache.ts'
 import { markScratch } from '#util/files/scratch.ts'
 import type { DeviceData } from '../fleet/tables.ts'
@@ -29,7 +28,7 @@ if (parentPort && settings?.role === 'devices') {
   const reader = new DeviceReader(data, samples)
   serveJobs(
     parentPort,
-    new OnnxTrainer({ shardEntry, featureCache, readData: (device = '') => reader.read(device) }),
+    { shardEntry, featureCache, readData: (device = '') => reader.read(device) },
     { reportsProgress: false },
   )
 }

@@ -3,6 +3,7 @@ import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type {
+  ModelFiles,
   EvaluateJobResult,
   EvaluateJob,
   StatisticsJob,
@@ -76,11 +77,11 @@ export class TrainerPool {
     }))
   }
 
-  async train(job: TrainJob, signal: AbortSignal): Promise<TrainJobResult> {
+  async train(job: TrainJob<ModelFiles>, signal: AbortSignal): Promise<TrainJobResult> {
     return this.#dispatch((trainer) => trainer.train(job, () => undefined, signal))
   }
 
-  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult> {
+  async evaluate(job: EvaluateJob<ModelFiles>, signal: AbortSignal): Promise<EvaluateJobResult> {
     return this.#dispatch((trainer) => trainer.evaluate(job, signal))
   }
 
@@ -93,13 +94,13 @@ export class TrainerPool {
   }
 
   async evaluateOnTestSet(
-    model: Pick<EvaluateJob, 'graphs' | 'parameters' | 'evaluation'>,
+    model: Pick<EvaluateJob<ModelFiles>, 'type' | 'graphs' | 'parameters' | 'evaluation'>,
     part: TestPart,
   ): Promise<EvaluateJobResult | undefined> {
     if (!this.#hasTestSet) return undefined
     const all = { holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0, state: {} }
     const device = part === 'Draw' && this.hasTestDraw ? TEST_DRAW : TEST_SET
-    const job: EvaluateJob = { kind: 'evaluate', device, ...model, ...all }
+    const job: EvaluateJob<ModelFiles> = { kind: 'evaluate', device, ...model, ...all }
     const result = await this.evaluate(job, new AbortController().signal)
     if (device === TEST_SET) this.testReport = result.data
     return result

@@ -13,7 +13,7 @@ import {
   type NotCompared,
   type ShownVerdict,
 } from '#insights/verdict/verdict.ts'
-import { isBuiltinSpec, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { isBuiltinSpec, publishesModel } from '#crds/federated-round/spec-access.ts'
 import { formatBytes } from '#util/text/bytes.ts'
 import { type LoggedCampaign, MAX_START_BYTES } from '#local/merge-log.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
@@ -62,7 +62,7 @@ export async function judgeCampaign(completed: CompletedCampaign, options: Judge
     ? { obstacle: 'Skipped' as const }
     : findObstacle(completed)
   const work = planWork(completed, obstacle, options)
-  if (!work || !merges || !isTrainingSpec(spec) || !isBuiltinSpec(spec))
+  if (!work || !merges || !isBuiltinSpec(spec))
     return { verdict: withoutComparison(round, obstacle ?? 'Failed'), alone: new Map(), warnings: why }
   const settings = getSettings(completed, merges, options.entry)
   const { names, worst } = chooseNodes(round, [...merges.rounds.keys()])
@@ -134,7 +134,7 @@ function withoutComparison(
 ): ShownVerdict | undefined {
   const empty = { formatVersion: 1, isStorable: true, metric: '', scoredOn: 'HeldOut', overall: {} } as const
   const summary = summarizeCampaign({ campaign }, notCompared)
-  return summary ?? (isTrainingSpec(campaign.spec) ? { ...empty, nodes: [], notCompared } : undefined)
+  return summary ?? (publishesModel(campaign.spec) ? { ...empty, nodes: [], notCompared } : undefined)
 }
 
 function getSettings(

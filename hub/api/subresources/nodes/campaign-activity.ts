@@ -1,5 +1,7 @@
 // Decides what a node is doing in a campaign, and what is wrong with it.
 import { describeProblem, MAX_NODE_MESSAGE, toApiCause } from '#crds/problems/nodes/describe.ts'
+import { getPlanType } from '#federation/campaign-types.ts'
+import { getAnswers } from '#federation/coordinator/campaign/answers.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { findColumnMismatches } from '#federation/coordinator/nodes/column-mismatch.ts'
@@ -44,10 +46,8 @@ export class CampaignActivity {
   /** Whether the hub or the node's edge controller has its update or its response for the current round. */
   hasUploaded(node: string): boolean {
     const current = this.#current
-    const { counted, plan } = this.#campaign
     if (!current) return false
-    if (plan.task) return current.evaluations.has(node)
-    return counted.get(current.number).has(node) || this.#isWithController(node, current.number)
+    return getAnswers(this.#campaign, current).has(node) || this.#isWithController(node, current.number)
   }
 
   diagnoseEnded(node: string): ListedState {
@@ -105,7 +105,7 @@ export class CampaignActivity {
   #isEvaluating(node: string, round: Round): boolean {
     if (round.closed) return false
     if (!round.isCollecting()) return round.awaitsEvaluation(node)
-    const isReading = round.attempt.surveys ?? this.#campaign.plan.task !== undefined
+    const isReading = round.attempt.surveys ?? !getPlanType(this.#campaign.plan).hasUpdates
     return isReading && round.isChosen(node) && !round.evaluations.has(node)
   }
 

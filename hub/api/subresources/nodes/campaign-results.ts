@@ -1,9 +1,9 @@
 // A node's newest update, evaluation and data report in a campaign. The rules of the status apply: no loss or metric of
 // a node with few samples, and nothing about a single node of a Statistics task.
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
-import { getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { isMeasuredLoss } from '#federation/coordinator/plan/measured-loss.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import type { CampaignNode } from '#federation/wire/node-pages.ts'
@@ -24,7 +24,7 @@ export class NodeResults {
 
   constructor(campaign: Campaign) {
     const { plan, rounds } = campaign
-    this.isSuppressed = getStatisticsRequest(plan) !== undefined
+    this.isSuppressed = !getPlanType(plan).hasMetrics
     this.rounds = [...rounds.values()].sort((one, other) => other.number - one.number)
     this.#campaign = campaign
     this.#minimumSamples =

@@ -1,3 +1,4 @@
+import { getAnswers } from './answers.ts'
 import { type Campaign, RECONNECT_GRACE_MS } from './campaign.ts'
 import type { RoundFacts } from './decide.ts'
 import { withGroups } from './grouped-nodes.ts'
@@ -7,9 +8,7 @@ export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
   const { presence, startedMs } = campaign
   const { attempt, result } = round
   const { enoughUpdates, probing, openedMs } = attempt
-  const accepted = new Set(
-    (campaign.plan.task ? round.evaluations : campaign.counted.get(round.number)).keys(),
-  )
+  const accepted = new Set(getAnswers(campaign, round).keys())
   const awaitedUntilMs = (node: string): number => {
     if (presence.isConnected(node)) return Number.POSITIVE_INFINITY
     return Math.max(presence.get(node).lastSeenMs, result?.mergedMs ?? 0, startedMs) + RECONNECT_GRACE_MS

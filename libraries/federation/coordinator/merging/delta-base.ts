@@ -1,11 +1,11 @@
 // Chooses the base of a quantized delta, which is normally the previous round. The final round is published as a model
 // version, so its delta is based on the previous version. Agents already have that version.
+import { getPlanType } from '#federation/campaign-types.ts'
 import { isQuantized } from '#federation/codecs/configuration.ts'
 import { hasCorrection } from '#federation/revision.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { isLastRound, parseTraining } from '../plan/plan.ts'
-import { usesTrainer } from '../planned-trainer.ts'
 import type { BlobReference } from '../store/blobs.ts'
 import type { VersionRecord } from '../store/records.ts'
 import type { DeltaBase } from './deltas.ts'
@@ -51,7 +51,8 @@ function getPreviousVersion(
   published: Published,
 ): { readonly digest: string; readonly parameters: BlobReference } | undefined {
   // Versions do not contain adapters. One delta across all adapter rounds would lose accuracy and save nothing.
-  if (start?.graphs.base && !usesTrainer(plan) && parseTraining(plan.training).adapters) return undefined
+  if (start?.graphs.base && getPlanType(plan).allows.adapters && parseTraining(plan.training).adapters)
+    return undefined
   const digest = published?.digest ?? start?.baseDigest
   const parameters = published ? rounds.get(published.round)?.result?.parameters : start?.parameters
   return digest !== undefined && parameters ? { digest, parameters } : undefined

@@ -1,4 +1,5 @@
 // Records what training pods report: evaluations, survey summaries and failures. Duplicates are harmless.
+import { getPlanType } from '#federation/campaign-types.ts'
 import { isDigest } from '#util/digest.ts'
 import type {
   AggregatorMessage,
@@ -11,7 +12,7 @@ import type {
   ParticipantFailure,
 } from '../../wire/generated/tributary.ts'
 import { reduceEvaluation } from './protected-pods.ts'
-import { acceptsResponse, findTaskZone, validateResponse } from './task-responses.ts'
+import { getRoundKind } from './round-kinds.ts'
 import { sanitizeForm, validateEvaluation } from './validate-evaluation.ts'
 import { saveConflict, recordZoneDrop } from '../updates/accept-update.ts'
 import { recordRejection } from '../updates/record-rejection.ts'
@@ -19,7 +20,7 @@ import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import type { FailureRecord } from '../store/records.ts'
 import type { EvaluationRecord } from '../store/results.ts'
-import { getTrainer, usesTrainer } from '../planned-trainer.ts'
+import { getTrainer } from '../planned-trainer.ts'
 import { findTrainingRound } from '../placement.ts'
 import { TrainerReport } from '#federation/trainer/report.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
@@ -75,33 +76,25 @@ export async function recordEvaluation(
   node: string,
   reported: EvaluationResult,
 ): Promise<void> {
-  const { task } = campaign.plan
+  const kind = getRoundKind(campaign.plan)
   const result = reduceEvaluation(campaign.plan, reported)
-  const message = validateResponse(campaign.plan, result)
+  const message = kind.validate(campaign.plan, result)
   if (message !== undefined) {
     return recordFailure(campaign, node, { round: result.round, reason: 'EvaluationRefused', message })
   }
   await campaign.lockedFor(node, async () => {
     const round = campaign.rounds.get(result.round)
     if (!round || round.evaluations.has(node)) return
-    if (!(task ? acceptsResponse : acceptsEvaluation)(round, node, result)) return
+    if (!kind.accepts(round, node, result)) return
     const initial = result.initial && sanitizeInitial(result.initial, campaign)
     const form = campaign.start?.graphs.quantizedForm && result.form && sanitizeForm(result.form)
     await saveEvaluation(
       round,
-      { participant: node, zone: findTaskZone(campaign.plan, node) },
+      { participant: node, zone: kind.findZone?.(campaign.plan, node) },
       { ...result, initial, form },
     )
   })
   campaign.changedFor(node)
-}
-
-function acceptsEvaluation(
-  { result, closed }: Round,
-  node: string,
-  { parametersDigest }: EvaluationResult,
-): boolean {
-  return !closed && result?.parameters.digest === parametersDigest && result.evaluators.includes(node)
 }
 
 /** The statistics are written first, because the record is the commit point. */
@@ -171,7 +164,7 @@ async function saveFailure(
     reason: failure.reason.slice(0, MAX_REASON_LENGTH),
     message: failure.message.slice(0, MAX_MESSAGE_LENGTH),
   }
-  if (known?.during !== 'training' || !usesTrainer(plan))
+  if (known?.during !== 'training' || !getPlanType(plan).runsUserCode)
     return round.addFailure({ participant: node, attempt: round.attempt.attempt, during, ...cause })
   // The training failure stays the one that is shown. A report with an attempt is an edge controller's repeat of it.
   if (failure.attempt === undefined && round.awaitsEvaluation(node))

@@ -1,14 +1,14 @@
 // Pods that cannot do a campaign's work get none. They fail in every attempt, so that no round waits for them.
+import { getPlanType } from '#federation/campaign-types.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { isPrivate } from '../plan/protection.ts'
-import { usesTrainer } from '../planned-trainer.ts'
 import { recordFailure } from './node-reports.ts'
 
 export async function failOutdatedPods(campaign: Campaign): Promise<void> {
   const { current, plan } = campaign
-  if (!current || (!plan.task && !usesTrainer(plan) && !isPrivate(plan))) return
+  if (!current || (!getPlanType(plan).capability && !isPrivate(plan))) return
   for (const node of listAwaited(current)) {
     const failure = findObstacle(campaign, node)
     if (failure) await recordFailure(campaign, node, { round: current.number, ...failure })
@@ -16,7 +16,7 @@ export async function failOutdatedPods(campaign: Campaign): Promise<void> {
 }
 
 function findObstacle({ plan, presence }: Campaign, node: string) {
-  const needed = ['protection', usesTrainer(plan) ? 'trainers' : plan.task && 'tasks'] as const
+  const needed = ['protection', getPlanType(plan).capability] as const
   const lacking = needed.find((capability) => capability && presence.get(node).lacks.includes(capability))
   return lacking && CAPABILITIES[lacking].pod.failure
 }

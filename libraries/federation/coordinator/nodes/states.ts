@@ -1,5 +1,6 @@
 // Builds each node's state in a campaign. Edge controllers report it to the hub, which informs the operator.
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
+import { getAnswers } from '../campaign/answers.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { findTrainingRound } from '../placement.ts'
 import { limitFailureMessages } from './failure-messages.ts'
@@ -26,7 +27,7 @@ function buildParticipantState(campaign: Campaign, node: string): Omit<Participa
     node,
     connected: presence.isConnected(node),
     round: number,
-    updateAccepted: campaign.plan.task ? evaluated : counted.get(number).has(node),
+    updateAccepted: round !== undefined && getAnswers(campaign, round).has(node),
     evaluated,
     failureReason: failure?.reason ?? '',
     failureMessage: failure?.message ?? '',

@@ -4,6 +4,7 @@ import { StrategyConfiguration } from '../../aggregation/configuration.ts'
 import { validateUpdateCount } from '../../aggregation/preconditions.ts'
 import { createStrategy } from '../../aggregation/create-strategy.ts'
 import { TransferConfiguration } from '../../codecs/configuration.ts'
+import { getPlanType, recognizeEngine } from '#federation/campaign-types.ts'
 import { TrainingConfiguration } from '#training/configuration.ts'
 import { LearningRateSchedule } from '#training/runtime/schedule.ts'
 import {
@@ -94,11 +95,11 @@ const TaskPlanSchema = CampaignFields.extend({
     .refine(({ enoughUpdates, probing }) => !enoughUpdates && !probing, 'cannot cut nodes off in a task')
     .optional(),
 })
-  .refine(({ task, modelUid }) => (task?.kind.$case === 'statistics') === (modelUid === ''), {
+  .refine((plan) => getPlanType(plan).needsModel === (plan.modelUid !== ''), {
     path: ['modelUid'],
     error: 'must be set for an Evaluation task and empty for a Statistics task',
   })
-  .refine(({ task, training }) => task?.kind.$case !== 'statistics' || training.local.trainer === undefined, {
+  .refine((plan) => getPlanType(plan).trainer === recognizeEngine(plan.training.local), {
     path: ['training', 'local', 'trainer'],
     error: 'must be absent: a Statistics task runs no trainer',
   })

@@ -46,7 +46,10 @@ const ContainerTask = z.object({
   }),
 })
 
-export const TaskTraining = byEngine<TaskSettings>(BuiltinTask, ContainerTask)
+export const TaskTraining = byEngine<'Evaluation', TaskSettings>('Evaluation', {
+  Builtin: BuiltinTask,
+  Container: ContainerTask,
+})
   .default({ training: '{}' })
   .transform(({ training, local }) => ({
     training,
@@ -63,9 +66,9 @@ export const TaskTraining = byEngine<TaskSettings>(BuiltinTask, ContainerTask)
     transfer: '{}',
   }))
 
-/** Returns the request as JSON if the plan is for a Statistics task. */
-export function getStatisticsRequest({ task }: { readonly task?: Task | undefined }): string | undefined {
-  return task?.kind.$case === 'statistics' ? task.kind.value.request : undefined
+/** The request of a Statistics task, as JSON; empty for other campaigns. */
+export function getStatisticsRequest({ task }: { readonly task?: Task | undefined }): string {
+  return task?.kind.$case === 'statistics' ? task.kind.value.request : ''
 }
 
 /** The version that an Evaluation task names; 0 if the plan names none. */

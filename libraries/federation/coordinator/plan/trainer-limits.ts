@@ -1,17 +1,17 @@
 // The planned rounds and the deadline that assignments pass on to a container trainer.
+import { type TypedPlan, getPlanType } from '#federation/campaign-types.ts'
 import type { LocalTraining } from '#federation/wire/generated/tributary.ts'
 import type { AttemptRecord } from '../store/records.ts'
-import { type TrainerPlan, usesTrainer } from '../planned-trainer.ts'
 
 /**
  * The limits are fixed when an attempt opens. The plan cannot supply them later: it has no round during a pause, or on
  * an edge controller during the evaluation. Records of the built-in engine do not have them.
  */
 export function recordLimits(
-  plan: TrainerPlan,
+  plan: TypedPlan,
   { rounds, deadlineSeconds }: NonNullable<AttemptRecord['limits']>,
 ): Pick<AttemptRecord, 'limits'> {
-  return usesTrainer(plan) ? { limits: { rounds, deadlineSeconds } } : {}
+  return getPlanType(plan).needsLimits ? { limits: { rounds, deadlineSeconds } } : {}
 }
 
 /** @param deadlineSeconds replaces the attempt's deadline in an evaluation */

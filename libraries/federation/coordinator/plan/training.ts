@@ -1,6 +1,7 @@
 // The training settings of a plan, for the built-in engine or for a container trainer.
 import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
+import type { SettingsField } from '#federation/campaign-types.ts'
 import { Personalization, TrainingConfiguration } from '#training/configuration.ts'
 import { LearningRateSchedule } from '#training/runtime/schedule.ts'
 import { STRATEGIES, StrategyConfiguration } from '../../aggregation/configuration.ts'
@@ -9,6 +10,8 @@ import { TransferConfiguration } from '../../codecs/configuration.ts'
 import { HoldoutSplit } from '../../wire/generated/tributary.ts'
 import { configuration, evaluationSettings, positiveInt } from './fields.ts'
 import { byEngine, emptyTraining, trainerSettings } from './trainer.ts'
+
+const ENGINE_SETTINGS = { trainer: trainerSettings.optional() } satisfies Record<SettingsField, z.ZodType>
 
 const LocalTraining = z.object({
   epochs: positiveInt,
@@ -22,7 +25,7 @@ const LocalTraining = z.object({
     HoldoutSplit.STRATIFIED,
   ]),
   evaluation: evaluationSettings,
-  trainer: trainerSettings.optional(),
+  ...ENGINE_SETTINGS,
 })
 
 const TrainingFields = z.object({
@@ -63,4 +66,7 @@ const ContainerTraining = TrainingFields.extend({
   context.addIssue({ code: 'custom', path: ['strategy'], message })
 })
 
-export const TrainingPlan = byEngine<z.infer<typeof TrainingFields>>(BuiltinTraining, ContainerTraining)
+export const TrainingPlan = byEngine<'Training', z.infer<typeof TrainingFields>>('Training', {
+  Builtin: BuiltinTraining,
+  Container: ContainerTraining,
+})

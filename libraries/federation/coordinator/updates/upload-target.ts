@@ -1,5 +1,6 @@
 // Resolves an upload's target (a node's plain or masked update, or a zone sum) and checks that the caller may write to it.
 import type { IncomingHttpHeaders } from 'node:http'
+import { getPlanType } from '#federation/campaign-types.ts'
 import { RequestError } from '../errors.ts'
 import type { UpdateKey } from '../server/http.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
@@ -65,7 +66,7 @@ export async function resolveUploadTarget(
 
 /** Returns the round. Throws if it has been removed, is not open yet or is still surveying, and for a task. */
 export function requireRound(campaign: Campaign, number: number): Round {
-  if (campaign.plan.task)
+  if (!getPlanType(campaign.plan).hasUpdates)
     throw new RequestError('refused', 'UpdateRefused', `campaign ${campaign.uid} does not train a model`)
   const round = campaign.rounds.get(number)
   if (round && !round.attempt.surveys) return round

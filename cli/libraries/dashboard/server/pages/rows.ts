@@ -2,7 +2,7 @@
 import { withCoverage } from '#crds/common/coverage.ts'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { parseMetricColumn } from '#crds/campaign-record/released-messages.ts'
-import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { RoundSummary } from '#crds/round-summary/summary.ts'
 import { type CampaignSource, getFinalPhase } from '#insights/campaign-source.ts'
 import { getMetric } from '#insights/curve.ts'
@@ -55,7 +55,7 @@ function toLiveRow({ metadata, spec, status = {} }: Campaign): CampaignRow {
     ref: { kind: 'campaigns', ...toRef(metadata) },
     name: metadata.name,
     record: status.record,
-    task: getTaskType(spec),
+    task: getCampaignType(spec).task,
     phase: status.phase ?? 'Pending',
     model: spec.modelRef?.name,
     round: status.round ?? 0,

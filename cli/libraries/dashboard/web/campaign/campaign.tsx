@@ -3,6 +3,7 @@ import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link } from 'wouter'
 import { type CampaignPage, type CampaignRef, ROUTES } from '#dashboard/api.ts'
+import { getTask } from '#federation/campaign-types.ts'
 import { Details, Events } from '../components/activity.tsx'
 import { ModelLink } from '../components/campaign-table.tsx'
 import { Findings } from '../components/findings.tsx'
@@ -31,6 +32,7 @@ export function Campaign({ target }: { target: CampaignRef }): ReactNode {
 
 function Content({ page }: { page: CampaignPage }): ReactNode {
   const { row, campaign, record } = page
+  const { hasUpdates, hasMetrics } = getTask(row.task)
   return (
     <>
       <Header page={page} />
@@ -40,9 +42,9 @@ function Content({ page }: { page: CampaignPage }): ReactNode {
       <Findings findings={page.findings} about={{ ...row.ref, kind: 'FederatedRound' }} />
       <Privacy page={page} />
       <ExplanationCards page={page} />
-      {row.task === 'Training' && <Curves page={page} />}
-      {row.task === 'Statistics' ? <Statistics page={page} /> : <EvaluationCards page={page} />}
-      {row.task === 'Training' && <Traffic page={page} />}
+      {hasUpdates && <Curves page={page} />}
+      {hasMetrics ? <EvaluationCards page={page} /> : <Statistics page={page} />}
+      {hasUpdates && <Traffic page={page} />}
       <Clipping page={page} />
       {campaign && (
         <>
@@ -66,7 +68,7 @@ function Content({ page }: { page: CampaignPage }): ReactNode {
 function Header({ page: { row, campaign, record, run } }: { page: CampaignPage }): ReactNode {
   const { namespace } = row.ref
   const spec = campaign?.spec ?? record?.spec.campaign.spec ?? {}
-  const strategy = row.task === 'Training' && spec.aggregation?.strategy.type
+  const strategy = getTask(row.task).hasUpdates && spec.aggregation?.strategy.type
   return (
     <PageHeader
       context={`${row.task} campaign in ${run ? `run ${run.number}` : namespace}`}

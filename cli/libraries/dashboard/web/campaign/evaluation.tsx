@@ -12,6 +12,7 @@ import {
   toWords,
 } from '#dashboard/display/format.ts'
 import { createMatrix, MATRIX_LEGEND } from '#dashboard/display/matrix.ts'
+import { getTask } from '#federation/campaign-types.ts'
 import { type Column, DataTable } from '../components/data-table.tsx'
 import { Card, Columns, Disclosure, EmptyCard, Lines, Notes } from '../components/layout.tsx'
 import { toReact } from '../components/markup.ts'
@@ -20,15 +21,15 @@ import { type Evaluation, findEvaluation } from './results.ts'
 
 export function EvaluationCards({ page }: { page: CampaignPage }): ReactNode {
   const evaluation = findEvaluation(page)
-  const isTraining = page.row.task === 'Training'
+  const { hasUpdates } = getTask(page.row.task)
   if (!evaluation) {
-    return !isTraining && <EmptyCard title="Metrics">No node has sent its evaluation.</EmptyCard>
+    return !hasUpdates && <EmptyCard title="Metrics">No node has sent its evaluation.</EmptyCard>
   }
   const point = page.curve.points.find((each) => each.round === evaluation.round)
   const asked = point && `${formatCount(point.evaluations)} of ${pluralize(point.wanted, 'node')}`
   const evaluators = evaluation.coverage ? formatCoverage(evaluation.coverage) : asked
   const nodes = evaluators ? `Evaluated by ${evaluators}. ` : ''
-  const round = (isTraining ? `Round ${formatCount(evaluation.round)}. ` : '') + nodes
+  const round = (hasUpdates ? `Round ${formatCount(evaluation.round)}. ` : '') + nodes
   return (
     <Columns>
       <Metrics evaluation={{ metricError: point?.metricError, ...evaluation }} round={round} />

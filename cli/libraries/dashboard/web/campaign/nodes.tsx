@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react'
 import { readMetric } from '#dashboard/display/curves.ts'
 import { formatCount, formatNumber, NONE } from '#dashboard/display/format.ts'
+import { getTask } from '#federation/campaign-types.ts'
 import type { CampaignNode, CampaignNodePage } from '#federation/wire/node-pages.ts'
 import type { Campaign } from '#insights/snapshot.ts'
 import { sum } from '#util/sum.ts'
@@ -11,20 +12,20 @@ import { NodeTable } from '../nodes/node-table.tsx'
 import { useFilteredNodes } from '../nodes/use-nodes.ts'
 
 export function Nodes({ campaign, metric }: { campaign: Campaign; metric: string | undefined }): ReactNode {
-  const isTraining = campaign.status?.task === undefined
+  const { hasUpdates } = getTask(campaign.status?.task)
   return (
     <NodeTable
       title="Nodes"
       detail={useFilteredNodes<CampaignNodePage>('campaigns', toRef(campaign))}
       problems={campaign.status?.participants}
       columns={[
-        isTraining && { title: 'Last update', cell: (node) => <Update node={node} /> },
+        hasUpdates && { title: 'Last update', cell: (node) => <Update node={node} /> },
         metric !== undefined && {
           title: metric,
           cell: ({ evaluation }) => (
             <Lines
               note={
-                evaluation?.withheld ?? (isTraining && evaluation && `round ${formatCount(evaluation.round)}`)
+                evaluation?.withheld ?? (hasUpdates && evaluation && `round ${formatCount(evaluation.round)}`)
               }
             >
               {formatNumber(readMetric(evaluation?.metrics, metric))}

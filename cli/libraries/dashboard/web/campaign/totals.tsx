@@ -11,6 +11,7 @@ import {
   formatNumber,
   NONE,
 } from '#dashboard/display/format.ts'
+import { getTask } from '#federation/campaign-types.ts'
 import { sum } from '#util/sum.ts'
 import { Fraction, Stat, Stats } from '../components/layout.tsx'
 import { describeCounts } from '../components/reasons.tsx'
@@ -22,26 +23,26 @@ export function Totals({ page }: { page: CampaignPage }): ReactNode {
   const { row, curve } = page
   const last = curve.points.at(-1)
   const updates = row.updates ?? (last && { received: last.updates, wanted: last.wanted })
-  const isTraining = row.task === 'Training'
+  const { hasUpdates, hasMetrics, needsModel } = getTask(row.task)
   const counted = curve.points.findLast(({ totalBytes }) => totalBytes !== undefined)
   const bytes =
     counted && `${counted.partialTotals ? 'At least ' : ''}${formatBytes(counted.totalBytes)} transferred`
   return (
     <Stats>
-      {isTraining && (
+      {hasUpdates && (
         <Fraction label="Round" value={row.round} total={row.rounds} tone={getTone(row.phase)} />
       )}
       <Fraction
-        label={isTraining ? 'Updates' : 'Nodes that responded'}
+        label={hasUpdates ? 'Updates' : 'Nodes that responded'}
         value={updates?.received}
         total={updates?.wanted}
         tone={getTone(row.phase)}
       />
       <Participation page={page} />
-      {row.task !== 'Statistics' && <Metric page={page} />}
-      {isTraining && <Best page={page} />}
+      {hasMetrics && <Metric page={page} />}
+      {hasUpdates && <Best page={page} />}
       <Stat label="Duration" value={formatDuration(last?.seconds)} note={bytes} />
-      {row.task !== 'Statistics' && <Version page={page} />}
+      {needsModel && <Version page={page} />}
     </Stats>
   )
 }
@@ -105,7 +106,7 @@ function Best({ page: { campaign, record, curve } }: { page: CampaignPage }): Re
 function Version({ page: { row, campaign, record } }: { page: CampaignPage }): ReactNode {
   const { baseVersion, publishedRound } = campaign?.status ?? record?.spec ?? {}
   const base = baseVersion ? `v${baseVersion}` : undefined
-  if (row.task !== 'Training') return <Stat label="Evaluated version" value={base ?? NONE} />
+  if (!getTask(row.task).publishes) return <Stat label="Evaluated version" value={base ?? NONE} />
   const notes = [
     publishedRound && `From round ${formatCount(publishedRound)}`,
     base && `Started from ${base}`,

@@ -1,0 +1,62 @@
+// What the hub does for one type of campaign. A site and `tributary check` use the same modules to compile a model.
+import type { Logger } from 'pino'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import type {
+  CompileSettings,
+  CompiledTraining,
+  PublishParts,
+  OutputFile,
+  ModelCompiler,
+} from '#federation/coordinator/compiler.ts'
+import type { Published } from '#federation/coordinator/merging/delta-base.ts'
+import type { MergedWithDeltas } from '#federation/coordinator/merging/deltas.ts'
+import type { MergeContext } from '#federation/coordinator/merging/merging.ts'
+import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
+import type { ResultRecord } from '#federation/coordinator/store/records.ts'
+import type { EvaluationRecord, ResultsRecord } from '#federation/coordinator/store/results.ts'
+import type { Statistics } from '#federation/survey/aggregator.ts'
+import type { BaseVersion } from '../campaigns/survey-phase.ts'
+import type { WriteOutput } from '../compiler/output.ts'
+
+export interface HubType {
+  /** Absent if the campaign has no model. */
+  readonly model?: ModelSteps
+  /** Combines a round's updates into the parameters of the next round. Absent if the round has no updates. */
+  readonly merge?: (campaign: Campaign, round: Round, context: MergeStepContext) => Promise<MergeResult>
+  /** Combines what the nodes have reported, when the round closes. */
+  readonly summarize: (
+    campaign: Campaign,
+    round: Round,
+    createNoiseKey?: () => Uint8Array,
+  ) => Promise<Summaries>
+  /** Whether the loss is one of classes, which decides what counts as an outlier. */
+  readonly isClassification: (plan: CheckedCampaignPlan, evaluations: readonly EvaluationRecord[]) => boolean
+}
+
+export type Summaries = Omit<ResultsRecord, 'outliers'>
+
+export interface ModelSteps {
+  readonly getSettings: (plan: CheckedCampaignPlan, base: BaseFacts, survey?: Statistics) => CompileSettings
+  /** Runs in the compiler's process. The result's `tensors` are the layout of an update. */
+  readonly compile: (
+    model: string,
+    settings: CompileSettings,
+    output: WriteOutput,
+  ) => Promise<CompiledTraining>
+  /** Runs in the compiler's process, and writes the version's file. Absent if nothing is published. */
+  readonly publish?: (parts: PublishParts, output: WriteOutput) => Promise<OutputFile>
+  /** Warnings that follow from the plan, besides those of the compiler. */
+  readonly listWarnings?: (plan: CheckedCampaignPlan, compiled: CompiledTraining) => string[]
+}
+
+export type BaseFacts = Pick<BaseVersion, 'unlearnt' | 'quantization'>
+
+export interface MergeStepContext extends MergeContext {
+  readonly compiler: ModelCompiler
+  readonly logger: Logger
+  /** The newest version published by a campaign. */
+  readonly published: (campaign: Campaign) => Published
+}
+
+export type MergeResult = MergedWithDeltas & Pick<ResultRecord, 'nextClippingNorm'>

@@ -1,0 +1,35 @@
+import { type CampaignTypeName, type TypedPlan, getPlanType } from '#federation/campaign-types.ts'
+import type { CompileSettings } from '#federation/coordinator/compiler.ts'
+import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
+import type { Statistics } from '#federation/survey/aggregator.ts'
+import { BUILTIN_TRAINING } from './builtin.ts'
+import { CONTAINER_TRAINING, CONTAINER_EVALUATION } from './container.ts'
+import { EVALUATION } from './evaluation.ts'
+import type { HubType, ModelSteps, BaseFacts } from './hub-type.ts'
+import { STATISTICS } from './statistics.ts'
+
+const HUB_TYPES: Record<CampaignTypeName, HubType> = {
+  BuiltinTraining: BUILTIN_TRAINING,
+  ContainerTraining: CONTAINER_TRAINING,
+  Evaluation: EVALUATION,
+  ContainerEvaluation: CONTAINER_EVALUATION,
+  Statistics: STATISTICS,
+}
+
+export const getHubType = (plan: TypedPlan): HubType => HUB_TYPES[getPlanType(plan).name]
+
+/** Throws for a type without a model. */
+export function getModelSteps(type: CampaignTypeName = 'BuiltinTraining'): ModelSteps {
+  const { model } = HUB_TYPES[type]
+  if (!model) throw new Error(`a campaign of type ${type} has no model`)
+  return model
+}
+
+export function getCompileSettings(
+  plan: CheckedCampaignPlan,
+  base: BaseFacts,
+  survey?: Statistics,
+): CompileSettings {
+  const { name } = getPlanType(plan)
+  return { ...getModelSteps(name).getSettings(plan, base, survey), type: name }
+}

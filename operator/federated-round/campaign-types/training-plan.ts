@@ -1,0 +1,72 @@
+// The plan that all engines share, and the texts of all types that train.
+import * as z from 'zod'
+import { flattenUnion } from '#crds/common/unions.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { Training } from '#crds/federated-round/training.ts'
+import type { SettingsField } from '#federation/campaign-types.ts'
+import type { EvaluationSettings } from '#federation/metrics/settings.ts'
+import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
+import { HoldoutSplit, type LocalTraining, type TrainingPlan } from '#federation/wire/generated/tributary.ts'
+import type { TaskTexts, PlanSubject } from './operator-type.ts'
+
+export const SPLITS = {
+  Tail: HoldoutSplit.TAIL,
+  Random: HoldoutSplit.RANDOM,
+  Stratified: HoldoutSplit.STRATIFIED,
+  // The pod's data set configuration selects the groups, so older hubs and edge controllers need not know them.
+  Groups: HoldoutSplit.RANDOM,
+} as const satisfies Record<FederatedRoundSpec['evaluation']['split'], HoldoutSplit>
+
+/** The settings of an Evaluation without spec.training. The hub infers the loss from the model. */
+export const DEFAULT_TRAINING = z.object(Training.shape).omit({ loss: true }).parse({})
+
+export const TRAINING_TEXTS: TaskTexts = {
+  phase: 'Training',
+  verb: 'train',
+  uncountedEffect: 'the model may fail on their data although its metrics are good',
+  describeCompletion: (_done, spec) => `all ${getRounds(spec)} rounds are done`,
+}
+
+/** What an engine adds to the plan. */
+export interface EnginePlan {
+  /** What is compiled into the graphs. */
+  readonly configuration: object
+  readonly settings?: Pick<LocalTraining, SettingsField>
+}
+
+export function buildTrainingPlan(subject: PlanSubject, revision: number, engine: EnginePlan): TrainingPlan {
+  const { spec } = subject.campaign
+  const { optimizer, epochs, seed, schedule } = spec.training ?? DEFAULT_TRAINING
+  const { upload, download } = spec.transfer
+  return {
+    training: JSON.stringify(engine.configuration),
+    local: {
+      epochs,
+      learningRate: optimizer.learningRate,
+      seed,
+      holdoutFraction: getCampaignType(spec).hasUpdates ? spec.evaluation.holdoutFraction : 1,
+      holdoutSplit: SPLITS[spec.evaluation.split],
+      evaluation: JSON.stringify(buildEvaluationSettings(subject)),
+      ...engine.settings,
+    },
+    schedule: JSON.stringify({ ...flattenUnion(schedule), warmupRounds: schedule.warmupRounds }),
+    strategy: JSON.stringify(flattenUnion(spec.aggregation.strategy)),
+    transfer: JSON.stringify({
+      upload: { ...upload, codec: flattenUnion(upload.codec) },
+      download,
+      protection: resolveProtection(spec, revision),
+    }),
+    ...(spec.personalization && { personalization: JSON.stringify(flattenUnion(spec.personalization)) }),
+  }
+}
+
+function buildEvaluationSettings({ campaign: { spec }, model }: PlanSubject): EvaluationSettings {
+  const { evaluation, until, survey } = spec
+  return {
+    ...(evaluation.metrics && { metrics: evaluation.metrics }),
+    ...(until && { also: [until.metric] }),
+    minimumSamples: survey.minSamples,
+    ...(model?.anomalyQuantile !== undefined && { anomalyQuantile: model.anomalyQuantile }),
+  }
+}
