@@ -32,7 +32,7 @@ export const TRAINING_TEXTS: TaskTexts = {
 export interface EnginePlan {
   /** What is compiled into the graphs. */
   readonly configuration: object
-  readonly settings?: Pick<LocalTraining, SettingsField>
+  readonly settings?: Partial<Pick<LocalTraining, SettingsField>>
 }
 
 export function buildTrainingPlan(subject: PlanSubject, revision: number, engine: EnginePlan): TrainingPlan {
