@@ -1,6 +1,5 @@
 // Builds the campaign plan for the hub. The plan is deterministic, so resending it is idempotent.
 import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts'
-import { DEFAULT_ZONE_LABEL } from '#crds/federated-round/hierarchy.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type {
   CampaignPlan,
@@ -54,8 +53,8 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
 
 function buildParticipant(observed: Observation, node: string): Participant {
   const { campaign } = observed
-  const statistics = campaign.spec.task?.statistics
-  const zone = statistics && findNode(observed, node)?.labels[statistics.zoneLabel ?? DEFAULT_ZONE_LABEL]
+  const label = getOperatorType(campaign.spec).getZoneLabel?.(campaign.spec)
+  const zone = label === undefined ? undefined : findNode(observed, node)?.labels[label]
   const pod = getPodName(campaign, node)
   const certificate = getCertificates(observed).get(pod)
   return {

@@ -3,19 +3,21 @@ import { parseQuantity } from '#crds/common/quantity.ts'
 import { flattenUnion } from '#crds/common/unions.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric, getPodLimit } from '#crds/federated-round/spec-access.ts'
+import { lowerLearningRate, scaleColumns } from '#crds/problems/campaign/warnings.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { getLocalObjective } from '#federation/aggregation/create-strategy.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import type { SurveyPlan, TrainingPlan } from '#federation/wire/generated/tributary.ts'
 import { withHandover } from '#operator/pods/handover.ts'
 import { findDataMismatch } from '../participants/data-mismatch.ts'
-import { buildNodeDataset } from '../training-pod/dataset-config.ts'
+import { buildNodeDataset, withCampaignSettings } from '../training-pod/dataset-config.ts'
 import { withHistory } from '../training-pod/history.ts'
 import type { OperatorEngine, OperatorType, PlanSubject } from './operator-type.ts'
 import { TRAINING_TEXTS, buildTrainingPlan, DEFAULT_TRAINING } from './training-plan.ts'
 
 /** For every type whose samples come from Tributary's readers. */
 export const BUILTIN_ENGINE: OperatorEngine = {
+  getDataConfig: withCampaignSettings,
   offerData: (...offer) => ({ dataset: buildNodeDataset(...offer), isReadable: !findDataMismatch(...offer) }),
   completePod: (pod) => pod,
   describeLowMemory: (need, limit) => adviseOnMemory(need, limit, 'a lower training.batchSize'),
@@ -34,9 +36,20 @@ export const BUILTIN_TRAINING: OperatorType = {
     }
   },
   planSurvey,
+  remedies: { ofDivergence: adviseOnRate, ofPoorModel: adviseOnScale },
   completePod: (pod, campaign, target) => withHandover(withHistory(pod, campaign, target), campaign, target),
   describeLowMemory: (need, limit) =>
     adviseOnMemory(need, limit, 'training.memoryLimit or a lower training.batchSize'),
+}
+
+function adviseOnRate(subject: PlanSubject): string {
+  const { optimizer } = subject.campaign.spec.training ?? DEFAULT_TRAINING
+  return `; ${lowerLearningRate(optimizer.learningRate)}${adviseOnScale(subject)}`
+}
+
+function adviseOnScale({ campaign: { spec }, model }: PlanSubject): string {
+  const columns = model?.unscaledColumns
+  return columns ? `; ${scaleColumns(columns, spec.privacy ? 'Fixed' : 'Standard')}` : ''
 }
 
 function adviseOnMemory(need: string, limit: string, fields: string): string {

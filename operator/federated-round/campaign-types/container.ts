@@ -5,13 +5,14 @@ import { getBestMetric, getContainerTrainer } from '#crds/federated-round/spec-a
 import type { ContainerTrainer } from '#crds/federated-round/trainer.ts'
 import type { TrainerSettingsInput } from '#federation/trainer/settings.ts'
 import type { TrainingPlan } from '#federation/wire/generated/tributary.ts'
-import { buildTrainerDataset } from '../training-pod/dataset-config.ts'
+import { buildTrainerDataset, withCampaignSettings } from '../training-pod/dataset-config.ts'
 import { withTrainer } from '../training-pod/trainer-sidecar.ts'
 import { EVALUATION_TEXTS, planEvaluation } from './evaluation.ts'
 import type { OperatorEngine, OperatorType, PlanSubject } from './operator-type.ts'
 import { TRAINING_TEXTS, buildTrainingPlan } from './training-plan.ts'
 
 const CONTAINER_ENGINE: OperatorEngine = {
+  getDataConfig: withCampaignSettings,
   offerData: (declared) => ({
     dataset: buildTrainerDataset(declared),
     isReadable: declared.allowTrainers === true,

@@ -14,9 +14,15 @@ export interface OperatorType extends OperatorEngine, TaskTexts {
   readonly planWork: (subject: PlanSubject, revision: number) => WorkPlan
   /** Absent if the type never has a survey. */
   readonly planSurvey?: (subject: PlanSubject) => SurveyPlan | undefined
+  /** The node label by which the hub groups the results, if it does. */
+  readonly getZoneLabel?: (spec: FederatedRoundSpec) => string
+  /** Suffixes of a message that name the settings that probably spoil the training. */
+  readonly remedies?: Record<'ofDivergence' | 'ofPoorModel', (subject: PlanSubject) => string>
 }
 
 export interface OperatorEngine {
+  /** How nodes turn the data set into samples. */
+  readonly getDataConfig: (ofModel: ModelDataConfig, spec: FederatedRoundSpec) => ModelDataConfig
   /** The data set as a node gets it, and whether the node can use it. */
   readonly offerData: (
     declared: FileDataset,

@@ -8,12 +8,7 @@ import { getSeed } from '#crds/federated-round/spec-access.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import { selectsNode } from '#operator/runtime/nodes.ts'
 import { getOperatorType } from '../campaign-types/index.ts'
-import {
-  type NodeDataset,
-  type ModelDataConfig,
-  withCampaignSettings,
-} from '../training-pod/dataset-config.ts'
-import { getStatisticsDataConfig } from '../training-pod/statistics-config.ts'
+import type { NodeDataset, ModelDataConfig } from '../training-pod/dataset-config.ts'
 
 export interface Candidate extends RateLimits {
   node: NodeView
@@ -57,8 +52,7 @@ export function findCandidates(
 }
 
 export function getCampaignDataConfig({ spec }: FederatedRound, data: ModelDataConfig = {}): ModelDataConfig {
-  const statistics = spec.task?.statistics
-  return statistics ? getStatisticsDataConfig(statistics) : withCampaignSettings(data, spec)
+  return getOperatorType(spec).getDataConfig(data, spec)
 }
 
 /** Whether transfer.linkFraction is set although the profile declares no link bandwidth. */

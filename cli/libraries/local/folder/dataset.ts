@@ -1,15 +1,15 @@
 // Resolves the data set's location and the model's columns for the nodes of a campaign.
 import { hasConversions } from '#crds/device-profile/reading-rules.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getOperatorType } from '#operator/federated-round/campaign-types/index.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
 import {
   type NodeDataset,
   buildNodeDataset,
   getModelDataConfig,
   type ModelDataConfig,
-  withCampaignSettings,
 } from '#operator/federated-round/training-pod/dataset-config.ts'
-import { getStatisticsDataConfig } from '#operator/federated-round/training-pod/statistics-config.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
 import { getCampaignModel } from './campaign-model.ts'
 
@@ -53,7 +53,9 @@ export function getCampaignDataConfig(
   folder: Pick<CampaignFolder, 'models'>,
   round: Manifest<FederatedRoundSpec>,
 ): ModelDataConfig {
-  const statistics = round.spec.task?.statistics
-  if (statistics) return getStatisticsDataConfig(statistics)
-  return withCampaignSettings(getModelDataConfig(getCampaignModel(folder, round).spec), round.spec)
+  const { spec } = round
+  const ofModel = getCampaignType(spec).needsModel
+    ? getModelDataConfig(getCampaignModel(folder, round).spec)
+    : {}
+  return getOperatorType(spec).getDataConfig(ofModel, spec)
 }

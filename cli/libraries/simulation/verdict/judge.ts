@@ -13,7 +13,7 @@ import {
   type NotCompared,
   type ShownVerdict,
 } from '#insights/verdict/verdict.ts'
-import { isBuiltinSpec, publishesModel } from '#crds/federated-round/spec-access.ts'
+import { publishesModel, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { formatBytes } from '#util/text/bytes.ts'
 import { type LoggedCampaign, MAX_START_BYTES } from '#local/merge-log.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
@@ -62,7 +62,7 @@ export async function judgeCampaign(completed: CompletedCampaign, options: Judge
     ? { obstacle: 'Skipped' as const }
     : findObstacle(completed)
   const work = planWork(completed, obstacle, options)
-  if (!work || !merges || !isBuiltinSpec(spec))
+  if (!work || !merges || getCampaignType(spec).notCompared)
     return { verdict: withoutComparison(round, obstacle ?? 'Failed'), alone: new Map(), warnings: why }
   const settings = getSettings(completed, merges, options.entry)
   const { names, worst } = chooseNodes(round, [...merges.rounds.keys()])
