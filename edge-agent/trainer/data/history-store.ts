@@ -12,8 +12,8 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 
 import { DirectoryLock } from '../../state-dir/lock.ts'
 
-/** The second has all samples that the node had when a retraining found no record. Any of them may be trained. */
 const TRAINED_FILE = 'history.index'
+/** Has all samples that the node had when a retraining found no record. Any of them may be trained. */
 const DOUBTFUL_FILE = 'doubtful.index'
 const Header = z.object({ ranges: z.int().min(0) })
 const LOCK_ATTEMPTS = 600
