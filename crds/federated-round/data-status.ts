@@ -21,7 +21,9 @@ export const DataStatus = z
       .record(z.string().max(63), z.int().min(0))
       .meta({ maxProperties: 64 })
       .optional()
-      .describe('Skipped lines, rows, samples and files, by reason. docs/guides/data.md lists the reasons.'),
+      .describe(
+        'Skipped lines, rows, samples and files, by reason. docs/reference/formats.md#skipped-data lists the reasons.',
+      ),
     notes: z.array(Note).max(10).optional().describe('The most frequent notes.'),
     droppingNodes: z.int().min(1).optional().describe('Nodes that drop more than 1 % of their data.'),
     dropping: z.array(Dropping).max(50).optional().describe('The first 50 such nodes, by name.'),

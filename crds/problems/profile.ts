@@ -113,7 +113,7 @@ export const PROFILE = {
     conditions: { Collecting: 'Warning' },
     advice: warning(
       'A sensor drops many of its readings, or stores uncertain ones.',
-      'Look up the reasons of status.skipped and status.guessed in docs/guides/devices.md.',
+      'Look up the reasons of status.skipped and status.guessed in docs/kinds/deviceprofile.md#dropped-readings.',
       DESCRIBE_PROFILE,
     ),
     note: 'The threshold is 10 % of the recent readings or values.',

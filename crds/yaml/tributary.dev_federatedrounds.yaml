@@ -4304,7 +4304,8 @@ spec:
                       minimum: 0
                       description: Samples built from these rows, including held-out ones.
                     skipped:
-                      description: Skipped lines, rows, samples and files, by reason. docs/guides/data.md lists the reasons.
+                      description: Skipped lines, rows, samples and files, by reason. docs/reference/formats.md#skipped-data lists
+                        the reasons.
                       type: object
                       additionalProperties:
                         type: integer
