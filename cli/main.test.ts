@@ -328,7 +328,7 @@ describe('tributary check', () => {
     const { stderr } = await promisify(execFile)(process.execPath, args)
     expect(stderr).toContain('/crds/validation/')
     expect(stderr).not.toMatch(
-      /onnxruntime|\/hub\/(?!roles)|\/(operator\/kube|datasets)\/|\/edge-agent\/(server|fetcher|trainer|program)/,
+      /onnxruntime|\/hub\/(?!roles)|\/(operator\/kube|data-readers)\/|\/edge-agent\/(model-server|fetcher|trainer|program)/,
     )
   })
 

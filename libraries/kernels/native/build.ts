@@ -5,7 +5,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 
 const sourceDir = import.meta.dirname
-const headers = path.resolve(sourceDir, '../../node_modules/node-api-headers/include')
+const headers = path.resolve(sourceDir, '../../../node_modules/node-api-headers/include')
 const timeout = 120_000
 
 /** Values of `process.arch`. */

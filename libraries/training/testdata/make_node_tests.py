@@ -27,7 +27,7 @@ NOT_FINITE = {"inf": "Infinity", "-inf": "-Infinity", "nan": "NaN"}
 here = pathlib.Path(__file__).parent
 registry = (here / "../operators/index.ts").resolve().as_uri()
 script = f"import('{registry}').then((registry) => console.log(registry.SUPPORTED_OPERATORS.join()))"
-node = here.parents[2] / "node_modules/.bin/node"
+node = here.parents[3] / "node_modules/.bin/node"
 supported = set(subprocess.run([node, "-e", script], check=True, capture_output=True, text=True).stdout.strip().split(","))
 
 
