@@ -1,17 +1,12 @@
 // spec.task of a FederatedRound, and the rules for which fields each task requires or rejects.
 import * as z from 'zod'
-import type { EnumOf, TaskName } from '#federation/campaign-types.ts'
+import { type TaskName, TASK_NAMES } from '#federation/campaign-types.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { required, rule, validations, type Rule } from '../common/rules.ts'
 import { StatisticsTask } from './statistics.ts'
 import { USES_CONTAINER } from './trainer.ts'
 
-const TASK_TYPES = {
-  Training: 'Training',
-  Evaluation: 'Evaluation',
-  Statistics: 'Statistics',
-} as const satisfies EnumOf<TaskName>
-const TaskType = z.enum(TASK_TYPES)
+const TaskType = z.enum(TASK_NAMES)
 
 const EvaluationTask = z
   .object({

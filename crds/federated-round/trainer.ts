@@ -1,7 +1,7 @@
 // spec.trainer of a FederatedRound, and the rules for the fields that a container trainer would not receive.
 import * as z from 'zod'
 import { STRATEGIES } from '#federation/aggregation/configuration.ts'
-import type { EnumOf, TrainerName } from '#federation/campaign-types.ts'
+import { TRAINER_NAMES } from '#federation/campaign-types.ts'
 import { METRIC_NAMES } from '#federation/metrics/settings.ts'
 import {
   DEFAULT_RUNNING_STATE,
@@ -140,7 +140,7 @@ export type ContainerTrainer = z.output<typeof ContainerTrainer>
 export const Trainer = z
   .object({
     type: z
-      .enum({ Builtin: 'Builtin', Container: 'Container' } satisfies EnumOf<TrainerName>)
+      .enum(TRAINER_NAMES)
       .default('Builtin')
       .describe(
         "Builtin: Tributary compiles and trains the ONNX model. Container: your program trains, beside Tributary's container in each training pod.",

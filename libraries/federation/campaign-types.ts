@@ -202,9 +202,6 @@ export type TypesWith<Values> = {
 export type TrainerName<Name extends TaskName = TaskName> = Rows[TypesWith<{ task: Name }>]['trainer']
 export type SettingsField = Rows[TypesWith<{ settingsField: string }>]['settingsField']
 
-/** With this, the type check finds a schema that lacks one of the names. */
-export type EnumOf<Name extends string> = { readonly [Each in Name]: Each }
-
 export interface CampaignType extends Row {
   readonly name: CampaignTypeName
   readonly trainer: TrainerName
@@ -213,25 +210,27 @@ export interface CampaignType extends Row {
 
 const TYPES = (Object.keys(ROWS) as CampaignTypeName[]).map((name) => getType(name))
 
+export const TASK_NAMES = Object.keys(TASKS) as TaskName[]
+export const TRAINER_NAMES = [...new Set(TYPES.map(({ trainer }) => trainer))]
 export const SETTINGS_FIELDS = [...new Set(TYPES.flatMap(({ settingsField }) => settingsField ?? []))]
 
 export function getType(name: CampaignTypeName = 'BuiltinTraining'): CampaignType {
   return { ...ROWS[name], name }
 }
 
-/** A status omits the task of a training. A task of a newer release is shown like an Evaluation. */
-export function getTask(name = 'Training'): TaskTraits {
-  return Object.hasOwn(TASKS, name) ? TASKS[name as TaskName] : TASKS.Evaluation
+/**
+ * A task or an engine of a newer release must not stop a command that only shows it. Such a task counts as an Evaluation,
+ * and such an engine as the task's first one. So does an engine that cannot run the task, which the schemas reject.
+ */
+export function findType(task = 'Training', trainer = 'Builtin'): CampaignType {
+  return (
+    TYPES.find((type) => type.task === task && type.trainer === trainer) ??
+    TYPES.find((type) => type.task === task) ?? { ...getType('Evaluation'), task: task as TaskName }
+  )
 }
 
-/** The schemas reject a task with an engine that cannot run it. Until they have, it counts as the task's first type. */
-export function findType(task: TaskName = 'Training', trainer: TrainerName = 'Builtin'): CampaignType {
-  const type =
-    TYPES.find((each) => each.task === task && each.trainer === trainer) ??
-    TYPES.find((each) => each.task === task)
-  if (!type) throw new Error(`task.type ${task} is not known to this release`)
-  return type
-}
+/** For a status or a record, which names only the task. A status omits the task of a training. */
+export const getTask = (name?: string): TaskTraits => findType(name)
 
 type EngineSettings = Partial<Record<SettingsField, unknown>>
 
