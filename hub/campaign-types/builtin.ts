@@ -5,16 +5,10 @@ import { getLossActivation } from '#training/configuration.ts'
 import { explainNoFormEvaluation } from '../campaigns/results/form-results.ts'
 import { summarizeMetrics } from '../campaigns/results/summarize-round.ts'
 import { resolveConfiguration } from '../campaigns/survey-phase.ts'
-import type { ModelSteps, HubType } from './hub-type.ts'
+import type { HubType, GetSettings } from './hub-type.ts'
 import { mergeParameters } from './merge-parameters.ts'
 
-export const compileGraphs: ModelSteps['compile'] = async (model, settings, output) =>
-  (await import('#hub/compiler/compile.ts')).compile({ kind: 'compile', model, settings }, output)
-
-export const publishParameters: NonNullable<ModelSteps['publish']> = async (parts, output) =>
-  (await import('#hub/compiler/publish.ts')).publish(parts, output)
-
-const getSettings: ModelSteps['getSettings'] = (plan, { unlearnt: data, quantization }, surveyed) => {
+const getSettings: GetSettings = (plan, { unlearnt: data, quantization }, surveyed) => {
   const survey = surveyed &&
     data !== undefined && { survey: { data, columns: surveyed.columns, labels: surveyed.labels?.columns } }
   return {
@@ -28,7 +22,7 @@ const getSettings: ModelSteps['getSettings'] = (plan, { unlearnt: data, quantiza
 }
 
 export const BUILTIN_TRAINING: HubType = {
-  model: { getSettings, compile: compileGraphs, publish: publishParameters },
+  getSettings,
   merge: mergeParameters,
   summarize: summarizeMetrics,
   isClassification: ({ training }) => getLossActivation(parseTraining(training).loss) !== undefined,

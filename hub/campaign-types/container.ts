@@ -4,22 +4,18 @@ import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { findMetric } from '#federation/metrics/settings.ts'
 import { listLosses } from '#training/configuration.ts'
 import { summarizeMetrics } from '../campaigns/results/summarize-round.ts'
-import { publishParameters } from './builtin.ts'
-import type { ModelSteps, HubType } from './hub-type.ts'
+import type { HubType, GetSettings } from './hub-type.ts'
 import { mergeParameters } from './merge-parameters.ts'
 
 /** The hub cannot tell whether a container trainer changes its running state, so it warns instead of rejecting. */
 const FROZEN_RUNNING_STATE =
   "under a Nodes guarantee, the model's running state (such as BatchNorm statistics) keeps its initial values: keep those layers in evaluation mode, or use GroupNorm"
 
-const getSettings: ModelSteps['getSettings'] = (plan, { unlearnt }) => ({
+const getSettings: GetSettings = (plan, { unlearnt }) => ({
   configuration: plan.training.training,
   trainer: { runningState: getTrainer(plan)?.runningState ?? [] },
   unsurveyed: unlearnt,
 })
-
-const compile: ModelSteps['compile'] = async (...job) =>
-  (await import('#hub/compiler/compile-tensors.ts')).compileTensors(...job)
 
 /** The loss is unknown unless the campaign names it. The declared metrics then decide. */
 const isClassification: HubType['isClassification'] = (plan) => {
@@ -29,20 +25,16 @@ const isClassification: HubType['isClassification'] = (plan) => {
 }
 
 export const CONTAINER_TRAINING: HubType = {
-  model: {
-    getSettings,
-    compile,
-    publish: publishParameters,
-    listWarnings: (plan, { tensors }) =>
-      getNodesGuarantee(plan) && tensors.some(({ trainable }) => !trainable) ? [FROZEN_RUNNING_STATE] : [],
-  },
+  getSettings,
+  listWarnings: (plan, { tensors }) =>
+    getNodesGuarantee(plan) && tensors.some(({ trainable }) => !trainable) ? [FROZEN_RUNNING_STATE] : [],
   merge: mergeParameters,
   summarize: summarizeMetrics,
   isClassification,
 }
 
 export const CONTAINER_EVALUATION: HubType = {
-  model: { getSettings: (plan, base) => ({ ...getSettings(plan, base), evaluationOnly: true }), compile },
+  getSettings: (plan, base) => ({ ...getSettings(plan, base), evaluationOnly: true }),
   summarize: summarizeMetrics,
   isClassification,
 }

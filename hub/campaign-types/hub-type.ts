@@ -1,14 +1,8 @@
-// What the hub does for one type of campaign. A site and `tributary check` use the same modules to compile a model.
+// What the hub does for one type of campaign. compilers.ts has the steps that run in the compiler's process.
 import type { Logger } from 'pino'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
-import type {
-  CompileSettings,
-  CompiledTraining,
-  PublishParts,
-  OutputFile,
-  ModelCompiler,
-} from '#federation/coordinator/compiler.ts'
+import type { CompileSettings, CompiledTraining, ModelCompiler } from '#federation/coordinator/compiler.ts'
 import type { Published } from '#federation/coordinator/merging/delta-base.ts'
 import type { MergedWithDeltas } from '#federation/coordinator/merging/deltas.ts'
 import type { MergeContext } from '#federation/coordinator/merging/merging.ts'
@@ -17,11 +11,12 @@ import type { ResultRecord } from '#federation/coordinator/store/records.ts'
 import type { EvaluationRecord, ResultsRecord } from '#federation/coordinator/store/results.ts'
 import type { Statistics } from '#federation/survey/aggregator.ts'
 import type { BaseVersion } from '../campaigns/survey-phase.ts'
-import type { WriteOutput } from '../compiler/output.ts'
 
 export interface HubType {
-  /** Absent if the campaign has no model. */
-  readonly model?: ModelSteps
+  /** What the compiler is asked. Absent if the campaign has no model. */
+  readonly getSettings?: GetSettings
+  /** Warnings that follow from the plan, besides those of the compiler. */
+  readonly listWarnings?: (plan: CheckedCampaignPlan, compiled: CompiledTraining) => string[]
   /** Combines a round's updates into the parameters of the next round. Absent if the round has no updates. */
   readonly merge?: (campaign: Campaign, round: Round, context: MergeStepContext) => Promise<MergeResult>
   /** Combines what the nodes have reported, when the round closes. */
@@ -36,19 +31,7 @@ export interface HubType {
 
 export type Summaries = Omit<ResultsRecord, 'outliers'>
 
-export interface ModelSteps {
-  readonly getSettings: (plan: CheckedCampaignPlan, base: BaseFacts, survey?: Statistics) => CompileSettings
-  /** Runs in the compiler's process. The result's `tensors` are the layout of an update. */
-  readonly compile: (
-    model: string,
-    settings: CompileSettings,
-    output: WriteOutput,
-  ) => Promise<CompiledTraining>
-  /** Runs in the compiler's process, and writes the version's file. Absent if nothing is published. */
-  readonly publish?: (parts: PublishParts, output: WriteOutput) => Promise<OutputFile>
-  /** Warnings that follow from the plan, besides those of the compiler. */
-  readonly listWarnings?: (plan: CheckedCampaignPlan, compiled: CompiledTraining) => string[]
-}
+export type GetSettings = (plan: CheckedCampaignPlan, base: BaseFacts, survey?: Statistics) => CompileSettings
 
 export type BaseFacts = Pick<BaseVersion, 'unlearnt' | 'quantization'>
 

@@ -5,7 +5,7 @@ import type { Statistics } from '#federation/survey/aggregator.ts'
 import { BUILTIN_TRAINING } from './builtin.ts'
 import { CONTAINER_TRAINING, CONTAINER_EVALUATION } from './container.ts'
 import { EVALUATION } from './evaluation.ts'
-import type { HubType, ModelSteps, BaseFacts } from './hub-type.ts'
+import type { HubType, BaseFacts } from './hub-type.ts'
 import { STATISTICS } from './statistics.ts'
 
 const HUB_TYPES: Record<CampaignTypeName, HubType> = {
@@ -19,17 +19,13 @@ const HUB_TYPES: Record<CampaignTypeName, HubType> = {
 export const getHubType = (plan: TypedPlan): HubType => HUB_TYPES[getPlanType(plan).name]
 
 /** Throws for a type without a model. */
-export function getModelSteps(type: CampaignTypeName = 'BuiltinTraining'): ModelSteps {
-  const { model } = HUB_TYPES[type]
-  if (!model) throw new Error(`a campaign of type ${type} has no model`)
-  return model
-}
-
 export function getCompileSettings(
   plan: CheckedCampaignPlan,
   base: BaseFacts,
   survey?: Statistics,
 ): CompileSettings {
   const { name } = getPlanType(plan)
-  return { ...getModelSteps(name).getSettings(plan, base, survey), type: name }
+  const { getSettings } = HUB_TYPES[name]
+  if (!getSettings) throw new Error(`a campaign of type ${name} has no model`)
+  return { ...getSettings(plan, base, survey), type: name }
 }

@@ -18,7 +18,7 @@ export function limitWarnings(
 ): Pick<StartRecord, 'warnings'> {
   const warnings = [
     ...warnOfWithheldForm(plan, base),
-    ...(getHubType(plan).model?.listWarnings?.(plan, compiled) ?? []),
+    ...(getHubType(plan).listWarnings?.(plan, compiled) ?? []),
     ...(compiled.warnings ?? []),
   ]
   if (warnings.length === 0) return {}

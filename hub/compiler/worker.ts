@@ -1,7 +1,7 @@
 // The compiler's child process runs one job and writes the results to files. Importing this file runs nothing.
-import type { CampaignTypeName } from '#federation/campaign-types.ts'
 import { ownRole } from '#util/process/role.ts'
 import { serveParent } from '#util/process/serve-parent.ts'
+import { getCompiler } from '../campaign-types/compilers.ts'
 import type { CompilerResults, CompilerWork } from './jobs.ts'
 import { createOutputWriter } from './output.ts'
 import { rejectModel } from './reject-model.ts'
@@ -15,12 +15,9 @@ async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[k
     case 'compare':
       return (await import('./signature/compare.ts')).compare(job, output).catch(rejectModel)
     case 'compile':
-      return (await loadModelSteps(job.settings.type)).compile(job.model, job.settings, output)
-    case 'publish': {
-      const { publish } = await loadModelSteps(job.type)
-      if (!publish) throw new Error(`a campaign of type ${job.type} publishes nothing`)
-      return publish(job, output)
-    }
+      return getCompiler(job.settings.type).compile(job.model, job.settings, output)
+    case 'publish':
+      return getCompiler(job.type).publish(job, output)
     case 'delta':
       return (await import('./deltas.ts')).encodeDelta(job, output)
     case 'quantize':
@@ -30,10 +27,6 @@ async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[k
     case 'tflite':
       return (await import('./tflite-form.ts')).extractTfliteForm(job.model, output).catch(rejectModel)
   }
-}
-
-async function loadModelSteps(type: CampaignTypeName | undefined) {
-  return (await import('../campaign-types/index.ts')).getModelSteps(type)
 }
 
 if (ownRole() === 'compiler') await serveParent(async (work) => runJob(work as CompilerWork))

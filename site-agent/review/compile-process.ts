@@ -1,6 +1,6 @@
 // The child process in which a site compiles a model with its own release. It never opens a data set.
 import { getType } from '#federation/campaign-types.ts'
-import { getModelSteps } from '#hub/campaign-types/index.ts'
+import { getCompiler } from '#hub/campaign-types/compilers.ts'
 import { rename, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readManifest, elementCount } from '#training/manifest.ts'
@@ -19,7 +19,7 @@ import { type OwnModel, type ReviewJob, digestLayout } from './model.ts'
 
 async function review({ model, settings, dir }: ReviewJob): Promise<OwnModel> {
   const output = createOutputWriter(join(dir, 'output'))
-  const compiled = await getModelSteps(settings.type).compile(model, settings, output)
+  const compiled = await getCompiler(settings.type).compile(model, settings, output)
   const put = async (file: CompilerOutput) => {
     const { path, byteLength: size } = file as OutputFile
     const blob = { digest: await computeFileDigest(path), size }

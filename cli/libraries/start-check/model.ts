@@ -6,7 +6,8 @@ import type { ModelSize } from '#crds/estimate/bytes.ts'
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { CompiledTraining, CompilerOutput } from '#federation/coordinator/compiler.ts'
 import { type CheckedCampaignPlan, validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
-import { getModelSteps, getCompileSettings } from '#hub/campaign-types/index.ts'
+import { getCompiler } from '#hub/campaign-types/compilers.ts'
+import { getCompileSettings } from '#hub/campaign-types/index.ts'
 import { warnOfWithheldForm } from '#hub/campaigns/compile-warnings.ts'
 import { admit } from '#hub/compiler/admit.ts'
 import { createOutputWriter, type WriteOutput } from '#hub/compiler/output.ts'
@@ -61,7 +62,7 @@ export async function compileLocally(
   const unlearnt = survey ? undefined : getDataNeedingSurvey(serializeDataSpec(model.spec))
   const base = { unlearnt, quantization: getQuantization(await readFile(path), model) }
   const settings = getCompileSettings(plan, base, survey && { nodes: 0, samples: 0, columns: [], classes })
-  const compiled = await getModelSteps(settings.type).compile(path, settings, output).catch(rejectModel)
+  const compiled = await getCompiler(settings.type).compile(path, settings, output).catch(rejectModel)
   const { podBytes } = compiled
   const warnings = [...warnOfWithheldForm(plan, base), ...(compiled.warnings ?? [])]
   const result = { parameterCount, size: toModelSize(compiled), podBytes, warnings }

@@ -48,7 +48,7 @@ export interface CompiledTraining {
 }
 
 export interface CompileSettings {
-  /** Whose module in hub/campaign-types compiles the model. Default: BuiltinTraining. */
+  /** Selects the compiler in hub/campaign-types/compilers.ts. Default: BuiltinTraining. */
   readonly type?: CampaignTypeName | undefined
   /** JSON of a TrainingConfiguration. */
   readonly configuration: string
