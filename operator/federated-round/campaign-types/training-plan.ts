@@ -7,15 +7,16 @@ import { Training } from '#crds/federated-round/training.ts'
 import type { SettingsField } from '#federation/campaign-types.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
-import { HoldoutSplit, type LocalTraining, type TrainingPlan } from '#federation/wire/generated/tributary.ts'
+import type { HoldoutSplit, LocalTraining, TrainingPlan } from '#federation/wire/generated/tributary.ts'
 import type { TaskTexts, PlanSubject } from './operator-type.ts'
 
+/** The values are spelled out, so that `tributary check` need not load the protocol. */
 export const SPLITS = {
-  Tail: HoldoutSplit.TAIL,
-  Random: HoldoutSplit.RANDOM,
-  Stratified: HoldoutSplit.STRATIFIED,
+  Tail: 'HOLDOUT_SPLIT_TAIL',
+  Random: 'HOLDOUT_SPLIT_RANDOM',
+  Stratified: 'HOLDOUT_SPLIT_STRATIFIED',
   // The pod's data set configuration selects the groups, so older hubs and edge controllers need not know them.
-  Groups: HoldoutSplit.RANDOM,
+  Groups: 'HOLDOUT_SPLIT_RANDOM',
 } as const satisfies Record<FederatedRoundSpec['evaluation']['split'], HoldoutSplit>
 
 /** The settings of an Evaluation without spec.training. The hub infers the loss from the model. */
