@@ -127,7 +127,11 @@ describe('an Evaluation task', () => {
       const assignment = await a.waitFor('evaluate')
       const blob = await scenario.blob(assignment.parameters!.digest, podToken('a'))
       expect([assignment.training?.holdoutFraction, blob.body]).toEqual([1, Buffer.from(expected.parameters)])
-      expect(compiled.at(-1)).toEqual({ configuration: '{"batchSize":4}', evaluationOnly: true })
+      expect(compiled.at(-1)).toEqual({
+        type: 'Evaluation',
+        configuration: '{"batchSize":4}',
+        evaluationOnly: true,
+      })
       await scenario.evaluate(a, 30, { loss: 1 })
       await scenario.evaluate(b, 10, { loss: 5 })
       expect(await scenario.waitForPhase(RoundState_Phase.DONE)).toMatchObject({
