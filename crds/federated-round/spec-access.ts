@@ -55,7 +55,7 @@ export function listDeclaredMetrics(spec: FederatedRoundSpec): string[] {
 /** Tasks that do not train have one round. */
 export const getRounds = ({ rounds }: Pick<FederatedRoundSpec, 'rounds'>): number => rounds ?? 1
 
-/** The memory limit of a training pod, in bytes. */
+/** The memory limit of a training pod, in bytes. Kubernetes treats a limit of 0 as no limit. */
 export function getPodLimit({ template }: FederatedRoundSpec): number | undefined {
   const limit = Math.floor(parseQuantity(template.resources.limits?.['memory']) ?? 0)
   return limit > 0 ? Math.min(limit, Number.MAX_SAFE_INTEGER) : undefined

@@ -27,7 +27,6 @@ export function checkMemory(spec: FederatedRoundSpec, needs: MemoryNeeds): Memor
   return { reason: 'PodMemoryLow', message: agents === undefined ? pods : `${pods}; ${agents}` }
 }
 
-/** Kubernetes treats a limit of 0 as no limit. */
 function checkPods(spec: FederatedRoundSpec, { podBytes = 0 }: MemoryNeeds): string | undefined {
   const limit = getPodLimit(spec)
   if (limit === undefined || podBytes <= limit) return undefined
