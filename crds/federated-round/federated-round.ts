@@ -15,6 +15,7 @@ import { Trainer, trainerRules } from './trainer.ts'
 import { Evaluation, Training } from './training.ts'
 import { Transfer } from './transfer.ts'
 import { metricRules, Until } from './until.ts'
+import { treeRules } from './trees.ts'
 
 const ModelRef = z
   .object({ name: ObjectName.describe('Name of the EdgeModel.') })
@@ -110,7 +111,9 @@ export const FederatedRoundSpec = z
       .min(1)
       .max(100000)
       .optional()
-      .describe('Number of rounds. Required to train. May be changed while the campaign runs.'),
+      .describe(
+        'Number of rounds; with trainer.type Trees, each round adds a tree. Required to train. May be changed while the campaign runs.',
+      ),
     suspend: z
       .boolean()
       .default(false)
@@ -171,6 +174,7 @@ export const FederatedRoundSpec = z
       ),
       ...taskRules,
       ...trainerRules,
+      ...treeRules,
       ...aggregationRules,
       ...hierarchyRules,
       ...lateUpdatesRules,

@@ -3,6 +3,7 @@ import { parseQuantity } from '../common/quantity.ts'
 import { type CampaignType, findType } from '#federation/campaign-types.ts'
 import type { FederatedRoundSpec } from './federated-round.ts'
 import type { ContainerTrainer } from './trainer.ts'
+import { Trees } from './trees.ts'
 
 type With<Field extends keyof FederatedRoundSpec> = FederatedRoundSpec & {
   [Key in Field]: NonNullable<FederatedRoundSpec[Key]>
@@ -41,6 +42,10 @@ export function toBuiltinSpec(spec: FederatedRoundSpec): BuiltinSpec {
 export const getContainerTrainer = ({
   trainer,
 }: Pick<FederatedRoundSpec, 'trainer'>): ContainerTrainer | undefined => trainer?.container
+
+/** The settings of boosted trees, with their defaults; undefined for every other engine. */
+export const getTrees = ({ trainer }: Pick<FederatedRoundSpec, 'trainer'>): Trees | undefined =>
+  trainer?.type === 'Trees' ? (trainer.trees ?? Trees.parse({})) : undefined
 
 /** The metrics that the campaign's own code declares. Tributary's engines declare none. */
 export const getDeclaredMetrics = (

@@ -14,6 +14,7 @@ import {
 import { ResourceRequirements } from '../common/kubernetes.ts'
 import { celList, patternString, required, rule, seconds, validations, type Rule } from '../common/rules.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
+import { Trees } from './trees.ts'
 
 export const AnyMetricName = patternString(
   METRIC_NAME,
@@ -143,11 +144,12 @@ export const Trainer = z
       .enum(TRAINER_NAMES)
       .default('Builtin')
       .describe(
-        "Builtin: Tributary compiles and trains the ONNX model. Container: your program trains, beside Tributary's container in each training pod.",
+        "Builtin: Tributary compiles and trains the ONNX model. Container: your program trains, beside Tributary's container in each training pod. Trees: Tributary grows gradient-boosted trees on a table, with the model's inputs and output.",
       ),
     container: ContainerTrainer.optional(),
+    trees: Trees.optional(),
   })
-  .meta(validations(...memberRequiresType('Container'), ...typeRequiresMember('Container')))
+  .meta(validations(...memberRequiresType('Container', 'Trees'), ...typeRequiresMember('Container')))
   .describe('What trains and evaluates on the nodes. If unset, the built-in engine. Immutable.')
 
 const hasContainer = (self: string): string => `has(${self}.trainer) && has(${self}.trainer.container)`

@@ -51,6 +51,10 @@ interface EngineTraits {
   readonly alwaysReportsLoss: boolean
   /** Whether assignments carry the number of rounds and the time that the node has. */
   readonly needsLimits: boolean
+  /** Whether an update is a vector of integers that are added exactly. Each round declares its length. */
+  readonly sumsIntegers: boolean
+  /** Whether the survey covers all columns and labels, also if the model's scales are known. */
+  readonly alwaysSurveys: boolean
 }
 
 interface Features {
@@ -118,6 +122,8 @@ const BUILTIN = {
   isInterruptible: true,
   alwaysReportsLoss: true,
   needsLimits: false,
+  sumsIntegers: false,
+  alwaysSurveys: false,
   words: { update: describeChange, metrics: 'loss, metrics' },
 } as const
 
@@ -131,6 +137,8 @@ const CONTAINER = {
   isInterruptible: false,
   alwaysReportsLoss: false,
   needsLimits: true,
+  sumsIntegers: false,
+  alwaysSurveys: false,
   allows: NO_FEATURES,
   withoutQuantizedForm: 'a container trainer neither evaluates nor calibrates a quantized form',
   words: {
@@ -161,6 +169,25 @@ const ROWS = {
     ...CONTAINER,
     notCompared: 'ContainerTrainer',
     sends: ['update', 'training', 'initial', 'metrics', 'sums', 'state', 'trainer'],
+  },
+  TreeTraining: {
+    task: 'Training',
+    ...TASKS.Training,
+    ...BUILTIN,
+    trainer: 'Trees',
+    settingsField: 'trees',
+    hasGraphs: false,
+    alwaysReportsLoss: false,
+    sumsIntegers: true,
+    alwaysSurveys: true,
+    allows: { ...NO_FEATURES, simulation: true, sampleWeights: true, classWeights: true, history: true },
+    withoutQuantizedForm: 'trees have no quantized form',
+    sends: ['update', 'training', 'initial', 'metrics', 'sums', 'state', 'columns'],
+    words: {
+      computation: 'histograms for boosted trees',
+      update: () => 'histograms of the gradients and rows in each bin of each column',
+      metrics: 'loss, metrics',
+    },
   },
   Evaluation: {
     task: 'Evaluation',

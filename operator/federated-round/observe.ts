@@ -27,7 +27,7 @@ import { observeBudgets, type BudgetSources } from './budget/observe.ts'
 import type { Certifier } from './certificates/certifier.ts'
 import { listPlannedFields } from './planner/facts.ts'
 import type { ModelView, Observation } from './types.ts'
-import { getModelDataConfig, getSurveyShape } from './training-pod/dataset-config.ts'
+import { getModelDataConfig, countColumns, getSurveyShape } from './training-pod/dataset-config.ts'
 import { identifyCampaign, parseRecord } from './restore/record.ts'
 import { toSitePod } from './participants/sites.ts'
 import { listSites } from '../runtime/sites.ts'
@@ -163,6 +163,7 @@ export function describeModel({ spec, status }: EdgeModelResource): Partial<Mode
   return {
     data: getModelDataConfig(spec),
     survey: getSurveyShape(spec),
+    columnCount: countColumns(spec),
     unscaledColumns: listUnscaledColumns(spec),
     ...(status?.history && { signedUid: status.history.uid }),
     ...(classes && { classNames: classes }),

@@ -34,6 +34,8 @@ export interface ModelView {
   parameterCount?: number
   /** Set only if the model reconstructs its input. */
   anomalyQuantile?: number | undefined
+  /** The number of distinct input columns. */
+  columnCount?: number
   /** The number of columns, classes and labels to survey. */
   survey?: Pick<SurveyPlan, 'columns' | 'classes' | 'labels'>
 }

@@ -265,6 +265,10 @@ function toTargetConfig({ steps = 1, ignore, scale, reconstruct }: Output): Mode
   }
 }
 
+export function countColumns({ inputs = [] }: Pick<EdgeModelSpec, 'inputs'>): number {
+  return new Set(resolvePadding(inputs).flatMap(({ columns = [] }) => columns.map(({ name }) => name))).size
+}
+
 /** Counts the classes and columns to survey. Columns and labels are surveyed only if the model needs their scale. */
 export function getSurveyShape({
   inputs = [],
@@ -273,7 +277,7 @@ export function getSurveyShape({
   const columns = resolvePadding(inputs).flatMap((input) => input.columns ?? [])
   const [{ classes, below, scale } = {}] = outputs
   return {
-    columns: columns.some(needsSurvey) ? new Set(columns.map(({ name }) => name)).size : 0,
+    columns: columns.some(needsSurvey) ? countColumns({ inputs }) : 0,
     classes: below ? below.length + 1 : (classes?.length ?? 0),
     ...(needsSurvey({ scale }) && { labels: 1 }),
   }

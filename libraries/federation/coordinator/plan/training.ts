@@ -1,4 +1,4 @@
-// The training settings of a plan, for the built-in engine or for a container trainer.
+// The training settings of a plan, for each engine.
 import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
 import type { SettingsField } from '#federation/campaign-types.ts'
@@ -7,11 +7,15 @@ import { LearningRateSchedule } from '#training/runtime/schedule.ts'
 import { STRATEGIES, StrategyConfiguration } from '../../aggregation/configuration.ts'
 import { getLocalObjective } from '../../aggregation/create-strategy.ts'
 import { TransferConfiguration } from '../../codecs/configuration.ts'
+import { TreeSettings } from '../../trees/settings.ts'
 import { HoldoutSplit } from '../../wire/generated/tributary.ts'
 import { configuration, evaluationSettings, positiveInt } from './fields.ts'
 import { byEngine, emptyTraining, trainerSettings } from './trainer.ts'
 
-const ENGINE_SETTINGS = { trainer: trainerSettings.optional() } satisfies Record<SettingsField, z.ZodType>
+const ENGINE_SETTINGS = {
+  trainer: trainerSettings.optional(),
+  trees: configuration(TreeSettings).optional(),
+} satisfies Record<SettingsField, z.ZodType>
 
 const LocalTraining = z.object({
   epochs: positiveInt,
@@ -66,7 +70,15 @@ const ContainerTraining = TrainingFields.extend({
   context.addIssue({ code: 'custom', path: ['strategy'], message })
 })
 
+const TreeTraining = TrainingFields.extend({
+  personalization: z.undefined('must be absent with trees').optional(),
+}).refine(({ survey }) => survey !== undefined, {
+  path: ['survey'],
+  error: 'must be set: trees need a survey',
+})
+
 export const TrainingPlan = byEngine<'Training', z.infer<typeof TrainingFields>>('Training', {
   Builtin: BuiltinTraining,
   Container: ContainerTraining,
+  Trees: TreeTraining,
 })

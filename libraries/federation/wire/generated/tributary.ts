@@ -673,7 +673,11 @@ export interface LocalTraining {
     | number
     | undefined;
   /** the time that this attempt or evaluation has in total; node clocks may be wrong */
-  deadlineSeconds?: number | undefined;
+  deadlineSeconds?:
+    | number
+    | undefined;
+  /** JSON: TreeSettings (federation/trees); set only if the campaign grows trees */
+  trees?: string | undefined;
 }
 
 /**
@@ -7430,6 +7434,7 @@ function createBaseLocalTraining(): LocalTraining {
     trainer: undefined,
     rounds: undefined,
     deadlineSeconds: undefined,
+    trees: undefined,
   };
 }
 
@@ -7461,6 +7466,9 @@ export const LocalTraining: MessageFns<LocalTraining> = {
     }
     if (message.deadlineSeconds !== undefined) {
       writer.uint32(72).uint32(message.deadlineSeconds);
+    }
+    if (message.trees !== undefined) {
+      writer.uint32(82).string(message.trees);
     }
     return writer;
   },
@@ -7550,6 +7558,14 @@ export const LocalTraining: MessageFns<LocalTraining> = {
             message.deadlineSeconds = reader.uint32();
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.trees = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7576,6 +7592,7 @@ export const LocalTraining: MessageFns<LocalTraining> = {
     message.trainer = object.trainer ?? undefined;
     message.rounds = object.rounds ?? undefined;
     message.deadlineSeconds = object.deadlineSeconds ?? undefined;
+    message.trees = object.trees ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,29 @@
+// The settings of boosted trees. Manifests, plans and assignments share them.
+import * as z from 'zod'
+
+/** Every round sends all finished trees to the nodes, so the number of rounds has a limit of its own. */
+export const MAX_TREE_ROUNDS = 2000
+export const MAX_DEPTH = 8
+
+export const TREE_FIELDS = {
+  depth: z
+    .int()
+    .min(1)
+    .max(MAX_DEPTH)
+    .default(4)
+    .describe('Levels of a tree. Each further level doubles the size of the histograms.'),
+  learningRate: z.number().gt(0).max(1).default(0.2).describe("Factor for each tree's leaves."),
+  bins: z.int().min(2).max(256).default(64).describe('Most ranges that a column of numbers is divided into.'),
+  minLeafRows: z
+    .int()
+    .min(2)
+    .max(1e9)
+    .default(20)
+    .describe('Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from.'),
+  l2: z.number().gt(0).max(1e9).default(1).describe("L2 penalty on the leaves, like XGBoost's lambda."),
+}
+
+export const TreeSettings = z.strictObject(TREE_FIELDS)
+export type TreeSettings = z.infer<typeof TreeSettings>
+
+export const TREE_LOSSES = ['SoftmaxCrossEntropy', 'BinaryCrossEntropy', 'MeanSquaredError'] as const

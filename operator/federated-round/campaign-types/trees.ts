@@ -1,0 +1,34 @@
+// Boosted trees. The plan's training configuration carries only the loss and the class weights.
+import { getBestMetric, getRounds, getTrees } from '#crds/federated-round/spec-access.ts'
+import { TREE_FIELDS } from '#federation/trees/settings.ts'
+import type { SurveyPlan } from '#federation/wire/generated/tributary.ts'
+import { withHistory } from '../training-pod/history.ts'
+import { BUILTIN_ENGINE, buildTrainingConfig } from './builtin.ts'
+import type { OperatorType, PlanSubject } from './operator-type.ts'
+import { buildTrainingPlan, TRAINING_TEXTS } from './training-plan.ts'
+
+export const TREE_TRAINING: OperatorType = {
+  ...BUILTIN_ENGINE,
+  ...TRAINING_TEXTS,
+  planWork(subject, revision) {
+    const { spec } = subject.campaign
+    const training = buildTrainingPlan(subject, revision, {
+      configuration: buildTrainingConfig(spec, revision),
+      settings: { trees: JSON.stringify(getTrees(spec), Object.keys(TREE_FIELDS)) },
+    })
+    return { training: { ...training, survey: planSurvey(subject) }, bestBy: getBestMetric(spec) }
+  },
+  planSurvey,
+  completePod: withHistory,
+  describeCompletion: (_done, spec) => `all ${getRounds(spec)} rounds are done, and each added a tree`,
+}
+
+/** The means and deviations place the grid of each column, and give the gradients of numbers their unit. */
+function planSurvey({ model, campaign: { spec } }: PlanSubject): SurveyPlan {
+  return {
+    minimumSamples: spec.survey.minSamples,
+    columns: model?.columnCount ?? 0,
+    classes: model?.survey?.classes ?? 0,
+    ...(spec.training?.loss?.type === 'MeanSquaredError' && { labels: 1 }),
+  }
+}
