@@ -100,6 +100,8 @@ export interface TrainJob<Files = GraphFiles> extends GraphJob<Files> {
   readonly serverControl: string | undefined
   readonly measureInitialLoss: boolean
   readonly encoding: EncodingSettings
+  /** Only if the campaign sums integers: the number of int32 words that the update must have. */
+  readonly sumLength?: number | undefined
   /** Directory for the state vectors. They are committed once the update is accepted. */
   readonly stateFolder: string
   /** Directory for the update file. */

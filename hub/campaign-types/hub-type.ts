@@ -42,4 +42,4 @@ export interface MergeStepContext extends MergeContext {
   readonly published: (campaign: Campaign) => Published
 }
 
-export type MergeResult = MergedWithDeltas & Pick<ResultRecord, 'nextClippingNorm'>
+export type MergeResult = MergedWithDeltas & Pick<ResultRecord, 'nextClippingNorm' | 'nextSumLength'>

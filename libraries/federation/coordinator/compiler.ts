@@ -31,6 +31,8 @@ export interface CompiledTraining {
   readonly trainableCount: number
   /** The tensors that make up the parameters, in order. */
   readonly tensors: readonly { readonly shape: number[]; readonly trainable: boolean }[]
+  /** Only if the campaign sums integers: the number of int32 words in an update of round 1. */
+  readonly sumLength?: number
   /** Ranges of parameters that never leave the nodes. */
   readonly localRanges?: readonly Range[]
   /** Each node's personal model, if the campaign trains one. */

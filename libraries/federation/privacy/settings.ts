@@ -114,8 +114,15 @@ export const Protection = z.strictObject({
   maxSamples: BOUNDS.maxSamples.optional(),
   guarantee: Guarantee.optional(),
   secureAggregation: SecureAggregation.optional(),
+  /** Masks the updates of a campaign that sums integers. Unlike `secureAggregation`, it withholds nothing else. */
+  maskedSums: z.strictObject({ minMembers: BOUNDS.minMembers }).optional(),
 })
 export type Protection = z.infer<typeof Protection>
+
+/** Undefined unless updates leave the nodes only under masks, whichever setting asks for that. */
+export function getMasking(protection: Protection | undefined): { readonly minMembers: number } | undefined {
+  return protection?.secureAggregation ?? protection?.maskedSums
+}
 
 /** The canonical text of the settings. Two programs have the same settings if their texts are equal. */
 export const serializeProtection = (protection: Protection): string =>

@@ -76,6 +76,8 @@ export const StartRecord = z.object({
   trainableCount: z.number(),
   /** The tensors that make up the parameters, in order. */
   tensors: z.array(z.object({ shape: z.array(z.number()), trainable: z.boolean() })),
+  /** Only if the campaign sums integers: the `sumLength` of round 1. */
+  sumLength: z.number().optional(),
   /** Ranges of parameters that never leave the nodes. */
   localRanges: z.array(z.object({ start: z.number(), end: z.number() })).default([]),
   /** The base version with input scales from the survey. If absent, the base version is used unchanged. */
@@ -134,6 +136,8 @@ export const AttemptRecord = z.object({
   learningRate: z.number(),
   /** The norm that updates trained from this round are scaled down to. */
   clippingNorm: z.number().optional(),
+  /** Only if the campaign sums integers: the number of int32 words in an update, whatever the size of `base`. */
+  sumLength: z.number().optional(),
   /** The number of nodes eligible for selection, including nodes that are not Ready. */
   population: z.number(),
   /** The campaign's best round when this round opened. */
@@ -246,6 +250,8 @@ export const ResultRecord = z.object({
   deltas: Deltas.default([]),
   /** Only with adaptive clipping. */
   nextClippingNorm: z.number().optional(),
+  /** The `sumLength` of the next round. If absent, that of this round applies again. */
+  nextSumLength: z.number().optional(),
   /** The activation ranges with which nodes build the quantized form of these parameters. */
   ranges: z.object({ values: z.array(z.number()) }).optional(),
   mergedMs: z.number(),
