@@ -20,7 +20,10 @@ export function createInitCommand(): Command {
       'settings of the data set, such as csv.header=a,b,c, csv.skipLines=1-120 or sqlite.table=log; null removes a guess',
     )
     .option('--sheet <name>', 'sheet of Excel workbooks (default: the first visible one)')
-    .option('--model <file>', 'ONNX model to train (default for tables: a small built-in one)')
+    .option(
+      '--model <model>',
+      'trees, linear, or an ONNX file to train (default for tables: a small built-in network)',
+    )
     .addOption(new Option('--task <task>', 'what to learn (default: guessed from the label)').choices(TASKS))
     .option('--horizon <rows>', 'forecast the label this many rows ahead', parseCount)
     .option('--test <path>', 'test set: data that no node has')

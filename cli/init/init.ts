@@ -15,6 +15,7 @@ import { checkFolder, type FolderReport } from '../check/folder.ts'
 import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
 import type { InitFlags } from './flags.ts'
 import { prepareMedia } from './media/prepare.ts'
+import { checkChoice, chooseModel } from './model/choose-model.ts'
 import { withTraining } from './model/propose-training.ts'
 import type { Proposal } from './proposal.ts'
 import { type Ask, withAnswers } from './question.ts'
@@ -28,24 +29,26 @@ import { checkEmpty, writeFolder } from './write-folder.ts'
 export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise<string[]> {
   checkEmpty(folder)
   const name = toName(basename(resolve(folder)), 'campaign')
-  const supplied = flags.model === undefined ? undefined : await readModelFile(flags.model)
+  const choice = chooseModel(flags.model)
+  const supplied = choice === 'file' ? await readModelFile(flags.model ?? '') : undefined
   const given = parseSettings(flags.set)
   const prepared = await withAnswers(flags, ask, async (answered) => {
     const request = toRequest(answered, given)
     return (await prepareMedia(name, request, supplied)) ?? (await prepareTables(name, request, supplied))
   })
+  const proposed = checkChoice(prepared.proposal, choice)
   const listFiles = (proposal: Proposal) => [
     ...describeCampaign(name, proposal),
-    { path: MODEL_FILE, content: supplied ?? buildTableModel(proposal) },
+    { path: MODEL_FILE, content: supplied ?? buildTableModel(proposal, choice) },
   ]
-  const estimated = withTraining(prepared.proposal, !supplied, false)
+  const estimated = withTraining(proposed, choice, false)
   const final = await writeFolder(folder, [...listFiles(estimated), ...prepared.entries], async () => {
     // Reading a large table or decoding every file takes time and memory that grow with the data.
     const isQuick = prepared.isPartial === true || estimated.dataset.fields.labels !== undefined
     const first = await readAsNodes(folder, isQuick)
     const rows = new Map([...estimated.rows].map(([node, count]) => [node, first.samples.get(node) ?? count]))
     const isCertain = first.samples.size > 0 && !first.signs.some(({ doubtsCount }) => doubtsCount)
-    const proposal = withTraining({ ...prepared.proposal, rows }, !supplied, isCertain)
+    const proposal = withTraining({ ...proposed, rows }, choice, isCertain)
     for (const { path, content } of listFiles(proposal)) writeFileSync(join(folder, path), content)
     const { findings } = first.findings.some(isError) ? await readAsNodes(folder, isQuick) : first
     const warnings = [...proposal.warnings, ...judge(findings, proposal, flags)]

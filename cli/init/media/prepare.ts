@@ -32,7 +32,11 @@ export async function prepareMedia(
   const medium = first && isMedia ? await guessMedium(first) : undefined
   if (!first || !medium) return undefined
   if (!model)
-    throw new Error('--model is required for images and audio, because the built-in model takes only tables')
+    throw new Error(
+      flags.model === undefined
+        ? '--model is required for images and audio, because the built-in model takes only tables'
+        : `--model ${flags.model} takes only tables; for images and audio, pass the ONNX file of a network`,
+    )
   checkFlags(flags)
   const sources = nameSources(
     sets.map(({ dir, splits }) => ({ path: splits ? dirname(dir) : dir, isDirectory: isDirectory(dir) })),

@@ -10,6 +10,8 @@ import { Random } from '#training/random.ts'
 
 export interface ModelRequest {
   readonly task: 'classification' | 'regression' | 'forecast' | 'anomalies'
+  /** Whether to leave out the hidden layers. A model for anomalies needs them. */
+  readonly isLinear?: boolean
   /** Values per row, after one-hot encoding. */
   readonly inputs: number
   /** Classes or predicted numbers. A model for anomalies returns its input instead. */
@@ -34,16 +36,19 @@ const MAX_CODE_SIZE = 16
 /** In standard deviations of the column. It keeps a constant window from dividing by zero. */
 const MIN_STEP = 0.01
 
-export function buildModel({ task, inputs, outputs, rows, window }: ModelRequest): Uint8Array {
+export function buildModel({ task, isLinear, inputs, outputs, rows, window }: ModelRequest): Uint8Array {
   const network = new Network(rows < MANY_ROWS ? 64 : 128)
   const { graph } = network
   const sample = window ? [window.rows, inputs] : [inputs]
   const flat = { name: window ? graph.add('Flatten', [INPUT]) : INPUT, size: inputs * (window?.rows ?? 1) }
   const result = (): string => {
     if (task === 'anomalies') return graph.reshape(network.reconstruct(flat), [-1, ...sample])
-    if (task !== 'forecast' || window?.labelInput === undefined) return network.predict(flat, outputs)
+    if (task !== 'forecast' || window?.labelInput === undefined)
+      return isLinear ? network.linear(flat, outputs) : network.predict(flat, outputs)
     const history = Array.from({ length: window.rows }, (_, row) => row * inputs + (window.labelInput ?? 0))
-    return network.forecast(flat, history, outputs)
+    if (!isLinear) return network.forecast(flat, history, outputs)
+    const last = graph.add('Gather', [flat.name, graph.int64(history.slice(-1))], { axis: int(1) })
+    return graph.add('Add', [last, network.linear(flat, outputs)])
   }
   graph.append(operator('Identity', [result()], OUTPUT))
   const describe = (name: string, shape: number[]) => [
@@ -67,13 +72,14 @@ class Network {
     this.#width = width
   }
 
+  linear(from: Features, size: number): string {
+    return this.#dense('linear', from, size, 0).name
+  }
+
   /** A linear model, plus two hidden layers for what is not linear. The linear path learns from few rows. */
   predict(from: Features, size: number): string {
     const hidden = this.#hidden('hidden2', this.#hidden('hidden1', from))
-    return this.graph.add('Add', [
-      this.#dense('linear', from, size, 0).name,
-      this.#dense('head', hidden, size, 0).name,
-    ])
+    return this.graph.add('Add', [this.linear(from, size), this.#dense('head', hidden, size, 0).name])
   }
 
   /**

@@ -2,6 +2,8 @@
 import { Survey } from '#crds/federated-round/survey.ts'
 import { sum } from '#util/sum.ts'
 import { type CampaignFields, type Commented, extendCampaign, type Proposal } from '../proposal.ts'
+import type { ModelChoice } from './choose-model.ts'
+import { withTrees } from './propose-trees.ts'
 
 const ROUNDS = 40
 const PATIENCE = 10
@@ -17,13 +19,28 @@ const ENOUGH_ROWS = 40
 const FEWEST_SAMPLES = 5
 
 /** @param isCertain whether the numbers of samples are beyond doubt, which lowering a privacy floor requires */
-export function withTraining(proposal: Proposal, isBuiltIn: boolean, isCertain: boolean): Proposal {
+export function withTraining(proposal: Proposal, choice: ModelChoice, isCertain: boolean): Proposal {
+  const surveyed = isCertain ? withSmallSurvey(proposal) : proposal
+  const trained =
+    choice === 'trees'
+      ? withTrees(surveyed)
+      : extendCampaign(surveyed, proposeSteps(proposal, choice !== 'file'))
+  const holdout = proposeHoldout(proposal)
+  return extendCampaign(trained, {
+    fields: { ...holdout?.fields, until: { metric: 'loss', patience: PATIENCE }, publish: 'BestRound' },
+    comments: {
+      ...holdout?.comments,
+      until: 'The campaign stops when the loss on held-out samples no longer falls.',
+    },
+  })
+}
+
+function proposeSteps(proposal: Proposal, isBuiltIn: boolean): Commented<CampaignFields> {
   const total = Math.max(1, sum(proposal.rows.values()))
   const perNode = total / Math.max(1, proposal.rows.size)
   const batchSize = perNode < NODE_SAMPLES.few ? 16 : perNode < NODE_SAMPLES.many ? 32 : 128
   const { optimizer, reason } = chooseOptimizer(proposal, total, isBuiltIn)
-  const holdout = proposeHoldout(proposal)
-  return extendCampaign(isCertain ? withSmallSurvey(proposal) : proposal, {
+  return {
     fields: {
       rounds: ROUNDS,
       training: {
@@ -33,18 +50,13 @@ export function withTraining(proposal: Proposal, isBuiltIn: boolean, isCertain: 
         epochs: Math.max(1, Math.round(STEPS_PER_ROUND / Math.ceil(perNode / batchSize))),
         batchSize,
       },
-      ...holdout?.fields,
-      until: { metric: 'loss', patience: PATIENCE },
-      publish: 'BestRound',
     },
     comments: {
       'training.optimizer': reason,
       'training.gradientClipping': 'Clipping keeps outliers from making the loss diverge.',
       'training.epochs': `An average node has ${Math.round(perNode)} samples.`,
-      ...holdout?.comments,
-      until: 'The campaign stops when the loss on held-out samples no longer falls.',
     },
-  })
+  }
 }
 
 function chooseOptimizer({ task }: Proposal, samples: number, isBuiltIn: boolean) {

@@ -4,6 +4,7 @@ import { quote } from '#data-readers/table/diagnosis.ts'
 import { sum } from '#util/sum.ts'
 import { describeSums, findSums } from '#simulation/signs/values.ts'
 import { buildModel } from '../model/build-model.ts'
+import type { ModelChoice } from '../model/choose-model.ts'
 import type { DatasetFields, Proposal } from '../proposal.ts'
 import { type Request, type Settings, withSettings } from '../settings.ts'
 import { checkSplit, findSource, nameSources, type Source } from '../sources.ts'
@@ -170,16 +171,20 @@ function splitRows(
   return { nodes, proposal: { ...proposal, rows } }
 }
 
-export function buildTableModel({ task, rows, model }: Proposal): Uint8Array {
+export function buildTableModel({ task, rows, model }: Proposal, choice: ModelChoice): Uint8Array {
   const [{ columns = [], window } = {}] = model.fields.inputs ?? []
   const [{ column, classes } = {}] = model.fields.outputs ?? []
   const widths = columns.map(({ categories, size }) => categories?.length ?? size ?? 1)
   const label = classes ? -1 : columns.findIndex(({ name }) => name === column)
   return buildModel({
     task,
+    isLinear: choice !== 'network',
     inputs: sum(widths),
     outputs: classes?.length ?? 1,
     rows: sum(rows.values()),
-    window: window && { rows: window.rows, ...(label >= 0 && { labelInput: sum(widths.slice(0, label)) }) },
+    window: window && {
+      rows: window.rows,
+      ...(label >= 0 && choice !== 'trees' && { labelInput: sum(widths.slice(0, label)) }),
+    },
   })
 }

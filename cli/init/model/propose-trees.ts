@@ -1,0 +1,73 @@
+// Proposes a campaign that grows boosted trees.
+import { type CampaignFields, type Commented, extendCampaign, type Proposal } from '../proposal.ts'
+
+const TREES = 100
+/** The default of `trainer.trees.minMembers`. */
+const MIN_MEMBERS = 3
+
+export function withTrees(proposal: Proposal): Proposal {
+  const nodes = proposal.rows.size
+  const isPlain = nodes < MIN_MEMBERS
+  const hasTrend = proposal.task === 'forecast' && !proposal.model.fields.outputs?.[0]?.classes
+  const warnings = [
+    ...proposal.warnings,
+    ...(isPlain
+      ? [
+          `masks need ${MIN_MEMBERS} nodes, so trainer.trees.histograms is Plain: the hub can rebuild much of a node's binned rows from its histograms; if you do not trust the hub with them, add nodes or remove --model trees`,
+        ]
+      : []),
+    ...(hasTrend
+      ? [
+          'trees cannot follow a trend beyond the range of values that they were trained on; if the series has one, remove --model trees or use --model linear',
+        ]
+      : []),
+  ]
+  const note = `masked histograms need a group of ${MIN_MEMBERS}, so all ${MIN_MEMBERS} nodes must be online in every round`
+  const notes = [...proposal.notes, ...(nodes === MIN_MEMBERS ? [note] : [])]
+  const comments = {
+    ...proposal.model.comments,
+    ...('outputs.0.scale' in proposal.model.comments && {
+      'outputs.0.scale': 'The label has the same scale as an input and as an output.',
+    }),
+    source:
+      'The campaign takes only the inputs and the output of this model, and replaces the rest by a tree ensemble.\nOn a cluster, kubectl apply -k puts the file into this ConfigMap.',
+  }
+  const described = { ...proposal, notes, warnings, model: { ...proposal.model, comments } }
+  const rounds = {
+    fields: { rounds: TREES },
+    comments: { rounds: 'Each round adds one tree, or one per class if there are three or more.' },
+  }
+  return [rounds, isPlain ? PLAIN : proposeMasks(nodes), proposeWeights(proposal)].reduce(
+    extendCampaign,
+    described,
+  )
+}
+
+const PLAIN: Commented<CampaignFields> = {
+  fields: { trainer: { type: 'Trees', trees: { histograms: 'Plain' } } },
+  comments: {
+    'trainer.trees.histograms': `The hub can rebuild much of a node's binned rows from plain histograms. Masked needs ${MIN_MEMBERS} nodes.`,
+  },
+}
+
+function proposeMasks(nodes: number): Commented<CampaignFields> {
+  const minUpdates = Math.max(MIN_MEMBERS, Math.floor(nodes / 2) + 1)
+  return {
+    fields: { trainer: { type: 'Trees' }, completion: { minUpdates } },
+    comments: {
+      trainer: 'Nodes mask their histograms, so the hub sees only the sums of groups.',
+      completion: `A round counts if ${minUpdates} of the ${nodes} nodes finish it: a majority, and at least a group of ${MIN_MEMBERS} for the masks.`,
+    },
+  }
+}
+
+/** Trees estimate probabilities well, so with weaker weights a rare class would seldom be the most probable one. */
+function proposeWeights({ campaign: { fields, comments } }: Proposal): Commented<CampaignFields> {
+  if (!fields.training?.classWeights) return { fields: {}, comments: {} }
+  const meaning =
+    'Balanced keeps the decision from defaulting to the frequent class. The probabilities are then\nthose of data with equally frequent classes, so they overstate a rare class.'
+  return {
+    fields: { training: { classWeights: 'Balanced' } },
+    comments: { 'training.classWeights': `${comments['training.classWeights']}\n${meaning}` },
+  }
+}
