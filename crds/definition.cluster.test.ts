@@ -26,6 +26,7 @@ import {
   type Manifest,
 } from './testing/manifests.ts'
 import { PROTECTED_ROUNDS } from './testing/invalid-privacy.ts'
+import { TREE_ROUNDS } from './testing/invalid-trees.ts'
 import { INVALID_MANIFESTS } from './testing/invalid-manifests.ts'
 
 const SHAPES = {
@@ -75,6 +76,7 @@ describe('the CRDs on an API server', () => {
     modelWithRollout(),
     plannedRound(),
     ...PROTECTED_ROUNDS,
+    ...TREE_ROUNDS,
     modelWithRetraining(),
     minimalProfile(),
     profileWithSensor(),

@@ -1,5 +1,6 @@
 // Valid and invalid updates of a stored object. Both the API server tests and the offline tests use them.
 import { INVALID_PRIVACY_CHANGES, VALID_PRIVACY_CHANGES } from './invalid-privacy.ts'
+import { treeRound } from './invalid-trees.ts'
 import {
   containerRound,
   evaluationRound,
@@ -84,6 +85,10 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
   trainerChange("a trainer's config", { container: { config: { depth: '2' } } }),
   trainerChange("the order of a trainer's metrics", { container: { metrics: METRICS.toReversed() } }),
   trainerChange('the built-in engine', containerRound().spec['trainer'], minimalRound({}, 'builtin')),
+  trainerChange('the depth of trees', { trees: { depth: 5 } }, treeRound()),
+  trainerChange('the masks of trees', { trees: { histograms: 'Plain' } }, treeRound()),
+  trainerChange('the engine of trees', null, treeRound()),
+  trainerChange('the engine, to trees', { type: 'Trees' }, minimalRound({}, 'builtin')),
   roundChange('dataset', 'other'),
   roundChange('training', { epochs: 7 }),
   roundChange('evaluation', { split: 'Random' }),
@@ -142,6 +147,11 @@ const WIDE_INPUTS = Array.from({ length: 16 }, (_, input) =>
 )
 
 export const VALID_CHANGES: Change[] = [
+  {
+    name: 'the number of trees',
+    stored: treeRound({}, { learningRate: 1 }, 'more-trees'),
+    change: { rounds: 9 },
+  },
   {
     name: 'the history limit of an EdgeModel with the most inputs and columns',
     stored: minimalModel({ inputs: WIDE_INPUTS }, 'widest-inputs'),

@@ -20,6 +20,7 @@ import { rollouts } from './invalid-rollouts.ts'
 import { sensorsAndActuators } from './invalid-sensors.ts'
 import { tasks } from './invalid-tasks.ts'
 import { trainers } from './invalid-trainers.ts'
+import { trees } from './invalid-trees.ts'
 import { lateUpdates, zones } from './invalid-zones.ts'
 import { INVALID_FILE_SETTINGS } from './invalid-file-settings.ts'
 
@@ -599,6 +600,7 @@ export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...rounds,
   ...tasks,
   ...trainers,
+  ...trees,
   ...strategies,
   ...personalizations,
   ...lateUpdates,

@@ -21,6 +21,7 @@ import {
 } from '../testing/manifests.ts'
 import { walk } from '../testing/walk.ts'
 import { PROTECTED_ROUNDS } from '../testing/invalid-privacy.ts'
+import { TREE_ROUNDS } from '../testing/invalid-trees.ts'
 import { INVALID_MANIFESTS } from '../testing/invalid-manifests.ts'
 import { isTributaryManifest, validate, type ValidationResult } from './validate.ts'
 import { readManifests } from './read.ts'
@@ -92,7 +93,10 @@ describe('validate accepts', () => {
   it.each([
     { manifest: minimalRound(), spec: FederatedRoundSpec },
     { manifest: minimalModel(), spec: EdgeModelSpec },
-    ...[plannedRound(), ...PROTECTED_ROUNDS].map((manifest) => ({ manifest, spec: FederatedRoundSpec })),
+    ...[plannedRound(), ...PROTECTED_ROUNDS, ...TREE_ROUNDS].map((manifest) => ({
+      manifest,
+      spec: FederatedRoundSpec,
+    })),
     { manifest: modelWithRollout(), spec: EdgeModelSpec },
     { manifest: modelWithRetraining(), spec: EdgeModelSpec },
     { manifest: minimalProfile(), spec: DeviceProfileSpec },
