@@ -5,7 +5,7 @@ import { isIP } from 'node:net'
 import * as z from 'zod'
 
 import { Key } from '#federation/privacy/masking/messages.ts'
-import { type Protection, readProtection } from '#federation/privacy/settings.ts'
+import { getMasking, type Protection, readProtection } from '#federation/privacy/settings.ts'
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { isCertificate, parseHubAddress } from '#federation/wire/endpoint.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
@@ -183,7 +183,7 @@ export function readProtectionSettings(
   } catch (error) {
     throw new SettingsError(`--protection: ${getErrorMessage(error)}`)
   }
-  if (protection.secureAggregation && operatorKey === undefined)
+  if (getMasking(protection) && operatorKey === undefined)
     throw new SettingsError(
       'environment: TRIBUTARY_OPERATOR_KEY: is not set, but secure aggregation needs it',
     )

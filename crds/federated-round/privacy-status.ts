@@ -51,7 +51,7 @@ export const PrivacyStatus = z
       .optional()
       .describe('Groups of the current round.'),
   })
-  .describe('State of spec.privacy.')
+  .describe('State of spec.privacy, or of the masked histograms of trees.')
 export type PrivacyStatus = z.output<typeof PrivacyStatus>
 
 export const RoundClipping = z

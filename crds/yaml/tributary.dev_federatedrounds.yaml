@@ -3631,7 +3631,7 @@ spec:
                       required:
                         - groups
                         - ungrouped
-                  description: State of spec.privacy.
+                  description: State of spec.privacy, or of the masked histograms of trees.
                 evaluation:
                   type: object
                   properties:

@@ -6,6 +6,12 @@ import type { Logger } from 'pino'
 import type { Kernels } from '#kernels/kernels.ts'
 import { SumOverflowError, sumUpdates } from '#federation/aggregation/partial-sum.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { getUpdateFormat } from '#federation/coordinator/campaign/codec.ts'
+import {
+  IntegerOverflowError,
+  SUM_OVERFLOW,
+  sumIntegers,
+} from '#federation/coordinator/merging/integer-sum.ts'
 import { updatesToMerge } from '#federation/coordinator/merging/merging.ts'
 import { describeLargestUpdate } from '#federation/coordinator/summary/largest-update.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
@@ -15,6 +21,7 @@ import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import { Backoff, type BackoffOptions } from '#util/backoff.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import type { WallClock } from '#util/clock.ts'
 import { getErrorReason } from '#federation/wire/channel.ts'
 import type { IntermediateOffer, OfferAnswer } from '#federation/wire/generated/tributary.ts'
@@ -222,15 +229,18 @@ export class Delivery {
 
   async #sum(batch: Batch, { members }: Offer): Promise<Sum> {
     const { blobs, kernels, crashGuard } = this.#context
-    const { codec, signal } = this.#campaign
+    const campaign = this.#campaign
+    const { type, sumBytes } = getUpdateFormat(campaign, batch)
     const own = await batch.outgoing.openStore()
     const wanted = new Set(members.map(({ node }) => node))
-    const all = updatesToMerge(this.#campaign, batch, { blobs, kernels })
-    const updates = all.filter(({ participant }) => wanted.has(participant))
-    const length = codec.sumBytes / Float32Array.BYTES_PER_ELEMENT
-    const sum = await crashGuard(`adding up updates of ${codec.sumBytes} bytes`, async () => {
+    const offered = batch.commit.updates.filter(({ participant }) => wanted.has(participant))
+    const round = { ...batch, commit: { ...batch.commit, updates: offered } }
+    const sum = await crashGuard(`adding up updates of ${sumBytes} bytes`, async () => {
+      if (type === 'Int32') return await own.put(toBytes(await sumIntegers(campaign, round)))
+      const updates = updatesToMerge(campaign, round, { blobs, kernels })
+      const length = sumBytes / Float32Array.BYTES_PER_ELEMENT
       return await own.write(async (write) => {
-        await sumUpdates({ updates, length, write, kernels, signal })
+        await sumUpdates({ updates, length, write, kernels, signal: campaign.signal })
       })
     })
     await batch.outgoing.saveSum(sum)
@@ -270,11 +280,13 @@ export class Delivery {
 
 /** Divergence is reported until a later sum succeeds. */
 function toProblem(newest: Delivered | undefined): Problem | undefined {
+  if (newest?.outcome === 'overflowed') return { reason: SUM_OVERFLOW, message: newest.detail }
   return newest?.outcome === 'diverged' ? { reason: 'SumDiverged', message: newest.detail } : undefined
 }
 
 /** Divergence is final: summing the same updates again would give the same values. */
 function handleDivergence(error: unknown, { commit }: Batch): DeliveryResult {
+  if (error instanceof IntegerOverflowError) return { outcome: 'overflowed', detail: error.message }
   if (!(error instanceof SumOverflowError)) throw error
   return { outcome: 'diverged', detail: error.message + describeLargestUpdate(commit.updates) }
 }

@@ -16,8 +16,8 @@ export type Offer = z.infer<typeof Offer>
 const Sum = z.object({ digest: z.string(), size: z.number() })
 export type Sum = z.infer<typeof Sum>
 const Delivered = z.object({
-  /** The controller itself sets `diverged` when it cannot compute a sum. */
-  outcome: z.enum(['accepted', 'nothing', 'late', 'refused', 'settled', 'diverged']),
+  /** The controller itself sets `diverged` and `overflowed` when it cannot compute a sum of floats or of integers. */
+  outcome: z.enum(['accepted', 'nothing', 'late', 'refused', 'settled', 'diverged', 'overflowed']),
   detail: z.string(),
   /** The round's attempt number at the time of the outcome. */
   attempt: z.number(),

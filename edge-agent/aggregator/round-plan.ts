@@ -113,7 +113,7 @@ function selectRoster(
 
 function createAttempt(
   { round, attempt, deadlineSeconds }: RoundPlan,
-  { parameters, learningRate, population, deltas, bestRound, clippingNorm }: RoundBasis,
+  { parameters, learningRate, population, deltas, bestRound, clippingNorm, sumLength }: RoundBasis,
   { nowMs, ...roster }: Roster & { nowMs: number },
 ): AttemptRecord {
   return {
@@ -125,6 +125,7 @@ function createAttempt(
     population,
     ...(bestRound !== undefined && { bestRound }),
     ...(clippingNorm !== undefined && { clippingNorm }),
+    ...(sumLength !== undefined && { sumLength }),
     openedMs: nowMs,
     deadlineMs: nowMs + deadlineSeconds * 1000,
     base: requireField(parameters, 'basis.parameters'),

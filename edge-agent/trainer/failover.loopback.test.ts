@@ -117,7 +117,14 @@ describe('a training pod with an edge controller', () => {
     expect(hub.hub.requests).toEqual([])
     expect(hub.received('progress')).toEqual([])
     expect(controller.received('hello')).toEqual([
-      { campaign: CAMPAIGN, softwareVersion: '1.2.3', round: 0, runsTasks: true, kept: { updates: [] } },
+      {
+        campaign: CAMPAIGN,
+        softwareVersion: '1.2.3',
+        round: 0,
+        runsTasks: true,
+        growsTrees: true,
+        kept: { updates: [] },
+      },
     ])
   })
 

@@ -83,7 +83,7 @@ describe('a training pod', () => {
     const pod = startPod()
     await expect.poll(() => upload()?.accepted).toBe(true)
     expect(campaign.received('hello')).toEqual([
-      { campaign: CAMPAIGN, softwareVersion: '1.2.3', round: 0, runsTasks: true },
+      { campaign: CAMPAIGN, softwareVersion: '1.2.3', round: 0, runsTasks: true, growsTrees: true },
     ])
     expect(campaign.received('progress').at(-1)).toMatchObject({ round: 1, steps: 8, totalSteps: 8 })
     const sent = upload()!
@@ -279,6 +279,7 @@ describe('a training pod', () => {
         softwareVersion: '1.2.3',
         round: 0,
         runsTasks: true,
+        growsTrees: true,
       })),
     )
     campaign.finish()

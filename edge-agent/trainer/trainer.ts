@@ -22,6 +22,7 @@ import { recoverLastUpdate } from './outbox/submit-update.ts'
 import { Outbox } from './outbox/outbox.ts'
 import { type ExecuteWork, Participant } from './participant/participant.ts'
 import { isPrivate } from './privacy/disclosure.ts'
+import { guardStream } from './privacy/guard-stream.ts'
 import { PodPrivacy } from './privacy/pod-privacy.ts'
 import { type BuiltinOptions, createBuiltinEngine } from './thread/builtin-engine.ts'
 import { UnsettledUpdates } from './outbox/unsettled.ts'
@@ -109,7 +110,7 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   try {
     const listener = createListener({ ...shared, participant, resender, hasSeenController }, options)
     const failures = [
-      uplink.follow(privacy?.guardStream(listener) ?? listener, signal),
+      uplink.follow(guardStream(listener, options.protection), signal),
       failOnDeletion(folders, signal),
     ]
     const reason = await Promise.race([participant.finished, ...failures])

@@ -181,6 +181,8 @@ const campaign = apply<CampaignState>({
   supportsTrainers: isPublic,
   supportsProtection: isPublic,
   supportsSampleWeights: isPublic,
+  supportsTrees: isPublic,
+  membersChangedIn: isPublic,
 })
 
 export function discloseCampaign(plan: Plan, state: CampaignState): CampaignState {

@@ -9,10 +9,15 @@ import {
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { raceAbort } from '#util/sleep.ts'
 import { getErrorMessage } from '#util/errors.ts'
-import type { AttemptRecord, ResultRecord } from '#federation/coordinator/store/records.ts'
+import type {
+  AttemptRecord,
+  CampaignFailureRecord,
+  ResultRecord,
+} from '#federation/coordinator/store/records.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { MergedWithDeltas } from '#federation/coordinator/merging/deltas.ts'
+import { IntegerOverflowError, SUM_OVERFLOW } from '#federation/coordinator/merging/integer-sum.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import { getEvaluatedVersion } from '#federation/coordinator/plan/task.ts'
 import { GroupRunner, type GroupRunnerContext } from '#federation/coordinator/groups/runner.ts'
@@ -22,6 +27,7 @@ import { describeLargestUpdate } from '#federation/coordinator/summary/largest-u
 import { getHubType, getCompileSettings } from '../campaign-types/index.ts'
 import type { MergeStepContext } from '../campaign-types/hub-type.ts'
 import { limitWarnings } from './compile-warnings.ts'
+import { trackMembers } from './results/members.ts'
 import { listSurveyOutliers, addRoundOutliers } from './results/round-outliers.ts'
 import { dropFinalStatistics, dropStatistics } from './results/summarize-round.ts'
 import { getRoundLog } from './round-log/round-log.ts'
@@ -65,6 +71,7 @@ export class HubStages implements Stages {
     await dropNoiseKeys(campaign)
     await failOutdatedPods(campaign)
     await this.#groups.reconcile(campaign)
+    await failOnZoneOverflow(campaign)
     await dropFinalStatistics(campaign)
     await saveHistories(campaign)
     checkEnough(campaign, clock.now())
@@ -116,6 +123,7 @@ export class HubStages implements Stages {
           graphs: await putGraphs(blobs, compiled),
           parameters: await blobs.put(compiled.parameters),
           trainableCount: compiled.trainableCount,
+          ...(compiled.sumLength !== undefined && { sumLength: compiled.sumLength }),
           tensors: [...compiled.tensors],
           localRanges: [...(compiled.localRanges ?? [])],
           ...(compiled.model && { model: await blobs.put(compiled.model) }),
@@ -153,9 +161,7 @@ export class HubStages implements Stages {
       if (!(error instanceof RangeError)) throw error
       // Fail the campaign: merging is deterministic, so a retry would diverge too.
       logger.warn({ err: error, campaign: campaign.uid, round: round.number }, 'merge diverged')
-      const suspects = getNodesGuarantee(campaign.plan) ? [] : (round.commit?.updates ?? [])
-      const message = error.message + describeLargestUpdate(suspects)
-      await campaign.locked(() => campaign.saveFailure({ reason: 'MergeDiverged', message }))
+      await campaign.locked(() => campaign.saveFailure(explainFailedMerge(campaign, round, error)))
       await dropNoiseKeys(campaign)
       return true
     }
@@ -170,7 +176,7 @@ export class HubStages implements Stages {
     const sent = campaign.sent.read()
     const outliers = addRoundOutliers(campaign, round)
     const summaries = await getHubType(campaign.plan).summarize(campaign, round, this.#context.createNoiseKey)
-    const results = { ...summaries, outliers }
+    const results = { ...summaries, outliers, ...trackMembers(campaign, round) }
     await round.save('closed', { closedMs, results, sent })
     campaign.sent.subtract(sent)
     await getRoundLog(campaign, this.#context.logger).update()
@@ -201,6 +207,28 @@ export class HubStages implements Stages {
       await campaign.locked(() => campaign.saveFailure({ reason, message }))
       return undefined
     }
+  }
+}
+
+function explainFailedMerge({ plan }: Campaign, round: Round, error: RangeError): CampaignFailureRecord {
+  const { message } = error
+  if (error instanceof IntegerOverflowError) return { reason: SUM_OVERFLOW, message }
+  if (getPlanType(plan).sumsIntegers) return { reason: 'MergeFailed', message }
+  const suspects = getNodesGuarantee(plan) ? [] : (round.commit?.updates ?? [])
+  return { reason: 'MergeDiverged', message: message + describeLargestUpdate(suspects) }
+}
+
+/** The zone's sum would overflow in every round, so going on would train without its nodes. */
+async function failOnZoneOverflow(campaign: Campaign): Promise<void> {
+  const { plan, presence, failure } = campaign
+  if (failure || plan.finished || !getPlanType(plan).sumsIntegers) return
+  for (const { name } of plan.tiers) {
+    const report = presence.controllers.getReport(name)
+    if (report?.problemReason !== SUM_OVERFLOW) continue
+    const message = `zone ${name}: ${report.problemMessage}`
+    await campaign.locked(() => campaign.saveFailure({ reason: SUM_OVERFLOW, message }))
+    campaign.changed()
+    return
   }
 }
 

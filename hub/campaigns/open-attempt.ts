@@ -2,6 +2,7 @@
 // even if the plan changes later.
 import { getPlanType } from '#federation/campaign-types.ts'
 import { learningRateAt } from '#training/runtime/schedule.ts'
+import { getNewestSumLength, pickSumLength } from '#federation/coordinator/campaign/codec.ts'
 import { chooseClippingNorm } from '#federation/coordinator/merging/influence.ts'
 import { recordLimits } from '#federation/coordinator/plan/trainer-limits.ts'
 import { parseSchedule } from '#federation/coordinator/plan/plan.ts'
@@ -19,6 +20,7 @@ type Basis = Pick<
   | 'bestRound'
   | 'firstOpenedMs'
   | 'clippingNorm'
+  | 'sumLength'
 >
 
 /** A Statistics task has no model. */
@@ -59,6 +61,7 @@ function getAttemptBasis({ plan, current }: Campaign): Basis | undefined {
     ...(surveys && { surveys }),
     ...(bestRound && { bestRound }),
     ...(clippingNorm !== undefined && { clippingNorm }),
+    ...pickSumLength(current.attempt),
   }
 }
 
@@ -85,6 +88,7 @@ function getRoundBasis({ plan, start, survey, current }: Campaign): Basis | unde
     learningRate: rate,
     population,
     ...chooseClippingNorm(plan, current),
+    ...pickSumLength({ sumLength: getNewestSumLength({ start, current }) }),
     ...(!start && { surveys: true }),
   }
 }

@@ -6,6 +6,7 @@ import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { CampaignFailureRecord } from '#federation/coordinator/store/records.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { pickSumLength } from '#federation/coordinator/campaign/codec.ts'
 import { Survey } from '#federation/coordinator/campaign/survey.ts'
 import type { WallClock } from '#util/clock.ts'
 import type { QuantizationPlan } from '#federation/wire/generated/tributary.ts'
@@ -94,7 +95,13 @@ export async function beginTraining(campaign: Campaign, clock: WallClock): Promi
     const { surveys: _over, ...attempt } = current.attempt
     const openedMs = clock.now()
     const deadlineMs = openedMs + attempt.deadlineMs - attempt.openedMs
-    await current.saveAttempt({ ...attempt, base: start.parameters, openedMs, deadlineMs })
+    await current.saveAttempt({
+      ...attempt,
+      base: start.parameters,
+      ...pickSumLength(start),
+      openedMs,
+      deadlineMs,
+    })
   })
   campaign.changed()
 }

@@ -1,4 +1,5 @@
 // Builds the edge controller states reported to the operator, one short entry per zone.
+import { getPlanType } from '#federation/campaign-types.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { TierState } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
@@ -22,7 +23,8 @@ function buildZoneState(campaign: Campaign, zone: PlannedZone): TierState {
   const round = current?.number ?? 0
   const states = report?.round === round ? [...report.participants.values()] : []
   const received = states.filter(({ updateAccepted }) => updateAccepted)
-  const { reason, message } = CAPABILITIES[isProtected(plan) ? 'protection' : 'trainers'].controller.failure
+  const ofType = getPlanType(plan).capability === 'trees' ? 'trees' : 'trainers'
+  const { reason, message } = CAPABILITIES[isProtected(plan) ? 'protection' : ofType].controller.failure
   const outdated = { problemReason: reason, problemMessage: message }
   return {
     name,

@@ -108,7 +108,14 @@ export class TestParticipant {
       this.assignments.push(assignment)
       for (const wake of this.#waiting.splice(0)) wake()
     })
-    const hello = { campaign, softwareVersion: 'test', round: 0, runsTasks: true, ...overrides }
+    const hello = {
+      campaign,
+      softwareVersion: 'test',
+      round: 0,
+      runsTasks: true,
+      growsTrees: true,
+      ...overrides,
+    }
     this.send({ kind: { $case: 'hello', value: hello } })
   }
 

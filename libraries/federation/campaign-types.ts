@@ -70,6 +70,7 @@ interface Features {
 /** The groups of fields that a site sends only for some types. site-agent/disclosure/ describes and enforces them. */
 export type Disclosure =
   | 'update'
+  | 'histograms'
   | 'training'
   | 'initial'
   | 'metrics'
@@ -93,7 +94,7 @@ interface Row extends TaskTraits, EngineTraits {
   /** The value of `spec.trainer.type`. */
   readonly trainer: string
   /** The row of capabilities.ts that the hub, edge controllers and pods must have announced. */
-  readonly capability?: 'tasks' | 'trainers'
+  readonly capability?: 'tasks' | 'trainers' | 'trees'
   readonly allows: Features
   /** Why nodes do not evaluate the model's quantized .tflite form. Absent if they can. */
   readonly withoutQuantizedForm?: string
@@ -176,16 +177,17 @@ const ROWS = {
     ...BUILTIN,
     trainer: 'Trees',
     settingsField: 'trees',
+    capability: 'trees',
     hasGraphs: false,
     alwaysReportsLoss: false,
     sumsIntegers: true,
     alwaysSurveys: true,
     allows: { ...NO_FEATURES, simulation: true, sampleWeights: true, classWeights: true, history: true },
     withoutQuantizedForm: 'trees have no quantized form',
-    sends: ['update', 'training', 'initial', 'metrics', 'sums', 'state', 'columns'],
+    sends: ['update', 'histograms', 'training', 'initial', 'metrics', 'sums', 'state', 'columns'],
     words: {
       computation: 'histograms for boosted trees',
-      update: () => 'histograms of the gradients and rows in each bin of each column',
+      update: () => 'histograms of the gradients and rows in each bin of each column, for each open leaf',
       metrics: 'loss, metrics',
     },
   },

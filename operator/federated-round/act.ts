@@ -8,6 +8,7 @@ import type { DeletedCampaigns } from '../runtime/deleted-campaigns.ts'
 import { setFinalizer } from '../runtime/finalizers.ts'
 import { federatedRounds } from '../runtime/custom-resources.ts'
 import { LABELS } from '#crds/common/names.ts'
+import { getSpecMasking } from '#federation/privacy/settings-from-spec.ts'
 import type { FederatedRound } from '../runtime/types.ts'
 import { writeAccount } from '../privacy-budget/write.ts'
 import type { Certifier } from './certificates/certifier.ts'
@@ -73,7 +74,7 @@ async function createTrainingPod(
 ): Promise<void> {
   const { client, certifier } = context
   const settings = { ...(await loadPodSettings(context)), revision: getRevision({ hub }) }
-  if (certifier && campaign.spec.privacy?.secureAggregation) {
+  if (certifier && getSpecMasking(campaign.spec)) {
     const operatorKey = certifier.publicKey
     await certifier.createPod(client, buildTrainingPod(campaign, pod, { ...settings, operatorKey }))
   } else await ensureCreated(client, pods, buildTrainingPod(campaign, pod, settings))

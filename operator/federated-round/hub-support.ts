@@ -34,6 +34,7 @@ const FIELDS = {
   independentRows: { 'privacy.guarantee': ({ privacy }) => privacy?.guarantee?.type === 'Rows' },
   sampleWeights: { 'dataset with a weightColumn': usesWeights },
   trainers: { trainer: (spec) => getCampaignType(spec).capability === 'trainers' },
+  trees: { 'trainer.type': (spec) => getCampaignType(spec).capability === 'trees' },
 } satisfies Partial<Record<Capability, Uses>>
 
 function usesWeights(spec: FederatedRoundSpec, profiles: Observation['profiles']): boolean {
@@ -60,5 +61,8 @@ export function listUnsupported(
 
 /** Such a hub must get no plan. */
 export function isHubTooOld(observed: Observation): boolean {
-  return listUnsupported(observed, 'protection', 'independentRows', 'sampleWeights', 'trainers').length > 0
+  return (
+    listUnsupported(observed, 'protection', 'independentRows', 'sampleWeights', 'trainers', 'trees').length >
+    0
+  )
 }

@@ -12,6 +12,7 @@ import type { ObjectRef } from '#operator/kube/types.ts'
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
+import { getSpecMasking } from '#federation/privacy/settings-from-spec.ts'
 import type { EdgeModelResource } from '../runtime/custom-resources.ts'
 import {
   toDataProfile,
@@ -94,7 +95,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
 }
 
 function getPodViewer({ certifier }: Sources, { spec }: FederatedRound): typeof toTrainingPodView {
-  return certifier && spec.privacy?.secureAggregation ? certifier.toView : toTrainingPodView
+  return certifier && getSpecMasking(spec) ? certifier.toView : toTrainingPodView
 }
 
 /** Follows the campaign's state, so that the nodes' history includes every attempt that is seen to have ended. */

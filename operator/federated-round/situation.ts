@@ -128,7 +128,7 @@ function checkProtection(observed: Observation): Situation | undefined {
   const { campaign, model = {} } = observed
   const conflict = findSettingsConflict(observed) ?? findModelConflict(campaign.spec, model)
   if (conflict !== undefined) return toFailed({ reason: 'PrivacyConflict', message: conflict })
-  const fields = listUnsupported(observed, 'protection', 'independentRows', 'sampleWeights')
+  const fields = listUnsupported(observed, 'protection', 'independentRows', 'sampleWeights', 'trees')
   return fields.length === 0 ? undefined : (checkSuspended(observed) ?? toHubOutdated(fields.join(', ')))
 }
 
@@ -180,15 +180,15 @@ function checkAugmentation({ campaign, model }: Observation): Situation | undefi
   return mismatch === undefined ? undefined : toFailed({ reason: 'DataMismatch', message: mismatch })
 }
 
+/** The hub's failures that have advice of their own. */
+const OWN_REASONS = ['VersionNotFound', 'BaseReplaced', 'SumOverflow'] as const
+
 function checkHubFailure({ hub }: Observation): Situation | undefined {
   if (hub.kind !== 'known' || hub.state.failureReason === '') return undefined
   const { failureReason, failureMessage } = hub.state
   if (failureReason !== 'MergeDiverged')
     return toFailed({
-      reason:
-        failureReason === 'VersionNotFound' || failureReason === 'BaseReplaced'
-          ? failureReason
-          : 'TrainingNotPossible',
+      reason: OWN_REASONS.find((reason) => reason === failureReason) ?? 'TrainingNotPossible',
       message: failureMessage,
     })
   return toFailed({

@@ -85,6 +85,14 @@ export const PROGRESS = {
       DESCRIBE_CAMPAIGN,
     ),
   },
+  SumOverflow: {
+    conditions: { Failed: 'Warning' },
+    advice: critical(
+      "The sum of the nodes' histograms does not fit into 32-bit integers.",
+      'Create another FederatedRound with fewer nodes per round, or with fewer rows on the nodes.',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
   DiskFull: {
     conditions: { ControllersAvailable: 'Warning', Progressing: 'Warning' },
     message: (round: number, cause: string) =>

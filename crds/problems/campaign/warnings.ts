@@ -36,6 +36,16 @@ export const WARNINGS = {
       DESCRIBE_CAMPAIGN,
     ),
   },
+  MembersChanged: {
+    conditions: { UpdatesHidden: 'Warning' },
+    message: (round: number) =>
+      `round ${round} summed the masked histograms of other nodes than the round before, so the hub can estimate those of a node that joined or left from the difference`,
+    advice: warning(
+      'Masks hide the histograms of a node only while its group keeps the same members.',
+      'To keep the members, set spec.completion.minUpdates to the number of nodes, and remove spec.participants.perRound. Sums that were sent cannot be taken back.',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
   RowsNotIndependent: {
     conditions: { GuaranteeApplies: 'Warning' },
     advice: warning(

@@ -86,6 +86,10 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
   EvaluationRefused: warning('The hub rejected invalid metrics.', "Check the node's data.", POD_LOG),
   TaskNotSupported: OUTDATED_POD,
   TrainerNotSupported: OUTDATED_POD,
+  TreesNotSupported: {
+    ...OUTDATED_POD,
+    cause: 'The pod runs release 0.4.0 or older, which cannot grow trees.',
+  },
   ProtectionNotSupported: {
     ...OUTDATED_POD,
     cause: "The pod or its edge controller lacks the campaign's clipping or privacy settings.",

@@ -1,9 +1,10 @@
-// Writes the masked form of a Float32 update, one slice at a time. The same inputs give the same bytes.
+// Writes the masked form of an update of float32 or int32 values, one slice at a time. The same inputs give the same bytes.
 import { type FileHandle, open } from 'node:fs/promises'
 
+import { Checksum, type MaskEncoding } from '#federation/privacy/masking/integers.ts'
 import { applyMasks, type Mask } from '#federation/privacy/masking/masks.ts'
 import { MaskingError } from '#federation/privacy/masking/messages.ts'
-import { type Encoding, Quantizer, sumSquares } from '#federation/privacy/masking/quantize.ts'
+import { Quantizer, sumSquares } from '#federation/privacy/masking/quantize.ts'
 import { RunningDigest } from '#util/digest.ts'
 import { ignoreMissing } from '#util/files/disk-errors.ts'
 
@@ -14,7 +15,7 @@ export interface MaskJob {
   readonly update: Pick<FinishedUpdate, 'digest' | 'size' | 'samples'>
   readonly source: string
   readonly target: string
-  readonly encoding: Encoding
+  readonly encoding: MaskEncoding
   readonly masks: readonly Mask[]
   readonly roundingKey: Uint8Array
 }
@@ -33,7 +34,11 @@ export async function writeMaskedUpdate(
   const norm = source && (await measure(source, update, signal))
   if (!source || norm === undefined) throw new MaskingError('the update that the keys were made for is lost')
   const length = update.size / 4
-  const quantizer = new Quantizer(encoding, { samples: update.samples, length, norm, roundingKey })
+  const { samples } = update
+  const encoder =
+    encoding === 'Int32'
+      ? passIntegers(samples)
+      : new Quantizer(encoding, { samples, length, norm, roundingKey })
   await using target = await open(job.target, 'w')
   const digest = new RunningDigest()
   const append = async (words: Int32Array) => {
@@ -41,9 +46,21 @@ export async function writeMaskedUpdate(
     digest.push(toBytes(words))
     await target.writeFile(toBytes(words))
   }
-  for await (const values of readSlices(source, length, signal)) await append(quantizer.next(values))
-  await append(quantizer.getTrailer())
+  for await (const values of readSlices(source, length, signal)) await append(encoder.next(values))
+  await append(encoder.getTrailer())
   return { digest: digest.value(), size: digest.size }
+}
+
+function passIntegers(samples: number): Pick<Quantizer, 'next' | 'getTrailer'> {
+  const checksum = new Checksum()
+  return {
+    next: ({ buffer, byteOffset, length }) => {
+      const words = new Int32Array(buffer, byteOffset, length)
+      checksum.push(words)
+      return words
+    },
+    getTrailer: () => checksum.getTrailer(samples),
+  }
 }
 
 /** Returns the norm, or undefined if the file is another update. Two updates under one mask reveal their difference. */

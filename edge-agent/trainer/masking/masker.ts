@@ -1,8 +1,8 @@
 // Delivers a pod's updates under secure aggregation. It follows the hub's masking task independently of the pod's work,
 // because a group outlives attempts. The plain update stays in the outbox, and only its masked form is uploaded.
+import { getMaskEncoding } from '#federation/privacy/masking/integers.ts'
 import { MaskingError } from '#federation/privacy/masking/messages.ts'
-import { getEncoding } from '#federation/privacy/masking/quantize.ts'
-import type { Protection } from '#federation/privacy/settings.ts'
+import { getMasking, type Protection } from '#federation/privacy/settings.ts'
 import type { Assignment, MaskTask, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
 import { toTrainingFailure, TrainingFailure } from '#federation/wire/training-failures.ts'
 import { uploadUpdate } from '#federation/wire/transfer/upload.ts'
@@ -27,13 +27,13 @@ type Delivery = Pick<SendContext, 'campaign' | 'node' | 'http' | 'outbox' | 'sta
 /** Returns undefined without secure aggregation. */
 export async function openMasker(options: MaskingOptions, delivery: Delivery): Promise<Masker | undefined> {
   const { workFolder, protection, operatorKey } = options
-  if (!protection?.secureAggregation) return undefined
+  const { minMembers } = getMasking(protection) ?? {}
+  if (!protection || minMembers === undefined) return undefined
   if (operatorKey === undefined) throw new Error("secure aggregation needs the operator's public key")
   const identitySecret = await readIdentitySecret(workFolder)
   const store = new SessionStore(workFolder)
   await store.open()
-  const { minMembers } = protection.secureAggregation
-  const encoding = getEncoding(protection)
+  const encoding = getMaskEncoding(protection)
   return new Masker({ ...delivery, identitySecret, operatorKey, minMembers, encoding, store })
 }
 

@@ -6,6 +6,7 @@
 import { rm } from 'node:fs/promises'
 
 import { checkGroup, getGroupId, hasEntry, type Scope } from '#federation/privacy/masking/group.ts'
+import type { MaskEncoding } from '#federation/privacy/masking/integers.ts'
 import { fromText } from '#federation/privacy/masking/keys.ts'
 import {
   answerUnmasking,
@@ -15,7 +16,6 @@ import {
   openShares,
 } from '#federation/privacy/masking/member.ts'
 import { Group, MaskingError, type Share } from '#federation/privacy/masking/messages.ts'
-import type { Encoding } from '#federation/privacy/masking/quantize.ts'
 import type { MaskTask, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
 import { computeFileDigest } from '#util/digest.ts'
 import { retryOnFullDisk } from '#util/files/reclaim-space.ts'
@@ -30,7 +30,7 @@ export interface StepContext {
   readonly identitySecret: string
   readonly operatorKey: string
   readonly minMembers: number
-  readonly encoding: Encoding
+  readonly encoding: MaskEncoding
   readonly store: SessionStore
   readonly outbox: Pick<Outbox, 'path'>
 }

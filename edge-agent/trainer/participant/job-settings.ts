@@ -29,10 +29,13 @@ export function getContainerSettings(
 }
 
 export function getTrainSettings(
-  { round, transfer, measureInitialLoss }: TrainAssignment,
+  { round, transfer, measureInitialLoss, sumLength }: TrainAssignment,
   { epochs, learningRate, seed }: LocalTraining,
   node: string,
-): Pick<TrainJob, 'round' | 'epochs' | 'learningRate' | 'seed' | 'measureInitialLoss' | 'encoding'> {
+): Pick<
+  TrainJob,
+  'round' | 'epochs' | 'learningRate' | 'seed' | 'measureInitialLoss' | 'encoding' | 'sumLength'
+> {
   return {
     round,
     epochs,
@@ -40,5 +43,6 @@ export function getTrainSettings(
     measureInitialLoss,
     seed: roundSeed(seed, round, node),
     encoding: { transfer, seed: roundingSeed(seed, round, node) },
+    ...(sumLength !== undefined && { sumLength }),
   }
 }

@@ -1,21 +1,19 @@
-// The seam through which a pod with `privacy` works and communicates. It wraps the four places where something enters
-// or leaves: the stream, the execution of an assignment, the trainer's results, and the log.
+// The seam through which a pod with `privacy` works and communicates. It wraps three of the places where something
+// enters or leaves: the execution of an assignment, the trainer's results, and the log. guard-stream.ts has the fourth.
 import type { Logger } from 'pino'
 
 import { newNoiseKey } from '#federation/privacy/noise.ts'
-import { type Protection, serializeProtection } from '#federation/privacy/settings.ts'
-import type { Assignment, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
+import type { Protection } from '#federation/privacy/settings.ts'
+import type { ParticipantMessage } from '#federation/wire/generated/tributary.ts'
 import { toTrainingFailure, TrainingFailure } from '#federation/wire/training-failures.ts'
-import { computeDigest } from '#util/digest.ts'
 import { describeDataFreeError } from '#util/redact-errors.ts'
 
 import type { ModelFiles, RowsJob, SplitSizes, Trainer } from '../jobs.ts'
 import type { Outbox } from '../outbox/outbox.ts'
 import { type GraphWork, workKey } from '../participant/assignments.ts'
 import type { ExecuteWork } from '../participant/participant.ts'
-import type { UplinkListener } from '../uplink/uplink.ts'
 import { checkWork, rejectAssignment } from './check-work.ts'
-import { discloseFailure, discloseMessage, discloseTraining, restrictLog } from './disclosure.ts'
+import { discloseFailure, discloseTraining, restrictLog } from './disclosure.ts'
 import { openLocalLog } from './local-log.ts'
 import { Releases } from './releases.ts'
 
@@ -25,8 +23,6 @@ interface PodOptions {
   readonly trainerFolder?: string | undefined
   readonly log: Logger
 }
-
-const UNCONFIRMED = "the hub or edge controller has not confirmed the pod's privacy settings; upgrade it"
 
 export class PodPrivacy {
   /** Replaces the pod's log. */
@@ -45,29 +41,6 @@ export class PodPrivacy {
     this.localLog = openLocalLog(workFolder, this.log)
     this.#protection = protection
     this.#releases = isRows ? new Releases(workFolder, campaign) : undefined
-  }
-
-  /** Announces the settings, accepts no work from a parent that has not confirmed them, and filters what is sent. */
-  guardStream(listener: UplinkListener): UplinkListener {
-    const announced = serializeProtection(this.#protection)
-    const digest = computeDigest(Buffer.from(announced))
-    let send: (message: ParticipantMessage) => void = () => {}
-    return {
-      ...listener,
-      hello: () => ({ ...listener.hello(), protection: announced }),
-      attachStream: (write) => {
-        send = (message) => {
-          const disclosed = discloseMessage(message, this.#protection)
-          if (disclosed) write(disclosed)
-        }
-        listener.attachStream(send)
-      },
-      admit: (assignment) => {
-        if (assignment.protectionDigest !== digest) return toHarmless(assignment, send)
-        // A resent update has no mask.
-        return this.#protection.secureAggregation ? { ...assignment, wanted: undefined } : assignment
-      },
-    }
   }
 
   /**
@@ -138,14 +111,6 @@ export class PodPrivacy {
     if (!sizes) throw new Error('unreachable: the engine ignored the Rows guarantee')
     await this.#releases.pinSizes(sizes)
   }
-}
-
-/** Keeps only what makes the pod send nothing, and says why work is not done. */
-function toHarmless({ kind }: Assignment, send: (message: ParticipantMessage) => void): Assignment {
-  if (!kind || kind.$case === 'idle' || kind.$case === 'finished' || kind.$case === 'parent') return { kind }
-  const { reason, message } = rejectAssignment(UNCONFIRMED)
-  send({ kind: { $case: 'failure', value: { round: kind.value.round, reason, message } } })
-  return { kind: { $case: 'idle', value: { reason: 'SettingsNotConfirmed' } } }
 }
 
 function withTraining(work: GraphWork, changes: Partial<GraphWork['value']['training']>): GraphWork {

@@ -16,9 +16,17 @@ export function buildCampaignResults(
   campaign: Campaign,
 ): Pick<
   CampaignState,
-  'initial' | 'best' | 'bestBy' | 'heldOutChangedIn' | 'divergence' | 'outliers' | 'statistics' | 'uncounted'
+  | 'initial'
+  | 'best'
+  | 'bestBy'
+  | 'heldOutChangedIn'
+  | 'divergence'
+  | 'outliers'
+  | 'statistics'
+  | 'uncounted'
+  | 'membersChangedIn'
 > {
-  const { initial, statistics, heldOutChangedIn, divergence, participation } =
+  const { initial, statistics, heldOutChangedIn, divergence, participation, members } =
     findNewestResults(campaign) ?? {}
   const best = findBestRound(campaign)
   const finite = divergence?.lastFinite
@@ -34,6 +42,7 @@ export function buildCampaignResults(
     outliers: listOutliers(campaign),
     statistics,
     uncounted: participation?.uncounted,
+    membersChangedIn: members?.changedIn,
   }
 }
 

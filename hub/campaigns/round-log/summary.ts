@@ -5,7 +5,7 @@ import { toRoundSummary } from '#crds/round-summary/summary.ts'
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
-import { getProtection } from '#federation/coordinator/plan/protection.ts'
+import { getPlannedMasking } from '#federation/coordinator/plan/protection.ts'
 import type { SumRecord } from '#federation/coordinator/store/records.ts'
 import { decodeDetails, getSummary } from '#federation/coordinator/summary/finished-rounds.ts'
 import type { EvaluationDetails } from '#federation/wire/generated/tributary.ts'
@@ -60,7 +60,7 @@ function measureCost(campaign: Campaign, round: Round, previous: LoggedRound | u
 /** An upload is stored under the round that it was trained from, which is an earlier one if it was late. */
 function sumUploads({ rounds, plan }: Campaign, number: number): number {
   // The hub computes a group's sum itself, from one upload of the same size for each member.
-  const isMasked = getProtection(plan).secureAggregation !== undefined
+  const isMasked = getPlannedMasking(plan) !== undefined
   const measureSum = ({ size, members }: SumRecord): number => (isMasked ? size * members.length : size)
   return [...rounds.values()]
     .flatMap(({ number: trainedFrom, updates, sums }) => {

@@ -8,6 +8,7 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { pickSumLength } from '#federation/coordinator/campaign/codec.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getSettledRound } from '#federation/coordinator/placement.ts'
 import type { StartRecord } from '#federation/coordinator/store/records.ts'
@@ -90,6 +91,7 @@ function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<
     failed,
     bestRound,
     clippingNorm,
+    ...pickSumLength(round.attempt),
     ...(hasEnough(round) && { hasEnough: true }),
   }
 }

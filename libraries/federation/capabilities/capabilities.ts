@@ -16,6 +16,7 @@ const NO_ROLLOUTS = 'does not support spec.rollout: upgrade it; no version is pu
 const NO_THREADS = 'does not support spec.serving.threads: upgrade it'
 const NO_TASKS = "the training pod's release cannot run Evaluation or Statistics tasks"
 const NO_TRAINER = "the training pod's release cannot run a container trainer"
+const NO_TREES = "the training pod's release cannot grow trees"
 const NO_PRIVACY = "the training pod has not announced the campaign's privacy settings, so it gets no work"
 
 export const CAPABILITIES = {
@@ -247,6 +248,17 @@ export const CAPABILITIES = {
     feature: "A data set's `where`; `values`, `scale` and `offset` in its `columns`; `groupBy` with `labels`",
     operator: 'It **ignores the new fields**, or the nodes hold out single files.',
     pod: 'The node fails with `DatasetUnreadable`, and a site refuses the campaign.',
+  },
+  trees: {
+    since: '0.5.0',
+    feature: '`trainer.type: Trees`',
+    hub: flag('CampaignState', 'supportsTrees', CAMPAIGN_WAITS),
+    controller: flag('AggregatorHello', 'supportsTrees', bypassesZone('TreesNotSupported', 'add histograms')),
+    pod: {
+      ...flag('ParticipantHello', 'growsTrees', failsNode('TreesNotSupported', NO_TREES)),
+      without:
+        'With masks, it exits with a message that names the key `maskedSums`. Otherwise the node fails with `TreesNotSupported`.',
+    },
   },
 } satisfies Record<string, Row>
 

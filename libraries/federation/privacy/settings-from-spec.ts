@@ -4,7 +4,13 @@
 import { hasCorrection, NEWEST_REVISION } from '../revision.ts'
 import { calibrateNodes, calibrateRows, type Calibration, type Target } from './calibration.ts'
 import type { Mechanism } from './mechanism.ts'
-import { getSampling, Protection, type Guarantee, type SecureAggregation } from './settings.ts'
+import {
+  getSampling,
+  MIN_GROUP_MEMBERS,
+  Protection,
+  type Guarantee,
+  type SecureAggregation,
+} from './settings.ts'
 
 interface GuaranteeSpec extends Target {
   readonly type: Guarantee['type']
@@ -31,11 +37,29 @@ export interface ProtectedSpec {
     | { readonly batchSize: number; readonly epochs: number; readonly seed: number }
     | undefined
   readonly evaluation: { readonly holdoutFraction: number; readonly split: string }
+  readonly trainer?:
+    | {
+        readonly type: string
+        readonly trees?: { readonly histograms: string; readonly minMembers: number } | undefined
+      }
+    | undefined
   readonly until?: { readonly metric: string } | undefined
 }
 
-export function isProtected({ aggregation, privacy }: ProtectedSpec): boolean {
-  return (aggregation.clipping ?? aggregation.maxSamples ?? privacy) !== undefined
+export function isProtected(spec: ProtectedSpec): boolean {
+  const { aggregation, privacy } = spec
+  return (aggregation.clipping ?? aggregation.maxSamples ?? privacy ?? getMaskedSums(spec)) !== undefined
+}
+
+/** Like `getMasking` of the resolved settings, but it needs no calibration and never throws. */
+export function getSpecMasking(spec: ProtectedSpec): { readonly minMembers: number } | undefined {
+  return spec.privacy?.secureAggregation ?? getMaskedSums(spec)
+}
+
+/** Histograms are masked unless the spec says otherwise, also if it has no `trainer.trees`. */
+function getMaskedSums({ trainer }: ProtectedSpec): Protection['maskedSums'] {
+  if (trainer?.type !== 'Trees' || trainer.trees?.histograms === 'Plain') return undefined
+  return { minMembers: trainer.trees?.minMembers ?? MIN_GROUP_MEMBERS }
 }
 
 /**
@@ -46,11 +70,13 @@ export function resolveProtection(spec: ProtectedSpec, revision = NEWEST_REVISIO
   if (!isProtected(spec)) return undefined
   const { clipping, maxSamples } = spec.aggregation
   const { guarantee, secureAggregation } = spec.privacy ?? {}
+  const maskedSums = getMaskedSums(spec)
   return Protection.parse({
     ...(clipping && { clipping: { type: clipping.type, ...clipping.adaptive, ...clipping.fixed } }),
     ...(maxSamples !== undefined && { maxSamples }),
     ...(guarantee && { guarantee: resolveGuarantee(spec, guarantee, revision) }),
     ...(secureAggregation && { secureAggregation }),
+    ...(maskedSums && { maskedSums }),
   })
 }
 

@@ -29,6 +29,8 @@ export const CLIPPINGS = {
   },
 }
 
+/** In a group of two, each member could subtract its own update from the sum. */
+export const MIN_GROUP_MEMBERS = 3
 export const MAX_GROUP_MEMBERS = 32
 
 export const BOUNDS = {
@@ -42,7 +44,7 @@ export const BOUNDS = {
   }),
   maxRounds: z.int().min(1).max(10000),
   minRows: z.int().min(2).max(1e9),
-  minMembers: z.int().min(3).max(MAX_GROUP_MEMBERS),
+  minMembers: z.int().min(MIN_GROUP_MEMBERS).max(MAX_GROUP_MEMBERS),
 }
 
 const Clipping = z.discriminatedUnion('type', [

@@ -1,10 +1,10 @@
 // The parts of a status that describe clipping, the guarantee and secure aggregation. Pure.
 import { MAX_GROUPS, type GuaranteeStatus, type PrivacyStatus } from '#crds/federated-round/privacy-status.ts'
-import type { Reason } from '#crds/problems/problems.ts'
+import { campaignProblem, type Reason } from '#crds/problems/problems.ts'
 import { epsilonOf } from '#federation/privacy/accountant.ts'
 import { campaignCurve } from '#federation/privacy/mechanism.ts'
 import type { Guarantee } from '#federation/privacy/settings.ts'
-import { resolveProtection, toMechanism } from '#federation/privacy/settings-from-spec.ts'
+import { getSpecMasking, resolveProtection, toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import type { GroupState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { getRevision } from '../hub-support.ts'
@@ -17,15 +17,16 @@ import type { Observation } from '../types.ts'
 /** Claims nothing for a campaign that the hub does not run with the settings of its spec. */
 export function buildPrivacyStatus(observed: Observation): { privacy?: PrivacyStatus } {
   const { campaign, hub } = observed
-  if (!campaign.spec.privacy || hub.kind !== 'known' || !hub.state.supportsProtection) return {}
+  const masking = getSpecMasking(campaign.spec)
+  if (!(campaign.spec.privacy ?? masking) || hub.kind !== 'known' || !hub.state.supportsProtection) return {}
   if (findSettingsConflict(observed) !== undefined) return {}
-  const { guarantee, secureAggregation } = resolveProtection(campaign.spec, getRevision(observed)) ?? {}
+  const { guarantee } = resolveProtection(campaign.spec, getRevision(observed)) ?? {}
   const { current } = hub.state
   const { groups = [], ready = 0 } = current?.masking ?? {}
   return {
     privacy: {
       ...(guarantee && { guarantee: buildGuaranteeStatus(guarantee, current) }),
-      ...(secureAggregation && {
+      ...(masking && {
         secureAggregation: { groups: groups.slice(-MAX_GROUPS).map(toGroup), ungrouped: ready },
       }),
     },
@@ -62,7 +63,12 @@ export function checkNoiseLevel(observed: Observation): { reason: Reason; messag
 }
 
 export function checkGroups(observed: Observation): { reason: Reason; message: string } | undefined {
-  const { spec } = observed.campaign
+  const {
+    campaign: { spec },
+    hub,
+  } = observed
+  const changedIn = hub.kind === 'known' ? hub.state.membersChangedIn : undefined
+  if (changedIn !== undefined) return campaignProblem('MembersChanged', changedIn)
   const message = spec.privacy && checkChangingGroups(spec, getPool(observed).length)
   return message === undefined ? undefined : { reason: 'GroupsChange', message }
 }

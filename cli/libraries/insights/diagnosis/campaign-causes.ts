@@ -4,6 +4,7 @@ import { type Advice, critical } from '#crds/problems/advice.ts'
 import { LIST_NODES } from '#crds/problems/commands.ts'
 import type { ProblemDetails } from '#crds/problems/details.ts'
 import { parseCampaignDetails, parseParticipantDetails } from '#crds/problems/released-messages.ts'
+import { getSpecMasking } from '#federation/privacy/settings-from-spec.ts'
 import type { Finding } from '../finding.ts'
 import { isShortageReason } from '../participation.ts'
 import type { Campaign, Profile } from '../snapshot.ts'
@@ -35,6 +36,12 @@ const NOT_MERGEABLE = critical(
 const GROUP_TOO_LARGE = critical(
   'Too few nodes can train for one group of secure aggregation.',
   'Add nodes, or recreate the campaign with a lower spec.privacy.secureAggregation.minMembers (at least 3) and minUpdates.',
+  LIST_NODES,
+)
+
+const TOO_FEW_FOR_MASKS = critical(
+  'Too few nodes can train for one group that masks its histograms.',
+  'Add nodes, or recreate the campaign with a lower spec.trainer.trees.minMembers (at least 3) and minUpdates. Two nodes need spec.trainer.trees.histograms Plain, which shows their histograms to the hub.',
   LIST_NODES,
 )
 
@@ -88,7 +95,7 @@ export function refineAdvice(problem: Problem, subject: Case): Problem {
   })
   if (TOO_FEW_UPDATES.includes(reason) && hasQuorum(problem)) return replace(NOT_MERGEABLE)
   if (reason === 'NotEnoughNodes' && isBelowGroup(matchingNodes ?? 0, subject.campaign))
-    return replace(GROUP_TOO_LARGE)
+    return replace(subject.campaign.spec.privacy ? GROUP_TOO_LARGE : TOO_FEW_FOR_MASKS)
   if (matchingNodes !== 0 || !subject.campaign.spec.participants.nodeSelector) return problem
   return listProfiles(subject).some(({ status }) => status?.matchedNodes)
     ? replace(SELECTOR_TOO_NARROW)
@@ -97,7 +104,7 @@ export function refineAdvice(problem: Problem, subject: Case): Problem {
 
 /** Lowering minUpdates does not help then, because it cannot go below minMembers. */
 function isBelowGroup(matching: number, { spec }: Campaign): boolean {
-  return matching > 0 && matching < (spec.privacy?.secureAggregation?.minMembers ?? 0)
+  return matching > 0 && matching < (getSpecMasking(spec)?.minMembers ?? 0)
 }
 
 /** Offline nodes and unreadable data hit every campaign of a profile, so they are reported once, for the profile. */

@@ -3,7 +3,7 @@
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
-import { isPrivate } from '#federation/coordinator/plan/protection.ts'
+import { getPlannedMasking, isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { isMeasuredLoss } from '#federation/coordinator/plan/measured-loss.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import type { CampaignNode } from '#federation/wire/node-pages.ts'
@@ -49,7 +49,8 @@ export class NodeResults {
   #findUpdate(node: string): CampaignNode['update'] {
     const found = this.rounds.find(({ updates }) => updates.has(node))
     const update = found?.updates.get(node)
-    if (!found || !update) return undefined
+    // Under masks, only the total of a group's samples is known.
+    if (!found || !update || getPlannedMasking(this.#campaign.plan)) return undefined
     const { samples, loss } = update
     const isShown = samples >= this.#minimumSamples && isMeasuredLoss(this.#campaign.plan, loss)
     return { round: found.number, samples, ...(isShown && { loss: round(loss) }) }

@@ -8,9 +8,50 @@ import type { UploadCodec } from '#federation/codecs/configuration.ts'
 import { EncodingError } from '#federation/codecs/errors.ts'
 import { updateLayout, type Layout } from '#federation/codecs/layout.ts'
 import { openFile } from '#federation/codecs/source.ts'
-import type { StartRecord } from '../store/records.ts'
+import type { AttemptRecord, StartRecord } from '../store/records.ts'
+import type { Campaign } from './campaign.ts'
+import type { Round } from './round.ts'
 
 const SLICE = 64 * 1024
+
+/** What an upload is checked against. */
+export interface UpdateFormat extends Pick<UpdateCodec, 'validateSize' | 'sumBytes' | 'checkFile'> {
+  readonly type: UploadCodec['type'] | 'Int32'
+}
+
+/** A round that sums integers declares their number. Every word is valid, so only the size is checked. */
+export function getUpdateFormat(campaign: Campaign, { attempt }: Pick<Round, 'attempt'>): UpdateFormat {
+  const { sumLength } = attempt
+  if (sumLength === undefined) return campaign.codec
+  const sumBytes = sumLength * Int32Array.BYTES_PER_ELEMENT
+  return {
+    type: 'Int32',
+    sumBytes,
+    validateSize: (bytes) =>
+      bytes === sumBytes
+        ? undefined
+        : `the update has ${bytes} bytes; the round sums ${sumLength} integers, which take ${sumBytes}`,
+    checkFile: async () => Promise.resolve(undefined),
+  }
+}
+
+/** The size of a masked update without its trailer, and of a group's sum. */
+export function getMaskedBytes({ sumLength, base }: AttemptRecord): number {
+  return sumLength === undefined ? base.size : sumLength * Int32Array.BYTES_PER_ELEMENT
+}
+
+/** The length for the round that is open or comes next. Undefined unless the campaign sums integers. */
+export function getNewestSumLength({
+  start,
+  current,
+}: Pick<Campaign, 'start' | 'current'>): number | undefined {
+  return current?.result?.nextSumLength ?? current?.attempt.sumLength ?? start?.sumLength
+}
+
+/** Leaves the key out of the records and messages of other campaigns. */
+export function pickSumLength({ sumLength }: Pick<AttemptRecord, 'sumLength'>): { sumLength?: number } {
+  return sumLength === undefined ? {} : { sumLength }
+}
 
 export class UpdateCodec {
   readonly type: UploadCodec['type']

@@ -10,7 +10,9 @@ export function getReserveBytes({ current, strategy, plan, hubRules }: Campaign)
   const merged = hubRules ? 2 : 2 + strategy.serverState.length
   const written = DELTA_OVERHEAD[parseTransfer(plan.training).download.type]
   const offered = hubRules ? Math.min(1, written) : written
-  return RECORDS_RESERVE_BYTES + (merged + offered) * (current?.attempt.base.size ?? 0)
+  // A zone's or a group's sum of integers is usually far larger than the parameters.
+  const sumBytes = (current?.attempt.sumLength ?? 0) * Int32Array.BYTES_PER_ELEMENT
+  return RECORDS_RESERVE_BYTES + (merged + offered) * (current?.attempt.base.size ?? 0) + sumBytes
 }
 
 /** Extra space per merge for the delta, the quantized parameters and their error, in parameter-file sizes. */

@@ -1,5 +1,5 @@
 // Under secure aggregation an update counts only with its group. This tells the round whom it can still wait for.
-import { getProtection } from '../plan/protection.ts'
+import { getPlannedMasking } from '../plan/protection.ts'
 import type { ReadyNode } from '../store/groups.ts'
 import type { Campaign } from './campaign.ts'
 import type { RoundFacts } from './decide.ts'
@@ -26,7 +26,7 @@ function listUnexplained(round: Round): string[] {
 }
 
 export function withGroups(facts: RoundFacts, campaign: Campaign, round: Round): RoundFacts {
-  const settings = getProtection(campaign.plan).secureAggregation
+  const settings = getPlannedMasking(campaign.plan)
   if (!settings || round.commit) return facts
   const open = round.groups.all().filter(({ isOpen }) => isOpen)
   if (open.length === 0 && facts.accepted.size >= (facts.enoughUpdates ?? Infinity)) return facts

@@ -6,6 +6,7 @@ import { withReleasedSplit } from '../plan/plan.ts'
 import { withLimits } from '../plan/trainer-limits.ts'
 import type { StartRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
+import { pickSumLength } from './codec.ts'
 import type { Round } from './round.ts'
 
 export function describeTraining(
@@ -29,6 +30,7 @@ export function describeTraining(
     bestRound: round.attempt.bestRound,
     ...(hasEarlierUpdate(campaign, round, node) && { hasContributed: true }),
     ...getKeptParameters(campaign, start),
+    ...pickSumLength(round.attempt),
   }
 }
 

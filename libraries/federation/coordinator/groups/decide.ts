@@ -40,6 +40,8 @@ export interface AwaitedNode {
 export interface MaskingFacts {
   readonly minMembers: number
   readonly maxMembers: number
+  /** Whether the same nodes form the same groups in every round, whatever their order of arrival. */
+  readonly keepsGroups?: boolean
   readonly minimumUpdates: number
   readonly enoughUpdates?: number | undefined
   /** Updates in groups that are summed or unmasking. */
@@ -101,7 +103,8 @@ export function decideMasking(facts: MaskingFacts, nowMs: number): MaskingDecisi
   const formsAtMs = getFormingTime(facts, possible)
   if (nowMs >= formsAtMs) {
     const nodes = facts.ready.map(({ node }) => node)
-    return { act: 'form', groups: partition(nodes, facts) }
+    const seated = nodes.slice(0, countSeats(nodes.length, facts))
+    return { act: 'form', groups: partition(facts.keepsGroups ? seated.sort() : seated, facts) }
   }
   const times = outlooks.map(({ wakeAtMs }) => wakeAtMs)
   return { act: 'wait', wakeAtMs: times.reduce((a, b) => Math.min(a, b), formsAtMs) }

@@ -20,6 +20,7 @@ export function getMaskingFacts(
   return {
     ...given,
     maxMembers: MAX_GROUP_MEMBERS,
+    keepsGroups: round.attempt.sumLength !== undefined,
     minimumUpdates,
     enoughUpdates,
     secured: secured.reduce((sum, { nodes }) => sum + nodes.length, 0),

@@ -5,7 +5,7 @@ import { getGroupId, getThreshold } from '#federation/privacy/masking/group.ts'
 import { wakeAfter } from '#util/clock.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
-import { getProtection } from '../plan/protection.ts'
+import { getPlannedMasking } from '../plan/protection.ts'
 import type { StoredGroup } from '../store/groups.ts'
 import { decideMasking, type MaskingDecision } from './decide.ts'
 import { getMaskingFacts } from './facts.ts'
@@ -40,7 +40,7 @@ export class GroupRunner {
 
   /** Does all work that is due. Call it in every reconcile pass, and between a commit and its merge. */
   async reconcile(campaign: Campaign): Promise<void> {
-    const { minMembers } = getProtection(campaign.plan).secureAggregation ?? {}
+    const { minMembers } = getPlannedMasking(campaign.plan) ?? {}
     const round = campaign.current
     if (minMembers === undefined || !round || round.result) return
     if (findMaskedRound(campaign)) await this.#advance(campaign, round, minMembers)

@@ -6,7 +6,7 @@ import { formatList } from '#util/text/shorten.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { listReady, listUngrouped } from '../campaign/grouped-nodes.ts'
 import type { Round } from '../campaign/round.ts'
-import { getProtection } from '../plan/protection.ts'
+import { getPlannedMasking } from '../plan/protection.ts'
 import type { StoredGroup } from '../store/groups.ts'
 import { countSeats } from './decide.ts'
 import { getCertificate } from './tasks.ts'
@@ -15,7 +15,7 @@ const MAX_GROUPS = 32
 const MAX_NAMES = 3
 
 export function describeMasking(campaign: Campaign, round: Round): MaskingState | undefined {
-  const settings = getProtection(campaign.plan).secureAggregation
+  const settings = getPlannedMasking(campaign.plan)
   if (!settings) return undefined
   const all = round.groups.all()
   const groups = all.slice(-MAX_GROUPS).map(({ record: { state, group, clampedValues }, nodes }) => ({

@@ -5,12 +5,12 @@ import { memoize } from '#util/memoize.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import type { CheckedCampaignPlan } from '../plan/plan.ts'
-import { getProtection } from '../plan/protection.ts'
+import { getPlannedMasking } from '../plan/protection.ts'
 import type { StoredGroup } from '../store/groups.ts'
 
 /** The round whose groups take responses. They do so during a pause and between attempts, too. */
 export function findMaskedRound({ plan, current, failure }: Campaign): Round | undefined {
-  const isMasked = getProtection(plan).secureAggregation !== undefined
+  const isMasked = getPlannedMasking(plan) !== undefined
   return isMasked && !plan.finished && !failure && !current?.commit ? current : undefined
 }
 

@@ -2,21 +2,23 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { getThreshold } from '#federation/privacy/masking/group.ts'
+import { getMaskEncoding } from '#federation/privacy/masking/integers.ts'
 import type { Mask } from '#federation/privacy/masking/masks.ts'
-import { getEncoding } from '#federation/privacy/masking/quantize.ts'
 import { recoverMasks } from '#federation/privacy/masking/unmask.ts'
 import type { WallClock } from '#util/clock.ts'
 import { fsyncPath } from '#util/files/durable.ts'
 import { makeDirectory, temporaryPath } from '#util/files/records.ts'
 import type { Campaign } from '../campaign/campaign.ts'
+import { getMaskedBytes } from '../campaign/codec.ts'
 import type { Round } from '../campaign/round.ts'
 import { sumKey } from '../campaign/sum-members.ts'
 import { updateFilePath } from '../campaign/update-files.ts'
+import { IntegerOverflowError, SUM_OVERFLOW } from '../merging/integer-sum.ts'
 import { getProtection } from '../plan/protection.ts'
 import type { GroupRecord, StoredGroup } from '../store/groups.ts'
 import type { SumRecord } from '../store/records.ts'
 import { runSum } from './sum-thread.ts'
-import type { GroupSum, SumJob } from './sum.ts'
+import { type GroupSum, type SumJob, WRAPPED } from './sum.ts'
 
 export interface GroupInRound {
   readonly campaign: Campaign
@@ -67,6 +69,7 @@ async function addSum(
   const temporary = temporaryPath(join(directory, 'sum'))
   try {
     const sum = await runSum(buildJob(target, masks, temporary), threadEntry, campaign.signal)
+    if (sum === WRAPPED) await failOnOverflow(target)
     if (typeof sum === 'string') return { state: 'Rejected', problem: `the sum is implausible: ${sum}` }
     await campaign.locked(async () => {
       await round.addSum(buildRecord(target, sum, clock.now()))
@@ -85,12 +88,19 @@ async function addSum(
   }
 }
 
+/** As without masks, the campaign fails, because the same nodes would overflow again. */
+async function failOnOverflow({ campaign, round }: GroupInRound): Promise<void> {
+  const { message } = new IntegerOverflowError(round.number)
+  await campaign.locked(async () => campaign.saveFailure({ reason: SUM_OVERFLOW, message }))
+  campaign.changed()
+}
+
 function buildJob({ campaign, round, group }: GroupInRound, masks: readonly Mask[], target: string): SumJob {
   return {
     paths: group.nodes.map((node) => updateFilePath(group.memberDirectory(node), getDigest(group, node))),
     masks,
-    encoding: getEncoding(getProtection(campaign.plan)),
-    length: round.attempt.base.size / Float32Array.BYTES_PER_ELEMENT,
+    encoding: getMaskEncoding(getProtection(campaign.plan)),
+    length: getMaskedBytes(round.attempt) / Float32Array.BYTES_PER_ELEMENT,
     target,
   }
 }
@@ -107,7 +117,7 @@ function buildRecord({ round, group }: GroupInRound, sum: GroupSum, acceptedMs: 
     loss: 0,
     seconds: record.seconds?.[node],
   }))
-  const file = { digest, size: round.attempt.base.size, acceptedMs }
+  const file = { digest, size: getMaskedBytes(round.attempt), acceptedMs }
   const clipped = round.attempt.clippingNorm !== undefined && { norm }
   return { tier: TIER, epoch: 0, offer: toDigest(group), members, weight, ...file, ...clipped }
 }

@@ -8,14 +8,16 @@ import { listSums, type CommittedRound, type MergeContext } from './merging.ts'
 /** 512 KiB of each file, so that the event loop is free between the slices. */
 const SLICE = 2 ** 17
 
+/** The reason of a campaign, and of a zone, whose sum has overflowed. */
+export const SUM_OVERFLOW = 'SumOverflow'
+
 /** A retry cannot help, because the same nodes would send the same integers. */
 export class IntegerOverflowError extends RangeError {
   override name = 'IntegerOverflow'
 
-  /** @param subject the sum, as the subject of a sentence */
-  constructor(subject: string) {
+  constructor(round: number) {
     super(
-      `${subject} does not fit into 32-bit integers, because its nodes have too many rows together: train on fewer nodes or rows per round`,
+      `a sum of round ${round} does not fit into 32-bit integers, because the nodes have too many rows together: train on fewer nodes or rows`,
     )
   }
 }
@@ -43,8 +45,7 @@ export async function sumIntegers(
   const buffer = new Float32Array(Math.min(SLICE, totals.length))
   for (const path of paths) await addFile(totals, path, buffer, campaign.signal)
   const words = new Int32Array(totals)
-  for (let i = 0; i < words.length; i++)
-    if (words[i] !== totals[i]) throw new IntegerOverflowError(`the sum of round ${number}`)
+  for (let i = 0; i < words.length; i++) if (words[i] !== totals[i]) throw new IntegerOverflowError(number)
   return words
 }
 

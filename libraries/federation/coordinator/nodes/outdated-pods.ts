@@ -3,12 +3,12 @@ import { getPlanType } from '#federation/campaign-types.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
-import { isPrivate } from '../plan/protection.ts'
+import { needsHandshake } from '../plan/protection.ts'
 import { recordFailure } from './node-reports.ts'
 
 export async function failOutdatedPods(campaign: Campaign): Promise<void> {
   const { current, plan } = campaign
-  if (!current || (!getPlanType(plan).capability && !isPrivate(plan))) return
+  if (!current || (!getPlanType(plan).capability && !needsHandshake(plan))) return
   for (const node of listAwaited(current)) {
     const failure = findObstacle(campaign, node)
     if (failure) await recordFailure(campaign, node, { round: current.number, ...failure })

@@ -1,4 +1,4 @@
-// The handshake with the pods of a private campaign. A pod gets its settings from the operator and announces them. It
+// The handshake with the pods of a private or masked campaign. A pod gets its settings from the operator and announces them. It
 // gets work only if they equal the campaign's, and it works only if the assignment confirms that.
 import { clamp } from '#federation/aggregation/clipping.ts'
 import { serializeProtection, type Protection } from '#federation/privacy/settings.ts'
@@ -6,7 +6,7 @@ import { keepWarnings } from '#federation/trainer/report.ts'
 import type { Assignment, EvaluationResult, ParticipantHello } from '#federation/wire/generated/tributary.ts'
 import { computeDigest } from '#util/digest.ts'
 import { memoize } from '#util/memoize.ts'
-import { getGuarantee, getProtection, isPrivate, type ProtectedPlan } from '../plan/protection.ts'
+import { getGuarantee, getProtection, needsHandshake, type ProtectedPlan } from '../plan/protection.ts'
 
 const describe = memoize((protection: Protection) => {
   const text = serializeProtection(protection)
@@ -14,11 +14,11 @@ const describe = memoize((protection: Protection) => {
 })
 
 export function lacksProtection(plan: ProtectedPlan, { protection }: ParticipantHello): boolean {
-  return isPrivate(plan) && protection !== describe(getProtection(plan)).text
+  return needsHandshake(plan) && protection !== describe(getProtection(plan)).text
 }
 
 export function confirmProtection(plan: ProtectedPlan): Pick<Assignment, 'protectionDigest'> {
-  return isPrivate(plan) ? { protectionDigest: describe(getProtection(plan)).digest } : {}
+  return needsHandshake(plan) ? { protectionDigest: describe(getProtection(plan)).digest } : {}
 }
 
 /** Keeps only what a guarantee covers, so that nothing else is stored, forwarded or quoted in an error. */

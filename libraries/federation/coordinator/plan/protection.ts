@@ -1,8 +1,14 @@
 // Reads a plan's clipping and privacy settings, and rejects plans under which they would not hold.
 import type { StrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { createStrategy } from '#federation/aggregation/create-strategy.ts'
+import { getPlanType, type TypedPlan } from '#federation/campaign-types.ts'
 import { TransferConfiguration, type UploadCodec } from '#federation/codecs/configuration.ts'
-import type { Guarantee, NodesGuarantee, Protection } from '#federation/privacy/settings.ts'
+import {
+  getMasking,
+  type Guarantee,
+  type NodesGuarantee,
+  type Protection,
+} from '#federation/privacy/settings.ts'
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#util/memoize.ts'
 
@@ -44,8 +50,17 @@ export function isPrivate(plan: ProtectedPlan): boolean {
   return guarantee !== undefined || secureAggregation !== undefined
 }
 
-interface PlanToCheck {
-  readonly training: Training & { readonly survey?: unknown }
+export function getPlannedMasking(plan: ProtectedPlan): ReturnType<typeof getMasking> {
+  return getMasking(getProtection(plan))
+}
+
+/** Whether pods have settings of their own, which they announce and their parent confirms. */
+export function needsHandshake(plan: ProtectedPlan): boolean {
+  return isPrivate(plan) || getPlannedMasking(plan) !== undefined
+}
+
+interface PlanToCheck extends TypedPlan {
+  readonly training: Training & NonNullable<TypedPlan['training']> & { readonly survey?: unknown }
   readonly lateUpdates: string
   readonly round?: { readonly round: number; readonly enoughUpdates?: number | undefined } | undefined
 }
@@ -80,10 +95,32 @@ export function validateProtection(
       `is ${round}; the guarantee covers at most ${guarantee?.maxRounds} rounds (maxRounds)`,
     ],
     ...(guarantee?.type === 'Nodes' ? listNodesRules(plan) : []),
+    ...listIntegerRules(plan),
   ]
   return rules.flatMap(([isViolated, path, message]) =>
     isViolated ? [{ path: path.split('.'), message }] : [],
   )
+}
+
+/** Integers are added as they are, and fit only their own round, so these settings would be ignored. */
+function listIntegerRules(plan: PlanToCheck): Rule[] {
+  const { maskedSums, ...others } = getProtection(plan)
+  if (!getPlanType(plan).sumsIntegers)
+    return [
+      [maskedSums !== undefined, 'training.transfer', 'maskedSums requires a campaign that sums integers'],
+    ]
+  return [
+    [
+      Object.keys(others).length > 0,
+      'training.transfer',
+      'a sum of integers allows no protection but maskedSums',
+    ],
+    [
+      plan.lateUpdates !== LateUpdates.DROP,
+      'lateUpdates',
+      `is ${plan.lateUpdates}; a sum of integers requires ${LateUpdates.DROP}`,
+    ],
+  ]
 }
 
 function listNodesRules(plan: PlanToCheck): Rule[] {

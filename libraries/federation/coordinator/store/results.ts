@@ -108,6 +108,8 @@ const ResultsRecord = z.object({
   divergence: z.object({ sinceRound: z.number(), lastFinite: FinishedRound.optional() }).optional(),
   outliers: OutliersRecord,
   participation: ParticipationRecord.optional(),
+  /** Only with masked integers: identifies the summed groups, and names the first round that had other ones. */
+  members: z.object({ digest: z.string(), changedIn: z.number().optional() }).optional(),
 })
 export type ResultsRecord = z.infer<typeof ResultsRecord>
 

@@ -3,6 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { rm } from 'node:fs/promises'
 import type { UpdateCheck, UpdateVerdict } from '#federation/aggregation/check-update.ts'
 import type { Kernels } from '#kernels/kernels.ts'
+import { getUpdateFormat } from '../campaign/codec.ts'
 import type { StoredGroup } from '../store/groups.ts'
 import { acceptUpdate } from './accept-update.ts'
 import { acceptSum } from './accept-zone-sum.ts'
@@ -46,9 +47,11 @@ export function createUpdateCandidate(target: UploadTarget, announced: UpdateHea
   return {
     announced,
     assertAcceptable: () => assertUpdateAcceptable(target, announced),
-    checkFile: async (path, kernels) => campaign.codec.checkFile(path, kernels),
+    checkFile: async (path, kernels) => getUpdateFormat(campaign, round).checkFile(path, kernels),
     accept: async (acceptedMs, norm) => {
-      const update = { participant, digest, size, ...toUpdateStats(announced), norm, acceptedMs }
+      // The norm of integers is not measured, because a node with more rows has larger ones.
+      const measured = round.attempt.sumLength === undefined && { norm }
+      const update = { participant, digest, size, ...toUpdateStats(announced), ...measured, acceptedMs }
       if (!(await acceptUpdate(campaign, round, update)))
         await checkAlreadyAccepted(target, digest, acceptedMs)
     },
@@ -79,7 +82,7 @@ function createSumCandidate(
   return {
     announced,
     assertAcceptable: () => assertSumAcceptable(target, offered, announced),
-    // A sum is float32, so its values were already checked during the upload.
+    // A sum is never encoded, so its values were already checked during the upload.
     checkFile: async () => Promise.resolve(undefined),
     accept: async (acceptedMs, norm) => {
       const members = [...offered.members]

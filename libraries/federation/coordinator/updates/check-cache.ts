@@ -8,7 +8,7 @@ import { replayIntoCheck } from '#federation/wire/transfer/receive-body.ts'
 const MAX_ENTRIES = 4096
 
 /** What an upload's bytes are. */
-export type Content = UploadCodec['type'] | 'Masked'
+export type Content = UploadCodec['type'] | 'Int32' | 'Masked'
 
 interface PartialUpload {
   /** Current size of the file. */

@@ -1,5 +1,6 @@
 // Accepts a masked update. It is only stored here; it counts once its group is summed (groups/unmask.ts).
 import { TRAILER_WORDS } from '#federation/privacy/masking/quantize.ts'
+import { getMaskedBytes } from '../campaign/codec.ts'
 import { RequestError } from '../errors.ts'
 import type { StoredGroup } from '../store/groups.ts'
 import type { TransferHeaders } from './upload-headers.ts'
@@ -13,7 +14,7 @@ export function assertMaskedAcceptable(
 ): void {
   assertSending(target, group)
   assertSameBase(target.round, announced)
-  const size = target.round.attempt.base.size + TRAILER_WORDS * Int32Array.BYTES_PER_ELEMENT
+  const size = getMaskedBytes(target.round.attempt) + TRAILER_WORDS * Int32Array.BYTES_PER_ELEMENT
   if (announced.length !== size)
     throw updateRejectedError(`the masked update has ${announced.length} bytes; expected ${size}`)
 }

@@ -211,9 +211,10 @@ function getLockKey({ campaign, directory }: UploadTarget): string {
   return `${campaign.uid} ${directory}`
 }
 
-/** A sum is always float32, whatever the upload codec. */
-function getCodecType({ campaign, offered, group }: UploadTarget): Content {
+/** A sum of floats is always float32, whatever the upload codec. */
+function getCodecType({ campaign, round, offered, group }: UploadTarget): Content {
   if (group) return 'Masked'
+  if (round.attempt.sumLength !== undefined) return 'Int32'
   return offered ? 'Float32' : campaign.codec.type
 }
 

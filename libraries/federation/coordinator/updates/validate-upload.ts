@@ -3,9 +3,10 @@ import type { Strategy } from '#federation/aggregation/strategy.ts'
 import { UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
 import { RequestError } from '../errors.ts'
 import { placeDirectUpload } from '../placement.ts'
-import { getProtection } from '../plan/protection.ts'
+import { getPlannedMasking } from '../plan/protection.ts'
 import { roundClosedError, saveConflict } from './accept-update.ts'
 import { membersCountedError, placeSum, findIneligibleMembers } from './accept-zone-sum.ts'
+import { getUpdateFormat } from '../campaign/codec.ts'
 import type { Round } from '../campaign/round.ts'
 import type { UpdateRecord } from '../store/records.ts'
 import type { UpdateHeaders, TransferHeaders } from './upload-headers.ts'
@@ -37,7 +38,7 @@ export function assertUpdateAcceptable(
   { campaign, round, participant }: UploadTarget,
   headers: UpdateHeaders,
 ): void {
-  if (getProtection(campaign.plan).secureAggregation)
+  if (getPlannedMasking(campaign.plan))
     throw updateRejectedError(
       `campaign ${campaign.uid} uses secure aggregation and accepts only masked updates`,
     )
@@ -53,7 +54,7 @@ export function assertUpdateAcceptable(
   assertSameBase(round, headers)
   assertNoExtraData(campaign.strategy, headers)
   const problem =
-    campaign.codec.validateSize(headers.length) ??
+    getUpdateFormat(campaign, round).validateSize(headers.length) ??
     campaign.strategy.validateUpdate({
       participant,
       staleness: placement.round - round.number,
@@ -72,7 +73,7 @@ export function assertSumAcceptable(
   if (counted.length > 0) throw membersCountedError(counted)
   placeSum(campaign, round, members)
   assertSameBase(round, transfer)
-  const { sumBytes } = campaign.codec
+  const { sumBytes } = getUpdateFormat(campaign, round)
   if (transfer.length === sumBytes) return
   throw updateRejectedError(`the sum has ${transfer.length} bytes; a sum of updates has ${sumBytes}`)
 }

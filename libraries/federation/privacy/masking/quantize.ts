@@ -93,9 +93,12 @@ export class Quantizer {
 
   /** Call after the last slice. */
   getTrailer(): Int32Array {
-    const weight = this.#weight
-    return Int32Array.of(1, weight % WEIGHT_HALF, weight / WEIGHT_HALF, Math.min(this.#clampedValues, SCALE))
+    return buildTrailer(this.#weight, Math.min(this.#clampedValues, SCALE))
   }
+}
+
+export function buildTrailer(weight: number, lastWord: number): Int32Array {
+  return Int32Array.of(1, weight % WEIGHT_HALF, weight / WEIGHT_HALF, lastWord)
 }
 
 export function sumSquares(values: Float32Array): number {

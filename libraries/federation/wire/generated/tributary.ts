@@ -182,12 +182,16 @@ export interface ParticipantHello {
   hasTrainer?:
     | boolean
     | undefined;
-  /** JSON: the pod's own Protection (federation/privacy), with a guarantee or secure aggregation */
+  /** JSON: the pod's own Protection (federation/privacy), with a guarantee or masks */
   protection?:
     | string
     | undefined;
   /** the pod splits as a retraining; absent in other campaigns, and from 0.4.0 and older */
-  retrains?: boolean | undefined;
+  retrains?:
+    | boolean
+    | undefined;
+  /** absent from pods of 0.4.0 and older */
+  growsTrees?: boolean | undefined;
 }
 
 /** Finished updates that the pod retains in case its edge controller is lost, in ascending order. */
@@ -577,7 +581,11 @@ export interface TrainAssignment {
     | number
     | undefined;
   /** Set if a retained earlier round has an accepted update of this node. A node without local state has then lost it. */
-  hasContributed?: boolean | undefined;
+  hasContributed?:
+    | boolean
+    | undefined;
+  /** only if the round sums integers: the number of int32 words in the update */
+  sumLength?: number | undefined;
 }
 
 export interface EvaluateAssignment {
@@ -823,7 +831,11 @@ export interface AggregatorHello {
     | boolean
     | undefined;
   /** the newest CampaignPlan.revision that it supports; absent from 0.3.0 and older */
-  revision?: number | undefined;
+  revision?:
+    | number
+    | undefined;
+  /** absent from controllers of 0.4.0 and older, which would add histograms as floats */
+  supportsTrees?: boolean | undefined;
 }
 
 /**
@@ -967,7 +979,11 @@ export interface RoundBasis {
     | boolean
     | undefined;
   /** absent: no clipping */
-  clippingNorm?: number | undefined;
+  clippingNorm?:
+    | number
+    | undefined;
+  /** see TrainAssignment */
+  sumLength?: number | undefined;
 }
 
 export interface MergedRound {
@@ -1779,7 +1795,7 @@ export interface NodeHistory {
 export interface CampaignSizes {
   /** the float32 parameters that a node downloads for a round */
   parameterBytes: number;
-  /** a float32 update, including the strategy's extra vectors */
+  /** a float32 update with the strategy's extra vectors, or the newest round's integers */
   updateBytes: number;
   /** graphs and frozen weights, which a node downloads once */
   graphBytes: number;
@@ -2520,7 +2536,15 @@ export interface CampaignState {
     | boolean
     | undefined;
   /** absent: none, or the hub is 0.4.0 or older */
-  uncounted?: UncountedNodes | undefined;
+  uncounted?:
+    | UncountedNodes
+    | undefined;
+  /** absent from hubs of 0.4.0 and older, which ignore LocalTraining.trees */
+  supportsTrees?:
+    | boolean
+    | undefined;
+  /** the first round whose masked integers were summed over other groups than before */
+  membersChangedIn?: number | undefined;
 }
 
 /** Nodes that were asked in several finished rounds, but had no update merged, or sent no result of a task. */
@@ -3225,6 +3249,7 @@ function createBaseParticipantHello(): ParticipantHello {
     hasTrainer: undefined,
     protection: undefined,
     retrains: undefined,
+    growsTrees: undefined,
   };
 }
 
@@ -3256,6 +3281,9 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
     }
     if (message.retrains !== undefined) {
       writer.uint32(72).bool(message.retrains);
+    }
+    if (message.growsTrees !== undefined) {
+      writer.uint32(80).bool(message.growsTrees);
     }
     return writer;
   },
@@ -3345,6 +3373,14 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
             message.retrains = reader.bool();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.growsTrees = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3375,6 +3411,7 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
     message.hasTrainer = object.hasTrainer ?? undefined;
     message.protection = object.protection ?? undefined;
     message.retrains = object.retrains ?? undefined;
+    message.growsTrees = object.growsTrees ?? undefined;
     return message;
   },
 };
@@ -6693,6 +6730,7 @@ function createBaseTrainAssignment(): TrainAssignment {
     keptParameters: undefined,
     bestRound: undefined,
     hasContributed: undefined,
+    sumLength: undefined,
   };
 }
 
@@ -6733,6 +6771,9 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
     }
     if (message.hasContributed !== undefined) {
       writer.uint32(96).bool(message.hasContributed);
+    }
+    if (message.sumLength !== undefined) {
+      writer.uint32(104).uint32(message.sumLength);
     }
     return writer;
   },
@@ -6846,6 +6887,14 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
             message.hasContributed = reader.bool();
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.sumLength = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6883,6 +6932,7 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
     message.keptParameters = object.keptParameters ?? undefined;
     message.bestRound = object.bestRound ?? undefined;
     message.hasContributed = object.hasContributed ?? undefined;
+    message.sumLength = object.sumLength ?? undefined;
     return message;
   },
 };
@@ -8755,6 +8805,7 @@ function createBaseAggregatorHello(): AggregatorHello {
     supportsTrainers: undefined,
     supportsProtection: undefined,
     revision: undefined,
+    supportsTrees: undefined,
   };
 }
 
@@ -8783,6 +8834,9 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
     }
     if (message.revision !== undefined) {
       writer.uint32(64).uint32(message.revision);
+    }
+    if (message.supportsTrees !== undefined) {
+      writer.uint32(72).bool(message.supportsTrees);
     }
     return writer;
   },
@@ -8864,6 +8918,14 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
             message.revision = reader.uint32();
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.supportsTrees = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8889,6 +8951,7 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
     message.supportsTrainers = object.supportsTrainers ?? undefined;
     message.supportsProtection = object.supportsProtection ?? undefined;
     message.revision = object.revision ?? undefined;
+    message.supportsTrees = object.supportsTrees ?? undefined;
     return message;
   },
 };
@@ -10021,6 +10084,7 @@ function createBaseRoundBasis(): RoundBasis {
     bestRound: undefined,
     hasEnough: undefined,
     clippingNorm: undefined,
+    sumLength: undefined,
   };
 }
 
@@ -10055,6 +10119,9 @@ export const RoundBasis: MessageFns<RoundBasis> = {
     }
     if (message.clippingNorm !== undefined) {
       writer.uint32(81).double(message.clippingNorm);
+    }
+    if (message.sumLength !== undefined) {
+      writer.uint32(88).uint32(message.sumLength);
     }
     return writer;
   },
@@ -10152,6 +10219,14 @@ export const RoundBasis: MessageFns<RoundBasis> = {
             message.clippingNorm = reader.double();
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.sumLength = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10181,6 +10256,7 @@ export const RoundBasis: MessageFns<RoundBasis> = {
     message.bestRound = object.bestRound ?? undefined;
     message.hasEnough = object.hasEnough ?? undefined;
     message.clippingNorm = object.clippingNorm ?? undefined;
+    message.sumLength = object.sumLength ?? undefined;
     return message;
   },
 };
@@ -21499,6 +21575,8 @@ function createBaseCampaignState(): CampaignState {
     revision: undefined,
     supportsSampleWeights: undefined,
     uncounted: undefined,
+    supportsTrees: undefined,
+    membersChangedIn: undefined,
   };
 }
 
@@ -21617,6 +21695,12 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.uncounted !== undefined) {
       UncountedNodes.encode(message.uncounted, writer.uint32(498).fork()).join();
+    }
+    if (message.supportsTrees !== undefined) {
+      writer.uint32(504).bool(message.supportsTrees);
+    }
+    if (message.membersChangedIn !== undefined) {
+      writer.uint32(512).uint32(message.membersChangedIn);
     }
     return writer;
   },
@@ -21938,6 +22022,22 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.uncounted = UncountedNodes.decode(reader, reader.uint32());
             continue;
           }
+          case 63: {
+            if (tag !== 504) {
+              break;
+            }
+
+            message.supportsTrees = reader.bool();
+            continue;
+          }
+          case 64: {
+            if (tag !== 512) {
+              break;
+            }
+
+            message.membersChangedIn = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22015,6 +22115,8 @@ export const CampaignState: MessageFns<CampaignState> = {
     message.uncounted = (object.uncounted !== undefined && object.uncounted !== null)
       ? UncountedNodes.fromPartial(object.uncounted)
       : undefined;
+    message.supportsTrees = object.supportsTrees ?? undefined;
+    message.membersChangedIn = object.membersChangedIn ?? undefined;
     return message;
   },
 };
