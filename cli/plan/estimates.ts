@@ -78,7 +78,7 @@ const LINK_UNKNOWN = {
 
 function listEncodings(own: Encoding): Encoding[] {
   const { upload, download } = own
-  if (!upload) return [own]
+  if (!upload || own.isExact) return [own]
   const settings = JSON.stringify([upload.type, upload.fraction, download])
   const isOwn = (other: Encoding) =>
     JSON.stringify([other.upload?.type, other.upload?.fraction, other.download]) === settings

@@ -12,6 +12,8 @@ export interface ModelSize {
   readonly trainableBytes: number
   /** What a node downloads once per campaign: graphs, descriptors and the frozen base. */
   readonly setupBytes: number
+  /** Only if the campaign sums integers: the size of an update, which does not follow from the parameters. */
+  readonly sumBytes?: number
 }
 
 /** The settings of a campaign that decide what travels. */
@@ -23,6 +25,8 @@ export interface Encoding {
   readonly hasControl?: boolean
   /** The upload codecs that the privacy settings allow. Absent: all. */
   readonly allowedUploads?: readonly UploadCodec['type'][]
+  /** The campaign sums integers, so it allows no codec in either direction. */
+  readonly isExact?: boolean
 }
 
 export const allowsUpload = ({ allowedUploads }: Encoding, type: UploadCodec['type']): boolean =>
@@ -41,6 +45,8 @@ export interface RoundBytes {
 export function getEncoding(spec: FederatedRoundSpec): Encoding {
   const { transfer, aggregation, privacy } = spec
   if (!getCampaignType(spec).hasUpdates) return { download: 'Full' }
+  if (getCampaignType(spec).sumsIntegers)
+    return { upload: { type: 'Float32' }, download: 'Full', allowedUploads: [], isExact: true }
   return {
     upload: flattenUnion(transfer.upload.codec) as NonNullable<Encoding['upload']>,
     download: transfer.download.type,
@@ -60,7 +66,7 @@ export function estimateBytes(model: ModelSize, encoding: Encoding, skipped: Ski
       : Math.min(model.parameterBytes, step * Math.max(1, skipped))
   return {
     downBytes: parameters + controlBytes,
-    upBytes: upload ? estimateUpdate(model, upload, controlBytes) : 0,
+    upBytes: upload ? (model.sumBytes ?? estimateUpdate(model, upload, controlBytes)) : 0,
     // A node that takes part in every round trains on what it has just evaluated, so it downloads once per round.
     evaluationBytes: upload && skipped !== 0 ? step : 0,
   }

@@ -29,6 +29,8 @@ export function explainTooSlow(
     .filter(({ upBytes }) => upBytes < estimate.upBytes)
   const fitting = smaller.find(({ seconds }) => seconds <= deadlineSeconds)
   if (fitting) return `${problem}; ${fitting.type} would take ${formatSeconds(fitting[measure])}`
+  if (input.encoding.isExact)
+    return `${problem}; histograms are sent exactly, so lower trainer.trees.depth or bins, or ${describeRaise(estimate)}`
   if (input.encoding.allowedUploads)
     return `${problem}; privacy rules out compression, so ${describeRaise(estimate)}`
   const [best] = smaller

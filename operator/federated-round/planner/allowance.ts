@@ -3,6 +3,7 @@
 import type { SkippedRounds } from '#crds/estimate/bytes.ts'
 import { formatSize } from '#crds/estimate/format.ts'
 import { estimateRound } from '#crds/estimate/round.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { UsedBytes } from '#federation/wire/generated/tributary.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import type { Candidate } from '../participants/participants.ts'
@@ -35,7 +36,10 @@ export function checkAllowance(observed: Observation, { node, link }: Candidate)
   const bytes = getBytes(countSkipped(observed, history?.updateRound))
   const reason = 'DataAllowanceUsed'
   if (bytes > allowance) {
-    const message = `a round needs ${formatSize(bytes)}, more than the ${formatSize(allowance)} of link.bytesPerDay; raise it, or use a smaller codec`
+    const remedy = getCampaignType(observed.campaign.spec).sumsIntegers
+      ? 'grow smaller trees'
+      : 'use a smaller codec'
+    const message = `a round needs ${formatSize(bytes)}, more than the ${formatSize(allowance)} of link.bytesPerDay; raise it, or ${remedy}`
     return { reason, message, untilMs: Infinity }
   }
   const { now } = observed

@@ -51,10 +51,18 @@ export function awaitsSizes(observed: Observation): boolean {
 
 /** Until the hub has compiled the model, this errs on the small side, so that no node is excluded wrongly. */
 function getModelSize({ planning, model, campaign }: Observation): ModelSize {
+  const { sumsIntegers } = getCampaignType(campaign.spec)
   if (planning?.sizes) {
-    const { parameterBytes, trainableBytes, graphBytes } = planning.sizes
-    return { parameterBytes, trainableBytes, setupBytes: graphBytes }
+    const { parameterBytes, trainableBytes, graphBytes, updateBytes } = planning.sizes
+    return {
+      parameterBytes,
+      trainableBytes,
+      setupBytes: graphBytes,
+      ...(sumsIntegers && { sumBytes: updateBytes }),
+    }
   }
+  // The source model says nothing about the size of the integers.
+  if (sumsIntegers) return { parameterBytes: 0, trainableBytes: 0, setupBytes: 0 }
   const bytes = FLOAT_BYTES * (model?.parameterCount ?? 0)
   const { training, personalization } = campaign.spec
   const isPartial =
