@@ -10,9 +10,9 @@ import {
 } from '#edge-agent/trainer/masking/steps.ts'
 import type { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
 import type { FinishedUpdate } from '#edge-agent/trainer/outbox/outbox.ts'
+import { getMaskEncoding } from '#federation/privacy/masking/integers.ts'
 import { MaskingError } from '#federation/privacy/masking/messages.ts'
-import { getEncoding } from '#federation/privacy/masking/quantize.ts'
-import type { Protection, SecureAggregation } from '#federation/privacy/settings.ts'
+import type { Protection } from '#federation/privacy/settings.ts'
 import type { Assignment, MaskTask, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
 import type { DeviceLink } from './device-link.ts'
 import type { EventQueue } from './event-queue.ts'
@@ -22,7 +22,8 @@ import { type Destination, submitMaskedUpdate, type Upload } from './upload.ts'
 export interface MaskingParts {
   readonly node: string
   readonly uid: string
-  readonly protection: Protection & { readonly secureAggregation: SecureAggregation }
+  readonly protection: Protection
+  readonly minMembers: number
   readonly secrets: SimulatedSecrets
   readonly eventQueue: EventQueue
   readonly destination: () => Destination
@@ -72,16 +73,16 @@ export class DeviceMasking {
   #cancel = (): void => undefined
 
   constructor(parts: MaskingParts) {
-    const { node, uid, protection, secrets, updateFolder } = parts
+    const { node, uid, protection, minMembers, secrets, updateFolder } = parts
     this.#parts = parts
     this.#context = {
       campaign: uid,
       node,
       store: new RepeatableStore(parts),
-      encoding: getEncoding(protection),
+      encoding: getMaskEncoding(protection),
       identitySecret: secrets.getIdentitySecret(node),
       operatorKey: secrets.certifier.publicKey,
-      minMembers: protection.secureAggregation.minMembers,
+      minMembers,
       outbox: { path: ({ file }) => join(updateFolder, file) },
     }
   }

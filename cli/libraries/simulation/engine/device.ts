@@ -9,7 +9,12 @@ import {
 } from '#edge-agent/trainer/participant/assignments.ts'
 import { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
 import { discloseMessage } from '#edge-agent/trainer/privacy/disclosure.ts'
-import { getSampling, serializeProtection } from '#federation/privacy/settings.ts'
+import {
+  getMasking,
+  getSampling,
+  type Protection,
+  serializeProtection,
+} from '#federation/privacy/settings.ts'
 import { countHeldOut } from '#data-readers/split.ts'
 import { digestTraining } from '#federation/wire/training-digest.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
@@ -32,6 +37,8 @@ import { DeviceMasking } from './device-masking.ts'
 import type { DeviceReports } from './device-reports.ts'
 
 export interface DeviceContext extends Pick<WorkContext, 'protection' | 'secrets'> {
+  /** What a device announces and masks with: `protection`, or else the settings of masked histograms. */
+  readonly announced: Protection | undefined
   readonly eventQueue: EventQueue
   readonly pool: TrainerPool
   readonly blobs: BlobStore
@@ -93,15 +100,15 @@ export class Device {
   }
 
   #createMasking(): DeviceMasking | undefined {
-    const { protection, onChange } = this.#context
-    const { secureAggregation } = protection ?? {}
-    if (!secureAggregation) return undefined
+    const { announced: protection, onChange } = this.#context
+    const masking = getMasking(protection)
+    if (!protection || !masking) return undefined
     const report = async (message?: ParticipantMessage): Promise<void> => {
       if (message) await this.#sendMessage(message)
       await onChange(this)
     }
     const own = { node: this.name, link: this.#link, state: this.#state, report }
-    return new DeviceMasking({ ...this.#context, ...own, protection: { ...protection, secureAggregation } })
+    return new DeviceMasking({ ...this.#context, ...own, protection, minMembers: masking.minMembers })
   }
 
   reportPower(): void {
@@ -111,11 +118,11 @@ export class Device {
 
   /** Call for each new connection. Returns what the device tells the hub about itself. */
   greet(): Pick<ParticipantHello, 'round' | 'protection'> {
-    const { protection } = this.#context
+    const { announced } = this.#context
     const work = this.#running?.work
     this.#masking?.reconnect()
     const round = (work?.kind === 'train' ? work.value.round : undefined) ?? this.#trainedRound
-    return { round, protection: protection && serializeProtection(protection) }
+    return { round, protection: announced && serializeProtection(announced) }
   }
 
   async handleAssignment(assignment: Assignment): Promise<void> {

@@ -10,7 +10,11 @@ import type { Kernels } from '#kernels/kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
-import { findUnreachableEpsilon, resolveProtection } from '#federation/privacy/settings-from-spec.ts'
+import {
+  findUnreachableEpsilon,
+  getSpecMasking,
+  resolveProtection,
+} from '#federation/privacy/settings-from-spec.ts'
 import type { SkipCounts } from '#federation/wire/reports/data-report.ts'
 import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
@@ -170,7 +174,7 @@ async function runToCompletion(
     round: { namespace, name },
     nodes: () => getNodesAt(campaign.nodes, absences, eventQueue.now()),
     onEvent: (event) => events.add(event),
-    secrets: round.spec.privacy?.secureAggregation && secrets,
+    secrets: getSpecMasking(round.spec) && secrets,
   })
   const traffic = { sentBytes: 0, fetchedBytes: 0, dropped: 0 }
   const reports = new DeviceReports()
@@ -184,7 +188,8 @@ async function runToCompletion(
     traffic,
     reports,
     secrets,
-    protection: findPrivacy(round.spec),
+    protection: round.spec.privacy && findAnnounced(round.spec),
+    announced: findAnnounced(round.spec),
     blobs: hub.blobs,
     ledger: hub.ledger,
     stateFolder,
@@ -234,8 +239,9 @@ async function runToCompletion(
 }
 
 /** The operator fails a campaign whose epsilon is unreachable before any device works. */
-function findPrivacy(spec: FederatedRoundSpec): Protection | undefined {
-  return spec.privacy && findUnreachableEpsilon(spec) === undefined ? resolveProtection(spec) : undefined
+function findAnnounced(spec: FederatedRoundSpec): Protection | undefined {
+  const isAnnounced = spec.privacy ?? getSpecMasking(spec)
+  return isAnnounced && findUnreachableEpsilon(spec) === undefined ? resolveProtection(spec) : undefined
 }
 
 async function buildFinalResult(

@@ -149,7 +149,13 @@ export class SimulationRun {
     const campaign = hub.campaign()
     if (device.connection || !campaign?.getPod(device.name)) return
     if (this.#getOutage(device).from <= eventQueue.now()) return
-    const hello = { campaign: campaign.uid, softwareVersion: '', ...device.greet(), runsTasks: true }
+    const hello = {
+      campaign: campaign.uid,
+      softwareVersion: '',
+      ...device.greet(),
+      runsTasks: true,
+      growsTrees: true,
+    }
     const attending = { campaign, node: device.name, clock: eventQueue }
     device.connection = new ParticipantHandler(attending, { ...hello, kept: undefined, left: undefined })
     await device.connection.recordIfLate()

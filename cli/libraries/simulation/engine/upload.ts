@@ -6,6 +6,7 @@ import type { Clock } from '#util/clock.ts'
 import { toVerdict } from '#federation/aggregation/check-update.ts'
 import { recordLateUpdates } from '#federation/coordinator/updates/accept-update.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { getUpdateFormat } from '#federation/coordinator/campaign/codec.ts'
 import { updateFilePath } from '#federation/coordinator/campaign/update-files.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { readFile, rename, rm } from '#util/files/calls.ts'
@@ -47,7 +48,7 @@ export async function submitUpdate(
   try {
     candidate.assertAcceptable()
     await makeDirectory(directory)
-    const scan = createValueScan(campaign.codec.type, kernels)
+    const scan = createValueScan(getUpdateFormat(campaign, round).type, kernels)
     const spooled = {
       path: updateFilePath(directory, update.digest),
       check: { verdict: () => toVerdict(scan) },

@@ -1,5 +1,6 @@
 // Says what each guarantee cost, and what a simulation of privacy leaves out.
 import { formatWithError } from '#crds/common/with-error.ts'
+import { getSpecMasking } from '#federation/privacy/settings-from-spec.ts'
 import type { Comparisons } from '../comparisons.ts'
 import type { FinalResult, RunResult } from '../engine/engine.ts'
 import { formatNumber } from './units.ts'
@@ -20,7 +21,7 @@ export function formatPrivacy(runs: readonly RunResult[], comparisons: Compariso
   })
   return [
     ...(costs.length > 0 ? ['\nCost of the guarantees:', ...costs, `  ${SEEDED}`] : []),
-    ...(runs.some(({ round }) => round.spec.privacy?.secureAggregation) ? [`\n${MASKING}`] : []),
+    ...(runs.some(({ round }) => getSpecMasking(round.spec)) ? [`\n${MASKING}`] : []),
   ]
 }
 
