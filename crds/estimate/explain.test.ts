@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { formatDeadline, formatSeconds } from '#util/text/duration.ts'
 import { resolveLink, type Link } from '../device-profile/link.ts'
-import type { Encoding } from './bytes.ts'
+import type { Encoding, ModelSize } from './bytes.ts'
 import { explainTooSlow } from './explain.ts'
 import { formatSize } from './format.ts'
 
@@ -12,12 +12,19 @@ const FLOAT32: Encoding = { upload: { type: 'Float32' }, download: 'Full' }
 describe('explainTooSlow', () => {
   it.each<{
     link: Link | undefined
-    model?: typeof CNN
+    model?: ModelSize
     encoding?: Encoding
     deadline: number
     want?: string
   }>([
     { link: undefined, deadline: 1 },
+    {
+      link: { bandwidth: '1M', uploadBandwidth: '2500' },
+      model: { parameterBytes: 1000, trainableBytes: 0, setupBytes: 1000, sumBytes: 300_000 },
+      encoding: { ...FLOAT32, allowedUploads: [], isExact: true },
+      deadline: 60,
+      want: 'uploading 300 kB at 2.5 kB/s takes 2 min, the deadline is 60 s; histograms are sent exactly, so lower trainer.trees.depth or bins, or raise the deadline to 121 s plus the time for training',
+    },
     { link: { technology: 'WiFi' }, deadline: 2 },
     {
       link: { bandwidth: '1M', uploadBandwidth: '2500' },

@@ -26,6 +26,15 @@ it.each([
   expect(getNext({ ...plain, spec: { ...plain.spec, privacy } })).toContain(want)
 })
 
+it('names the settings of trees if two nodes cannot mask their histograms', () => {
+  const message = '2 of 2 matching nodes can train, a round needs 3'
+  const plain = campaign({
+    conditions: [condition('ParticipantsAvailable', 'False', 'NotEnoughNodes', message)],
+  })
+  const next = getNext({ ...plain, spec: { ...plain.spec, trainer: { type: 'Trees' } } })
+  expect(next).toMatch(/spec.trainer.trees.minMembers.*spec.trainer.trees.histograms Plain/)
+})
+
 it.each([
   [0, []],
   [30, ['Warning ChangesClamped FederatedRound']],

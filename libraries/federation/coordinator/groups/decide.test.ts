@@ -144,3 +144,10 @@ describe('a group', () => {
     expect(decide({ groups, minimumUpdates: 9 }, nowMs)).toBe(expected)
   })
 })
+
+it('forms the same groups in any order of arrival, if they must be kept', () => {
+  const form = (order: MaskingFacts['ready']) =>
+    decideMasking({ ...FACTS, keepsGroups: true, ready: order }, 0)
+  expect(form(ready(40))).toMatchObject({ act: 'form', groups: [{ length: 20 }, { length: 20 }] })
+  expect(form(ready(40).toReversed())).toEqual(form(ready(40)))
+})
