@@ -31,12 +31,7 @@ export async function prepareMedia(
     ) > 0
   const medium = first && isMedia ? await guessMedium(first) : undefined
   if (!first || !medium) return undefined
-  if (!model)
-    throw new Error(
-      flags.model === undefined
-        ? '--model is required for images and audio, because the built-in model takes only tables'
-        : `--model ${flags.model} takes only tables; for images and audio, pass the ONNX file of a network`,
-    )
+  if (!model) throw new Error(describeMissingModel(flags))
   checkFlags(flags)
   const sources = nameSources(
     sets.map(({ dir, splits }) => ({ path: splits ? dirname(dir) : dir, isDirectory: isDirectory(dir) })),
@@ -169,4 +164,10 @@ function splitTable(
     path: join('data', node, file),
     content: formatCsv(selectRows(table, rows)),
   }))
+}
+
+function describeMissingModel({ model }: Request): string {
+  return model === undefined
+    ? '--model is required for images and audio, because the built-in model takes only tables'
+    : `--model ${model} takes only tables; for images and audio, pass the ONNX file of a network`
 }
