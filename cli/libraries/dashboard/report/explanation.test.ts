@@ -68,3 +68,12 @@ it("prefers the campaign's own matrix, and says how many samples and nodes it co
   ])
   expect(html).not.toContain('NaN')
 })
+
+it('keeps the names in a table of coefficients as text', () => {
+  const terms = [{ column: '<b>', category: '<i>', values: [0.5] }]
+  const html = render({
+    coefficients: { kind: 'LogOdds', outputs: ['<u>'], against: '<s>', intercepts: [-2], terms },
+  })
+  expect(findAll(html, /<td>(.*?)</g)).toEqual(['-2', '0.5'])
+  expect(html).not.toMatch(/<[bius]>/)
+})

@@ -2,6 +2,7 @@
 import { formatCoverage } from '#crds/common/coverage.ts'
 import type { ComparedCampaign } from '#insights/comparison/comparison.ts'
 import { sum } from '#util/sum.ts'
+import { createCoefficientsFigure } from '../display/coefficients.ts'
 import {
   createInputsFigure,
   createMatrixFigure,
@@ -14,6 +15,7 @@ import { escape } from './escape.ts'
 
 export function renderExplanation({ label, verdict, confusion }: ComparedCampaign): string {
   const inputs = verdict && createInputsFigure(verdict)
+  const coefficients = verdict && createCoefficientsFigure(verdict)
   const errors = verdict ? listErrorFigures(verdict, confusion !== undefined) : []
   if (confusion) {
     // Nodes with few samples send no matrix, so the count may be below that of the verdict.
@@ -27,7 +29,7 @@ ${content.map(toHtml).join('\n')}
 ${notes.map((note) => `<p>${escape(note)}</p>`).join('\n')}
 </section>`
   return (
-    (inputs ? render(inputs) : '') +
+    [inputs, coefficients].map((figure) => (figure ? render(figure) : '')).join('') +
     (errors.length > 0 ? `<div class="columns">${errors.map(render).join('')}</div>` : '')
   )
 }

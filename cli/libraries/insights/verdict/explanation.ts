@@ -3,6 +3,7 @@
 import * as z from 'zod'
 
 export const MAX_LISTED_INPUTS = 50
+export const MAX_COEFFICIENTS = 4096
 export const MAX_NAME_LENGTH = 253
 
 const count = z.int().min(0)
@@ -41,9 +42,27 @@ const TwoClasses = z.object({
 })
 export type TwoClasses = z.output<typeof TwoClasses>
 
+const values = z.array(z.number()).max(MAX_COEFFICIENTS)
+
+/** Each output of a linear model is its intercept plus its terms, in the units of the columns and of the label. */
+const Coefficients = z.object({
+  kind: z.enum(['Values', 'LogOdds', 'Logits']),
+  outputs: z.array(name).max(MAX_COEFFICIENTS),
+  /** With two classes, the only output is the log-odds of the second class against this one. */
+  against: name.optional(),
+  intercepts: values,
+  /** `values` has one coefficient per output. A number is multiplied by it. A category or a missing value adds it. */
+  terms: z
+    .array(z.object({ column: name, category: name.optional(), isMissing: z.boolean().optional(), values }))
+    .max(MAX_COEFFICIENTS),
+})
+export type Coefficients = z.output<typeof Coefficients>
+
 export const Explanation = z.object({
   /** Only for a model of tables. */
   inputs: Inputs.optional(),
+  /** Only for a linear model of tables. */
+  coefficients: Coefficients.optional(),
   twoClasses: TwoClasses.optional(),
   /** On the test set. Only under `privacy`, where the campaign has no matrix of its own. */
   confusion: z.array(z.object({ label: name, predicted: z.array(count) })).optional(),

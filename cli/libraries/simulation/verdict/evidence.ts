@@ -1,9 +1,11 @@
 // Collects, while a node's samples are open, what explains the federated model on them.
 import { describeTarget } from '#federation/metrics/evaluate.ts'
 import type { NodeEvaluation } from '#federation/metrics/summarize.ts'
+import type { Coefficients } from '#insights/verdict/explanation.ts'
 import { MIN_HELD_OUT } from '#insights/verdict/verdict.ts'
 import type { DataDescription } from '#training/data/data-description.ts'
 import { getScoring } from '#training/manifest.ts'
+import { findCoefficients } from './coefficients.ts'
 import { type Draw, drawSamples } from './importance.ts'
 import { listInputGroups } from './input-groups.ts'
 import { evaluateSamples, type Evaluator, type ScoredSamples } from './scored-samples.ts'
@@ -15,6 +17,7 @@ export interface Evidence {
   readonly ranking: NodeEvaluation | undefined
   /** Only for a table. */
   readonly draw: Draw | undefined
+  readonly coefficients?: Coefficients | undefined
 }
 
 export async function collectEvidence(
@@ -30,10 +33,12 @@ export async function collectEvidence(
   const settings = { metrics: size === 2 ? ['accuracy', 'auc'] : ['accuracy'], minimumSamples: 0 }
   const isRanked = kind === 'Classes' && !isMask && (size === 2 || scored === test)
   const groups = table && listInputGroups(description, manifest, table.featureSizes)
+  const draw = groups && { ...(await drawSamples(scored, manifest)), parameters, groups }
   return {
     isTestSet: scored === test,
     classes: description?.classes,
     ranking: isRanked ? await evaluateSamples(source, parameters, { ...evaluator, settings }) : undefined,
-    draw: groups && { ...(await drawSamples(scored, manifest)), parameters, groups },
+    draw,
+    coefficients: draw && (await findCoefficients(draw, description, evaluator)),
   }
 }

@@ -25,7 +25,13 @@ export async function explainModel(
   const classes = pool(parts.flatMap(({ ranking }) => ranking ?? []))
   const samples = sumBy(parts, ({ ranking }) => ranking?.samples ?? 0)
   const { confusion, ...curves } = explainClasses(classes, samples, first.classes)
-  const explanation = { ...curves, ...(spec.privacy && { confusion }) }
+  // Personal models have coefficients of their own. A shared model must be linear on the samples of every node.
+  const isLinear = !spec.personalization && parts.every(({ coefficients }) => coefficients)
+  const explanation = {
+    ...curves,
+    ...(spec.privacy && { confusion }),
+    ...(isLinear && { coefficients: first.coefficients }),
+  }
   const draws = parts.flatMap(({ draw }) => draw ?? [])
   if (draws.length === 0) return { explanation, warnings: [] }
   // The stored size of the draw would reveal the number of training samples.
