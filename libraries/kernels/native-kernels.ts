@@ -1,5 +1,6 @@
 // Loads the native kernels, or falls back to the bit-identical TypeScript kernels in reference-kernels.ts.
 import { createRequire } from 'node:module'
+import { type BoostingKernels, referenceBoosting } from './boosting.ts'
 import type { Kernels } from './kernels.ts'
 import { referenceKernels } from './reference-kernels.ts'
 
@@ -56,6 +57,15 @@ export function loadKernels(path: string = ADDON): LoadedKernels {
   } catch (error) {
     // eslint-disable-next-line tributary/no-message-parsing -- Node.js appends the stack of requiring modules
     return fallBackToTypeScript(error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error))
+  }
+}
+
+/** Falls back under the same conditions as `loadKernels`, whose description tells why. */
+export function loadBoostingKernels(path: string = ADDON): BoostingKernels {
+  try {
+    return (createRequire(import.meta.url)(path) as { boosting: BoostingKernels }).boosting
+  } catch {
+    return referenceBoosting
   }
 }
 

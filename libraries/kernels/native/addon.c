@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "arguments.h"
+#include "boosting.h"
 #include "decode-jobs.h"
 #include "file-jobs.h"
 #include "kernels.h"
@@ -212,6 +213,7 @@ NAPI_MODULE_INIT() {
     if (is_supported(tables[i])) napi_set_element(env, variants, found++, kernels_object(env, tables[i]));
   }
   napi_set_named_property(env, exports, "variants", variants);
+  napi_set_named_property(env, exports, "boosting", boosting_object(env));
   add_function(env, exports, "limitData", limit_data, NULL);
   add_function(env, exports, "dieWithParent", die_with_parent, NULL);
   add_function(env, exports, "trimMemory", trim_memory, NULL);

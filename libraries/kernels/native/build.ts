@@ -31,6 +31,7 @@ const commonFlags = [
 const common = [
   'addon',
   'arguments',
+  'boosting',
   'decode-jobs',
   'file-jobs',
   'files',
