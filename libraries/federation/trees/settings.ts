@@ -23,7 +23,11 @@ export const TREE_FIELDS = {
   l2: z.number().gt(0).max(1e9).default(1).describe("L2 penalty on the leaves, like XGBoost's lambda."),
 }
 
-export const TreeSettings = z.strictObject(TREE_FIELDS)
+export const TreeSettings = z.strictObject({
+  ...TREE_FIELDS,
+  /** The columns with `missing: Fixed`. A model file does not tell their values from the means of a survey. */
+  substitutes: z.array(z.strictObject({ column: z.string(), value: z.number() })).optional(),
+})
 export type TreeSettings = z.infer<typeof TreeSettings>
 
 export const TREE_LOSSES = ['SoftmaxCrossEntropy', 'BinaryCrossEntropy', 'MeanSquaredError'] as const

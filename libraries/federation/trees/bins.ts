@@ -1,0 +1,85 @@
+// The ranges that a feature's values are counted in. Round 1 counts on a fine grid that depends only on the survey. The
+// hub then joins its cells into bins, so every threshold is an edge of the grid and never a node's own value.
+import { sum } from '#util/sum.ts'
+import type { Forest } from './forest.ts'
+import type { TreeShape } from './shape.ts'
+
+export const GRID_CELLS = 1024
+/** Half of the cells are evenly spaced within this many deviations of the mean. */
+const DEVIATIONS = 4
+/** The others grow by this factor, 2^(1/8), on both sides of zero. They resolve skewed columns and long tails. */
+const GROWTH = 1.0905077326652577
+/** The first of them ends at this share of the column's magnitude, and the last at about 1,000 times the magnitude. */
+const SMALLEST = 2 ** -22
+
+export interface Bins extends Pick<Forest, 'starts' | 'edges'> {
+  /** See HistogramJob. A feature has one more bin than edges, and then the bin of its missing values. */
+  readonly offsets: Int32Array
+}
+
+/** Returns the bins in which the next round counts. */
+export function getBins({ features }: TreeShape, forest: Forest): Bins {
+  if (forest.leaves.length > 0) return withOffsets(forest)
+  const { spreads } = forest
+  return joinEdges(
+    features.map(({ categories }, feature) =>
+      categories === undefined
+        ? buildGrid(spreads[2 * feature] ?? 0, spreads[2 * feature + 1] ?? 1)
+        : Float32Array.from({ length: categories - 1 }, (_, index) => index + 0.5),
+    ),
+  )
+}
+
+export function joinEdges(lists: readonly Float32Array[]): Bins {
+  const starts = new Int32Array(lists.length + 1)
+  lists.forEach(({ length }, feature) => (starts[feature + 1] = (starts[feature] ?? 0) + length))
+  const edges = new Float32Array(starts.at(-1) ?? 0)
+  lists.forEach((list, feature) => edges.set(list, starts[feature]))
+  return withOffsets({ starts, edges })
+}
+
+function withOffsets({ starts, edges }: Pick<Forest, 'starts' | 'edges'>): Bins {
+  return { starts, edges, offsets: starts.map((start, feature) => start + 2 * feature) }
+}
+
+export const getEdges = (
+  { starts, edges }: Pick<Forest, 'starts' | 'edges'>,
+  feature: number,
+): Float32Array => edges.subarray(starts[feature], starts[feature + 1])
+
+/** Uses only the four basic operations, so that the hub and all nodes get the same bits. */
+function buildGrid(mean: number, deviation: number): Float32Array {
+  const half = GRID_CELLS / 2
+  const edges = Array.from(
+    { length: half - 1 },
+    // The shift keeps edges off the mean and other round values, which a float32 may miss by one bit.
+    (_, index) => mean + deviation * DEVIATIONS * ((2 * index + 2.381966) / half - 1),
+  )
+  for (let edge = (Math.abs(mean) + deviation) * SMALLEST; edges.length < GRID_CELLS - 1; edge *= GROWTH)
+    edges.push(edge, -edge)
+  return Float32Array.from(new Set(edges.map(Math.fround).filter(Number.isFinite))).sort()
+}
+
+/**
+ * Returns the indices of the grid's edges that divide the counted rows into about equal bins. Every bin has at least
+ * `minLeafRows` rows, and an edge lies in the middle of the empty cells between two bins.
+ */
+export function chooseEdges(counts: readonly number[], { bins, minLeafRows }: TreeShape): number[] {
+  const occupied = counts.flatMap((count, cell) => (count > 0 ? [{ count, cell }] : []))
+  const chosen: number[] = []
+  let remaining = sum(counts)
+  let inBin = 0
+  occupied.forEach(({ count, cell }, index) => {
+    inBin += count
+    remaining -= count
+    const next = occupied[index + 1]
+    const binsLeft = bins - chosen.length
+    if (!next || binsLeft < 2 || Math.min(inBin, remaining) < minLeafRows) return
+    const share = (inBin + remaining) / binsLeft
+    // A frequent value gets a bin of its own, and so does every value if there are few.
+    if (inBin < share && next.count < share && occupied.length - index > binsLeft) return
+    chosen.push(Math.floor((cell + next.cell - 1) / 2))
+    inBin = 0
+  })
+  return chosen
+}
