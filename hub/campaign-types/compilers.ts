@@ -33,6 +33,10 @@ const COMPILERS: Record<TrainerName, EngineCompiler> = {
     compile: async (...job) => (await import('../compiler/compile-tensors.ts')).compileTensors(...job),
     publish,
   },
+  Trees: {
+    compile: async (...job) => (await import('../compiler/trees/compile.ts')).compileTrees(...job),
+    publish: async (...job) => (await import('../compiler/trees/publish.ts')).publishTrees(...job),
+  },
 }
 
 export const getCompiler = (type: CampaignTypeName | undefined): EngineCompiler =>

@@ -7,10 +7,12 @@ import { CONTAINER_TRAINING, CONTAINER_EVALUATION } from './container.ts'
 import { EVALUATION } from './evaluation.ts'
 import type { HubType, BaseFacts } from './hub-type.ts'
 import { STATISTICS } from './statistics.ts'
+import { TREE_TRAINING } from './trees.ts'
 
 const HUB_TYPES: Record<CampaignTypeName, HubType> = {
   BuiltinTraining: BUILTIN_TRAINING,
   ContainerTraining: CONTAINER_TRAINING,
+  TreeTraining: TREE_TRAINING,
   Evaluation: EVALUATION,
   ContainerEvaluation: CONTAINER_EVALUATION,
   Statistics: STATISTICS,

@@ -1,4 +1,5 @@
 // Decides when the survey starts and ends. In the survey, nodes report data statistics before training.
+import { getPlanType } from '#federation/campaign-types.ts'
 import type { Statistics } from '#federation/survey/aggregator.ts'
 import { computeClassWeights } from '#training/compiler/class-weights.ts'
 import { listSurveyedColumns, needsLabelSurvey } from '#training/data/learned-scales.ts'
@@ -26,9 +27,10 @@ export function awaitsSurvey(
   clock: WallClock,
 ): boolean {
   const { plan, current } = campaign
-  if (!plan.training.survey || (unlearnt === undefined && !getWeightScheme(campaign))) return false
+  const needsScales = unlearnt !== undefined || getPlanType(plan).alwaysSurveys
+  if (!plan.training.survey || (!needsScales && !getWeightScheme(campaign))) return false
   // If the scales are already set, do not request their statistics.
-  const known = unlearnt === undefined && { columns: 0, labels: undefined }
+  const known = !needsScales && { columns: 0, labels: undefined }
   const survey =
     campaign.survey ??
     campaign.startSurvey(new Survey({ ...plan.training.survey, ...known }, { digest, size }))

@@ -28,7 +28,7 @@ import { observeBudgets, type BudgetSources } from './budget/observe.ts'
 import type { Certifier } from './certificates/certifier.ts'
 import { listPlannedFields } from './planner/facts.ts'
 import type { ModelView, Observation } from './types.ts'
-import { getModelDataConfig, countColumns, getSurveyShape } from './training-pod/dataset-config.ts'
+import { countColumns, getModelDataConfig, getSurveyShape } from './training-pod/dataset-config.ts'
 import { identifyCampaign, parseRecord } from './restore/record.ts'
 import { toSitePod } from './participants/sites.ts'
 import { listSites } from '../runtime/sites.ts'
@@ -161,8 +161,12 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
 
 export function describeModel({ spec, status }: EdgeModelResource): Partial<ModelView> {
   const [{ classes, reconstruct, anomalyQuantile = DEFAULT_ANOMALY_QUANTILE } = {}] = spec.outputs ?? []
+  const substitutes = (spec.inputs ?? [])
+    .flatMap(({ columns = [] }) => columns)
+    .flatMap(({ name, missing }) => (missing?.fixed ? [{ column: name, value: missing.fixed.value }] : []))
   return {
     data: getModelDataConfig(spec),
+    ...(substitutes.length > 0 && { substitutes }),
     survey: getSurveyShape(spec),
     columnCount: countColumns(spec),
     unscaledColumns: listUnscaledColumns(spec),

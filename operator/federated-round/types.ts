@@ -36,6 +36,8 @@ export interface ModelView {
   anomalyQuantile?: number | undefined
   /** The number of distinct input columns. */
   columnCount?: number
+  /** Set if a column has `missing: Fixed`. */
+  substitutes?: { column: string; value: number }[]
   /** The number of columns, classes and labels to survey. */
   survey?: Pick<SurveyPlan, 'columns' | 'classes' | 'labels'>
 }

@@ -3,12 +3,14 @@ import { memoize } from '#util/memoize.ts'
 import { runGraphs } from './builtin.ts'
 import type { NodeType, RunnerSettings, JobRunner } from './node-type.ts'
 import { countStatistics } from './statistics.ts'
+import { growTrees } from './trees.ts'
 
 /** The user's code does not run in a training thread; container/ passes the jobs on to it. */
 type ThreadTypeName = TypesWith<{ runsUserCode: false }>
 
 const NODE_TYPES: Record<ThreadTypeName, NodeType> = {
   BuiltinTraining: runGraphs,
+  TreeTraining: growTrees,
   Evaluation: runGraphs,
   Statistics: countStatistics,
 }

@@ -6,6 +6,8 @@ import { sum, sumBy } from '#util/sum.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { getSampleWeight, getTrainingWeight } from '#training/runtime/sample-weights.ts'
 import { newBatch } from '#training/runtime/samples.ts'
+import type { EvaluateJob, ModelFiles } from '../jobs.ts'
+import { getEvaluationMinimum } from '../privacy/min-count.ts'
 
 /** Samples without a label that counts are left out, and repeats of a held reading count once. */
 export async function hasSamples(
@@ -89,4 +91,15 @@ export async function hasTrainingSamples(
   if (!(Math.round(effective) >= minimum)) return false
   if (hasSparseOutput(minimum, source, manifest) || hasSmallClass(minimum, source, manifest)) return false
   return await hasSamples(minimum, source, manifest)
+}
+
+/** Whether a node withholds its evaluation. */
+export async function isTooSmall(
+  job: EvaluateJob<ModelFiles>,
+  heldOut: LabeledSource,
+  manifest: TrainingManifest,
+): Promise<boolean> {
+  const minimum = getEvaluationMinimum(job)
+  if (!(await hasSamples(minimum, heldOut, manifest))) return true
+  return minimum > 0 && hasSparseOutput(minimum, heldOut, manifest)
 }

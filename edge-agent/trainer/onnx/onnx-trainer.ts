@@ -13,7 +13,7 @@ import { newBatch } from '#training/runtime/samples.ts'
 
 import type { RunnerSettings } from '../campaign-types/node-type.ts'
 import { CampaignSamples, type DividedSamples } from '../data/campaign-samples.ts'
-import { hasSamples, hasSparseOutput, hasTrainingSamples } from '../data/count-samples.ts'
+import { hasTrainingSamples, isTooSmall } from '../data/count-samples.ts'
 import { HistoryStore } from '../data/history-store.ts'
 import { digestHeldOut } from '../data/held-out-digest.ts'
 import { redactGraphError } from '#util/redact-errors.ts'
@@ -31,7 +31,7 @@ import type {
 import { type LoadedTrainers, loadTrainers, readManifestFile } from './load-trainers.ts'
 import { trainLocally } from './local-training.ts'
 import { ParameterFile } from './parameter-file.ts'
-import { getEvaluationMinimum, tooFewSamplesError, WITHHELD_EVALUATION } from '../privacy/min-count.ts'
+import { tooFewSamplesError, WITHHELD_EVALUATION } from '../privacy/min-count.ts'
 import { checkManifest, checkSampleCount, createSteps, evaluateWithNoise } from '../privacy/rows-job.ts'
 import { type ClientVectors, getPersonalParameters } from './personalization.ts'
 import type { FormRequest } from './quantized-form.ts'
@@ -170,16 +170,6 @@ export class OnnxTrainer {
     await trainers?.shared.close()
     await trainers?.personal?.close()
   }
-}
-
-async function isTooSmall(
-  job: EvaluateJob,
-  heldOut: DividedSamples['heldOut'],
-  manifest: TrainingManifest,
-): Promise<boolean> {
-  const minimum = getEvaluationMinimum(job)
-  if (!(await hasSamples(minimum, heldOut, manifest))) return true
-  return minimum > 0 && hasSparseOutput(minimum, heldOut, manifest)
 }
 
 /** A pod with `privacy` has no evaluation settings, whatever the hub asks for. */

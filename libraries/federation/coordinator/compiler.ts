@@ -70,6 +70,8 @@ export interface CompileSettings {
   readonly evaluatesForm?: boolean | undefined
   /** Only for a container trainer, which ignores `configuration`. */
   readonly trainer?: ContainerTrainerSettings | undefined
+  /** JSON of TreeSettings. */
+  readonly trees?: string | undefined
 }
 
 interface ContainerTrainerSettings {
@@ -82,6 +84,8 @@ interface SurveyedScales {
   readonly columns: readonly ColumnStatistics[]
   /** One entry per label column, or a single entry for all of them. */
   readonly labels?: readonly ColumnStatistics[] | undefined
+  /** The samples of each class. Only for trees. */
+  readonly classes?: readonly number[] | undefined
 }
 
 export interface AdmissionResult {

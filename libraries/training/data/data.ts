@@ -1,4 +1,5 @@
 /* Embeds an EdgeModel's data settings in the ONNX file, as preprocessing nodes and as metadata for serving. */
+import { tryCall } from '#util/attempt.ts'
 import { withAnomalyScore } from './anomaly-score.ts'
 import { listNewerSettings } from './newer-settings.ts'
 import { withCategories } from './categories.ts'
@@ -8,6 +9,7 @@ import { type DataDescription, descriptionIn, withDescription } from './data-des
 import { findClassThreshold } from './declared-output.ts'
 import { type ColumnStatistics, withStatistics } from './learned-scales.ts'
 import { withMediaInput } from './media-input.ts'
+import { readMetadata, TREES_KEY } from '../onnx/proto/metadata.ts'
 import { readModel } from '../onnx/read.ts'
 import {
   expandArrays,
@@ -101,11 +103,16 @@ function isPreparedFor(
   entries: readonly InputEntry[],
   { labelScale, reconstruct }: PlannedData,
 ): boolean {
-  if (!hasSameLayout(model, entries, reconstruct)) return false
-  const lacking = entries.filter((entry) => entry.columns?.some(hasScale) && !hasScales(model, entry))
-  return (
-    lacking.length === 0 &&
+  const isTrees = tryCall(() => readMetadata(model, TREES_KEY)) !== undefined
+  const lacksScales = (entry: InputEntry): boolean =>
+    !!entry.columns?.some(hasScale) && !hasScales(model, entry)
+  const isPrepared =
+    hasSameLayout(model, entries, reconstruct) &&
+    (isTrees || entries.filter(lacksScales).length === 0) &&
     (!labelScale || satisfies(readStoredScales(model).label, toLabelScale(labelScale)))
+  if (isPrepared || !isTrees) return isPrepared
+  throw new ModelError(
+    "the file has trees that were grown for other columns, categories, windows or another label scale; declare those of the trees' EdgeModel",
   )
 }
 

@@ -1,6 +1,6 @@
 // Boosted trees. The plan's training configuration carries only the loss and the class weights.
 import { getBestMetric, getRounds, getTrees } from '#crds/federated-round/spec-access.ts'
-import { TREE_FIELDS } from '#federation/trees/settings.ts'
+import { TreeSettings } from '#federation/trees/settings.ts'
 import type { SurveyPlan } from '#federation/wire/generated/tributary.ts'
 import { withHistory } from '../training-pod/history.ts'
 import { BUILTIN_ENGINE, buildTrainingConfig } from './builtin.ts'
@@ -14,13 +14,19 @@ export const TREE_TRAINING: OperatorType = {
     const { spec } = subject.campaign
     const training = buildTrainingPlan(subject, revision, {
       configuration: buildTrainingConfig(spec, revision),
-      settings: { trees: JSON.stringify(getTrees(spec), Object.keys(TREE_FIELDS)) },
+      settings: { trees: JSON.stringify(buildSettings(subject)) },
     })
     return { training: { ...training, survey: planSurvey(subject) }, bestBy: getBestMetric(spec) }
   },
   planSurvey,
   completePod: withHistory,
   describeCompletion: (_done, spec) => `all ${getRounds(spec)} rounds are done, and each added a tree`,
+}
+
+/** Masking is a protection, and not among these settings. */
+function buildSettings({ model, campaign }: PlanSubject): TreeSettings {
+  const { histograms: _histograms, minMembers: _minMembers, ...fields } = getTrees(campaign.spec) ?? {}
+  return TreeSettings.parse({ ...fields, ...(model?.substitutes && { substitutes: model.substitutes }) })
 }
 
 /** The means and deviations place the grid of each column, and give the gradients of numbers their unit. */

@@ -5,7 +5,7 @@ import { TrainerSettings } from '#federation/trainer/settings.ts'
 import { configuration } from './fields.ts'
 
 /** Fits the largest `config` that the CRD allows, even if every character is escaped. */
-const MAX_SETTINGS_LENGTH = 2 * 1024 * 1024
+export const MAX_SETTINGS_LENGTH = 2 * 1024 * 1024
 
 export const trainerSettings = configuration(TrainerSettings, MAX_SETTINGS_LENGTH)
 

@@ -10,11 +10,11 @@ import { TransferConfiguration } from '../../codecs/configuration.ts'
 import { TreeSettings } from '../../trees/settings.ts'
 import { HoldoutSplit } from '../../wire/generated/tributary.ts'
 import { configuration, evaluationSettings, positiveInt } from './fields.ts'
-import { byEngine, emptyTraining, trainerSettings } from './trainer.ts'
+import { byEngine, emptyTraining, MAX_SETTINGS_LENGTH, trainerSettings } from './trainer.ts'
 
 const ENGINE_SETTINGS = {
   trainer: trainerSettings.optional(),
-  trees: configuration(TreeSettings).optional(),
+  trees: configuration(TreeSettings, MAX_SETTINGS_LENGTH).optional(),
 } satisfies Record<SettingsField, z.ZodType>
 
 const LocalTraining = z.object({

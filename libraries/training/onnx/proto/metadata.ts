@@ -6,6 +6,9 @@ import { ModelProtoSchema, StringStringEntryProtoSchema } from 'onnx-buf'
 /** The key of a model's data description. */
 export const DATA_KEY = 'tributary.data'
 
+/** Marks the trees that a campaign has grown. They take raw values, whatever scales their EdgeModel declares. */
+export const TREES_KEY = 'tributary.trees'
+
 /** Free text for people. No program reads it. */
 export const NOTICE_KEY = 'tributary.notice'
 const METADATA = ModelProtoSchema.field.metadataProps.number

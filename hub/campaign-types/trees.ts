@@ -1,0 +1,37 @@
+// Boosted trees: the hub adds the nodes' histograms, and chooses the splits.
+import { readFile } from 'node:fs/promises'
+import { sumIntegers } from '#federation/coordinator/merging/integer-sum.ts'
+import { readTreeDescriptor } from '#federation/trees/descriptor.ts'
+import { decodeForest, encodeForest } from '#federation/trees/forest.ts'
+import { growForest } from '#federation/trees/grow.ts'
+import { getLayout } from '#federation/trees/layout.ts'
+import { resolveConfiguration } from '../campaigns/survey-phase.ts'
+import { BUILTIN_TRAINING } from './builtin.ts'
+import type { HubType } from './hub-type.ts'
+
+export const TREE_TRAINING: HubType = {
+  getSettings: (plan, { unlearnt: data = '' }, surveyed) => ({
+    configuration: resolveConfiguration({ plan }, surveyed),
+    trees: plan.training.local.trees,
+    ...(surveyed && {
+      survey: {
+        data,
+        columns: surveyed.columns,
+        labels: surveyed.labels?.columns,
+        classes: surveyed.classes,
+      },
+    }),
+  }),
+  async merge(campaign, round, context) {
+    const { blobs } = context
+    const { trees: shape } = await readTreeDescriptor(
+      blobs.path(campaign.start?.graphs.manifest.digest ?? ''),
+    )
+    const forest = decodeForest(shape, await readFile(blobs.path(round.attempt.base.digest)))
+    const next = growForest(shape, forest, await sumIntegers(campaign, round, context))
+    const parameters = await blobs.put(encodeForest(next))
+    return { parameters, state: {}, deltas: [], nextSumLength: getLayout(shape, next).length }
+  },
+  summarize: BUILTIN_TRAINING.summarize,
+  isClassification: BUILTIN_TRAINING.isClassification,
+}

@@ -1,0 +1,110 @@
+// The job that starts a campaign that grows trees. It uses only the model's signature, so every campaign grows a new
+// ensemble. Nothing from the survey enters the descriptor, which a site can therefore compile for itself.
+import { readFile } from 'node:fs/promises'
+import type { CompiledTraining, CompileSettings } from '#federation/coordinator/compiler.ts'
+import { GRID_CELLS } from '#federation/trees/bins.ts'
+import type { TreeDescriptor } from '#federation/trees/descriptor.ts'
+import { encodeForest } from '#federation/trees/forest.ts'
+import { BIN_WORDS, getLayout } from '#federation/trees/layout.ts'
+import { plantForest } from '#federation/trees/plant.ts'
+import { TreeSettings } from '#federation/trees/settings.ts'
+import type { TreeShape } from '#federation/trees/shape.ts'
+import { resolveClassWeights } from '#training/compiler/class-weights.ts'
+import { compileEvaluation } from '#training/compiler/evaluation/compile.ts'
+import { TrainingConfiguration } from '#training/configuration.ts'
+import { withLearnedScales } from '#training/data/data.ts'
+import { readStoredScales } from '#training/data/stored-scales.ts'
+import { ModelError } from '#training/errors.ts'
+import { quote } from '#training/graph/graph.ts'
+import { elementCount, type TrainingManifest } from '#training/manifest.ts'
+import { readModel } from '#training/onnx/read.ts'
+import { sumBy } from '#util/sum.ts'
+import { formatBytes } from '#util/text/bytes.ts'
+import { toJsonBytes, type WriteOutput } from '../output.ts'
+import { readSignature, type TreeSignature } from './signature.ts'
+
+/** The hub holds a round's sum in memory, and chooses the splits on its main thread. */
+const MAX_HISTOGRAM_BYTES = 64 * 2 ** 20
+
+export async function compileTrees(
+  path: string,
+  { configuration, trees = '', survey }: CompileSettings,
+  output: WriteOutput,
+): Promise<CompiledTraining> {
+  const bytes = await readFile(path)
+  const model = readModel(bytes)
+  const signature = readSignature(bytes, model)
+  const training = TrainingConfiguration.parse(JSON.parse(configuration))
+  const { manifest: samples } = await compileEvaluation(model, { loss: training.loss })
+  const shape = buildShape(TreeSettings.parse(JSON.parse(trees)), signature, samples)
+  assertSize(shape)
+  const { data = '', columns = [], labels = [], classes } = survey ?? {}
+  const scaled = data === '' ? bytes : withLearnedScales(bytes, data, columns, labels)
+  const forest = plantForest(shape, {
+    features: signature.values.map(({ place }) => columns[place]),
+    label: labels[0],
+    labelScale: readStoredScales(scaled).label,
+    classes,
+    ...resolveClassWeights(training, samples.label),
+  })
+  const descriptor: TreeDescriptor = { version: 1, trees: shape, samples }
+  return {
+    manifest: await output(toJsonBytes(descriptor)),
+    parameters: await output(encodeForest(forest)),
+    sumLength: getLayout(shape, forest).length,
+    trainableCount: 0,
+    tensors: [],
+  }
+}
+
+function buildShape(
+  { substitutes = [], ...settings }: TreeSettings,
+  { values, form }: TreeSignature,
+  { loss, label, input }: TrainingManifest,
+): TreeShape {
+  const size = elementCount(input.shape.slice(1))
+  if (size !== values.length)
+    throw new ModelError(
+      `spec.inputs describes ${values.length} values, but the model takes ${size} per sample; set size on columns that are arrays`,
+    )
+  const labels = elementCount(label.shape.slice(1))
+  if (label.classes !== undefined && labels > 1)
+    throw new ModelError(
+      `trees predict one class per sample, but the model has ${labels}; use the built-in engine`,
+    )
+  if (form === 'Logarithms' && loss.type !== 'SoftmaxCrossEntropy')
+    throw new ModelError("trees cannot end in the logarithm of a Sigmoid; remove it from the model's output")
+  const wide = values.find(({ categories = [] }) => categories.length > GRID_CELLS)
+  if (wide)
+    throw new ModelError(
+      `column ${quote(wide.name)} has more than ${GRID_CELLS} categories; join the rare ones`,
+    )
+  const byColumn = new Map(substitutes.map(({ column, value }) => [column, value]))
+  const features = values.map(({ name, categories }) =>
+    categories ? { categories: categories.length } : { substitute: byColumn.get(name) },
+  )
+  const { classes = 0 } = label
+  if (classes > 2) return { ...settings, features, loss: 'Softmax', outputs: classes }
+  return {
+    ...settings,
+    features,
+    loss: loss.type === 'MeanSquaredError' ? 'Squared' : 'Logistic',
+    outputs: labels,
+  }
+}
+
+function assertSize({ features, outputs, depth, bins }: TreeShape): void {
+  const measure = (ofNumbers: number): number =>
+    4 * BIN_WORDS * outputs * sumBy(features, ({ categories = ofNumbers }) => categories + 1)
+  const ofGrid = measure(GRID_CELLS)
+  const bytes = Math.max(ofGrid, measure(bins) * (2 ** depth - 1))
+  if (bytes <= MAX_HISTOGRAM_BYTES) return
+  const remedy =
+    ofGrid > MAX_HISTOGRAM_BYTES
+      ? 'use fewer columns or a shorter window'
+      : 'lower trainer.trees.depth or bins'
+  throw new ModelError(
+    `a round's histograms for ${features.length} input values and ${outputs} outputs may take ${formatBytes(bytes)}, ` +
+      `but the limit is ${formatBytes(MAX_HISTOGRAM_BYTES)}; ${remedy}`,
+  )
+}
