@@ -10,8 +10,10 @@ import { expect } from 'vitest'
 import { ENTRY } from '#edge-agent/testing/edge-process.ts'
 import { AcceleratedClock } from '#edge-agent/testing/accelerated-clock.ts'
 import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
-import { runTraining } from '#edge-agent/trainer/trainer.ts'
+import type { ModelFiles, Trainer } from '#edge-agent/trainer/jobs.ts'
+import { runTraining, type TrainOptions } from '#edge-agent/trainer/trainer.ts'
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
+import { getMasking } from '#federation/privacy/settings.ts'
 import { resolveEntry } from '#util/process/testing/bundles.ts'
 import { TransferConfiguration, type TransferConfigurationInput } from '#federation/codecs/configuration.ts'
 import {
@@ -71,6 +73,10 @@ export interface CampaignSettings {
   readonly personalization?: Personalization
   /** Late updates are dropped by default. */
   readonly lateUpdates?: LateUpdates
+  /** JSON of the settings of trees, which then replace the network. */
+  readonly trees?: string
+  /** Replaces the pods' engine. */
+  readonly createEngine?: (options: TrainOptions) => Promise<Trainer<ModelFiles>>
 }
 
 /** Generates a node's samples. Each node has a different row count and a different offset in one label. */
@@ -146,7 +152,7 @@ export class LocalCampaign {
     hub.files.set(MODEL_URI, modelFile)
     const folder = await mkdtemp(join(tmpdir(), 'campaign-'))
     const campaign = new LocalCampaign(settings, { hub, compiler }, folder)
-    if (settings.transfer?.protection?.secureAggregation)
+    if (getMasking(TransferConfiguration.parse(settings.transfer ?? {}).protection))
       campaign.#identities = await certifyNodes(NODES, (node) => campaign.workFolder(node), CAMPAIGN)
     await campaign.#admitModel()
     await campaign.apply(campaign.buildPlan(1, { round: undefined }))
@@ -175,7 +181,7 @@ export class LocalCampaign {
   ): Promise<string> {
     const path = join(this.folder, `${node}.csv`)
     await writeFile(path, toCsv(generateRows(node)))
-    const pod = runTraining({
+    const options: TrainOptions = {
       hub: parent,
       campaign: CAMPAIGN,
       node,
@@ -191,7 +197,9 @@ export class LocalCampaign {
       random: Math.random,
       now: () => this.clock.now(),
       signal,
-    })
+    }
+    const engine = await this.settings.createEngine?.(options)
+    const pod = runTraining({ ...options, ...(engine && { engine }) })
     this.running.push(pod)
     return await pod
   }
@@ -201,7 +209,7 @@ export class LocalCampaign {
   }
 
   buildPlan(round: number, changes: Partial<CampaignPlan> = {}): CampaignPlan {
-    const { training, strategy, transfer, personalization, lateUpdates } = this.settings
+    const { training, strategy, transfer, personalization, lateUpdates, trees } = this.settings
     const size = NODES.length
     return {
       uid: CAMPAIGN,
@@ -210,7 +218,8 @@ export class LocalCampaign {
       modelUid: MODEL,
       training: {
         training: JSON.stringify(training),
-        local: LOCAL,
+        local: { ...LOCAL, trees },
+        ...(trees && { survey: { minimumSamples: 1, columns: FEATURES, classes: 0, labels: 1 } }),
         schedule: JSON.stringify({ type: 'Constant' }),
         strategy: JSON.stringify(strategy),
         transfer: JSON.stringify(transfer ?? {}),
@@ -300,7 +309,9 @@ export class LocalCampaign {
 
   async #admitModel(): Promise<void> {
     const plan = { uid: MODEL, namespace: 'city', name: 'traffic', storageUri: MODEL_URI, digest: '' }
-    const applied = { ...plan, servingNodes: ['edge-a'], data: '' }
+    const columns = ['first', 'second', 'third', 'fourth'].map((name) => ({ name }))
+    const data = this.settings.trees ? JSON.stringify({ columns }) : ''
+    const applied = { ...plan, servingNodes: ['edge-a'], data }
     await call(this.clients.control.applyModel.bind(this.clients.control), applied, operatorToken)
     await expect.poll(async () => (await this.model()).phase).toBe(ModelState_Phase.READY)
   }
