@@ -4,7 +4,8 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { getErrorMessage } from '#util/errors.ts'
 import { markScratch } from '#util/files/scratch.ts'
 import { serveRequests } from '#util/worker-requests.ts'
-import { type AloneJob, type AloneReply, type AloneSettings, AloneTrainer } from './alone-trainer.ts'
+import type { AloneSettings } from './alone-engine.ts'
+import { type AloneJob, type AloneReply, AloneTrainer } from './alone-trainer.ts'
 import type { ImportanceJob } from './importance.ts'
 
 const settings = workerData as (AloneSettings & { readonly role?: string }) | null

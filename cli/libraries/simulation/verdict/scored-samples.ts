@@ -126,8 +126,11 @@ function findDependence(
   }
 }
 
+/** Evaluates any model of the engine. Only the engine knows what the `parameters` of a model mean. */
+export type Predictor = Pick<LocalTrainer, 'manifest' | 'evaluate'>
+
 export interface Evaluator {
-  readonly trainer: LocalTrainer
+  readonly trainer: Predictor
   readonly settings: EvaluationSettings
   readonly signal: AbortSignal
   readonly samplingSeed?: number

@@ -7,7 +7,8 @@ import type { Inputs } from '#insights/verdict/explanation.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { expectReply, RequestWorker } from '#util/worker-requests.ts'
 import '#training/onnx/no-telemetry.ts'
-import type { AloneJob, AloneReply, AloneResult, AloneSettings } from './alone-trainer.ts'
+import type { AloneSettings } from './alone-engine.ts'
+import type { AloneJob, AloneReply, AloneResult } from './alone-trainer.ts'
 import type { ImportanceJob } from './importance.ts'
 
 /** Limits memory use: each thread holds a compiled model and a node's samples. */
