@@ -48,7 +48,7 @@ function writeGraph(
   }
   const declared = output.shape?.slice(1)
   const isKnown = declared?.every((size) => typeof size === 'number')
-  const sample = declared && isKnown ? (declared as number[]) : classes ? [classes] : labelShape.slice(1)
+  const sample = declared && isKnown ? declared : classes ? [classes] : labelShape.slice(1)
   graph.append(
     operator(
       'Identity',

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import type { BoostingKernels } from '#kernels/boosting.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 import type { SampleSource } from '#training/runtime/sample-source.ts'
-import type { Bins } from './bins.ts'
+import { type Bins, getBins } from './bins.ts'
 import { countLeaves, countSteps, type Forest, getLeaves, getSplits } from './forest.ts'
 import type { TreeShape } from './shape.ts'
 
@@ -44,14 +44,10 @@ export class BinnedRows {
   }
 
   /** Brings each block up to date with the forest, and visits it while it is in the cache. */
-  async visit(
-    forest: Forest,
-    bins: Bins,
-    use: (block: RowBlock) => void,
-    signal?: AbortSignal,
-  ): Promise<void> {
+  async visit(forest: Forest, use: (block: RowBlock) => void, signal?: AbortSignal): Promise<void> {
     const { shape, kernels } = this
     const trees = countSteps(shape, forest) * shape.outputs
+    const bins = getBins(shape, forest)
     const applied = this.#applied
     // The bins change after round 1, and a hub that was restored from a backup may grow other trees.
     const isKept = applied !== undefined && applied.digest === digestTrees(shape, forest, bins, applied.trees)

@@ -3,7 +3,6 @@ import type { TrainingManifest } from '#training/manifest.ts'
 import type { EvaluateRequest, EvaluateResult, EvaluationSums } from '#training/runtime/requests.ts'
 import { getSampleWeight, listCountingSamples } from '#training/runtime/sample-weights.ts'
 import type { BinnedRows, RowBlock } from './binned-rows.ts'
-import { getBins } from './bins.ts'
 import type { Forest } from './forest.ts'
 
 type Totals = Required<EvaluationSums>
@@ -34,7 +33,7 @@ export async function evaluateForest(
       totals.weight += getSampleWeight({ y, count, weights }, row, manifest)
     onBatch?.({ first, rows: end - first, predictions, labels, weights: weights?.subarray(first, end) })
   }
-  await rows.visit(forest, getBins(rows.shape, forest), use, signal)
+  await rows.visit(forest, use, signal)
   const { loss, weight, correct, absoluteError, squaredError } = totals
   const isSquared = rows.shape.loss === 'Squared'
   return {

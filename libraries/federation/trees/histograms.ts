@@ -50,7 +50,7 @@ export class Histograms {
       for (const tally of tallies)
         this.#addBlock(tally, block, gradients.subarray(tally.output * words), { forest, layout })
     }
-    await this.#rows.visit(forest, layout.bins, use, signal)
+    await this.#rows.visit(forest, use, signal)
     if (bound < 2 ** 31) return pack(tallies, layout)
     throw new HistogramOverflow(
       "the node's gradients do not fit into sums of 32 bits, which hold about 16 million rows; use fewer rows, or check its labels for extreme values",
@@ -125,9 +125,15 @@ function pack(tallies: readonly Tally[], { length, histogramLength }: UpdateLayo
     const { histograms, leaves, output, skipped = 0 } = tally
     if (skipped >= 0)
       histograms.set(addAll(new Int32Array(totals.get(output) ?? []), tally, -1), skipped * size)
-    for (const leaf of leaves)
-      for (let at = leaf * size; at < (leaf + 1) * size; at += SUM_WORDS)
-        for (let word = 0; word < BIN_WORDS; word++) update[to++] = histograms[at + word] as number
+    for (const leaf of leaves) {
+      copyBins(histograms.subarray(leaf * size), update.subarray(to, to + histogramLength))
+      to += histogramLength
+    }
   }
   return update
+}
+
+function copyBins(padded: Int32Array, into: Int32Array): void {
+  for (let from = 0, to = 0; to < into.length; from += SUM_WORDS, to += BIN_WORDS)
+    for (let word = 0; word < BIN_WORDS; word++) into[to + word] = padded[from + word] as number
 }
