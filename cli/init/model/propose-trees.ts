@@ -1,7 +1,10 @@
 // Proposes a campaign that grows boosted trees.
+import { sum } from '#util/sum.ts'
 import { type CampaignFields, type Commented, extendCampaign, type Proposal } from '../proposal.ts'
 
-const TREES = 100
+const TREES = { usual: 100, most: 300 }
+/** From this many rows on, trees often still improve after 100 rounds. Otherwise until.patience ends the campaign. */
+const MANY_ROWS = 5000
 /** The default of `trainer.trees.minMembers`. */
 const MIN_MEMBERS = 3
 
@@ -34,7 +37,7 @@ export function withTrees(proposal: Proposal): Proposal {
   }
   const described = { ...proposal, notes, warnings, model: { ...proposal.model, comments } }
   const rounds = {
-    fields: { rounds: TREES },
+    fields: { rounds: sum(proposal.rows.values()) < MANY_ROWS ? TREES.usual : TREES.most },
     comments: { rounds: 'Each round adds one tree, or one per class if there are three or more.' },
   }
   return [rounds, isPlain ? PLAIN : proposeMasks(nodes), proposeWeights(proposal)].reduce(
