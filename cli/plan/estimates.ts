@@ -105,7 +105,7 @@ function planCodec(input: RoundInput, deadlineSeconds: number): Omit<CodecPlan, 
   })
   return {
     ...(upload && {
-      upload: upload.type,
+      upload: input.encoding.isExact ? 'Int32' : upload.type,
       ...(upload.fraction !== undefined && { fraction: upload.fraction }),
     }),
     download,

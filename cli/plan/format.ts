@@ -40,13 +40,28 @@ function summarize({ model, error, deadlineSeconds, linkFraction, noise }: Campa
   if (error !== undefined) return `cannot be estimated: ${error}`
   if (!model) return 'a Statistics task transfers no model'
   return [
-    `${formatSize(model.parameterBytes)} of parameters`,
-    `${formatSize(model.setupBytes)} of graphs and frozen weights in a node's first round`,
+    ...describeSizes(model),
     `a node has ${formatDeadline(deadlineSeconds)}`,
     ...(linkFraction === undefined ? [] : [`rates are after linkFraction ${linkFraction}`]),
     ...(noise ? [`noise multiplier ${Number(noise.noiseMultiplier.toPrecision(3))}`] : []),
     ...(noise?.minUpdates ? [`learning needs at least ${countOf(noise.minUpdates, 'update')} a round`] : []),
   ].join('; ')
+}
+
+function describeSizes({
+  parameterBytes,
+  setupBytes,
+  sumBytes,
+}: NonNullable<CampaignPlan['model']>): string[] {
+  if (sumBytes !== undefined)
+    return [
+      `at most ${formatSize(sumBytes)} of histograms a round`,
+      'the figures leave out the download of the trees, which grows',
+    ]
+  return [
+    `${formatSize(parameterBytes)} of parameters`,
+    `${formatSize(setupBytes)} of graphs and frozen weights in a node's first round`,
+  ]
 }
 
 function formatProfile({ name, link, codecs, problems }: ProfilePlan): string {

@@ -99,7 +99,7 @@ function toModelSize(compiled: CompiledTraining): ModelSize {
   return {
     parameterBytes: parameters.byteLength,
     trainableBytes: 4 * compiled.trainableCount,
-    ...(compiled.sumLength !== undefined && { sumBytes: 4 * compiled.sumLength }),
+    ...(compiled.maxSumLength !== undefined && { sumBytes: 4 * compiled.maxSumLength }),
     setupBytes: sumBy(setup, (file) => file?.byteLength ?? 0),
   }
 }

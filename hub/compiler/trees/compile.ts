@@ -37,7 +37,7 @@ export async function compileTrees(
   const training = TrainingConfiguration.parse(JSON.parse(configuration))
   const { manifest: samples } = await compileEvaluation(model, { loss: training.loss })
   const shape = buildShape(TreeSettings.parse(JSON.parse(trees)), signature, samples)
-  assertSize(shape)
+  const maxBytes = checkSize(shape)
   const { data = '', columns = [], labels = [], classes } = survey ?? {}
   const scaled = data === '' ? bytes : withLearnedScales(bytes, data, columns, labels)
   const forest = plantForest(shape, {
@@ -52,6 +52,7 @@ export async function compileTrees(
     manifest: await output(toJsonBytes(descriptor)),
     parameters: await output(encodeForest(forest)),
     sumLength: getLayout(shape, forest).length,
+    maxSumLength: maxBytes / Int32Array.BYTES_PER_ELEMENT,
     trainableCount: 0,
     tensors: [],
   }
@@ -93,12 +94,13 @@ function buildShape(
   }
 }
 
-function assertSize({ features, outputs, depth, bins }: TreeShape): void {
+/** Returns the most bytes that a round's histograms can take, or throws if that is too many. */
+function checkSize({ features, outputs, depth, bins }: TreeShape): number {
   const measure = (ofNumbers: number): number =>
     4 * BIN_WORDS * outputs * sumBy(features, ({ categories = ofNumbers }) => categories + 1)
   const ofGrid = measure(GRID_CELLS)
   const bytes = Math.max(ofGrid, measure(bins) * (2 ** depth - 1))
-  if (bytes <= MAX_HISTOGRAM_BYTES) return
+  if (bytes <= MAX_HISTOGRAM_BYTES) return bytes
   const remedy =
     ofGrid > MAX_HISTOGRAM_BYTES
       ? 'use fewer columns or a shorter window'

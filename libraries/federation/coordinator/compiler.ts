@@ -33,6 +33,8 @@ export interface CompiledTraining {
   readonly tensors: readonly { readonly shape: number[]; readonly trainable: boolean }[]
   /** Only if the campaign sums integers: the number of int32 words in an update of round 1. */
   readonly sumLength?: number
+  /** The most words that an update of any round can have. */
+  readonly maxSumLength?: number
   /** Ranges of parameters that never leave the nodes. */
   readonly localRanges?: readonly Range[]
   /** Each node's personal model, if the campaign trains one. */
