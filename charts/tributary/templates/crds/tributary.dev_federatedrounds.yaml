@@ -261,7 +261,7 @@ spec:
                       messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                   description: Name of the data set in the DeviceProfiles. Immutable.
                 rounds:
-                  description: Number of rounds. Required to train. May be changed while the campaign runs.
+                  description: Number of rounds; with trainer.type Trees, each round adds a tree. Required to train. May be changed while the campaign runs.
                   type: integer
                   minimum: 1
                   maximum: 100000
@@ -493,11 +493,12 @@ spec:
                   properties:
                     type:
                       default: Builtin
-                      description: "Builtin: Tributary compiles and trains the ONNX model. Container: your program trains, beside Tributary's container in each training pod. Default: Builtin."
+                      description: "Builtin: Tributary compiles and trains the ONNX model. Container: your program trains, beside Tributary's container in each training pod. Trees: Tributary grows gradient-boosted trees on a table, with the model's inputs and output. Default: Builtin."
                       type: string
                       enum:
                         - Builtin
                         - Container
+                        - Trees
                     container:
                       type: object
                       properties:
@@ -651,11 +652,68 @@ spec:
                       required:
                         - image
                       description: Parameters of type Container.
+                    trees:
+                      type: object
+                      properties:
+                        depth:
+                          default: 4
+                          description: "Levels of a tree. Each further level doubles the size of the histograms. Default: 4."
+                          type: integer
+                          minimum: 1
+                          maximum: 8
+                        learningRate:
+                          default: 0.2
+                          description: "Factor for each tree's leaves. Default: 0.2."
+                          type: number
+                          minimum: 0
+                          exclusiveMinimum: true
+                          maximum: 1
+                        bins:
+                          default: 64
+                          description: "Most ranges that a column of numbers is divided into. Default: 64."
+                          type: integer
+                          minimum: 2
+                          maximum: 256
+                        minLeafRows:
+                          default: 20
+                          description: "Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from. Default: 20."
+                          type: integer
+                          minimum: 2
+                          maximum: 1000000000
+                        l2:
+                          default: 1
+                          description: "L2 penalty on the leaves, like XGBoost's lambda. Default: 1."
+                          type: number
+                          minimum: 0
+                          exclusiveMinimum: true
+                          maximum: 1000000000
+                        histograms:
+                          default: Masked
+                          description: "Masked: the hub sees only the sums of groups of nodes. Plain: the hub and edge controllers see each node's histograms, and can rebuild much of its binned rows from them; two nodes and zones need this. Default: Masked."
+                          type: string
+                          enum:
+                            - Masked
+                            - Plain
+                        minMembers:
+                          default: 3
+                          description: "Fewest nodes in a group that masks its histograms. Groups have at most 32. Default: 3."
+                          type: integer
+                          minimum: 3
+                          maximum: 32
+                      x-kubernetes-validations:
+                        - rule: self.histograms == 'Masked' || self.minMembers == 3
+                          message: "plain histograms have no groups: remove minMembers"
+                          fieldPath: .minMembers
+                      description: Parameters of type Trees. Each round adds one tree, or one per class if there are three or more.
                   x-kubernetes-validations:
                     - rule: "!has(self.container) || self.type == 'Container'"
                       message: container requires type Container
                       messageExpression: "'\"' + self.type + '\": container requires type Container'"
                       fieldPath: .container
+                    - rule: "!has(self.trees) || self.type == 'Trees'"
+                      message: trees requires type Trees
+                      messageExpression: "'\"' + self.type + '\": trees requires type Trees'"
+                      fieldPath: .trees
                     - rule: "!has(self.type) || self.type != 'Container' || has(self.container)"
                       message: type Container requires container
                       messageExpression: "'\"' + self.type + '\": type Container requires container'"
@@ -2566,6 +2624,87 @@ spec:
                 - rule: "!has(self.trainer) || !has(self.trainer.container) || self.aggregation.strategy.type != 'QFedAvg' || (has(self.training) && self.trainer.container.metrics.exists(m, ((has(m.reportAs) && m.reportAs == 'loss') || (!has(m.reportAs) && m.name == 'loss')) && true))"
                   message: "QFedAvg needs the trainer's learning rate and loss: set training.optimizer.learningRate, and declare a metric that is reported as loss"
                   fieldPath: .aggregation.strategy.type
+                - rule: (!(has(self.trainer) && self.trainer.type == 'Trees') && !(has(oldSelf.trainer) && oldSelf.trainer.type == 'Trees')) || (has(self.trainer) && has(oldSelf.trainer) && self.trainer == oldSelf.trainer)
+                  message: "trainer cannot be changed: create another FederatedRound"
+                  fieldPath: .trainer
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.task) || self.task.type == 'Training')"
+                  message: "trainer.type Trees only trains: remove trainer, because the built-in engine evaluates trees too"
+                  fieldPath: .trainer
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.rounds) || self.rounds <= 2000)"
+                  message: "a campaign grows at most 2000 trees: lower rounds, and raise trainer.trees.learningRate"
+                  fieldPath: .rounds
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (!has(self.training.loss) || self.training.loss.type in ['SoftmaxCrossEntropy', 'BinaryCrossEntropy', 'MeanSquaredError']))"
+                  message: trees need one of the losses SoftmaxCrossEntropy, BinaryCrossEntropy, MeanSquaredError
+                  fieldPath: .training.loss.type
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (self.training.optimizer.type == 'SGD' && self.training.optimizer.learningRate == 0.01 && !has(self.training.optimizer.sgd)))"
+                  message: "trees do not use training.optimizer: remove it; trainer.trees has the learningRate"
+                  fieldPath: .training.optimizer
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (self.training.schedule.type == 'Constant' && self.training.schedule.warmupRounds == 0))"
+                  message: "trees do not use training.schedule: remove it"
+                  fieldPath: .training.schedule
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (self.training.epochs == 1))"
+                  message: "trees do not use training.epochs: remove it"
+                  fieldPath: .training.epochs
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (self.training.batchSize == 32))"
+                  message: "trees do not use training.batchSize: remove it"
+                  fieldPath: .training.batchSize
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (self.training.threads == 1))"
+                  message: "trees do not use training.threads: remove it"
+                  fieldPath: .training.threads
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (!has(self.training.augmentation)))"
+                  message: "trees do not use training.augmentation: remove it"
+                  fieldPath: .training.augmentation
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (!has(self.training.gradientClipping)))"
+                  message: "trees do not use training.gradientClipping: remove it"
+                  fieldPath: .training.gradientClipping
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (!has(self.training.output)))"
+                  message: "trees do not use training.output: remove it"
+                  fieldPath: .training.output
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (!has(self.training.frozenParameters)))"
+                  message: "trees do not use training.frozenParameters: remove it"
+                  fieldPath: .training.frozenParameters
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (!has(self.training.adapters)))"
+                  message: "trees do not use training.adapters: remove it"
+                  fieldPath: .training.adapters
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (!has(self.training.memoryLimit)))"
+                  message: "trees do not use training.memoryLimit: remove it"
+                  fieldPath: .training.memoryLimit
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (!has(self.training.device)))"
+                  message: "trees do not use training.device: remove it"
+                  fieldPath: .training.device
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.privacy))"
+                  message: "trees do not use privacy: remove it; trainer.trees.histograms masks what nodes send"
+                  fieldPath: .privacy
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.personalization))"
+                  message: "trees do not use personalization: remove it"
+                  fieldPath: .personalization
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (self.aggregation.strategy.type == 'FedAvg')"
+                  message: "trees do not use aggregation.strategy: remove it; histograms are added exactly"
+                  fieldPath: .aggregation.strategy
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.aggregation.clipping))"
+                  message: "trees do not use aggregation.clipping: remove it"
+                  fieldPath: .aggregation.clipping
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.aggregation.maxSamples))"
+                  message: "trees do not use aggregation.maxSamples: remove it"
+                  fieldPath: .aggregation.maxSamples
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (self.transfer.upload.codec.type == 'Float32')"
+                  message: "trees do not use transfer.upload: remove it; histograms are sent exactly"
+                  fieldPath: .transfer.upload
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (self.transfer.download.type == 'Full')"
+                  message: "trees do not use transfer.download: remove it"
+                  fieldPath: .transfer.download
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (self.lateUpdates == 'Drop')"
+                  message: "trees do not use lateUpdates: remove it; histograms fit only the trees of their own round"
+                  fieldPath: .lateUpdates
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.participants.selection) || self.participants.selection.type != 'Utility')"
+                  message: "trees do not use participants.selection: remove it; nodes report no training loss for Utility"
+                  fieldPath: .participants.selection
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || ((has(self.trainer.trees) && self.trainer.trees.histograms == 'Plain') || self.hierarchy.type != 'Zones')"
+                  message: "edge controllers do not sum masked histograms: use hierarchy.type Flat, or set trainer.trees.histograms to Plain"
+                  fieldPath: .hierarchy.type
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || ((has(self.trainer.trees) && self.trainer.trees.histograms == 'Plain') || self.completion.minUpdates >= (has(self.trainer.trees) ? self.trainer.trees.minMembers : 3))"
+                  message: "masked histograms need a group in every round: set completion.minUpdates to at least trainer.trees.minMembers (default 3); with two nodes, set trainer.trees.histograms to Plain"
+                  fieldPath: .completion.minUpdates
                 - rule: self.aggregation.strategy.type != 'TrimmedMean' || !has(self.aggregation.strategy.trimmedMean) || self.completion.minUpdates >= 2 * self.aggregation.strategy.trimmedMean.trimmed + 1
                   message: "completion.minUpdates is too low for TrimmedMean: it needs at least 2 * trimmed + 1 updates"
                   fieldPath: .completion.minUpdates
@@ -3071,7 +3210,7 @@ spec:
                       required:
                         - groups
                         - ungrouped
-                  description: State of spec.privacy.
+                  description: State of spec.privacy, or of the masked histograms of trees.
                 evaluation:
                   type: object
                   properties:
