@@ -9,7 +9,15 @@ import { getErrorMessage } from '#util/errors.ts'
 import { readFileBounded } from '#util/files/bounded.ts'
 import { formatVersion } from '#util/files/format-version.ts'
 
-const Activity = z.enum(['Training', 'Survey', 'Statistics', 'Evaluation', 'Preflight'])
+const Activity = z.enum([
+  'Training',
+  'Survey',
+  'Statistics',
+  'Evaluation',
+  'Preflight',
+  'Trees',
+  'PlainHistograms',
+])
 export type Activity = z.infer<typeof Activity>
 
 const relativePath = z
@@ -31,7 +39,7 @@ const DatasetPolicy = z.strictObject({
   sheet: Name.optional(),
   /** With this, `columns` lists tags. The two columns need not be listed, so no other setting can read them. */
   longForm: z.strictObject({ tagColumn: Name, valueColumn: Name }).optional(),
-  /** Nobody approves a preflight, so it must be listed. */
+  /** Nobody approves a preflight, and the histograms of trees reveal more than other updates, so both must be listed. */
   allow: z.array(Activity).default(['Training', 'Survey', 'Statistics', 'Evaluation']),
   require: z
     .strictObject({

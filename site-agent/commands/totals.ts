@@ -22,12 +22,16 @@ const MEANINGS: Partial<Record<string, string>> = {
   progress: 'the progress of training',
   update: 'changes of the parameters',
   maskedUpdate: 'masked changes of the parameters',
+  histograms: 'sums of gradients and rows in each bin, for trees',
+  maskedHistograms: 'masked sums of gradients and rows in each bin, for trees',
   evaluation: 'metrics, or the result of a Statistics task',
   failure: 'why work has failed',
   maskReady: 'public keys for masking',
   maskShares: 'encrypted shares of the masking keys',
   maskUnmasking: "shares that unmask the group's sum",
 }
+
+const MIN_KIND_WIDTH = 'maskUnmasking'.length
 
 export async function sumLog({ sent }: SitePaths): Promise<string[]> {
   if (!existsSync(sent)) return ['The site has sent nothing.']
@@ -47,11 +51,15 @@ export async function sumLog({ sent }: SitePaths): Promise<string[]> {
     group.kinds.set(line.kind, { count: count + 1, bytes: bytes + line.bytes })
     groups.set(line.uid, group)
   }
+  const width = Math.max(
+    MIN_KIND_WIDTH,
+    ...[...groups.values()].flatMap(({ kinds }) => [...kinds.keys()].map(({ length }) => length)),
+  )
   const lines = [...groups.values()].flatMap(({ title, kinds }) => [
     title,
     ...[...kinds].map(
       ([kind, { count, bytes }]) =>
-        `${String(count).padStart(7)} ${kind.padEnd(13)} ${String(bytes).padStart(11)} bytes  ${MEANINGS[kind] ?? ''}`,
+        `${String(count).padStart(7)} ${kind.padEnd(width)} ${String(bytes).padStart(11)} bytes  ${MEANINGS[kind] ?? ''}`,
     ),
   ])
   return damaged > 0 ? [...lines, `Damaged lines, which are not counted: ${damaged}`] : lines

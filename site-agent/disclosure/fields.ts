@@ -120,6 +120,7 @@ export const REPLIES: Rules<{ [Kind in Reply as Kind['$case']]: Kind['value'] }>
       softwareVersion: plain,
       round: plain,
       runsTasks: plain,
+      growsTrees: plain,
       hasTrainer: plain,
       protection: plain,
       retrains: plain,

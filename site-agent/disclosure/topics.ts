@@ -4,8 +4,11 @@ import { createStrategy } from '#federation/aggregation/create-strategy.ts'
 import { type CampaignType, getPlanType, type Disclosure } from '#federation/campaign-types.ts'
 import { parseStrategy } from '#federation/coordinator/plan/plan.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
+import { getMasking } from '#federation/privacy/settings.ts'
+import { GRID_CELLS } from '#federation/trees/bins.ts'
+import { formatBytes } from '#util/text/bytes.ts'
 import type { ReviewFacts } from '../review/facts.ts'
-import type { Proposal } from '../review/proposal.ts'
+import { type Proposal, growsTrees } from '../review/proposal.ts'
 import { getMinCount, getOwnMinCount } from '../review/rules.ts'
 
 type Describe = (facts: ReviewFacts) => string | false | undefined
@@ -23,9 +26,10 @@ const TOPICS = {
   cells: ({ proposal }) =>
     `once, for each column and group above: counts, missing values, mean, deviation, and histogram or category counts; cells below ${getMinCount(proposal)} rows are suppressed`,
   update: describeUpdate,
+  histograms: describeHistogramSizes,
   training: describeTraining,
   masking: ({ proposal: { protection } }) =>
-    protection.secureAggregation &&
+    getMasking(protection) &&
     `each round: keys and key shares for the masks${protection.guarantee ? '' : ', and the masked number of samples'}`,
   metrics: describeMetrics,
   sums: describeSums,
@@ -82,12 +86,19 @@ function describeUpdate(facts: ReviewFacts): string {
   const { proposal, model } = facts
   const controls = createStrategy(parseStrategy(proposal.plan.training)).sections.length > 0
   const what = `${typeOf(proposal).words.update(model?.parameters ?? 0)}${controls ? ", and of the strategy's control values" : ''}`
-  const mask = proposal.protection.secureAggregation ? 'masked' : 'unmasked'
+  const mask = getMasking(proposal.protection) ? 'masked' : 'unmasked'
   return `each round${fromMinCount(facts)}: ${what}, ${mask} and ${withNoise(proposal)}`
+}
+
+function describeHistogramSizes({ model }: ReviewFacts): string {
+  const { first = 0, later = 0 } = { ...model?.sumLengths }
+  const format = (words: number): string => formatBytes(words * Int32Array.BYTES_PER_ELEMENT, 2)
+  return `their size: about ${format(first)} in round 1, which has up to ${GRID_CELLS} bins per column, and at most ${format(later)} in each later round`
 }
 
 function describeTraining({ proposal }: ReviewFacts): string {
   if (!isPlain(proposal)) return 'each round: progress in tenths'
+  if (growsTrees(proposal)) return 'with each update: the number of training samples'
   const { needsInitialLoss } = createStrategy(parseStrategy(proposal.plan.training))
   return `with each update: the numbers of training samples and steps, the progress, and the mean loss ${needsInitialLoss ? 'before and ' : ''}during training`
 }

@@ -11,7 +11,7 @@ import { UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
 import { computeDigest } from '#util/digest.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import type { SiteWording } from '../disclosure/wording.ts'
-import { checkUpload, filterIncoming, filterOutgoing } from './filter.ts'
+import { checkUpload, classifyUpload, filterIncoming, filterOutgoing } from './filter.ts'
 import type { SiteIdentity, SitePaths } from '../state.ts'
 
 export interface SiteConnection {
@@ -68,10 +68,11 @@ export function createSiteEndpoint(options: EndpointOptions): HubEndpoint {
       if (method !== 'PATCH') return
       checkUpload(headers, options.wording)
       const [, round, group] = /\/rounds\/(\d+)(\/groups\/)?/.exec(path) ?? []
+      const kind = classifyUpload(group !== undefined, options.wording)
       const bytes = Number(headers['content-length'])
       const offset = Number(headers[UPLOAD_HEADERS.offset])
       record({
-        kind: group ? 'maskedUpdate' : 'update',
+        kind,
         round: Number(round),
         bytes,
         offset,

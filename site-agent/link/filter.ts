@@ -56,6 +56,14 @@ export function checkUpload(headers: object, { topics }: SiteWording): void {
   }
 }
 
+/** Returns the upload's kind for the log. Throws if it lacks the masks that the owner was promised. */
+export function classifyUpload(isMasked: boolean, { topics }: SiteWording): string {
+  if (!isMasked && topics.includes('masking'))
+    throw new Error('the owner was told that this campaign masks its updates')
+  if (topics.includes('histograms')) return isMasked ? 'maskedHistograms' : 'histograms'
+  return isMasked ? 'maskedUpdate' : 'update'
+}
+
 /** Removes the addresses of edge controllers. With them, the hub could make a site connect to its own network. */
 export function filterIncoming(method: string, message: unknown): unknown {
   if (method === DistributionService.follow.path) {

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import type { Logger } from 'pino'
 import { ensureIdentityKey } from '#edge-agent/state-dir/identity.ts'
 import { getPlanType } from '#federation/campaign-types.ts'
+import { getMasking } from '#federation/privacy/settings.ts'
 import { type SiteAnswer, type SiteAssignment, digestValue } from '#federation/sites/documents.ts'
 import type { SiteCampaign } from '#federation/wire/generated/tributary.ts'
 import { getErrorMessage } from '#util/errors.ts'
@@ -144,7 +145,7 @@ export class CampaignJudge {
     return {
       state: 'Accepted',
       facts,
-      identityKey: protection.secureAggregation && (await ensureIdentityKey(workDir)),
+      identityKey: getMasking(protection) && (await ensureIdentityKey(workDir)),
     }
   }
 

@@ -1,12 +1,13 @@
 // Tells the owner what a campaign computes and what would leave the site. Pure.
 import { getPlanType } from '#federation/campaign-types.ts'
+import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { tryParseJson } from '#util/attempt.ts'
 import { describeTopics } from '../disclosure/topics.ts'
 import type { ReviewFacts } from './facts.ts'
 import { describePlace } from './files.ts'
-import type { Proposal } from './proposal.ts'
+import { type Proposal, growsTrees } from './proposal.ts'
 import { roundEpsilon } from './rules.ts'
 
 type Lines = readonly (string | false | undefined)[]
@@ -16,7 +17,7 @@ export function describeCampaign(facts: ReviewFacts): string[] {
   const { namespace, name } = proposal.plan
   const sections: Record<string, Lines> = {
     Campaign: [
-      `${namespace}/${name}: ${proposal.activities.join(' and ')}, at most ${proposal.rounds} ${proposal.rounds === 1 ? 'round' : 'rounds'}`,
+      `${namespace}/${name}: ${formatActivities(proposal)}, at most ${proposal.rounds} ${proposal.rounds === 1 ? 'round' : 'rounds'}`,
     ],
     'Data set': [`${proposal.dataset} at ${describePlace(files, dataset)}`],
     Reads: trainer
@@ -25,9 +26,9 @@ export function describeCampaign(facts: ReviewFacts): string[] {
     Model: model
       ? [`${proposal.model}: ${model.operators}`, `digest ${model.digest}`, `file ${model.file}`]
       : [],
-    Settings: describeSettings(proposal),
+    Settings: growsTrees(proposal) ? describeTreeSettings(proposal) : describeSettings(proposal),
     Sends: [...describeTopics(facts).values()],
-    Privacy: describePrivacy(proposal),
+    Privacy: [...describeHistograms(proposal), ...describePrivacy(proposal)],
     Spent: [
       budget,
       !dataset.budget && 'The data set has no budget, so what later campaigns reveal adds up without limit.',
@@ -45,6 +46,9 @@ export function describeCampaign(facts: ReviewFacts): string[] {
   )
 }
 
+const formatActivities = ({ activities }: Proposal): string =>
+  activities.join(', ').replace(/, (?=\w+$)/, ' and ')
+
 const formatFields = (fields: object): string[] =>
   Object.entries(fields).flatMap(([name, value]) =>
     value === undefined ? [] : `${name}: ${JSON.stringify(value)}`,
@@ -55,26 +59,65 @@ function describeReading({ data: { featureColumns, labelColumns, ...others } }: 
   return [inputs, ...formatFields({ columns: featureColumns, 'label columns': labelColumns, ...others })]
 }
 
-function describeSettings({ plan, retrains, rows }: Proposal): Lines {
+function describeSettings(proposal: Proposal): Lines {
+  const { plan } = proposal
   const { hasUpdates, needsModel, settingsField } = getPlanType(plan)
   if (!needsModel) return formatFields(parseStatisticsRequest(getStatisticsRequest(plan)))
   const { local, survey, ...texts } = plan.training
-  const { epochs, learningRate, seed, holdoutFraction, holdoutSplit, evaluation } = local
+  const { epochs, learningRate, evaluation } = local
   const shown = {
     ...(hasUpdates ? texts : { training: texts.training }),
     evaluation,
     ...(settingsField && { [settingsField]: local[settingsField] }),
   }
-  const split = holdoutSplit.split('_').at(-1)?.toLowerCase()
   const parsed = Object.entries(shown).map(([name, json]) => [name, json && tryParseJson(json)] as const)
+  return [
+    ...describeSplit(proposal, { epochs, learningRate }),
+    ...formatFields({ ...Object.fromEntries(parsed), survey }),
+  ]
+}
+
+/** The plan also has an optimizer, a schedule and a strategy, which trees do not use. */
+function describeTreeSettings(proposal: Proposal): Lines {
+  const { training } = proposal.plan
+  const { loss, classWeights } = parseTraining(training)
+  const [trees, evaluation] = [training.local.trees, training.local.evaluation].map(
+    (json) => json && tryParseJson(json),
+  )
+  return [
+    ...describeSplit(proposal, {}),
+    ...formatFields({ trees, loss, classWeights, evaluation, survey: training.survey }),
+  ]
+}
+
+/** @param first the settings that start the line */
+function describeSplit({ plan, retrains, rows }: Proposal, first: object): Lines {
+  const { seed, holdoutFraction, holdoutSplit } = plan.training.local
+  const split = holdoutSplit.split('_').at(-1)?.toLowerCase()
   return [
     retrains &&
       !rows &&
       holdoutSplit === HoldoutSplit.TAIL &&
       'a retraining: it also trains on every other block of the held-out tail',
-    hasUpdates &&
-      formatFields({ epochs, learningRate, seed, holdoutFraction, holdoutSplit: split }).join(', '),
-    ...formatFields({ ...Object.fromEntries(parsed), survey }),
+    getPlanType(plan).hasUpdates &&
+      formatFields({ ...first, seed, holdoutFraction, holdoutSplit: split }).join(', '),
+  ]
+}
+
+function describeHistograms(proposal: Proposal): Lines {
+  if (!growsTrees(proposal)) return []
+  const { maskedSums } = proposal.protection
+  const start =
+    "Histograms reveal more than a network's update: a bin can hold one row, whatever minLeafRows is."
+  if (!maskedSums)
+    return [
+      start,
+      "They are not masked, so the center can rebuild much of the site's binned rows and labels.",
+    ]
+  return [
+    start,
+    `They are masked in groups of at least ${maskedSums.minMembers}. From their sum, the center can rebuild much of the group's binned rows and labels.`,
+    "Masks hide which rows are the site's only while the group's members stay the same. The center can also fill a group with its own members.",
   ]
 }
 
@@ -83,6 +126,7 @@ function describePrivacy({
   rows,
   epsilon = 0,
   plan,
+  activities,
 }: Proposal): Lines {
   const loss = `epsilon ${roundEpsilon(epsilon)} at delta ${guarantee?.delta}`
   if (rows)
@@ -96,6 +140,6 @@ function describePrivacy({
       `Updates are masked in groups of at least ${secureAggregation.minMembers}. The center can fill a group with its own members.`,
     "Only a Rows guarantee protects the site from the center and counts in the site's budget. This campaign has none.",
     getPlanType(plan).needsModel &&
-      'The center chooses the parameters, and crafted ones can reveal single samples.',
+      `The center chooses the ${growsTrees({ activities }) ? 'bins and the trees' : 'parameters'}, and crafted ones can reveal single samples.`,
   ]
 }

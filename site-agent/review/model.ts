@@ -30,6 +30,8 @@ const OwnModel = z.object({
   digest: z.string(),
   operators: z.string(),
   parameters: z.int(),
+  /** Only for trees: the integers in an update of round 1, and the most in a later one. */
+  sumLengths: z.object({ first: z.int(), later: z.int() }).optional(),
   layout: z.string(),
   graphs: z.record(z.string(), z.object({ digest: z.string(), size: z.int() })),
 })
@@ -94,16 +96,22 @@ export async function reviewModel(
       throw new Refusal(
         `the hub's parameters have another layout than release ${softwareVersion} compiles from the model`,
       )
-    // The members of a group prove to each other that they have trained with the same graphs.
-    if (
-      proposal.protection.secureAggregation &&
-      digestValue(listGraphBlobs(offer.graphs)) !== digestValue(own.graphs)
-    )
+    const reason = findNeedForSameGraphs(proposal)
+    if (reason && digestValue(listGraphBlobs(offer.graphs)) !== digestValue(own.graphs))
       throw new Refusal(
-        `secure aggregation needs the same graphs everywhere, but the site's release ${softwareVersion} compiles others than the hub; run the same release`,
+        `${reason} the same graphs everywhere, but the site's release ${softwareVersion} compiles others than the hub; run the same release`,
       )
   }
   return { ...own, file, dir }
+}
+
+/**
+ * The members of a group prove to each other that they have trained with the same graphs. The descriptor of trees
+ * defines the layout of their histograms.
+ */
+function findNeedForSameGraphs({ plan, protection }: Proposal): string | undefined {
+  if (getPlanType(plan).sumsIntegers) return 'histograms need'
+  return protection.secureAggregation && 'secure aggregation needs'
 }
 
 /** Before the survey, the model is compiled without class weights, which do not change its digest. */

@@ -59,12 +59,22 @@ export function readProposal(assignment: SiteAssignment): Proposal {
     rounds,
     protection,
     retrains,
-    activities: plan.training.survey ? [type.task, 'Survey'] : [type.task],
+    activities: listActivities(plan, protection),
     sendsColumns: !isPrivate(plan) && terms.data['csv'] === undefined,
     rows: guarantee?.type === 'Rows' ? checkRows(guarantee, terms, type) : undefined,
     epsilon: guarantee && epsilonOf(campaignCurve(toMechanism(guarantee), rounds), guarantee.delta),
   }
 }
+
+function listActivities(plan: CheckedCampaignPlan, { maskedSums }: Protection): Activity[] {
+  const { task, sends } = getPlanType(plan)
+  const activities: Activity[] = plan.training.survey ? [task, 'Survey'] : [task]
+  if (!sends.includes('histograms')) return activities
+  return maskedSums ? [...activities, 'Trees'] : [...activities, 'Trees', 'PlainHistograms']
+}
+
+export const growsTrees = ({ activities }: Pick<Proposal, 'activities'>): boolean =>
+  activities.includes('Trees')
 
 const RowSettings = z.object({
   window: z.object({ everySeconds: z.number().optional() }).optional(),

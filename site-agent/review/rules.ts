@@ -6,7 +6,7 @@ import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'
 import type { Activity, DatasetPolicy, RegisteredTrainer, SitePolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
-import type { Proposal } from './proposal.ts'
+import { type Proposal, growsTrees } from './proposal.ts'
 
 /** The noise is calibrated numerically, so an epsilon may exceed its target in the last digits. */
 export const EPSILON_TOLERANCE = 1e-9
@@ -19,8 +19,12 @@ export function findDatasetPolicy(
   const dataset = policy.datasets.get(name)
   if (!dataset) throw new Refusal(`the site has no data set ${name}`)
   const forbidden = activities.find((activity) => !dataset.allow.includes(activity))
-  if (forbidden) throw new Refusal(`the site's policy does not allow ${forbidden} on data set ${name}`)
-  return dataset
+  if (!forbidden) return dataset
+  // A list replaces the default, so the remedy names all that the campaign needs.
+  const remedy = growsTrees({ activities })
+    ? `; its owner can list [${activities.join(', ')}] in datasets.${name}.allow of the policy file`
+    : ''
+  throw new Refusal(`the site's policy does not allow ${forbidden} on data set ${name}${remedy}`)
 }
 
 export function checkRules(
@@ -31,12 +35,26 @@ export function checkRules(
   const trainer = proposal.trainer === undefined ? undefined : policy.trainers.get(proposal.trainer)
   if (proposal.trainer !== undefined && !trainer?.datasets.includes(proposal.dataset))
     throw new Refusal(`the site has no trainer ${proposal.trainer} for data set ${proposal.dataset}`)
-  const missing =
-    findMissingGuarantee(dataset, proposal) ??
-    findMissingGroup(dataset, proposal) ??
-    findMissingCount(dataset, proposal)
+  const missing = growsTrees(proposal)
+    ? findMissingForTrees(dataset, proposal)
+    : (findMissingGuarantee(dataset, proposal) ??
+      findMissingGroup(dataset, proposal) ??
+      findMissingCount(dataset, proposal))
   if (missing) throw new Refusal(`the site's policy for data set ${proposal.dataset} requires ${missing}`)
   return { dataset, trainer }
+}
+
+/** Of the limits, only the size of a group can be met by changing the campaign. */
+function findMissingForTrees(
+  { require: { guarantee, maxEpsilon, minCount, minMembers = 0 }, budget }: DatasetPolicy,
+  { protection }: Proposal,
+): string | undefined {
+  if (budget) return 'a guarantee (budget), which trees cannot give'
+  if (guarantee ?? maxEpsilon)
+    return `a guarantee (require.${guarantee ? 'guarantee' : 'maxEpsilon'}), which trees cannot give`
+  if (minCount) return 'a minimum count (require.minCount), but a bin of a histogram can hold a single row'
+  if ((protection.maskedSums?.minMembers ?? 0) >= minMembers) return undefined
+  return `trainer.trees.histograms Masked, with trainer.trees.minMembers of at least ${minMembers}`
 }
 
 function findMissingGuarantee(

@@ -15,6 +15,7 @@ export function toFacts(assignment: SiteAssignment, visits: object = {}, others:
       digest: 'm',
       operators: '1 Gemm',
       parameters: 6,
+      sumLengths: { first: 6150, later: 5850 },
       layout: '',
       graphs: {},
       file: 'm.onnx',
