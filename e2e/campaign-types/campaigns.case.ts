@@ -36,6 +36,7 @@ export const CAMPAIGNS = {
   evaluation: EVALUATION,
   'evaluation-trainer': { ...EVALUATION, ...TRAINER },
   statistics: { ...EVALUATION, modelRef: undefined, task: { type: 'Statistics', statistics } },
+  trees: { trainer: { type: 'Trees' }, completion: { minUpdates: 3 } },
 }
 
 const PROFILE = DeviceProfileSpec.parse({

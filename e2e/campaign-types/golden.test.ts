@@ -265,9 +265,10 @@ describe.each(Object.entries(CAMPAIGNS))('%s', (name, spec) => {
         trainer,
         model: assignment.base && facts.model,
       }),
-      work: [...work].map(
-        ([title, each]) => `${title}: ${judge(() => checkAgainstProposal(each, proposal))}`,
-      ),
+      // The other files were recorded before trees existed.
+      work: [...work]
+        .filter(([title]) => name === 'trees' || !title.endsWith(' of trees'))
+        .map(([title, each]) => `${title}: ${judge(() => checkAgainstProposal(each, proposal))}`),
     })
   })
 })
