@@ -12,6 +12,7 @@ import {
   findBadIndex,
   findBatchMismatch,
   findInputFlaw,
+  findUnknownCategory,
   estimateWorkingBytes,
 } from '../runtime/input-checks.ts'
 import { InferenceError } from '../runtime/model-thread.ts'
@@ -46,7 +47,11 @@ export async function infer(c: Context, context: InferenceContext): Promise<Resp
   } catch (error) {
     if (!isModelFailure(error)) throw error
     const { inputs } = request
-    const cause = flaw ?? findBatchMismatch(inputs, thread.description.inputs) ?? findBadIndex(inputs, error)
+    const cause =
+      flaw ??
+      findBatchMismatch(inputs, thread.description.inputs) ??
+      findBadIndex(inputs, error) ??
+      findUnknownCategory(error)
     if (cause !== undefined) throw new HttpError(400, `${cause}; the model failed: ${error.message}`)
     counts.add(manifest, 'errorRate', { bad: 1, total: 1 })
     throw error

@@ -84,6 +84,14 @@ export function findBadIndex(inputs: readonly TensorValue[], { message }: Error)
   return input ? `input ${input.name} has the index ${index}, which is out of range` : undefined
 }
 
+/** A OneHotEncoder rejects a value that it was not fitted with, which is the client's mistake. */
+export function findUnknownCategory({ message }: Error): string | undefined {
+  // eslint-disable-next-line tributary/no-message-parsing -- ONNX Runtime's errors have no code
+  return message.includes('Unknown Category')
+    ? 'an input has a category that the model does not know'
+    : undefined
+}
+
 function findExtremeValue(
   data: TensorValue['data'],
   input: Pick<TensorDescription, 'columns' | 'window'>,

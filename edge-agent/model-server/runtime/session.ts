@@ -13,6 +13,7 @@ import {
   type TensorDescription,
   type TensorValue,
 } from './messages.ts'
+import { acceptUnknownCategories } from './strict-encoders.ts'
 import { hasFixedCost, isInstant } from './tiny-model.ts'
 import { Profile } from './working-memory.ts'
 
@@ -39,6 +40,17 @@ export class Session {
 
   /** Detaches the buffer of `bytes`. */
   static async load(bytes: Uint8Array, settings: SessionSettings = {}): Promise<Session> {
+    const lenient = acceptUnknownCategories(bytes)
+    if (!lenient) return await Session.#loadAndTest(bytes, settings)
+    // The test's zeros and empty texts may be no categories, so it runs on a copy that accepts them.
+    const tested = await Session.#loadAndTest(lenient, settings)
+    await tested.release()
+    const session = await Session.#create(bytes, settings, undefined)
+    session.description = { ...tested.description, ...session.description, inputs: tested.description.inputs }
+    return session
+  }
+
+  static async #loadAndTest(bytes: Uint8Array, settings: SessionSettings): Promise<Session> {
     const { gpu, profileFolder, mayBeTiny } = settings
     const isPredictable = mayBeTiny && hasFixedCost(bytes)
     const profile =
@@ -144,7 +156,8 @@ function release({ buffer, byteLength }: Uint8Array): void {
 
 function describeTensor(metadata: ort.InferenceSession.ValueMetadata): TensorDescription {
   const { name } = metadata
-  if (!metadata.isTensor) throw new Error(`${name} is not a tensor; only tensors are served`)
+  if (!metadata.isTensor)
+    throw new Error(`${name} is not a tensor; only tensors are served: export a classifier with zipmap=False`)
   const type = metadata.type
   if (type !== 'string' && !(type in ELEMENT_ARRAYS)) {
     throw new Error(
