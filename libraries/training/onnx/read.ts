@@ -16,6 +16,7 @@ import { DATA_KEY } from './proto/metadata.ts'
 import { ML_DOMAIN, readNode } from './proto/node-proto.ts'
 import { describeTensor, toElementType, readTensor, type TensorLimits } from './proto/tensor-proto.ts'
 import { findConstantWeights } from './proto/constant-weights.ts'
+import { raiseTreeOpset } from './proto/tree-opset.ts'
 import { scanModel } from './proto/wire-scan.ts'
 
 export interface ModelLimits extends TensorLimits {
@@ -56,7 +57,7 @@ export interface Model extends Graph {
   storedLoss?: LossNames & { read: () => Model }
 }
 
-/** Decodes the protobuf within the size limits, without further validation. */
+/** Decodes the protobuf within the size limits, without further validation. It may raise the opset of a tree ensemble. */
 export function decodeModel(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIMITS): ModelProto {
   if (bytes.length === 0) throw new ModelError('the model has 0 bytes; expected an ONNX file')
   if (bytes.length > limits.bytes) {
@@ -66,6 +67,7 @@ export function decodeModel(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIM
   const proto = parseProtobuf(bytes)
   // Throws for any training_info that this release did not write.
   findLossGraph(proto)
+  raiseTreeOpset(proto, OPSETS.lowest)
   return proto
 }
 

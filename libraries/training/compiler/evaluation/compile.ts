@@ -18,6 +18,7 @@ import type { CompiledModel } from '../compile.ts'
 import { warnAboutBatchLoss } from '../labels/batch-loss.ts'
 import { checkClassCount } from '../labels/class-count.ts'
 import { prepareSupervised, readDataSettings } from '../labels/resolve.ts'
+import { findClassScores, warnAboutClassOrder, withNumberedClasses } from './classifiers.ts'
 import type { EvaluationGraph } from './graph.ts'
 import { buildEvaluation, shrinkEvaluation } from './sizing.ts'
 import { hasOwnLoss } from '../trainability.ts'
@@ -44,15 +45,19 @@ type Analysis = AnalyzedModel & { warnings: string[] }
 
 /** @param configuration any subset of a training configuration. Without a loss, the model decides. */
 export async function compileEvaluation(
-  model: Model,
+  source: Model,
   configuration: unknown,
 ): Promise<Omit<CompiledModel, 'report'> & { arenaBytes: number }> {
   const given = Settings.parse(configuration)
+  const model = withNumberedClasses(source)
+  const scores = findClassScores(model)
+  const output = given.output ?? scores
   const settings = readConfiguration({
     loss: hasOwnLoss(model) ? { type: 'Model' } : MEAN_SQUARED_ERROR,
     optimizer: { type: 'SGD' },
     batchSize: DEFAULT_BATCH_SIZE,
     ...given,
+    ...(output !== undefined && { output }),
   })
   const analyzed = await (given.loss === undefined ? inferLoss : analyze)(model, settings)
   const { settings: final, warnings } = analyzed
@@ -67,6 +72,7 @@ export async function compileEvaluation(
     initialParameters: new Uint8Array(Float32Array.BYTES_PER_ELEMENT),
     warnings: [
       ...checkClassCount(model, manifest),
+      ...warnAboutClassOrder(source),
       ...warnAboutBatchLoss({ ...analyzed, settings: { ...final, batchSize: evaluation.batchSize } }),
       ...warnings,
     ],
@@ -99,6 +105,8 @@ async function inferLoss(model: Model, given: TrainingConfiguration): Promise<An
   if (ownLoss ?? reconstruction ?? scale) return analyzed
   const { classes, steps, holds } = readDataSettings(model).description
   if (holds === 'Values') return analyzed
+  if (whole.output === findClassScores(model))
+    return analyze(model, { ...settings, loss: chooseClassLoss(analyzed) })
   const loss = inferClassLoss(analyzed, classes?.length) ?? (holds && chooseClassLoss(analyzed, steps))
   if (loss) return analyze(model, { ...settings, loss })
   return steps === undefined ? withGuessedLoss(model, analyzed) : analyzed

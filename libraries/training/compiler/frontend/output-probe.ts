@@ -17,6 +17,8 @@ import type { PreparedModel } from './prepare.ts'
 const DEVIATIONS = [1, 30, 1000]
 /** Allows for probabilities that were rounded to 8 bits. */
 const TOLERANCE = 0.02
+/** The votes of a random forest can add up to slightly more than 1, which leaves the other class below 0. */
+const ROUNDING = 1e-4
 /** A trainable model normalizes with one of these. Other trained models are spared the cost of the probe. */
 const NORMALIZING = ['Div', 'Exp']
 const LINEAR = ['Gemm', 'MatMul', 'Conv', 'ConvTranspose', 'Add']
@@ -104,7 +106,7 @@ async function drawOutputs({ run, input }: Probe): Promise<number[][]> {
 }
 
 function areInRange(values: readonly number[]): boolean {
-  return values.length > 0 && !values.some((value) => value < 0 || value > 1 + TOLERANCE)
+  return values.length > 0 && !values.some((value) => value < -ROUNDING || value > 1 + TOLERANCE)
 }
 
 function sumToOne(values: readonly number[], shape: readonly number[], axis: number): boolean {

@@ -9,6 +9,8 @@ const SIZE_OF_DATA = 'its output size depends on the data: multiply by a mask of
 const LISTS = 'it works on lists of tensors: stack or concatenate them instead'
 const SPECTRUM = 'compute spectra outside the model and pass them as inputs'
 const NO_GRADIENTS = 'it is not trained by gradients: use a neural network or a linear model instead'
+const TREES =
+  'trees are not trained by gradients: set trainer.type: Trees to grow new ones, or task.type: Evaluation to score these'
 const BOXES = 'it is post-processing: train the output before it'
 
 const ADVICE: Readonly<Record<string, string>> = {
@@ -40,9 +42,10 @@ const ADVICE: Readonly<Record<string, string>> = {
   ConvInteger: QUANTIZED,
   QLinearConv: QUANTIZED,
   QLinearMatMul: QUANTIZED,
-  'ai.onnx.ml.TreeEnsembleClassifier': NO_GRADIENTS,
-  'ai.onnx.ml.TreeEnsembleRegressor': NO_GRADIENTS,
-  'ai.onnx.ml.TreeEnsemble': NO_GRADIENTS,
+  'ai.onnx.ml.TreeEnsembleClassifier': TREES,
+  'ai.onnx.ml.TreeEnsembleRegressor': TREES,
+  'ai.onnx.ml.TreeEnsemble': TREES,
+  'ai.onnx.ml.ZipMap': 'it returns maps instead of a tensor: export the classifier with zipmap=False',
   'ai.onnx.ml.SVMClassifier': NO_GRADIENTS,
   'ai.onnx.ml.SVMRegressor': NO_GRADIENTS,
   TfIdfVectorizer: 'convert text to numbers outside the model',

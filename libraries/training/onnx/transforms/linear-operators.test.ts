@@ -131,9 +131,7 @@ describe('Scaler in front of a network', () => {
 describe('tree ensemble', () => {
   it('is rejected with a suggested alternative', () => {
     const forest = node('ai.onnx.ml.TreeEnsembleClassifier', ['x'], 'label')
-    expect(describeNoGradient([forest])).toEqual([
-      expect.stringMatching(/use a neural network or a linear model/),
-    ])
+    expect(describeNoGradient([forest])).toEqual([expect.stringMatching(/trainer.type: Trees/)])
   })
 })
 
