@@ -68,7 +68,7 @@ const CASES: Record<string, Case> = {
     loss: 'MeanSquaredError',
     outputs: 2,
     data: { columns: NUMBERS, window: { rows: 2, order: 'RowsFirst' }, ignore: [-9] },
-    toLabels: (signal) => [signal, signal > 1.5 ? NaN : signal ** 2],
+    toLabels: (signal) => [5000 + 99 * signal, signal > 1.5 ? NaN : 5000 + 50 * signal ** 2],
   },
 }
 
