@@ -110,7 +110,7 @@ function isPreparedFor(
     hasSameLayout(model, entries, reconstruct) &&
     (isTrees || entries.filter(lacksScales).length === 0) &&
     (!labelScale || satisfies(readStoredScales(model).label, toLabelScale(labelScale)))
-  if (isPrepared || !isTrees) return isPrepared
+  if (isPrepared || !isTrees || !(labelScale ?? entries.find(({ columns }) => columns))) return isPrepared
   throw new ModelError(
     "the file has trees that were grown for other columns, categories, windows or another label scale; declare those of the trees' EdgeModel",
   )
