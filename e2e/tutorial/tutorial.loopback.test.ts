@@ -45,7 +45,7 @@ function getEnvironment(): Record<string, string> {
   }
 }
 
-/** Starts a command that keeps serving, and returns its output once both agents' URLs are printed. */
+/** Starts a command that keeps serving, and returns its output once all agents' URLs are printed. */
 async function startServing(script: string): Promise<string> {
   const env = { ...process.env, ...getEnvironment() }
   const child = spawn('bash', ['--norc', '-euc', script], { cwd: directory, env, detached: true })
@@ -53,7 +53,7 @@ async function startServing(script: string): Promise<string> {
   let output = ''
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (text: string) => (output += text))
-  const isServing = () => /south: http:\S+\n/.test(output)
+  const isServing = () => /west: http:\S+\n/.test(output)
   await expect.poll(() => isServing() || child.exitCode !== null).toBe(true)
   expect(isServing(), output).toBe(true)
   return output
