@@ -66,6 +66,18 @@ describe('the built-in model', () => {
     expect(metrics?.['accuracy']).toBeGreaterThan(0.9)
   })
 
+  it('recovers a straight line in its own units with --model linear', async () => {
+    const makeRow: MakeRow = (draw) => {
+      const a = 500 + 100 * draw()
+      const b = draw()
+      return [a, b, 3 * a - 200 * b + 40]
+    }
+    const { model } = await train('a,b,price', 300, makeRow, { label: 'price', model: 'linear' })
+    // The point lies far outside the data, where only a linear model is right.
+    const [price = NaN] = await predict(model, [2000, -5], [1, 2], 'output')
+    expect(price / 7040).toBeCloseTo(1, 1)
+  })
+
   it('learns a curved function in large units', async () => {
     const makeRow: MakeRow = (draw) => {
       const a = draw()
@@ -112,7 +124,10 @@ describe('the built-in model', () => {
       } as const
       expect(buildModel(request)).toEqual(buildModel(request))
       const values = [1, 2, 3, 4, 5, 6].slice(-2 * rows)
-      expect(await predict(buildModel(request), values, [1, rows, 2], 'output')).toEqual([6])
+      for (const isLinear of [false, true])
+        expect(await predict(buildModel({ ...request, isLinear }), values, [1, rows, 2], 'output')).toEqual([
+          6,
+        ])
     },
   )
 })

@@ -5,7 +5,6 @@ import { type CampaignFields, type Commented, extendCampaign, type Proposal } fr
 import type { ModelChoice } from './choose-model.ts'
 import { withTrees } from './propose-trees.ts'
 
-const ROUNDS = 40
 const PATIENCE = 10
 /** With fewer steps a round learns little. With more, nodes whose data differs drift apart. */
 const STEPS_PER_ROUND = 20
@@ -17,41 +16,49 @@ const HOLDOUT = { usual: 0.2, most: 0.5 }
 /** Half of these are enough for the survey's default, after some samples are held out or fill a window. */
 const ENOUGH_ROWS = 40
 const FEWEST_SAMPLES = 5
+const NETWORK = { rounds: 40, learningRate: 0.05, maximum: 1 }
+/** Smaller steps and rarer clipping end closer to the fit on the pooled rows. */
+const LINEAR = { rounds: 60, learningRate: 0.02, maximum: 5 }
+
+const EARLY_STOPPING: Commented<CampaignFields> = {
+  fields: { until: { metric: 'loss', patience: PATIENCE }, publish: 'BestRound' },
+  comments: { until: 'The campaign stops when the loss on held-out samples no longer falls.' },
+}
 
 /** @param isCertain whether the numbers of samples are beyond doubt, which lowering a privacy floor requires */
 export function withTraining(proposal: Proposal, choice: ModelChoice, isCertain: boolean): Proposal {
   const surveyed = isCertain ? withSmallSurvey(proposal) : proposal
   const trained =
-    choice === 'trees'
-      ? withTrees(surveyed)
-      : extendCampaign(surveyed, proposeSteps(proposal, choice !== 'file'))
-  const holdout = proposeHoldout(proposal)
-  return extendCampaign(trained, {
-    fields: { ...holdout?.fields, until: { metric: 'loss', patience: PATIENCE }, publish: 'BestRound' },
-    comments: {
-      ...holdout?.comments,
-      until: 'The campaign stops when the loss on held-out samples no longer falls.',
-    },
-  })
+    choice === 'trees' ? withTrees(surveyed) : extendCampaign(surveyed, proposeSteps(proposal, choice))
+  const ending = converges(proposal, choice) ? undefined : EARLY_STOPPING
+  return [proposeHoldout(proposal), ending]
+    .filter((added) => added !== undefined)
+    .reduce(extendCampaign, trained)
 }
 
-function proposeSteps(proposal: Proposal, isBuiltIn: boolean): Commented<CampaignFields> {
+/** A linear model hardly overfits, and an early round that happens to score well has arbitrary coefficients. */
+const converges = ({ task }: Proposal, choice: ModelChoice): boolean =>
+  choice === 'linear' && task !== 'forecast'
+
+function proposeSteps(proposal: Proposal, choice: ModelChoice): Commented<CampaignFields> {
   const total = Math.max(1, sum(proposal.rows.values()))
   const perNode = total / Math.max(1, proposal.rows.size)
   const batchSize = perNode < NODE_SAMPLES.few ? 16 : perNode < NODE_SAMPLES.many ? 32 : 128
-  const { optimizer, reason } = chooseOptimizer(proposal, total, isBuiltIn)
+  const { rounds, learningRate, maximum } = converges(proposal, choice) ? LINEAR : NETWORK
+  const { optimizer, reason } = chooseOptimizer(proposal, total, choice !== 'file', learningRate)
   return {
     fields: {
-      rounds: ROUNDS,
+      rounds,
       training: {
         optimizer,
         schedule: { type: 'Cosine' },
-        gradientClipping: { type: 'Norm', maximum: 1 },
+        gradientClipping: { type: 'Norm', maximum },
         epochs: Math.max(1, Math.round(STEPS_PER_ROUND / Math.ceil(perNode / batchSize))),
         batchSize,
       },
     },
     comments: {
+      ...(converges(proposal, choice) && { rounds: 'All rounds run, so that the coefficients converge.' }),
       'training.optimizer': reason,
       'training.gradientClipping': 'Clipping keeps outliers from making the loss diverge.',
       'training.epochs': `An average node has ${Math.round(perNode)} samples.`,
@@ -59,7 +66,7 @@ function proposeSteps(proposal: Proposal, isBuiltIn: boolean): Commented<Campaig
   }
 }
 
-function chooseOptimizer({ task }: Proposal, samples: number, isBuiltIn: boolean) {
+function chooseOptimizer({ task }: Proposal, samples: number, isBuiltIn: boolean, learningRate: number) {
   if (!isBuiltIn)
     return {
       optimizer: { type: 'SGD' as const, learningRate: 0.03, sgd: { momentum: 0.9 } },
@@ -72,7 +79,7 @@ function chooseOptimizer({ task }: Proposal, samples: number, isBuiltIn: boolean
     }
   const weightDecay = Number(Math.min(MAX_WEIGHT_DECAY, PENALTY / samples).toPrecision(1))
   return {
-    optimizer: { type: 'SGD' as const, learningRate: 0.05, sgd: { momentum: 0.9, weightDecay } },
+    optimizer: { type: 'SGD' as const, learningRate, sgd: { momentum: 0.9, weightDecay } },
     reason: 'SGD copes with nodes whose data differs. The weight decay suits the number of samples.',
   }
 }
