@@ -1,0 +1,68 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { createFolder } from '#data-readers/folders/testing/folder.ts'
+import { readFolderManifests } from '#local/folder/campaign-folder.ts'
+import { readModel } from '#training/onnx/read.ts'
+import type { InitFlags } from '../flags.ts'
+import { init } from '../init.ts'
+import { chooseModel } from './choose-model.ts'
+
+const ROWS = Array.from({ length: 360 }, (_, row) =>
+  [(row * 7) % 31, ((row * 11) % 37) / 2, row % 2 ? 'a' : 'b', row % 17 ? 'ok' : 'worn'].join(),
+)
+
+async function write(flags: Partial<InitFlags>) {
+  const root = createFolder({ 'rows.csv': ['x,load,side,state', ...ROWS].join('\n') })
+  const folder = join(root, 'job')
+  const lines = await init(folder, { data: [join(root, 'rows.csv')], label: 'side', nodes: 3, ...flags })
+  const { rounds, models } = (await readFolderManifests(folder)).found
+  const read = (path: string) => readFileSync(join(folder, path))
+  return { text: lines.join('\n'), spec: rounds[0]?.spec, model: models[0]?.spec, read }
+}
+
+describe('--model trees', () => {
+  it.each([
+    [2, 'Plain', 2, /^warning: .*the hub can rebuild/m],
+    [3, undefined, 3, /^note: .*all 3 nodes must be online/m],
+    [6, undefined, 4, /^(?!.*(online|rebuild))/s],
+  ])('protects the histograms of %i nodes as well as it can', async (nodes, histograms, minUpdates, said) => {
+    const { text, spec } = await write({ model: 'trees', nodes })
+    expect(spec).toMatchObject({ trainer: { type: 'Trees' }, rounds: 100, completion: { minUpdates } })
+    expect(spec?.trainer?.trees?.histograms).toBe(histograms)
+    expect(text).toMatch(said)
+  })
+
+  it('describes the data as for the network, whose output recommends trees', async () => {
+    const trees = await write({ model: 'trees' })
+    const network = await write({})
+    expect(trees.model).toEqual(network.model)
+    expect([trees, network].map(({ text }) => text.includes('with --model trees'))).toEqual([false, true])
+    expect(readModel(trees.read('model.onnx')).nodes.map(({ op }) => op)).toEqual(['Gemm', 'Identity'])
+  })
+
+  it('balances a rare class, and says what the probabilities then mean', async () => {
+    const { spec, read } = await write({ model: 'trees', label: 'state' })
+    expect(spec?.training?.classWeights).toBe('Balanced')
+    expect(String(read('manifests/federated-round.yaml'))).toContain('overstate a rare class')
+  })
+
+  it('warns that a forecast of numbers cannot follow a trend', async () => {
+    const { text } = await write({ model: 'trees', label: 'load', horizon: 1 })
+    expect(text).toMatch(/^warning: trees cannot follow a trend/m)
+  })
+})
+
+it.each(['trees', 'linear'])('does not find anomalies with --model %s', async (model) => {
+  await expect(write({ model, task: 'anomalies' })).rejects.toThrow('remove --model')
+})
+
+it('prefers a file to the model of the same name, but not a directory', () => {
+  const before = process.cwd()
+  process.chdir(createFolder({ trees: '', 'linear/rows.csv': '' }))
+  try {
+    expect(['trees', 'linear'].map(chooseModel)).toEqual(['file', 'linear'])
+  } finally {
+    process.chdir(before)
+  }
+})
