@@ -64,15 +64,20 @@ describe('Observers', () => {
     expect([notified, calls]).toEqual([['a', 'b', 'a', 'b'], 3])
   })
 
-  it('pauses after a slow notification for nine times as long as the notification took', () => {
-    observers.add(() => vi.advanceTimersByTime(10))
+  it('allows a short burst, and then pauses for nine times as long as each notification took', () => {
+    const startsMs: number[] = []
+    observers.add(() => {
+      startsMs.push(performance.now())
+      vi.advanceTimersByTime(4)
+      if (startsMs.length < 12) observers.changed()
+    })
     observers.changed()
-    vi.advanceTimersByTime(0)
-    observers.changed()
-    vi.advanceTimersByTime(89)
-    expect(calls).toBe(1)
-    vi.advanceTimersByTime(1)
-    expect(calls).toBe(2)
+    vi.runAllTimers()
+    const gaps = startsMs.slice(1).map((ms, at) => ms - startsMs[at]!)
+    expect([gaps.slice(0, 4), gaps.slice(-3)]).toEqual([
+      [5, 5, 5, 5],
+      [40, 40, 40],
+    ])
   })
 
   it('limits the cooldown to two seconds, even if the machine was suspended for an hour', () => {

@@ -4,6 +4,11 @@
 const MIN_COOLDOWN_MS = 5
 /** The cooldown is the duration of the last notification multiplied by this factor. */
 const COOLDOWN_FACTOR = 9
+/**
+ * So much cooldown may be owed before any is taken. The steps of a masked round follow each other in a short burst, and
+ * would otherwise each wait, although they use far less than their share of the time.
+ */
+const BURST_MS = 200
 /** Caps the cooldown, because a machine suspend makes a notification appear to take very long. */
 const MAX_COOLDOWN_MS = 2_000
 
@@ -15,6 +20,8 @@ export class Observers {
   #scheduled: NodeJS.Immediate | undefined
   /** Set during the cooldown. */
   #cooldown: NodeJS.Timeout | undefined
+  /** When the cooldowns of all past notifications would be over. Monotonic time. */
+  #paidOffMs = -Infinity
 
   /** Subscribes to changes. `name` limits the subscription to one node or zone. Returns an unsubscribe function. */
   add(observer: () => void, name?: string): () => void {
@@ -48,7 +55,10 @@ export class Observers {
     for (const [observer, name] of [...this.#observers]) {
       if (name === undefined || changed === 'all' || (changed !== 'nothing' && changed.has(name))) observer()
     }
-    const cooldownMs = Math.min(COOLDOWN_FACTOR * (performance.now() - beganMs), MAX_COOLDOWN_MS)
+    const endedMs = performance.now()
+    const owedMs = Math.max(0, this.#paidOffMs - beganMs) + COOLDOWN_FACTOR * (endedMs - beganMs)
+    const cooldownMs = Math.min(owedMs - BURST_MS, MAX_COOLDOWN_MS)
+    this.#paidOffMs = endedMs + BURST_MS + cooldownMs
     if (cooldownMs > MIN_COOLDOWN_MS) this.#startCooldown(cooldownMs)
   }
 
