@@ -6,7 +6,7 @@ import { createDisclosure, createTable, element } from './markup.ts'
 
 const FIRST_TERMS = 25
 /** The intercept may cancel a large term, such as that of a year, so fewer digits would not reproduce a prediction. */
-const DIGITS = 6
+const DIGITS = 7
 
 export function createCoefficientsFigure({ explanation, seeds }: FederationVerdict): Figure | undefined {
   const { coefficients } = explanation ?? {}
