@@ -1,5 +1,5 @@
 // Repeats a folder's training campaigns with further seeds, in threads beside the main simulation.
-import { isBuiltinSpec } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { expectReply, RequestWorker } from '#util/worker-requests.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
@@ -24,14 +24,15 @@ export function listRepeats(input: SimulationInput, seeds = 1): Repeat[] {
   const { rounds } = input.campaign
   const taken = [...rounds]
   const repeats = rounds.flatMap(({ spec, metadata, ...round }) => {
-    if (!isBuiltinSpec(spec)) return []
+    const { training } = spec
+    if (!training || getCampaignType(spec).notCompared) return []
     return Array.from({ length: seeds - 1 }, (_, index): Repeat => {
-      const seed = (spec.training.seed + index + 1) % SEED_RANGE
+      const seed = (training.seed + index + 1) % SEED_RANGE
       const name = chooseName(metadata.name, `-seed-${seed}`, taken)
       const copy = {
         ...round,
         metadata: { ...metadata, name },
-        spec: { ...spec, training: { ...spec.training, seed } },
+        spec: { ...spec, training: { ...training, seed } },
       }
       taken.push(copy)
       return {

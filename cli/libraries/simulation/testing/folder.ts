@@ -15,6 +15,8 @@ export interface TestFolder {
   readonly test?: number
   /** The EdgeModel's spec.inputs. */
   readonly inputs?: readonly object[]
+  /** The EdgeModel's spec.outputs. */
+  readonly outputs?: readonly object[]
   /** Adds a weight column. `file` is the name of a node, `test` or `samples`. */
   readonly weigh?: (file: string, row: number) => number
   /** Overrides for the DeviceProfile spec. */
@@ -33,7 +35,7 @@ const ROUND = {
 }
 
 export function writeTestFolder(folder: string, parts: TestFolder): void {
-  const { rounds, data, fleet, inputs, profile, test, weigh } = parts
+  const { rounds, data, fleet, inputs, outputs, profile, test, weigh } = parts
   const datasets = [
     {
       name: 'digits',
@@ -46,7 +48,7 @@ export function writeTestFolder(folder: string, parts: TestFolder): void {
     generateCsv(rows, stream, weigh && ((row) => weigh(file, row)))
   const manifests = [
     minimalProfile({ datasets, ...profile }),
-    minimalModel(inputs && { inputs }),
+    minimalModel({ ...(inputs && { inputs }), ...(outputs && { outputs }) }),
     ...Object.entries(rounds).map(([name, spec]) => minimalRound({ ...ROUND, ...spec }, name)),
   ]
   for (const [index, manifest] of manifests.entries())

@@ -1,6 +1,7 @@
 // What the verdict needs from the engine of a campaign: how a node trains alone, and how a model predicts.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
+import type { SurveyPlan } from '#federation/wire/generated/tributary.ts'
 import type { SampleSource, TrainingManifest } from '#training/index.ts'
 import type { TestSet } from '../test-set.ts'
 import type { PersonalSettings } from './personal-model.ts'
@@ -11,6 +12,7 @@ export interface AloneSettings extends NodeSettings {
   /** Paths of the starting version with its surveyed scales, the campaign's graph descriptor and its result. */
   readonly files: { readonly model: string; readonly manifest: string; readonly parameters: string }
   readonly evaluation: EvaluationSettings
+  readonly survey: SurveyPlan | undefined
   readonly test: TestSet | undefined
   readonly personal: PersonalSettings | undefined
   /** For decoded files and the features of a frozen backbone. */
@@ -33,8 +35,12 @@ export interface Learner extends AsyncDisposable {
 
 export interface AloneEngine {
   readonly manifest: TrainingManifest
-  /** The version that the campaign started from. */
-  readonly start: Float32Array
+  /** The version that the campaign started from. Absent if the campaign does not continue it. */
+  readonly start?: Float32Array
+  /** Returns the most rounds of a node whose last one in the campaign was `last`. If absent, it repeats its own rounds. */
+  readonly countRounds?: (last: number) => number
+  /** A node stops after this many rounds without a better model. */
+  readonly patience?: number | undefined
   /** The work of a round, in passes of a network over the training samples. */
   readonly epochs: number
   /** Returns the campaign's result for a node that trained on these samples in these rounds. */

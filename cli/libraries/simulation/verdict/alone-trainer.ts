@@ -3,8 +3,9 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getBestMetric, getSeed } from '#crds/federated-round/spec-access.ts'
+import { getBestMetric, getCampaignType, getSeed } from '#crds/federated-round/spec-access.ts'
 import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
+import type { CampaignTypeName, TypesWith } from '#federation/campaign-types.ts'
 import { isBetter } from '#federation/metrics/settings.ts'
 import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import type { Inputs } from '#insights/verdict/explanation.ts'
@@ -26,6 +27,7 @@ import {
   openTestSet,
   type ScoredSamples,
 } from './scored-samples.ts'
+import { loadTreeEngine } from './tree-engine.ts'
 
 export interface AloneJob {
   readonly kind: 'alone'
@@ -70,7 +72,14 @@ interface Shared {
   readonly warnings: readonly string[]
 }
 
-type Models = Record<'start' | 'alone' | 'federated', Float32Array>
+type ComparedType = Exclude<CampaignTypeName, TypesWith<{ notCompared: string }>>
+
+const ENGINES: Record<ComparedType, (settings: AloneSettings, model: Uint8Array) => Promise<AloneEngine>> = {
+  BuiltinTraining: loadNetworkEngine,
+  TreeTraining: loadTreeEngine,
+}
+
+type Models = Record<'alone' | 'federated', Float32Array> & { readonly start: Float32Array | undefined }
 type Others = Omit<Scored['blocks'], 'alone'>
 
 export class AloneTrainer {
@@ -97,15 +106,12 @@ export class AloneTrainer {
       cache: this.#cache,
       signal,
     })
-    const rounds = job.rounds.map((each) => ({
-      ...each,
-      seed: roundSeed(getSeed(spec), each.round, job.node),
-    }))
+    const rounds = listRounds(job, engine, getSeed(spec))
     const federated = await engine.getFederated(samples.training, rounds, signal)
     await using learner = await engine.openLearner(samples, signal)
     const evaluator = { trainer: learner.predictor, settings, signal }
-    const plan = { node: job.node, spec, rounds, heldOut: samples.heldOut.source }
-    const { parameters: alone, warnings } = await trainRounds(plan, learner, evaluator)
+    const plan = { node: job.node, spec, rounds, patience: engine.patience, heldOut: samples.heldOut.source }
+    const { parameters: alone, warnings, count } = await trainRounds(plan, learner, evaluator)
     const models = { start, alone, federated }
     const onTestSet = test && (await evaluateModels(test, models, evaluator, this.#onTestSet))
     if (!personal) this.#onTestSet = onTestSet?.blocks
@@ -123,8 +129,8 @@ export class AloneTrainer {
       ...scored,
       own: test && own,
       ratesAnomalies: test?.anomalies !== undefined,
-      training: await evaluateSamples(samples.training, start, evaluator),
-      trained: rounds.length * engine.epochs * samples.training.count,
+      training: await evaluateSamples(samples.training, learner.initial, evaluator),
+      trained: count * engine.epochs * samples.training.count,
       metrics: summarizeEvaluations(usual, settings).metrics,
       explained,
       warnings: [...shared.warnings, ...warnings],
@@ -139,9 +145,9 @@ export class AloneTrainer {
   }
 
   async #prepare(signal: AbortSignal): Promise<Shared> {
-    const { files, test } = this.#settings
+    const { files, test, spec } = this.#settings
     const model = await readFile(files.model)
-    const engine = await loadNetworkEngine(this.#settings, model)
+    const engine = await ENGINES[getCampaignType(spec).name as ComparedType](this.#settings, model)
     const shared = { engine, description: descriptionIn(model), warnings: [] }
     try {
       const reading = { manifest: engine.manifest, cache: this.#cache, signal }
@@ -153,38 +159,62 @@ export class AloneTrainer {
   }
 }
 
-interface AlonePlan {
+function listRounds({ node, rounds }: AloneJob, { countRounds }: AloneEngine, seed: number): AloneRound[] {
+  const last = rounds.at(-1)
+  const all =
+    countRounds && last
+      ? Array.from({ length: countRounds(last.round) }, (_, index) => ({ ...last, round: index + 1 }))
+      : rounds
+  return all.map((each) => ({ ...each, seed: roundSeed(seed, each.round, node) }))
+}
+
+interface AlonePlan extends Pick<AloneEngine, 'patience'> {
   readonly node: string
   readonly spec: FederatedRoundSpec
   readonly rounds: readonly AloneRound[]
   readonly heldOut: SampleSource
 }
 
-/** If the campaign's held-out samples decide which round it ends with, the node keeps its best round too. */
+/**
+ * If the campaign's held-out samples decide which round it ends with, the node keeps its best round too.
+ * `count` is the number of rounds that the node trained.
+ */
 async function trainRounds(
-  { node, spec, rounds, heldOut }: AlonePlan,
+  { node, spec, rounds, heldOut, patience = Infinity }: AlonePlan,
   { initial, train }: Learner,
   evaluator: Evaluator,
-): Promise<{ parameters: Float32Array; warnings: string[] }> {
-  const metric =
-    spec.publish === 'BestRound' || spec.until?.patience !== undefined ? getBestMetric(spec) : undefined
+): Promise<{ parameters: Float32Array; warnings: string[]; count: number }> {
+  const metric = getRankingMetric(spec)
   let parameters = initial
-  let best: { parameters: Float32Array; value: number } | undefined
+  let best: { parameters: Float32Array; value: number; round: number } | undefined
+  const finish = (count: number, ...warnings: string[]) => ({
+    parameters: best?.parameters ?? parameters,
+    warnings,
+    count,
+  })
   for (const each of rounds) {
+    const { round } = each
     try {
       parameters = await train(parameters, each)
     } catch (error) {
       if (!(error instanceof TrainingDiverged) || parameters === initial) throw error
-      const warning = `${node} diverged alone in round ${each.round}, so its score is that of an earlier round`
-      return { parameters: best?.parameters ?? parameters, warnings: [warning] }
+      return finish(
+        rounds.length,
+        `${node} diverged alone in round ${round}, so its score is that of an earlier round`,
+      )
     }
     if (metric === undefined) continue
     const evaluation = await evaluateSamples(heldOut, parameters, evaluator)
     const value = summarizeEvaluations([evaluation], evaluator.settings).metrics[metric]
-    if (value !== undefined && (!best || isBetter(metric, value, best.value))) best = { parameters, value }
+    if (value === undefined) continue
+    if (!best || isBetter(metric, value, best.value)) best = { parameters, value, round }
+    if (round - best.round >= patience) return finish(round)
   }
-  return { parameters: best?.parameters ?? parameters, warnings: [] }
+  return finish(rounds.length)
 }
+
+const getRankingMetric = (spec: FederatedRoundSpec): string | undefined =>
+  spec.publish === 'BestRound' || spec.until?.patience !== undefined ? getBestMetric(spec) : undefined
 
 /** @param known the results that do not depend on the node, if they have been computed */
 async function evaluateModels(
@@ -194,8 +224,8 @@ async function evaluateModels(
   known?: Others,
 ): Promise<Scored> {
   const { weights, ...source } = scored.source
-  const evaluate = (model: keyof Models, samples = scored) =>
-    evaluateBlocks(samples, models[model], evaluator)
+  const evaluate = async (model: keyof Models, samples = scored) =>
+    models[model] ? await evaluateBlocks(samples, models[model], evaluator) : []
   const federated = known?.federated ?? (await evaluate('federated'))
   return {
     scoredOn: 'HeldOut',

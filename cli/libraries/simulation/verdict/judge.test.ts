@@ -149,3 +149,36 @@ it('scores no personal model that other samples would rebuild differently', asyn
     warnings: [expect.stringMatching(/because the data grew/)],
   })
 })
+
+it('compares trees with those that each node grows on its own weighted rows', async () => {
+  const { trees } = await judge({
+    data: { a: 200, b: 200, small: 40 },
+    test: 200,
+    inputs: [{ columns: ['a', 'b', 'c'].map((name) => ({ name })) }],
+    outputs: [{ classes: ['0', '1'] }],
+    weigh: (_file, row) => 1 + (row % 2),
+    rounds: {
+      trees: {
+        trainer: { type: 'Trees', trees: { depth: 2 } },
+        training: { loss: { type: 'SoftmaxCrossEntropy' }, classWeights: 'Balanced' },
+        completion: { minUpdates: 3 },
+        rounds: 4,
+        until: { metric: 'loss', patience: 2 },
+        evaluation,
+      },
+    },
+  })
+  const verdict = FederationVerdict.parse(trees?.verdict)
+  const { overall, nodes, explanation } = verdict
+  expect(verdict).toMatchObject({ metric: 'auc', scoredOn: 'TestSet', weights: 'Rough' })
+  expect(overall.federated).toBeCloseTo(trees?.run.final?.testStatus?.metrics['auc'] ?? NaN, 5)
+  // The small node has too few rows for a split, so its model is a constant.
+  expect(nodes.map(({ alone = NaN }) => (alone > 0.9 ? 'good' : alone))).toEqual(['good', 'good', 0.5])
+  expect([overall.start, verdict.remedy, explanation?.coefficients]).toEqual([
+    undefined,
+    undefined,
+    undefined,
+  ])
+  expect(explanation?.inputs?.ranked[0]?.name).toBe('a')
+  expect(explanation?.twoClasses).toBeDefined()
+})

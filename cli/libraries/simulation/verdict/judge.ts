@@ -13,7 +13,7 @@ import {
   type NotCompared,
   type ShownVerdict,
 } from '#insights/verdict/verdict.ts'
-import { publishesModel, getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { publishesModel, getCampaignType, isBuiltinSpec } from '#crds/federated-round/spec-access.ts'
 import { formatBytes } from '#util/text/bytes.ts'
 import { type LoggedCampaign, MAX_START_BYTES } from '#local/merge-log.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
@@ -160,6 +160,7 @@ function getSettings(
   return {
     spec,
     test,
+    survey: plan.training.survey,
     personal:
       start && starts && !findWhyNotRebuilt(completed)
         ? {
@@ -217,13 +218,16 @@ function buildVerdict(
     ...comparison,
     nodes,
     ...(spec.personalization && { isPersonal: true }),
-    remedy: spec.personalization?.type ?? (allowsDitto(spec) ? 'Ditto' : 'LocalParameters'),
+    ...chooseRemedy(spec),
     ...(all.length > nodes.length && { omittedNodes: all.length - nodes.length }),
     ...(isAutoencoder && comparison.metric !== 'auc' && { isReconstruction: true }),
     ...(hasGrown && { hasGrown }),
   }
 }
 
-function allowsDitto({ privacy, training }: FederatedRoundResource['spec']): boolean {
-  return privacy?.guarantee?.type !== 'Rows' && !training?.adapters
+/** Only a network can be personalized. */
+function chooseRemedy(spec: FederatedRoundResource['spec']): Pick<ShownVerdict, 'remedy'> {
+  if (!isBuiltinSpec(spec)) return {}
+  const allowsDitto = spec.privacy?.guarantee?.type !== 'Rows' && !spec.training.adapters
+  return { remedy: spec.personalization?.type ?? (allowsDitto ? 'Ditto' : 'LocalParameters') }
 }

@@ -10,6 +10,7 @@ import {
   type LabeledSource,
   type SampleSet,
   type SplitOptions,
+  type SurveyRequest,
 } from '#data-readers/sample-set.ts'
 import { toSampleSet } from '#data-readers/table-set.ts'
 import { pickRows } from '#data-readers/windows/select.ts'
@@ -17,6 +18,7 @@ import { evaluateWithStatistics } from '#federation/metrics/evaluate.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { NodeEvaluation } from '#federation/metrics/summarize.ts'
 import { blurWeights, isRough } from '#federation/metrics/weights.ts'
+import type { Summary } from '#federation/survey/summary.ts'
 import type { RecordCache } from '#util/cache/record-cache.ts'
 import type { LocalTrainer, SampleSource, TrainingManifest } from '#training/index.ts'
 import { selectRows } from '#training/runtime/sample-source.ts'
@@ -44,6 +46,8 @@ export interface ScoredSamples extends Blocks {
 export interface NodeSamples extends AsyncDisposable {
   readonly training: SampleSource
   readonly heldOut: ScoredSamples
+  /** Surveys the training samples. */
+  readonly summarize: (request: SurveyRequest) => Promise<Summary>
 }
 
 interface Reading {
@@ -79,6 +83,7 @@ export async function openNodeSamples(
   const dependence = { ...inOrder, ...(isTable ? findDependence(read, division.heldOut) : ofFiles) }
   return {
     training,
+    summarize: async (request) => await set.summarize(split, request),
     heldOut: {
       source: { ...heldOut, resident: undefined, weights },
       hasRoughWeights: heldOut.weights && weights && isRough(heldOut.weights, weights),
