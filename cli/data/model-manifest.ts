@@ -1,10 +1,11 @@
 // Compiles a folder's model as the hub would. Samples are then validated against its shapes and classes.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType, getTrees } from '#crds/federated-round/spec-access.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { type FolderManifests, type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
 import { loadModelBytes } from '#simulation/model-bytes.ts'
+import { compileEvaluation } from '#training/compiler/evaluation/compile.ts'
 import { warnAboutNormalization } from '#training/data/normalization-warnings.ts'
 import { readModel } from '#training/index.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
@@ -27,7 +28,10 @@ export async function compileForInspection(
   try {
     const sources = await readModelSources([model], others, [place, path])
     const bytes = await loadModelBytes(sources, model)
-    const { manifest } = await compileCampaign(spec, bytes)
+    // Trees use only the model's signature, and an ensemble has no gradient.
+    const { manifest } = await (getTrees(spec)
+      ? compileEvaluation(readModel(bytes), { loss: spec.training?.loss })
+      : compileCampaign(spec, bytes))
     const all = !getCampaignType(spec).hasUpdates && { fraction: 1 }
     const warnings = [...sources.warnings, ...warnAboutNormalization(readModel(bytes))]
     return { spec, manifest, holdout: { ...getHoldout(spec), ...all }, warnings }
