@@ -9,10 +9,11 @@ import { formatMemoryPlan } from '#training/compiler/memory/plan.ts'
 import type { BackboneReport, CompileReport, ReportedParameter } from '#training/compiler/report.ts'
 import { formatInputContent } from '../output/inputs.ts'
 import { formatMediaInput } from '../output/media.ts'
+import type { Ensemble } from './ensemble.ts'
 import type { Inspection } from './inspect.ts'
 
 export function formatInspection(inspection: Inspection): string {
-  const { inputs, outputs, operators, parameters, elements, problems, loss } = inspection
+  const { inputs, outputs, ensemble, loss } = inspection
   const media = formatMediaInput(inspection)
   return joinLines([
     `opset ${inspection.opset}, ${inspection.nodes} nodes`,
@@ -25,6 +26,20 @@ export function formatInspection(inspection: Inspection): string {
       .map((info) => `label  ${formatValueInfo(info)}`),
     ...outputs.map((info) => `${info.name === loss?.output ? 'loss  ' : 'output'} ${formatValueInfo(info)}`),
     '',
+    ...(ensemble ? formatEnsemble(ensemble) : formatNetwork(inspection)),
+  ])
+}
+
+function formatEnsemble({ trees, leaves }: Ensemble): string[] {
+  return [
+    `tree ensemble: ${trees} ${trees === 1 ? 'tree' : 'trees'} with ${leaves} ${leaves === 1 ? 'leaf' : 'leaves'}`,
+    'trees are not trained further: trainer.type Trees grows new ones, and task.type Evaluation scores these',
+  ]
+}
+
+function formatNetwork(inspection: Inspection): string[] {
+  const { operators, parameters, elements, problems, loss } = inspection
+  return [
     ...formatTable([
       ['operator', 'count', 'gradient'],
       ...operators.map(({ operator, count, gradient }) => [escapeName(operator), String(count), gradient]),
@@ -44,7 +59,7 @@ export function formatInspection(inspection: Inspection): string {
     ...(problems.length === 0
       ? [loss ? 'can be trained with training.loss.type: Model' : 'can be trained']
       : ['cannot be trained:', ...problems.map((text) => `  - ${text}`)]),
-  ])
+  ]
 }
 
 function formatContent(input: string, { namedInputs = [] }: Inspection): string {

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 
 import { CLASSIFIER } from '#training/compiler/backbone/testing/models.ts'
 import { readModel } from '#training/index.ts'
-import { modelBytes } from '#training/testdata/models.ts'
+import { MLP, modelBytes, node } from '#training/testdata/models.ts'
 
 import { compileInto } from './compile.ts'
 import { formatInspection } from './format.ts'
@@ -88,4 +88,14 @@ describe('inspectModel', () => {
     const model = await readModelFile(fixture('testdata/exports/mlp'))
     expect((await inspectModel(model, { frozen })).notes).toEqual(notes)
   })
+})
+
+it('describes a tree ensemble by its trees and leaves', async () => {
+  const trees = node('ai.onnx.ml.TreeEnsembleRegressor', ['x'], 'y', {
+    nodes_treeids: { kind: 'ints', value: [0, 0, 0, 1] },
+    nodes_modes: { kind: 'strings', value: ['BRANCH_LT', 'LEAF', 'LEAF', 'LEAF'] },
+  })
+  const text = formatInspection(await inspectModel(readModel(modelBytes({ ...MLP, nodes: [trees] })), {}))
+  expect(text).toContain('tree ensemble: 2 trees with 3 leaves')
+  expect(text).not.toMatch(/parameter|cannot be trained/)
 })

@@ -23,6 +23,7 @@ import {
 } from '#training/compiler/frontend/parameters.ts'
 import { listParameters, selectOutput } from '#training/compiler/frontend/prepare.ts'
 import { type BackboneReport, countOperators } from '#training/compiler/report.ts'
+import { describeEnsemble, type Ensemble } from './ensemble.ts'
 
 /** Whether an operator has a gradient. 'constants' and 'no' are usable only where no gradient passes through. */
 export type Gradient = 'yes' | 'constants' | 'no'
@@ -52,6 +53,8 @@ export interface Inspection extends MediaDescription {
   recorded?: { tensors: number; frozen: number; buffers: number; tied: number }
   /** The frozen layers whose features nodes cache, if the EdgeModel declares the input as an image or audio. */
   backbone?: BackboneReport
+  /** Set if the model is a tree ensemble. `trainable` and `problems` are about gradients, which trees do not need. */
+  ensemble?: Ensemble
   /** Suggestions for re-exporting the model, one sentence each. */
   hints: string[]
   /** Limits of the exporter that the file gives no evidence for or against. */
@@ -119,6 +122,7 @@ function withoutUndefined({ output, labels }: OwnLoss): { output?: string; label
 export async function inspectModel(given: Model, options: InspectOptions): Promise<Inspection> {
   const { frozen = [] } = options
   const { model, trained, problems, warnings, loss, backbone } = await runTrial(given, options)
+  const ensemble = describeEnsemble(given)
   const found = listParameters(trained, frozen)
   const parameters = describeParameters(trained, found)
   const total = (part: ParameterRole): number =>
@@ -139,6 +143,7 @@ export async function inspectModel(given: Model, options: InspectOptions): Promi
     elements: { learns: total('learns'), state: total('state'), constant: total('constant') },
     frozen: problems.length === 0 ? summarizeFrozen(frozen, found.frozen) : [],
     ...(backbone && { backbone }),
+    ...(ensemble && { ensemble }),
     hints: [...new Set([...warnings, ...collectHints(trained, found)])],
     ...describeRecord(model, frozen),
   }
