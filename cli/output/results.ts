@@ -3,7 +3,7 @@ import { appendCoverage, formatCoverage } from '#crds/common/coverage.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
-import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType, getTrees } from '#crds/federated-round/spec-access.ts'
 import { METRIC_NAMES } from '#federation/metrics/settings.ts'
 import { describeProtection } from '#insights/protection.ts'
 import { formatBaselineType } from '#insights/verdict/describe.ts'
@@ -33,7 +33,7 @@ export function formatResults(campaign: Campaign, test?: EvaluationStatus, omits
     ...(test ? formatClasses(test, 'class, test set') : []),
     ...formatFacts(campaign),
     ...formatUpdateMetrics(status),
-    ...describeProtection(status),
+    ...describeProtection(status, campaign.spec),
     ...formatWarnings(status, test),
   ]
   if (body.length === 0) return []
@@ -79,13 +79,14 @@ function listSpreadColumns({ spread = [], evaluations }: EvaluationStatus): Colu
   }))
 }
 
-function listHeldOutColumns({ evaluation, initial }: FederatedRoundStatus): Column[] {
+function listHeldOutColumns(spec: Campaign['spec'], { evaluation, initial }: FederatedRoundStatus): Column[] {
   if (!evaluation) return []
   const { metrics, baseline } = evaluation
   return [
     toColumn('model', metrics, evaluation.metricError),
     ...(baseline ? [toColumn(formatBaselineType(baseline.type), baseline.metrics)] : []),
-    toColumn('before round 1', initial?.metrics),
+    // Trees start from a constant, and not from the previous version.
+    toColumn(getTrees(spec) ? 'without trees' : 'before round 1', initial?.metrics),
     ...listSpreadColumns(evaluation),
   ]
 }
@@ -98,7 +99,7 @@ function orderMetrics(metrics: Readonly<Record<string, number>>): string[] {
 function formatMetrics({ spec, status = {} }: Campaign, test: EvaluationStatus | undefined): string[] {
   const names = orderMetrics({ ...status.evaluation?.metrics, ...test?.metrics })
   const columns = [
-    ...listHeldOutColumns(status),
+    ...listHeldOutColumns(spec, status),
     toColumn(spec.personalization ? 'test set, global model' : 'test set', test?.metrics),
   ].filter(({ getCell }) => names.some((name) => getCell(name) !== ''))
   if (columns.length === 0) return []

@@ -40,7 +40,7 @@ export function summarizeFleet(fleet: Fleet, namespace: string | undefined): Fle
   const index = indexFindings(findings)
   const toRows = (
     kind: Subject['kind'],
-    objects: readonly (KubeObject & { status?: object | undefined })[],
+    objects: readonly (KubeObject & { spec: object; status?: object | undefined })[],
   ): ObjectRow[] =>
     objects
       .toSorted((a, b) => getCreationMs(b) - getCreationMs(a))
@@ -49,7 +49,8 @@ export function summarizeFleet(fleet: Fleet, namespace: string | undefined): Fle
         const cells = getCells(object, fleet.now).slice(1)
         const [worst] = index.get(toSubjectKey({ kind, ...ref })) ?? []
         const { nextStart, excluded }: Pick<ObjectRow, 'nextStart' | 'excluded'> = object.status ?? {}
-        const protection = kind === 'FederatedRound' ? describeProtection(object.status ?? {}) : []
+        const protection =
+          kind === 'FederatedRound' ? describeProtection(object.status ?? {}, object.spec) : []
         return {
           ...ref,
           ...(protection.length > 0 && { protection }),

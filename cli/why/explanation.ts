@@ -52,7 +52,11 @@ export function listObjects({ campaigns, models, profiles }: Fleet): ExplainedOb
   return [
     ...campaigns.map((campaign) => {
       const { status = {} } = campaign
-      const parts = [describePhase(campaign), ...describeParticipation(status), ...describeProtection(status)]
+      const parts = [
+        describePhase(campaign),
+        ...describeParticipation(status),
+        ...describeProtection(status, campaign.spec),
+      ]
       return describe('FederatedRound', campaign, parts.join('; '))
     }),
     ...models.map((model) => describe('EdgeModel', model, describePhase(model))),

@@ -7,6 +7,7 @@ import { omit, toColumns } from '#crds/round-summary/rules.ts'
 import type { RecordedRound } from '#crds/round-summary/stored.ts'
 import { getKnownSamples } from '#crds/round-summary/summary.ts'
 import type { CampaignSource } from '#insights/campaign-source.ts'
+import { toEffectiveSpec } from '#insights/effective-spec.ts'
 import type { Entry, Point, RunStatus } from './api.ts'
 import { Limits } from './limits.ts'
 
@@ -47,7 +48,7 @@ export function planRun(
     key: limits.fitKey(key),
     value: limits.fitValue(key, value),
   })
-  const params = flatten(settings, '').map(toEntry)
+  const params = flatten(toEffectiveSpec(settings), '').map(toEntry)
   const points = listPoints(record, local).map((point) => ({ ...point, key: limits.fitKey(point.key) }))
   const renamed = limits.renamed.size > 0 ? JSON.stringify(Object.fromEntries(limits.renamed)) : undefined
   const truncated = limits.truncated.length > 0 ? limits.truncated : undefined

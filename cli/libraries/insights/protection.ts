@@ -1,5 +1,7 @@
 // What a campaign's status says about its guarantee, its groups and clipping.
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { describeGuarantee, type PrivacyStatus } from '#crds/federated-round/privacy-status.ts'
+import { getTrees } from '#crds/federated-round/spec-access.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
 import type { StatusRound } from '#crds/round-summary/stored.ts'
 
@@ -7,24 +9,28 @@ import type { StatusRound } from '#crds/round-summary/stored.ts'
 const USELESS_ACCURACY_ERROR = 0.25
 
 /** One phrase for each protection that the campaign has. */
-export function describeProtection({ privacy, history }: FederatedRoundStatus): string[] {
+export function describeProtection(
+  { privacy, history }: FederatedRoundStatus,
+  spec: Pick<FederatedRoundSpec, 'trainer'> = {},
+): string[] {
   const { guarantee, secureAggregation } = privacy ?? {}
   return [
     guarantee && describeGuarantee(guarantee),
-    secureAggregation && describeGroups(secureAggregation),
+    secureAggregation &&
+      describeGroups(secureAggregation, getTrees(spec) ? 'masked histograms' : 'secure aggregation'),
     history?.[0] && describeClipping(history[0]),
     history?.[0] && describeMetricNoise(history[0]),
   ].filter((part) => part !== undefined)
 }
 
-function describeGroups({ groups }: NonNullable<PrivacyStatus['secureAggregation']>): string {
+function describeGroups({ groups }: NonNullable<PrivacyStatus['secureAggregation']>, name: string): string {
   const counts = [...Map.groupBy(groups, ({ state }) => state)].map(
     ([state, all]) => `${all.length} ${state}`,
   )
-  if (counts.length === 0) return 'secure aggregation'
+  if (counts.length === 0) return name
   const clamped = groups.reduce((sum, { clampedValues = 0 }) => sum + clampedValues, 0)
   const note = clamped > 0 ? `; ${clamped} changes exceeded maxChange and were cut off` : ''
-  return `secure aggregation, groups: ${counts.join(', ')}${note}`
+  return `${name}, groups: ${counts.join(', ')}${note}`
 }
 
 function describeClipping({ round, updates, clipping = {} }: StatusRound): string | undefined {

@@ -1,5 +1,6 @@
 // Says what limits a comparison, so that nobody draws a conclusion from curves that do not measure the same thing.
 import { appendCoverage } from '#crds/common/coverage.ts'
+import { getTrees } from '#crds/federated-round/spec-access.ts'
 import { getTask } from '#federation/campaign-types.ts'
 import type { Curve } from '../curve.ts'
 import type { ComparedCampaign, ComparedMetric } from './comparison.ts'
@@ -26,7 +27,8 @@ export function listNotes(
     isMeasuredAlike
       ? []
       : 'The data sets or losses differ, so equal metric names may not measure the same thing.',
-    describeStarts(campaigns),
+    // Trees do not continue the version that their campaign starts from.
+    describeStarts(campaigns.filter((_, index) => !getTrees(specs[index]?.spec ?? {}))),
     describeChangedFolder(campaigns),
     simulated.length > 0 ? `Simulated, with virtual times: ${simulated.join(', ')}.` : [],
     campaigns.flatMap((campaign, index) => describeGaps(campaign, metrics, index)),

@@ -2,6 +2,7 @@
 import { toRecordedSpec } from '#crds/campaign-record/recorded-spec.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { CampaignSource } from '../campaign-source.ts'
+import { toEffectiveSpec } from '../effective-spec.ts'
 import type { DifferingSetting } from './comparison.ts'
 
 export interface ComparableSpec {
@@ -15,7 +16,7 @@ export function getComparableSpec({ campaign, record }: CampaignSource): Compara
 }
 
 export function listDifferingSettings(specs: readonly ComparableSpec[]): DifferingSetting[] {
-  const flat = specs.map(({ spec }) => new Map(flatten(spec, '')))
+  const flat = specs.map(({ spec }) => new Map(flatten(toEffectiveSpec(spec), '')))
   const paths = [...new Set(flat.flatMap((fields) => [...fields.keys()]))].sort()
   const isOmitted = (path: string, index: number): boolean =>
     specs[index]?.omittedFields?.some((field) => `${path}.`.startsWith(`${field}.`)) ?? false

@@ -1,6 +1,6 @@
 // The form of a verdict that needs only a campaign's status or record: the baseline, the starting version and the result.
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
-import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType, getTrees } from '#crds/federated-round/spec-access.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import { sum } from '#util/sum.ts'
@@ -50,7 +50,8 @@ export function summarizeCampaign(
     overall: {
       samples: result.samples === 0 ? undefined : result.samples,
       baseline,
-      start: read(findStart(source)),
+      // Trees start from a constant, which a reader would take for the previous version.
+      start: getTrees(spec) ? undefined : read(findStart(source)),
       federated: read(result),
     },
     nodes: [],

@@ -68,7 +68,8 @@ function Content({ page }: { page: CampaignPage }): ReactNode {
 function Header({ page: { row, campaign, record, run } }: { page: CampaignPage }): ReactNode {
   const { namespace } = row.ref
   const spec = campaign?.spec ?? record?.spec.campaign.spec ?? {}
-  const strategy = getTask(row.task).hasUpdates && spec.aggregation?.strategy.type
+  const growsTrees = spec.trainer?.type === 'Trees'
+  const strategy = getTask(row.task).hasUpdates && !growsTrees && spec.aggregation?.strategy.type
   return (
     <PageHeader
       context={`${row.task} campaign in ${run ? `run ${run.number}` : namespace}`}
@@ -83,6 +84,7 @@ function Header({ page: { row, campaign, record, run } }: { page: CampaignPage }
         run?.command === 'simulate' && 'Simulated, with virtual times',
         spec.dataset && `Data set ${spec.dataset}`,
         strategy && `Strategy ${strategy}`,
+        growsTrees && 'Boosted trees',
         spec.trainer?.container && `Trainer ${spec.trainer.container.image}`,
         row.createdAt && (
           <>

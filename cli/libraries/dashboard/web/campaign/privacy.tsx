@@ -1,5 +1,6 @@
 // What protects a campaign: its guarantee, secure aggregation, the budgets of its data set, and clipping.
 import type { ReactNode } from 'react'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { GuaranteeStatus, PrivacyStatus } from '#crds/federated-round/privacy-status.ts'
 import type { CampaignPage } from '#dashboard/api.ts'
 import { formatCount, formatNumber, pluralize } from '#dashboard/display/format.ts'
@@ -9,13 +10,17 @@ import { Card, Columns, Meter, Notes, OutOf, Stat, Stats } from '../components/l
 import { describeCounts } from '../components/reasons.tsx'
 import { createLimitedChart, createNormChart } from './charts.ts'
 
+/** The default of trainer.trees.minMembers. The pages do not bundle the schemas. */
+const MIN_MEMBERS = 3
+
 const PROTECTED = new Map([
   ['Nodes', 'Protects all data of one node; the hub is trusted'],
   ['Rows', 'Protects one sample, also from the hub'],
 ])
 
 export function Privacy({ page: { campaign, record, budgets } }: { page: CampaignPage }): ReactNode {
-  const { privacy } = campaign?.spec ?? record?.spec.campaign.spec ?? {}
+  const spec = campaign?.spec ?? record?.spec.campaign.spec ?? {}
+  const { privacy } = spec
   const { guarantee, secureAggregation } = privacy ?? {}
   const { guarantee: spent = record?.spec.guarantee, secureAggregation: masking } =
     campaign?.status?.privacy ?? {}
@@ -29,9 +34,12 @@ export function Privacy({ page: { campaign, record, budgets } }: { page: Campaig
             <Stat label="Guarantee" value={guarantee.type} note={PROTECTED.get(guarantee.type)} />
           )}
           {spent && <Spending {...spent} />}
-          {secureAggregation && <Masking minMembers={secureAggregation.minMembers} masking={masking} />}
+          {secureAggregation && (
+            <Masking label="Secure aggregation" minMembers={secureAggregation.minMembers} masking={masking} />
+          )}
         </Stats>
       )}
+      <Histograms trainer={spec.trainer} masking={masking} />
       {(guarantee ?? budgets.data) && (
         <Budgets budgets={budgets} empty={guarantee && 'No budget limits this data set.'} />
       )}
@@ -63,16 +71,34 @@ function Spending({
 }
 
 interface MaskingProps {
+  label: string
   minMembers: number
   masking: PrivacyStatus['secureAggregation']
 }
 
-function Masking({ minMembers, masking }: MaskingProps): ReactNode {
+function Histograms({
+  trainer,
+  masking,
+}: Pick<FederatedRoundSpec, 'trainer'> & Pick<MaskingProps, 'masking'>): ReactNode {
+  if (trainer?.type !== 'Trees') return null
+  const { histograms, minMembers = MIN_MEMBERS } = trainer.trees ?? {}
+  return (
+    <Stats>
+      {histograms === 'Plain' ? (
+        <Stat label="Histograms" value="Plain" note="The hub sees those of each node" />
+      ) : (
+        <Masking label="Masked histograms" minMembers={minMembers} masking={masking} />
+      )}
+    </Stats>
+  )
+}
+
+function Masking({ label, minMembers, masking }: MaskingProps): ReactNode {
   const states = Map.groupBy(masking?.groups ?? [], ({ state }) => state)
   const counts = Object.fromEntries([...states].map(([state, { length }]) => [state, length]))
   return (
     <Stat
-      label="Secure aggregation"
+      label={label}
       value={`Groups of ${formatCount(minMembers)}+`}
       note={states.size > 0 && `This round: ${describeCounts(counts)}`}
     />
