@@ -111,6 +111,10 @@ export const ADMISSION = {
   },
   Admitted: {
     conditions: { Admitted: 'Normal' },
-    message: (parameters: number) => `the model has ${parameters} trainable parameters`,
+    message: (parameters: number) =>
+      // A tree ensemble has none, but a campaign can still grow trees from it.
+      parameters === 0
+        ? 'the hub has admitted the model'
+        : `the model has ${parameters} trainable parameters`,
   },
 } satisfies Rows

@@ -19,8 +19,19 @@ export const TREE_TRAINING: OperatorType = {
     return { training: { ...training, survey: planSurvey(subject) }, bestBy: getBestMetric(spec) }
   },
   planSurvey,
+  remedies: { ofDivergence: adviseOnRate, ofPoorModel: adviseOnLeaves },
   completePod: withHistory,
   describeCompletion: (_done, spec) => `all ${getRounds(spec)} rounds are done, and each added a tree`,
+}
+
+function adviseOnRate({ campaign }: PlanSubject): string {
+  return `; spec.trainer.trees.learningRate is ${getTrees(campaign.spec)?.learningRate ?? 0}: try half of it`
+}
+
+/** Trees need no scaled columns, but they stay constant if no split leaves enough rows on both sides. */
+function adviseOnLeaves({ campaign }: PlanSubject): string {
+  const rows = getTrees(campaign.spec)?.minLeafRows ?? 0
+  return `; a split needs ${2 * rows} rows: if the nodes have few, lower spec.trainer.trees.minLeafRows`
 }
 
 /** Masking is a protection, and not among these settings. */
