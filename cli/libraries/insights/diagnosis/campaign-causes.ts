@@ -4,7 +4,7 @@ import { type Advice, critical } from '#crds/problems/advice.ts'
 import { LIST_NODES } from '#crds/problems/commands.ts'
 import type { ProblemDetails } from '#crds/problems/details.ts'
 import { parseCampaignDetails, parseParticipantDetails } from '#crds/problems/released-messages.ts'
-import { getSpecMasking } from '#federation/privacy/settings-from-spec.ts'
+import { getTrees } from '#crds/federated-round/spec-access.ts'
 import type { Finding } from '../finding.ts'
 import { isShortageReason } from '../participation.ts'
 import type { Campaign, Profile } from '../snapshot.ts'
@@ -104,7 +104,9 @@ export function refineAdvice(problem: Problem, subject: Case): Problem {
 
 /** Lowering minUpdates does not help then, because it cannot go below minMembers. */
 function isBelowGroup(matching: number, { spec }: Campaign): boolean {
-  return matching > 0 && matching < (getSpecMasking(spec)?.minMembers ?? 0)
+  const trees = getTrees(spec)
+  const masking = trees?.histograms === 'Masked' ? trees : spec.privacy?.secureAggregation
+  return matching > 0 && matching < (masking?.minMembers ?? 0)
 }
 
 /** Offline nodes and unreadable data hit every campaign of a profile, so they are reported once, for the profile. */
