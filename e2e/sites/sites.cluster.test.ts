@@ -3,10 +3,12 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startSite, type TestSite } from './site.ts'
-import { sites, federatedRounds, edgeModels } from '#operator/runtime/custom-resources.ts'
+import { campaignRecords, sites, federatedRounds, edgeModels } from '#operator/runtime/custom-resources.ts'
 import { nodes } from '#operator/kube/resources.ts'
+import { getRecordName } from '#crds/campaign-record/identity.ts'
 import { findCondition } from '#crds/common/find-condition.ts'
 import { SITE_LABEL } from '#crds/common/names.ts'
+import { TRAILER_WORDS } from '#federation/privacy/masking/quantize.ts'
 import { createDocumentSigner } from '#federation/sites/documents.ts'
 import { createSiteToken } from '#federation/sites/token.ts'
 import { blobPath } from '#federation/wire/protocol.ts'
@@ -14,6 +16,7 @@ import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { KEY_KINDS } from '#operator/bootstrap/keyring.ts'
 import { requireSecret, writeSecret } from '#operator/bootstrap/trust.ts'
 import { ensureIdentity } from '#site-agent/state.ts'
+import { sumBy } from '#util/sum.ts'
 import { type Center, eventually, startCenter } from './center.ts'
 import {
   WARD_MODEL,
@@ -31,6 +34,7 @@ import { runSiteLedger } from './ledger.ts'
 let center: Center
 let north: TestSite
 let south: TestSite
+const started: TestSite[] = []
 
 const namespace = 'default'
 const SERVED = { serving: { nodeSelector: {}, includeSites: true } }
@@ -60,19 +64,29 @@ const waitForVersion = ({ port }: TestSite, version: number) =>
 const waitForConnection = (site: TestSite, text: string) =>
   eventually(text, async () => (await site.readStatus())?.connection.startsWith(text))
 
+async function start(name: string, seed: number, others = {}): Promise<TestSite> {
+  const file = join(center.folder, `secret-${name}.csv`)
+  await writeFile(file, createVisits(seed))
+  const site = await startSite({
+    ...center,
+    name,
+    hub: `127.0.0.1:${center.port}`,
+    flags: [`--dataset=visits=${file}`],
+    ...others,
+  })
+  started.push(site)
+  return site
+}
+
+async function readSent(site: TestSite) {
+  const lines = (await site.command('log', '--json')).trim().split('\n')
+  return lines.map(
+    (line) => JSON.parse(line) as { campaign?: string; kind: string; round?: number; bytes: number },
+  )
+}
+
 beforeAll(async () => {
   center = await startCenter()
-  const start = async (name: string, seed: number, others = {}) => {
-    const file = join(center.folder, `secret-${name}.csv`)
-    await writeFile(file, createVisits(seed))
-    return startSite({
-      ...center,
-      name,
-      hub: `127.0.0.1:${center.port}`,
-      flags: [`--dataset=visits=${file}`],
-      ...others,
-    })
-  }
   ;[north, south] = await Promise.all([
     start('north', 1),
     start('south', 2, { policy: { formatVersion: 1 } }),
@@ -94,7 +108,7 @@ beforeAll(async () => {
 })
 
 afterAll(async () => {
-  await Promise.all([north, south].map(({ program }) => program.kill()))
+  await Promise.all(started.map(({ program }) => program.kill()))
   await center.stop()
 })
 
@@ -113,10 +127,7 @@ it('waits for both owners, then trains, serves the result and logs what was sent
   expect(history).toMatchObject([2, 1].map((round) => ({ round, updates: 2, evaluations: 2 })))
   expect(history![0]!.metrics['accuracy']).toBeGreaterThan(0.85)
   await waitForVersion(north, 2)
-  const sent = (await north.command('log', '--json'))
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line) as { kind: string })
+  const sent = await readSent(north)
   expect(sent.filter(({ kind }) => kind === 'update')).toMatchObject(
     [1, 2].map((round) => ({ campaign: 'default/first', round, bytes: 6 * 4 })),
   )
@@ -192,6 +203,67 @@ it('runs a registered trainer only after approval, and counts each update once a
     if (round === 1) await south.program.kill().then(() => south.program.start())
   }
   expect(await runSiteLedger(center, [south], { rounds: 3, pauseSeconds: 0.5, disturb })).toEqual([])
+})
+
+it('grows masked trees only where a policy names them, and logs the bytes that the hub has received', async () => {
+  const policy = { datasets: { visits: { allow: ['Training', 'Survey', 'Trees'] } } }
+  const guests = await Promise.all(
+    ['east', 'west'].map((name, index) =>
+      start(name, 3 + index, { policy: { ...policy, approval: 'Automatic', serve: false } }),
+    ),
+  )
+  await south.setPolicy(policy)
+  const trees = {
+    rounds: 3,
+    trainer: { type: 'Trees', trees: { depth: 2 } },
+    training: { loss: WARD_TRAINING.loss, classWeights: 'Balanced' },
+  }
+  await apply(
+    ...guests.map(({ manifest }) => manifest),
+    wardModel('forest', 'None'),
+    wardCampaign('trees', 'forest', 3, trees),
+  )
+  expect((await north.reach('trees', 'Refused')).message).toContain('does not allow Trees')
+  const { id, review } = await south.reach('trees', 'AwaitingApproval')
+  expect(review?.join('\n')).toContain('masked in groups of at least 3')
+  await south.command('approve', id!)
+
+  const { history = [] } = await waitForCampaign('trees', 'Complete')
+  expect(history).toMatchObject([3, 2, 1].map((round) => ({ round, updates: 3 })))
+  expect(history[0]!.metrics['accuracy']).toBeGreaterThan(0.7)
+  const sent = (await readSent(south)).filter(({ campaign }) => campaign === 'default/trees')
+  const uploads = sent.filter(({ kind }) => /update|histograms/i.test(kind))
+  const rounds = await eventually('the record', async () => {
+    const campaign = await center.client.get(federatedRounds, { namespace, name: 'trees' })
+    const found = await center.client.get(campaignRecords, { namespace, name: getRecordName(campaign!) })
+    const counted = found?.spec.rounds.filter(({ bytesUp }) => bytesUp !== undefined)
+    return counted?.length === 3 && counted
+  })
+  // The hub counts three uploads of the same size, without the trailer that the masks add to each.
+  expect(uploads).toMatchObject(
+    rounds.map(({ round, bytesUp = 0 }) => ({
+      kind: 'maskedHistograms',
+      round,
+      bytes: bytesUp / 3 + 4 * TRAILER_WORDS,
+    })),
+  )
+  // A bin takes 12 bytes. Each of the two columns has 1,025 in round 1, and then at most 65 in each of three leaves.
+  expect(review?.join('\n')).toMatch(/about 25 kB in round 1, .* at most 4.7 kB in each later round/)
+  expect(uploads.map(({ bytes }, index) => bytes < (index === 0 ? 25_000 : 4700))).not.toContain(false)
+  expect(await south.command('log')).toMatch(
+    new RegExp(`3 maskedHistograms +${sumBy(uploads, ({ bytes }) => bytes)} bytes  masked sums`),
+  )
+
+  // A retraining starts from the ensemble, and the approval still covers it.
+  await apply(wardCampaign('more-trees', 'forest', 3, { ...trees, ...AT_SOUTH }))
+  const later = await eventually('a verdict', async () =>
+    (await south.readStatus())?.campaigns.find(
+      (each) => each.name.endsWith('/more-trees') && each.state !== 'Checking',
+    ),
+  )
+  expect(later).toMatchObject({ state: 'Accepted', id })
+  await center.kubectl(['delete', 'federatedround/more-trees', 'site/east', 'site/west'])
+  await Promise.all(guests.map(({ program }) => program.kill()))
 })
 
 /** Downloads a model's newest version with north's key. */
