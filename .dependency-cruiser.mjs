@@ -6,7 +6,7 @@ const CDK8S = 'node_modules/(cdk8s|cdk8s-plus-[0-9]+|constructs)/'
 
 /** The tables of campaign types, strategies, codecs, metrics, losses, optimizers, personalization methods, schedules, trainer settings and verdicts. */
 const OPTION_TABLES =
-  '^libraries/federation/(campaign-types|aggregation/(configuration|preconditions)|codecs/configuration|(metrics|privacy|trainer)/settings)\\.ts$|^libraries/training/(choice|configuration|data/output-kind|runtime/schedule|tflite/quantized/verdict)\\.ts$'
+  '^libraries/federation/(campaign-types|aggregation/(configuration|preconditions)|codecs/configuration|(metrics|privacy|trainer|trees)/settings)\\.ts$|^libraries/training/(choice|configuration|data/output-kind|runtime/schedule|tflite/quantized/verdict)\\.ts$'
 /** Helpers without imports, which the kinds and the browser may use too. */
 const PURE_HELPERS = '^libraries/util/((sum|sorted-json)\\.ts$|text/)'
 /** Code that reads the node's token or sends requests with it. */

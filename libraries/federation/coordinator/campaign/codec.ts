@@ -9,7 +9,6 @@ import { EncodingError } from '#federation/codecs/errors.ts'
 import { updateLayout, type Layout } from '#federation/codecs/layout.ts'
 import { openFile } from '#federation/codecs/source.ts'
 import type { AttemptRecord, StartRecord } from '../store/records.ts'
-import type { Campaign } from './campaign.ts'
 import type { Round } from './round.ts'
 
 const SLICE = 64 * 1024
@@ -20,7 +19,10 @@ export interface UpdateFormat extends Pick<UpdateCodec, 'validateSize' | 'sumByt
 }
 
 /** A round that sums integers declares their number. Every word is valid, so only the size is checked. */
-export function getUpdateFormat(campaign: Campaign, { attempt }: Pick<Round, 'attempt'>): UpdateFormat {
+export function getUpdateFormat(
+  campaign: { readonly codec: UpdateCodec },
+  { attempt }: Pick<Round, 'attempt'>,
+): UpdateFormat {
   const { sumLength } = attempt
   if (sumLength === undefined) return campaign.codec
   const sumBytes = sumLength * Int32Array.BYTES_PER_ELEMENT
@@ -44,7 +46,10 @@ export function getMaskedBytes({ sumLength, base }: AttemptRecord): number {
 export function getNewestSumLength({
   start,
   current,
-}: Pick<Campaign, 'start' | 'current'>): number | undefined {
+}: {
+  readonly start: StartRecord | undefined
+  readonly current: Round | undefined
+}): number | undefined {
   return current?.result?.nextSumLength ?? current?.attempt.sumLength ?? start?.sumLength
 }
 
