@@ -158,6 +158,14 @@ export const PERFORMANCE: Page = {
         'probabilities for each row. CPU time of the whole process, best of three runs. `tributary predict` runs from ' +
         'its sources, which start more slowly than the package.',
     },
+    trees: {
+      text:
+        'One node: both sides have one thread and Tributary’s default settings, and count the binning but not the reading. ' +
+        'Memory includes each runtime. Sites: four sites have mostly one of two classes, from 20,000 generated rows or ' +
+        'scikit-learn’s breast cancer table. Tributary runs `init --model trees` and `simulate`, with masks and early ' +
+        'stopping. Flower’s bagging function joins 100 rounds of XGBoost’s trees in one process, without a wire or ' +
+        'an evaluation, **which favors its time**. Neither side’s bytes include keys or headers.',
+    },
     asynchronous: { text: 'Both strategies are Tributary’s.' },
     selection: {
       text:
