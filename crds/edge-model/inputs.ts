@@ -32,7 +32,7 @@ const Missing = z
       .enum(['Refuse', 'Mean', 'NoCategory', 'Fixed'])
       .default('Refuse')
       .describe(
-        'Refuse: a node with a missing value does not train. Mean: impute the mean over all nodes. NoCategory: set all category inputs to 0. Fixed: impute a constant.',
+        'Refuse: a node with a missing value does not train. Mean: impute the mean over all nodes. NoCategory: set all category inputs to 0. Fixed: impute a constant. Trees impute no mean: each split learns where missing values go.',
       ),
     fixed: z
       .object({ value: z.number().min(-1e15).max(1e15).describe('Imputed value, before scaling.') })

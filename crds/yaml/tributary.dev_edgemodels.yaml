@@ -260,8 +260,9 @@ spec:
                                 type:
                                   default: Refuse
                                   description: "Refuse: a node with a missing value does not train. Mean: impute the mean over all nodes.
-                                    NoCategory: set all category inputs to 0. Fixed: impute a constant.
-                                    Default: Refuse."
+                                    NoCategory: set all category inputs to 0. Fixed: impute a constant. Trees
+                                    impute no mean: each split learns where missing values go. Default:
+                                    Refuse."
                                   type: string
                                   enum:
                                     - Refuse

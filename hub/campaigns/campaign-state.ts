@@ -48,7 +48,7 @@ interface Published {
 
 export function buildCampaignState(campaign: Campaign, published: Published | undefined): CampaignState {
   const finished = [...campaign.rounds.values()].filter((round) => round.closed)
-  const { warnings: messages, podBytes, trainableCount } = campaign.start ?? {}
+  const { warnings: messages, podBytes, trainableCount, maxRounds } = campaign.start ?? {}
   return discloseCampaign(campaign.plan, {
     uid: campaign.uid,
     known: true,
@@ -81,6 +81,7 @@ export function buildCampaignState(campaign: Campaign, published: Published | un
     ...(messages && { warnings: { messages } }),
     ...(podBytes !== undefined && { podBytes }),
     trainableCount,
+    ...(maxRounds !== undefined && { maxRounds }),
     awaitedPermit: getAwaitedPermit(campaign),
     revision: campaign.plan.revision ?? 0,
     ...announce('CampaignState'),

@@ -183,6 +183,7 @@ const campaign = apply<CampaignState>({
   supportsSampleWeights: isPublic,
   supportsTrees: isPublic,
   membersChangedIn: isPublic,
+  maxRounds: isPublic,
 })
 
 export function discloseCampaign(plan: Plan, state: CampaignState): CampaignState {

@@ -115,6 +115,7 @@ export class HubStages implements Stages {
       return
     }
     const compiled = await this.#compile(campaign, base, getCompileSettings(campaign.plan, base, survey))
+    const keepsScales = base.unlearnt !== undefined && !getPlanType(campaign.plan).replacesModel
     if (compiled) {
       await blobs.hold(async () => {
         const record = {
@@ -124,10 +125,11 @@ export class HubStages implements Stages {
           parameters: await blobs.put(compiled.parameters),
           trainableCount: compiled.trainableCount,
           ...(compiled.sumLength !== undefined && { sumLength: compiled.sumLength }),
+          ...(compiled.maxRounds !== undefined && { maxRounds: compiled.maxRounds }),
           tensors: [...compiled.tensors],
           localRanges: [...(compiled.localRanges ?? [])],
           ...(compiled.model && { model: await blobs.put(compiled.model) }),
-          ...(survey && { survey, outliers: listSurveyOutliers(campaign, base.unlearnt) }),
+          ...(survey && { survey, outliers: listSurveyOutliers(campaign, base.unlearnt, keepsScales) }),
           ...limitWarnings(campaign, base, compiled),
           ...(compiled.podBytes !== undefined && { podBytes: Math.ceil(compiled.podBytes) }),
         }

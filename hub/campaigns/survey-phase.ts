@@ -27,7 +27,7 @@ export function awaitsSurvey(
   clock: WallClock,
 ): boolean {
   const { plan, current } = campaign
-  const needsScales = unlearnt !== undefined || getPlanType(plan).alwaysSurveys
+  const needsScales = unlearnt !== undefined || getPlanType(plan).replacesModel
   if (!plan.training.survey || (!needsScales && !getWeightScheme(campaign))) return false
   // If the scales are already set, do not request their statistics.
   const known = !needsScales && { columns: 0, labels: undefined }

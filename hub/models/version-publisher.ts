@@ -1,4 +1,5 @@
 // Publishes the parameters of a round as the next version of a model.
+import { getType } from '#federation/campaign-types.ts'
 import type { ModelCompiler, PublishParts } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { raceAbort, sleepUnlessAborted } from '#util/sleep.ts'
@@ -92,8 +93,9 @@ export class VersionPublisher {
             spending: publication.spending,
           },
           onAgents: listUnknownVersions(model, this.#context.deletions),
-          parameterCount: model.lineage.findLast(({ digest }) => digest === publication.baseDigest)
-            ?.parameterCount,
+          parameterCount: getType(parts.type).replacesModel
+            ? undefined
+            : model.lineage.findLast(({ digest }) => digest === publication.baseDigest)?.parameterCount,
         }
         // A node may have uploaded this round's version meanwhile.
         const record =

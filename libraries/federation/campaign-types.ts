@@ -53,8 +53,8 @@ interface EngineTraits {
   readonly needsLimits: boolean
   /** Whether an update is a vector of integers that are added exactly. Each round declares its length. */
   readonly sumsIntegers: boolean
-  /** Whether the survey covers all columns and labels, also if the model's scales are known. */
-  readonly alwaysSurveys: boolean
+  /** Whether a campaign keeps only the model's input and output. It then surveys all columns, whatever scales are known. */
+  readonly replacesModel: boolean
 }
 
 interface Features {
@@ -124,7 +124,7 @@ const BUILTIN = {
   alwaysReportsLoss: true,
   needsLimits: false,
   sumsIntegers: false,
-  alwaysSurveys: false,
+  replacesModel: false,
   words: { update: describeChange, metrics: 'loss, metrics' },
 } as const
 
@@ -139,7 +139,7 @@ const CONTAINER = {
   alwaysReportsLoss: false,
   needsLimits: true,
   sumsIntegers: false,
-  alwaysSurveys: false,
+  replacesModel: false,
   allows: NO_FEATURES,
   withoutQuantizedForm: 'a container trainer neither evaluates nor calibrates a quantized form',
   words: {
@@ -181,7 +181,7 @@ const ROWS = {
     hasGraphs: false,
     alwaysReportsLoss: false,
     sumsIntegers: true,
-    alwaysSurveys: true,
+    replacesModel: true,
     allows: { ...NO_FEATURES, simulation: true, sampleWeights: true, classWeights: true, history: true },
     withoutQuantizedForm: 'trees have no quantized form',
     sends: ['update', 'histograms', 'training', 'initial', 'metrics', 'sums', 'state', 'columns'],

@@ -48,8 +48,15 @@ export function findCompletion(observed: Observation, done: RoundState): Problem
   const { spec } = observed.campaign
   const early = describeReachedTarget(observed, done) ?? describePlateau(observed, done)
   if (early) return early
-  if (done.round < getRounds(spec)) return undefined
+  if (done.round < getRounds(spec)) return describeFullModel(observed, done)
   return { reason: 'RoundsDone', message: getOperatorType(spec).describeCompletion(done, spec) }
+}
+
+function describeFullModel({ hub }: Observation, done: RoundState): Problem | undefined {
+  const maxRounds = hub.kind === 'known' ? hub.state.maxRounds : undefined
+  if (done.round < (maxRounds ?? Infinity)) return undefined
+  const message = `${done.round} rounds are done, and further trees might not fit into a model file; a lower trainer.trees.depth allows more`
+  return { reason: 'RoundsDone', message }
 }
 
 /** A round that lacks the metric or most evaluations shows nothing about progress, so it never ends the campaign. */

@@ -5,6 +5,7 @@ import { type CampaignState, LateUpdates } from '#federation/wire/generated/trib
 import { aCampaign, aHubState, aNode, anObservation, aRoundState } from '../testing/builders.ts'
 import { decide } from './decide.ts'
 import { buildCampaignPlan } from './plan.ts'
+import { findCompletion } from './progress.ts'
 import type { Observation } from './types.ts'
 
 const nodes = ['a', 'b', 'c', 'd'].map((name) => aNode(name))
@@ -75,6 +76,13 @@ describe('the status of a campaign that grows trees', () => {
       reason: 'MembersChanged',
       message: expect.stringMatching(/^round 7 summed/) as unknown,
     })
+  })
+
+  it('completes with the last round whose trees fit into a file', () => {
+    const findEnd = (maxRounds: number) =>
+      findCompletion(observe(undefined, { maxRounds }), aRoundState({ round: 1 }))
+    expect(findEnd(2)).toBeUndefined()
+    expect(findEnd(1)?.message).toContain('might not fit into a model file')
   })
 
   it('gives an overflow its own reason', () => {

@@ -7,7 +7,7 @@ import { readManifest, elementCount } from '#training/manifest.ts'
 import type { CompilerOutput, OutputFile } from '#federation/coordinator/compiler.ts'
 import { digestValue } from '#federation/sites/documents.ts'
 import { TreeDescriptor } from '#federation/trees/descriptor.ts'
-import { BIN_WORDS } from '#federation/trees/layout.ts'
+import { getMaxLengths } from '#federation/trees/layout.ts'
 import { blobFile } from '#federation/wire/blob-files.ts'
 import { listGraphBlobs, toCompiledGraphs } from '#federation/wire/graphs.ts'
 import { putGraphs } from '#hub/campaigns/put-graphs.ts'
@@ -47,14 +47,12 @@ async function review({ model, settings, dir }: ReviewJob): Promise<OwnModel> {
       sumBy(compiled.localRanges ?? [], ({ start, end }) => end - start),
     layout: digestLayout(descriptor),
     ...(compiled.sumLength !== undefined && {
-      sumLengths: { first: compiled.sumLength, later: getMaxSumLength(TreeDescriptor.parse(descriptor)) },
+      sumLengths: {
+        first: compiled.sumLength,
+        later: getMaxLengths(TreeDescriptor.parse(descriptor).trees).later,
+      },
     }),
   }
-}
-
-/** With all bins in use and all leaves split. Each feature has a further bin for its missing values. */
-function getMaxSumLength({ trees: { features, outputs, depth, bins } }: TreeDescriptor): number {
-  return BIN_WORDS * outputs * (2 ** depth - 1) * sumBy(features, ({ categories = bins }) => categories + 1)
 }
 
 await serveParent((job) => review(job as ReviewJob))

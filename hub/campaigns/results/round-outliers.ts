@@ -61,14 +61,17 @@ function getEarlierOutliers(campaign: Campaign): OutliersRecord {
 }
 
 /** @param data the EdgeModel's data description */
-export function listSurveyOutliers({ survey }: Pick<Campaign, 'survey'>, data = ''): Outlier[] {
+export function listSurveyOutliers(
+  { survey }: Pick<Campaign, 'survey'>,
+  data = '',
+  keepsScales = data !== '',
+): Outlier[] {
   const numbers = toTitles(listNumberColumns(data))
   const learned = toTitles(listSurveyedColumns(data))
   const outliers = new Map<string, Outlier>()
-  const kept =
-    data === ''
-      ? ''
-      : '. The EdgeModel keeps the scales of this survey, so create another one after the repair'
+  const kept = keepsScales
+    ? '. The EdgeModel keeps the scales of this survey, so create another one after the repair'
+    : ''
   for (const [node, places] of survey?.distant.list() ?? []) {
     const titles = places.flatMap((place) => numbers.get(place) ?? [])
     if (titles.length > 0) outliers.set(node, { node, round: 1, message: describeDistant(titles) + kept })

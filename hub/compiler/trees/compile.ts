@@ -5,7 +5,7 @@ import type { CompiledTraining, CompileSettings } from '#federation/coordinator/
 import { GRID_CELLS } from '#federation/trees/bins.ts'
 import type { TreeDescriptor } from '#federation/trees/descriptor.ts'
 import { encodeForest } from '#federation/trees/forest.ts'
-import { BIN_WORDS, getLayout } from '#federation/trees/layout.ts'
+import { getLayout, getMaxLengths } from '#federation/trees/layout.ts'
 import { plantForest } from '#federation/trees/plant.ts'
 import { TreeSettings } from '#federation/trees/settings.ts'
 import type { TreeShape } from '#federation/trees/shape.ts'
@@ -17,14 +17,15 @@ import { readStoredScales } from '#training/data/stored-scales.ts'
 import { ModelError } from '#training/errors.ts'
 import { quote } from '#training/graph/graph.ts'
 import { elementCount, type TrainingManifest } from '#training/manifest.ts'
-import { readModel } from '#training/onnx/read.ts'
-import { sumBy } from '#util/sum.ts'
+import { DEFAULT_LIMITS, readModel } from '#training/onnx/read.ts'
 import { formatBytes } from '#util/text/bytes.ts'
 import { toJsonBytes, type WriteOutput } from '../output.ts'
 import { readSignature, type TreeSignature } from './signature.ts'
 
 /** The hub holds a round's sum in memory, and chooses the splits on its main thread. */
 const MAX_HISTOGRAM_BYTES = 64 * 2 ** 20
+/** Each node of a tree takes about ten of the fields that the reader of ONNX files allows. */
+const MAX_NODES = DEFAULT_LIMITS.tokens / 12
 
 export async function compileTrees(
   path: string,
@@ -53,9 +54,18 @@ export async function compileTrees(
     parameters: await output(encodeForest(forest)),
     sumLength: getLayout(shape, forest).length,
     maxSumLength: maxBytes / Int32Array.BYTES_PER_ELEMENT,
+    maxRounds: countFittingRounds(shape),
     trainableCount: 0,
     tensors: [],
   }
+}
+
+function countFittingRounds({ outputs, depth }: TreeShape): number {
+  const rounds = Math.floor(MAX_NODES / (outputs * (2 ** (depth + 1) - 1)))
+  if (rounds > 0) return rounds
+  throw new ModelError(
+    `${outputs} trees of depth ${depth} might not fit into a model file; lower trainer.trees.depth`,
+  )
 }
 
 function buildShape(
@@ -95,11 +105,11 @@ function buildShape(
 }
 
 /** Returns the most bytes that a round's histograms can take, or throws if that is too many. */
-function checkSize({ features, outputs, depth, bins }: TreeShape): number {
-  const measure = (ofNumbers: number): number =>
-    4 * BIN_WORDS * outputs * sumBy(features, ({ categories = ofNumbers }) => categories + 1)
-  const ofGrid = measure(GRID_CELLS)
-  const bytes = Math.max(ofGrid, measure(bins) * (2 ** depth - 1))
+function checkSize(shape: TreeShape): number {
+  const { features, outputs } = shape
+  const { first, later } = getMaxLengths(shape)
+  const ofGrid = first * Int32Array.BYTES_PER_ELEMENT
+  const bytes = Math.max(ofGrid, later * Int32Array.BYTES_PER_ELEMENT)
   if (bytes <= MAX_HISTOGRAM_BYTES) return bytes
   const remedy =
     ofGrid > MAX_HISTOGRAM_BYTES

@@ -126,7 +126,7 @@ async function compile(base: Uint8Array, settings: Case, trees: object = {}) {
   const [manifest, parameters] = [compiled.manifest, compiled.parameters].map(
     (file) => (file as OutputFile).path,
   )
-  return { model, manifest: manifest!, parameters: parameters! }
+  return { model, maxRounds: compiled.maxRounds, manifest: manifest!, parameters: parameters! }
 }
 
 async function train(base: Uint8Array, settings: Case) {
@@ -176,6 +176,21 @@ describe('a published ensemble', async () => {
     const swapped = JSON.stringify({ ...NUMBER.data, columns: COLUMNS.toReversed() })
     expect(() => applyDataSettings(published, swapped)).toThrow('grown for other columns')
   })
+})
+
+it('ends a campaign while a file of complete trees can still be read', async () => {
+  const { maxRounds = 0, ...parts } = await compile(buildNetwork(NUMBER), NUMBER, { depth: 8 })
+  const { trees: shape } = await readTreeDescriptor(parts.manifest)
+  const full = {
+    ...decodeForest(shape, readFileSync(parts.parameters)),
+    starts: new Int32Array(3),
+    splits: new Int32Array((maxRounds + 8) * 255 * 3),
+    leaves: new Float32Array(maxRounds * 256),
+  }
+  writeFileSync(parts.parameters, encodeForest(full))
+  const published = readFileSync((await publishTrees(parts, output)).path)
+  expect(maxRounds).toBeGreaterThan(300)
+  expect(readModel(published).nodes.map(({ op }) => op)).toContain('ai.onnx.ml.TreeEnsembleRegressor')
 })
 
 it('rejects a model without named columns, and histograms beyond the limit', async () => {

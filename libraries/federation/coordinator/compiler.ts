@@ -33,6 +33,8 @@ export interface CompiledTraining {
   readonly tensors: readonly { readonly shape: number[]; readonly trainable: boolean }[]
   /** Only if the campaign sums integers: the number of int32 words in an update of round 1. */
   readonly sumLength?: number
+  /** Set if the model grows: the last round whose model is certain to fit into a file. */
+  readonly maxRounds?: number
   /** The most words that an update of any round can have. */
   readonly maxSumLength?: number
   /** Ranges of parameters that never leave the nodes. */

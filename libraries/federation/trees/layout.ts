@@ -2,7 +2,7 @@
 // three integers per bin. They are the sums of the gradients and of the hessians, and the number of rows.
 import { SPLIT_WORDS } from '#kernels/boosting.ts'
 import { sumBy } from '#util/sum.ts'
-import { type Bins, getBins } from './bins.ts'
+import { type Bins, getBins, GRID_CELLS } from './bins.ts'
 import { countSteps, type Forest, getSplits, NO_SPLIT } from './forest.ts'
 import type { TreeShape } from './shape.ts'
 
@@ -49,6 +49,16 @@ export function getLayout(shape: TreeShape, forest: Forest): UpdateLayout {
     histogramLength,
     length: histogramLength * sumBy(trees, ({ leaves }) => leaves.length),
   }
+}
+
+/** The most words of round 1, and of a later round in which all bins are used and all leaves are split. */
+export function getMaxLengths({ features, outputs, depth, bins }: TreeShape): {
+  first: number
+  later: number
+} {
+  const measure = (ofNumbers: number): number =>
+    BIN_WORDS * outputs * sumBy(features, ({ categories = ofNumbers }) => categories + 1)
+  return { first: measure(GRID_CELLS), later: measure(bins) * (2 ** depth - 1) }
 }
 
 function listLeaves(splits: Int32Array, levels: number): number[] {

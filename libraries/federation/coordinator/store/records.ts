@@ -76,6 +76,8 @@ export const StartRecord = z.object({
   trainableCount: z.number(),
   /** The tensors that make up the parameters, in order. */
   tensors: z.array(z.object({ shape: z.array(z.number()), trainable: z.boolean() })),
+  /** See CompiledTraining. */
+  maxRounds: z.number().optional(),
   /** Only if the campaign sums integers: the `sumLength` of round 1. */
   sumLength: z.number().optional(),
   /** Ranges of parameters that never leave the nodes. */

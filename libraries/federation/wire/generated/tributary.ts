@@ -2544,7 +2544,11 @@ export interface CampaignState {
     | boolean
     | undefined;
   /** the first round whose masked integers were summed over other groups than before */
-  membersChangedIn?: number | undefined;
+  membersChangedIn?:
+    | number
+    | undefined;
+  /** set if the model grows: the last round whose model is certain to fit into a file */
+  maxRounds?: number | undefined;
 }
 
 /** Nodes that were asked in several finished rounds, but had no update merged, or sent no result of a task. */
@@ -21577,6 +21581,7 @@ function createBaseCampaignState(): CampaignState {
     uncounted: undefined,
     supportsTrees: undefined,
     membersChangedIn: undefined,
+    maxRounds: undefined,
   };
 }
 
@@ -21701,6 +21706,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.membersChangedIn !== undefined) {
       writer.uint32(512).uint32(message.membersChangedIn);
+    }
+    if (message.maxRounds !== undefined) {
+      writer.uint32(520).uint32(message.maxRounds);
     }
     return writer;
   },
@@ -22038,6 +22046,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.membersChangedIn = reader.uint32();
             continue;
           }
+          case 65: {
+            if (tag !== 520) {
+              break;
+            }
+
+            message.maxRounds = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22117,6 +22133,7 @@ export const CampaignState: MessageFns<CampaignState> = {
       : undefined;
     message.supportsTrees = object.supportsTrees ?? undefined;
     message.membersChangedIn = object.membersChangedIn ?? undefined;
+    message.maxRounds = object.maxRounds ?? undefined;
     return message;
   },
 };
