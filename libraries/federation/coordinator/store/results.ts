@@ -43,6 +43,9 @@ const SummaryRecord = z.object({
 })
 export type SummaryRecord = z.infer<typeof SummaryRecord>
 
+/** A round's metric as if all nodes that have ever evaluated had done so. See hub/campaigns/results/ranking.ts. */
+const Rank = z.object({ metric: z.string(), value: z.number() })
+
 /** Everything that is needed to publish a round. */
 const FinishedRound = z.object({
   round: z.number(),
@@ -51,6 +54,7 @@ const FinishedRound = z.object({
   samples: z.number(),
   /** Fewer than half of the round's evaluators reported. */
   isPartlyEvaluated: z.boolean().optional(),
+  rank: Rank.optional(),
   summary: SummaryRecord,
   form: FormResults.optional(),
 })
@@ -100,6 +104,12 @@ const ResultsRecord = z.object({
   trainer: z
     .object({ training: Metrics, received: Metrics, warnings: z.record(z.string(), z.string()) })
     .optional(),
+  /** The rank of the newest round that has one. The rounds before `since` lack a node, so they are not comparable. */
+  ranking: Rank.extend({
+    round: z.number(),
+    since: z.number(),
+    nodes: z.array(z.object({ node: z.string(), samples: z.number(), value: z.number() })),
+  }).optional(),
   /** The best of the rounds before this one. */
   earlierBest: FinishedRound.optional(),
   /** The first round that a node evaluated on other samples than an earlier round. */

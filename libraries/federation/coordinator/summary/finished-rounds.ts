@@ -66,20 +66,25 @@ export function findFinishedRound(campaign: CampaignRecords, number: number): Fi
  */
 export function findBestRound(campaign: CampaignRecords): FinishedRound | undefined {
   const { bestBy } = campaign.plan
-  if (bestBy === undefined || findNewestResults(campaign)?.heldOutChangedIn !== undefined) return undefined
-  const measured = listFinishedRounds(campaign).filter(({ summary }) =>
-    Object.hasOwn(summary.metrics, bestBy),
+  const { heldOutChangedIn, ranking } = findNewestResults(campaign) ?? {}
+  if (bestBy === undefined || heldOutChangedIn !== undefined) return undefined
+  const since = ranking?.since ?? 0
+  const measured = listFinishedRounds(campaign).filter(
+    ({ round, summary }) => round >= since && Object.hasOwn(summary.metrics, bestBy),
   )
   const declared = getTrainer(campaign.plan)?.metrics
   const preferred = measured.filter((round) => !round.isPartlyEvaluated)
   let best: { readonly round: FinishedRound; readonly value: number } | undefined
   for (const round of preferred.length > 0 ? preferred : measured) {
-    const value = round.summary.metrics[bestBy]
+    const value = getRankedValue(round, bestBy)
     if (value !== undefined && (!best || isBetter(bestBy, value, best.value, declared)))
       best = { round, value }
   }
   return best?.round
 }
+
+const getRankedValue = ({ rank, summary }: FinishedRound, metric: string): number | undefined =>
+  rank?.metric === metric ? rank.value : summary.metrics[metric]
 
 /** Whether the round closed with the evaluations of fewer than half of the nodes that were asked. */
 export function isPartlyEvaluated({ closed, result, evaluations }: RoundRecords): boolean {
@@ -99,12 +104,14 @@ function listFinishedRounds(campaign: CampaignRecords): FinishedRound[] {
 function toFinishedRound(round: RoundRecords): FinishedRound | undefined {
   const { number, commit, result, closed } = round
   if (!closed || !result || !commit) return undefined
+  const ranking = closed.results?.ranking
   return cacheFinished(round, [closed], () => ({
     round: number,
     parameters: result.parameters,
     participants: commit.updates.length,
     samples: commit.updates.reduce((sum, update) => sum + update.samples, 0),
     ...(isPartlyEvaluated(round) && { isPartlyEvaluated: true }),
+    ...(ranking?.round === number && { rank: { metric: ranking.metric, value: ranking.value } }),
     summary: getSummary(round),
     ...(closed.results?.form && { form: closed.results.form }),
   }))
