@@ -64,12 +64,14 @@ export function validateSurvey(
     const message = `training.classWeights: ${scheme} needs the classes that the EdgeModel's spec.outputs declare`
     return { reason: 'ClassesUndeclared', message }
   }
-  const lack = findLack(statistics, unlearnt)
+  const { replacesModel } = getPlanType(campaign.plan)
+  const lack = findLack(statistics, unlearnt, replacesModel)
   if (!lack) return undefined
   const minimum = campaign.plan.training.survey?.minimumSamples ?? 0
+  const alternative = replacesModel ? '' : `, or declare fixed scales in the EdgeModel's spec.${lack.field}`
   const message =
     `no node has ${minimum} ${lack.what}, the minimum for reporting mean and standard deviation: lower the ` +
-    `FederatedRound's spec.survey.minSamples, or declare fixed scales in the EdgeModel's spec.${lack.field}; ` +
+    `FederatedRound's spec.survey.minSamples${alternative}; ` +
     'samples that repeat a held reading count once'
   return { reason: 'TooFewSamples', message }
 }
@@ -78,9 +80,11 @@ export function validateSurvey(
 function findLack(
   { samples, columns, labels }: Statistics,
   unlearnt: string,
+  replacesModel: boolean,
 ): { readonly what: string; readonly field: 'inputs' | 'outputs' } | undefined {
-  const surveyed = listSurveyedColumns(unlearnt)
-  const hasLabels = needsLabelSurvey(unlearnt)
+  // Trees can do without a column's scale, but not without that of a number that they predict.
+  const surveyed = replacesModel ? [] : listSurveyedColumns(unlearnt)
+  const hasLabels = replacesModel ? labels !== undefined : needsLabelSurvey(unlearnt)
   if (samples === 0)
     return { what: 'samples', field: hasLabels && surveyed.length === 0 ? 'outputs' : 'inputs' }
   const empty = surveyed.find(({ place }) => columns[place]?.count === 0)

@@ -48,7 +48,8 @@ export interface BoostingKernels {
   addLeaves(scores: Float32Array, leaves: Uint8Array, values: Float32Array, output: number): void
   /**
    * Writes SUM_WORDS per row, for one output after the other. The rounding is stochastic, so it has no bias. Returns a
-   * bound on the magnitude of any sum of them; the words are unusable if it is 2^31 or more.
+   * bound on the magnitude of any sum of them; the words are unusable if it is 2^31 or more. A row whose weight is below
+   * 1/4 counts with a probability of four times that, or weightless rows could fill up the leaf of a single heavy one.
    */
   computeGradients(gradients: Int32Array, job: GradientJob): number
   /** `histograms` has SUM_WORDS for each bin of each leaf. Adds each row to one bin per feature. */
@@ -106,7 +107,7 @@ function computeGradients(gradients: Int32Array, job: GradientJob): number {
       const hessian = Math.floor(curvature * weight * hessianScale + (bits >>> 16) / 65536)
       const size = Math.max(Math.abs(gradient), hessian, 1)
       largest = Math.max(largest, size < 2 ** 31 ? size : Infinity)
-      if (size < 2 ** 31) gradients.set([gradient, hessian, 1], at)
+      if (size < 2 ** 31) gradients.set([gradient, hessian, Number(weight * 2 ** 18 > bits >>> 16)], at)
     })
     bound += largest
   })

@@ -89,7 +89,7 @@ export const PROGRESS = {
     conditions: { Failed: 'Warning' },
     advice: critical(
       "The sum of the nodes' histograms does not fit into 32-bit integers.",
-      'Create another FederatedRound with fewer nodes per round, or with fewer rows on the nodes.',
+      'Create another FederatedRound with fewer nodes per round, or with fewer rows on the nodes. If they have far fewer than 16 million, one of them sends wrong values.',
       DESCRIBE_CAMPAIGN,
     ),
   },

@@ -15,6 +15,7 @@ export function checkWork(work: Work, { guarantee }: Protection): asserts work i
   const { round, graphs } = work.value
   const training = requireField(work.value.training, 'training')
   if (!getAssignedType(training).hasUpdates) throw rejectAssignment('the hub asked for an Evaluation task')
+  if (getAssignedType(training).sumsIntegers) throw rejectAssignment('the hub asked for histograms of trees')
   if (work.kind === 'train' && work.value.measureInitialLoss)
     throw rejectAssignment('the hub asked for the loss on the training samples')
   if (!guarantee) return

@@ -171,6 +171,7 @@ describe.each([
       [{ $case: 'survey', value: { ...common, training: LOCAL, minimumSamples: 1, columns: 4 } }, 'a survey'],
       [{ $case: 'statistics', value: { ...common, request: '{}' } }, 'statistics'],
       [pod.work('evaluate', { training: { ...LOCAL, holdoutFraction: 1 } }), 'an Evaluation task'],
+      [pod.work('train', { training: { ...LOCAL, trees: '{}' } }), 'histograms of trees'],
       [pod.work('train', { measureInitialLoss: true }), 'the loss on the training samples'],
       [pod.work('train', { round: 6 }), 'round 6, but maxRounds is 5'],
       [pod.work('evaluate', { round: 0 }), 'round 0'],

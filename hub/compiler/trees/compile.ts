@@ -17,7 +17,9 @@ import { readStoredScales } from '#training/data/stored-scales.ts'
 import { ModelError } from '#training/errors.ts'
 import { quote } from '#training/graph/graph.ts'
 import { elementCount, type TrainingManifest } from '#training/manifest.ts'
+import { readMetadata } from '#training/onnx/proto/metadata.ts'
 import { DEFAULT_LIMITS, readModel } from '#training/onnx/read.ts'
+import { FORM_KEY, QUANTIZED_KEY } from '#training/tflite/recipe.ts'
 import { formatBytes } from '#util/text/bytes.ts'
 import { toJsonBytes, type WriteOutput } from '../output.ts'
 import { readSignature, type TreeSignature } from './signature.ts'
@@ -26,6 +28,12 @@ import { readSignature, type TreeSignature } from './signature.ts'
 const MAX_HISTOGRAM_BYTES = 64 * 2 ** 20
 /** Each node of a tree takes about ten of the fields that the reader of ONNX files allows. */
 const MAX_NODES = DEFAULT_LIMITS.tokens / 12
+
+const NO_TFLITE_FORM =
+  'the model comes from a .tflite file, but trees have no such form, so microcontrollers get none of their versions'
+
+const hasTfliteForm = (model: Uint8Array): boolean =>
+  [FORM_KEY, QUANTIZED_KEY].some((key) => readMetadata(model, key) !== undefined)
 
 export async function compileTrees(
   path: string,
@@ -57,6 +65,7 @@ export async function compileTrees(
     maxRounds: countFittingRounds(shape),
     trainableCount: 0,
     tensors: [],
+    ...(hasTfliteForm(bytes) && { warnings: [NO_TFLITE_FORM] }),
   }
 }
 

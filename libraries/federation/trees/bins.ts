@@ -11,6 +11,10 @@ const DEVIATIONS = 4
 const GROWTH = 1.0905077326652577
 /** The first of them ends at this share of the column's magnitude, and the last at about 1,000 times the magnitude. */
 const SMALLEST = 2 ** -22
+/** A larger one may come from a marker such as the largest float32, and the cells would then miss all real values. */
+const MAX_MAGNITUDE = 2 ** 20
+/** A cell with more than this share of a column's values is crowded. */
+const CROWDED = 1 / 8
 
 export interface Bins extends Pick<Forest, 'starts' | 'edges'> {
   /** See HistogramJob. A feature has one more bin than edges, and then the bin of its missing values. */
@@ -50,14 +54,39 @@ export const getEdges = (
 /** Uses only the four basic operations, so that the hub and all nodes get the same bits. */
 function buildGrid(mean: number, deviation: number): Float32Array {
   const half = GRID_CELLS / 2
+  // The survey knows nothing of a column that each node has too few values of. All its cells are then logarithmic.
+  const magnitude = deviation > 0 ? Math.min(Math.abs(mean) + deviation, MAX_MAGNITUDE) : 1
   const edges = Array.from(
-    { length: half - 1 },
+    { length: deviation > 0 ? half - 1 : 1 },
     // The shift keeps edges off the mean and other round values, which a float32 may miss by one bit.
     (_, index) => mean + deviation * DEVIATIONS * ((2 * index + 2.381966) / half - 1),
   )
-  for (let edge = (Math.abs(mean) + deviation) * SMALLEST; edges.length < GRID_CELLS - 1; edge *= GROWTH)
-    edges.push(edge, -edge)
+  for (let edge = magnitude * SMALLEST; edges.length < GRID_CELLS - 1; edge *= GROWTH) edges.push(edge, -edge)
   return Float32Array.from(new Set(edges.map(Math.fround).filter(Number.isFinite))).sort()
+}
+
+/**
+ * A few extreme values inflate the deviation, and the other rows then crowd into a few wide cells. Returns edges that
+ * divide such cells evenly, at most `spare` of them. They depend only on the grid and on the number of rows.
+ */
+export function divideCrowdedCells(
+  counts: readonly number[],
+  grid: Float32Array,
+  deviation: number,
+  spare: number,
+): number[] {
+  const total = sum(counts)
+  const crowded = counts.flatMap((count, cell) => {
+    const low = grid[cell - 1] ?? NaN
+    const width = (grid[cell] ?? NaN) - low
+    // Such a cell most likely has a single value, like 0 or 1, and more bins would only cost bytes.
+    const isWholeNumber = width < 1 && Math.ceil(low) < low + width && deviation < GRID_CELLS / 4 / DEVIATIONS
+    return count > CROWDED * total && width > 0 && !isWholeNumber ? [{ count, low, width }] : []
+  })
+  return crowded.flatMap(({ count, low, width }) => {
+    const length = Math.floor((spare * count) / total)
+    return Array.from({ length }, (_, index) => Math.fround(low + (width * (index + 1)) / (length + 1)))
+  })
 }
 
 /**

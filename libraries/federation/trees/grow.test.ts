@@ -138,6 +138,35 @@ it('weighs samples within a node, whatever the unit of the weights', async () =>
   expect(await count(weigh(1))).not.toEqual(await count(ALL))
 })
 
+it('does not count weightless rows, which would let one heavy row decide a leaf', async () => {
+  const weights = new Float32Array(ROWS).map((_, row) => (row < 5 ? 1 : 1e-6))
+  expect(new Set((await grow(3, () => [openNode({ ...ALL, weights })])).leaves)).toEqual(new Set([0]))
+})
+
+it('bounds the leaves of classes, whatever the rate and the penalty', async () => {
+  const shape: TreeShape = { ...SHAPE, loss: 'Logistic', learningRate: 1, l2: 0.001 }
+  const labels = Float32Array.from(ALL.labels!, (label, row) => Number(label > 1 !== (row % 50 === 0)))
+  const { leaves } = await grow(12, () => [openNode({ ...ALL, labels }, shape)], shape)
+  expect(Math.max(...leaves.map(Math.abs))).toBe(2)
+})
+
+it.each([
+  ['one extreme cell has inflated its deviation', { mean: 2124, deviation: 33_000 }, 1000],
+  ['the survey has no value of it', { mean: 0, deviation: 0 }, 5e6],
+])('splits on a column although %s', async (_name, spread, lowest) => {
+  const shape = { ...SHAPE, features: [{}] }
+  const y = new Float32Array(ROWS).map((_, row) => Number(row > 400))
+  const source = toSource({ x: y.map((_, row) => lowest * (1 + row / 30_000)), y, count: ROWS })
+  const forest = await grow(
+    20,
+    () => [openNode(source, shape)],
+    shape,
+    plantForest(shape, { features: [spread] }),
+  )
+  const { scores } = await readRows(forest, source, shape)
+  expect(scores.filter((score, row) => Math.round(score) !== y[row]).length).toBeLessThan(ROWS / 20)
+})
+
 it('fails instead of sending sums that overflow', async () => {
   const huge = { ...ALL, labels: Float32Array.from(ALL.labels!, () => 1e5) }
   await expect(openNode(huge).count(SEEDLING, 1)).rejects.toThrow(HistogramOverflow)

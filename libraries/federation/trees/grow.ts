@@ -1,10 +1,13 @@
 // The hub's part of a round: it turns the summed histograms into the next forest. The result depends only on the sum.
 import { SPLIT_WORDS } from '#kernels/boosting.ts'
-import { type Bins, chooseEdges, getEdges, joinEdges } from './bins.ts'
+import { type Bins, chooseEdges, divideCrowdedCells, getEdges, joinEdges } from './bins.ts'
 import { addSteps, countLeaves, type Forest, getLeaves, getSplits } from './forest.ts'
 import { BIN_WORDS, getLayout, getScales, type GrowingTree, type UpdateLayout } from './layout.ts'
 import type { TreeShape } from './shape.ts'
 import { findSplit, findSubstituteBin, getTotal, type SplitContext, type Sums } from './split.ts'
+
+/** Confident rows have hessians near 0, so a few wrong ones could otherwise give a leaf any size. */
+const MAX_LOGIT_STEP = 2
 
 interface CountedTree extends GrowingTree {
   /** One for each of `leaves`. */
@@ -19,7 +22,7 @@ export function growForest(shape: TreeShape, forest: Forest, sum: Int32Array): F
   const counted = readTrees(layout, sum)
   const { bins, trees } =
     forest.leaves.length === 0
-      ? chooseBins(shape, layout.bins, counted)
+      ? chooseBins(shape, forest, layout.bins, counted)
       : { bins: layout.bins, trees: counted }
   const leaves = new Float32Array(forest.leaves.length + shape.outputs * countLeaves(shape))
   leaves.set(forest.leaves)
@@ -83,7 +86,11 @@ function growTree(counted: CountedTree, forest: Forest, context: GrowContext, un
   const setValue = (position: number, sums: Sums): void => {
     // The leaf had enough rows when it was split off, but their nodes may have missed this round.
     if (values.length === 0 || sums.rows < shape.minLeafRows) return
-    values[position * 2 ** (shape.depth - levels - 1)] = unit * getValue(sums, context)
+    const limit = shape.loss === 'Squared' ? Infinity : MAX_LOGIT_STEP
+    values[position * 2 ** (shape.depth - levels - 1)] = Math.min(
+      limit,
+      Math.max(-limit, unit * getValue(sums, context)),
+    )
   }
   histograms.forEach((histogram, index) => {
     const leaf = leaves[index] ?? 0
@@ -98,6 +105,7 @@ function growTree(counted: CountedTree, forest: Forest, context: GrowContext, un
 /** Round 1: joins the grid's cells into bins, and gives every growing step the root's histogram in those bins. */
 function chooseBins(
   shape: TreeShape,
+  { spreads }: Forest,
   grid: Bins,
   roots: readonly CountedTree[],
 ): { bins: Bins; trees: CountedTree[] } {
@@ -106,16 +114,17 @@ function chooseBins(
   const [fullest = new Float64Array()] = histograms.toSorted(
     (a, b) => getTotal(b, grid).rows - getTotal(a, grid).rows,
   )
-  const kept = shape.features.map(({ categories }, feature) =>
-    categories === undefined
-      ? chooseEdges(countCells(shape, grid, feature, fullest), shape)
-      : [...getEdges(grid, feature).keys()],
-  )
-  const bins = joinEdges(
-    kept.map((indices, feature) =>
-      Float32Array.from(indices, (index) => getEdges(grid, feature)[index] ?? 0),
-    ),
-  )
+  const chosen = shape.features.map(({ categories }, feature) => {
+    const all = getEdges(grid, feature)
+    if (categories !== undefined) return { kept: [...all.keys()], edges: all }
+    const counts = countCells(shape, grid, feature, fullest)
+    const kept = chooseEdges(counts, shape)
+    const added = divideCrowdedCells(counts, all, spreads[2 * feature + 1] ?? 0, shape.bins - 1 - kept.length)
+    const edges = Float32Array.from(new Set([...kept.map((index) => all[index] ?? 0), ...added])).sort()
+    return { kept: edges.length === kept.length ? kept : undefined, edges }
+  })
+  const bins = joinEdges(chosen.map(({ edges }) => edges))
+  const kept = chosen.map((each) => each.kept)
   const joined = histograms.map((histogram) => joinCells(histogram, kept, grid, bins))
   const trees = Array.from({ length: shape.depth * shape.outputs }, (_, tree) => {
     const output = tree % shape.outputs
@@ -133,17 +142,28 @@ function countCells(shape: TreeShape, grid: Bins, feature: number, histogram: Fl
   return counts.map((count, cell) => (cell === substituteCell ? count + missing : count))
 }
 
-function joinCells(histogram: Float64Array, kept: readonly number[][], grid: Bins, bins: Bins): Float64Array {
+/** A feature without `kept` has bins within cells. Its rows count as missing, so that this round does not split on it. */
+function joinCells(
+  histogram: Float64Array,
+  kept: readonly (number[] | undefined)[],
+  grid: Bins,
+  bins: Bins,
+): Float64Array {
   const joined = new Float64Array((bins.offsets.at(-1) ?? 0) * BIN_WORDS)
   kept.forEach((edges, feature) => {
     const first = grid.offsets[feature] ?? 0
     const missingCell = (grid.offsets[feature + 1] ?? 0) - first - 1
+    const missingBin = getEdges(bins, feature).length + 1
     for (let cell = 0, bin = 0; cell <= missingCell; cell++) {
-      if (cell === missingCell || cell > (edges[bin] ?? Infinity)) bin++
-      const to = ((bins.offsets[feature] ?? 0) + bin) * BIN_WORDS
-      for (let word = 0; word < BIN_WORDS; word++)
-        joined[to + word] = (joined[to + word] ?? 0) + (histogram[(first + cell) * BIN_WORDS + word] ?? 0)
+      if (!edges || cell === missingCell) bin = missingBin
+      else if (cell > (edges[bin] ?? Infinity)) bin++
+      addBin(joined, (bins.offsets[feature] ?? 0) + bin, histogram, first + cell)
     }
   })
   return joined
+}
+
+function addBin(into: Float64Array, bin: number, from: Float64Array, cell: number): void {
+  for (let word = 0; word < BIN_WORDS; word++)
+    into[bin * BIN_WORDS + word] = (into[bin * BIN_WORDS + word] ?? 0) + (from[cell * BIN_WORDS + word] ?? 0)
 }

@@ -20,10 +20,10 @@ export interface Surveyed {
 
 export function plantForest(shape: TreeShape, surveyed: Surveyed): Forest {
   const { center, width } = surveyed.labelScale ?? { center: 0, width: 1 }
-  const [mean, deviation] = toSpread(surveyed.label)
+  const [mean, deviation] = toSpread(surveyed.label, 1)
   const base = shape.loss === 'Squared' ? [(mean - center) / width] : getPriors(shape, surveyed)
   return {
-    spreads: Float32Array.from(surveyed.features.flatMap(toSpread)),
+    spreads: Float32Array.from(surveyed.features.flatMap((feature) => toSpread(feature, 0))),
     labelScale: Float32Array.of(center, width, deviation / Math.abs(width)),
     base: Float32Array.from({ length: shape.outputs }, (_, output) => base[output] ?? base[0] ?? 0),
     classWeights: Float32Array.from(surveyed.classWeights ?? []),
@@ -34,9 +34,13 @@ export function plantForest(shape: TreeShape, surveyed: Surveyed): Forest {
   }
 }
 
-/** A column may be constant on the surveyed nodes, and vary on others. */
-function toSpread({ mean, deviation }: Spread = { mean: 0, deviation: 1 }): [number, number] {
-  return [mean, Math.fround(deviation) > 0 ? deviation : Math.abs(mean) || 1]
+/**
+ * A column may be constant on the surveyed nodes, and vary on others.
+ * @param unknown the deviation if the survey has no value but 0
+ */
+function toSpread(spread: Spread | undefined, unknown: number): [number, number] {
+  const { mean = 0, deviation = 0 } = spread ?? {}
+  return [mean, Math.fround(deviation) > 0 ? deviation : Math.abs(mean) || unknown]
 }
 
 /** The logits of the classes' weighted shares. The added row keeps a class that no node has reported finite. */

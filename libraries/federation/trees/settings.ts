@@ -1,5 +1,6 @@
 // The settings of boosted trees. Manifests, plans and assignments share them.
 import * as z from 'zod'
+import { withRule } from '#training/choice.ts'
 
 /** Every round sends all finished trees to the nodes, so the number of rounds has a limit of its own. */
 export const MAX_TREE_ROUNDS = 2000
@@ -19,8 +20,16 @@ export const TREE_FIELDS = {
     .min(2)
     .max(1e9)
     .default(20)
-    .describe('Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from.'),
-  l2: z.number().gt(0).max(1e9).default(1).describe("L2 penalty on the leaves, like XGBoost's lambda."),
+    .describe(
+      'Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from. A row with under a quarter of the mean weight counts in proportion.',
+    ),
+  l2: withRule(z.number().gt(0).max(1e9), {
+    cel: 'self >= 0.001',
+    holds: (value: number) => value >= 0.001,
+    message: 'must be at least 0.001',
+  })
+    .default(1)
+    .describe("L2 penalty on the leaves, like XGBoost's lambda."),
 }
 
 export const TreeSettings = z.strictObject({

@@ -212,7 +212,7 @@ static napi_value compute_gradients(napi_env env, napi_callback_info info) {
       int64_t size = llabs(gradient) > hessian ? llabs(gradient) : hessian;
       size = size > 1 ? size : 1;
       largest = size > largest ? size : largest;
-      if (size <= INT32_MAX) *into = (sums){(uint32_t)gradient, (uint32_t)hessian, 1, 0};
+      if (size <= INT32_MAX) *into = (sums){(uint32_t)gradient, (uint32_t)hessian, weight * 262144 > (bits >> 16), 0};
     }
     bound += largest <= INT32_MAX ? (double)largest : INFINITY;
   }

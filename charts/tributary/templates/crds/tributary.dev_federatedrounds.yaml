@@ -676,7 +676,7 @@ spec:
                           maximum: 256
                         minLeafRows:
                           default: 20
-                          description: "Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from. Default: 20."
+                          description: "Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from. A row with under a quarter of the mean weight counts in proportion. Default: 20."
                           type: integer
                           minimum: 2
                           maximum: 1000000000
@@ -687,6 +687,9 @@ spec:
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 1000000000
+                          x-kubernetes-validations:
+                            - rule: self >= 0.001
+                              message: must be at least 0.001
                         histograms:
                           default: Masked
                           description: "Masked: the hub sees only the sums of groups of nodes. Plain: the hub and edge controllers see each node's histograms, and can rebuild much of its binned rows from them; two nodes and zones need this. Default: Masked."
