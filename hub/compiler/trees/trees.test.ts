@@ -150,7 +150,8 @@ it.each(Object.entries(CASES))('publishes what the nodes have evaluated, for %s'
   })
   const ofNodes: number[] = []
   const ofFile: number[] = []
-  const own = await evaluateForest(trained, collect(ofNodes))
+  const unweighted = { ...trained.forest, classWeights: new Float32Array() }
+  const own = await evaluateForest({ ...trained, forest: unweighted }, collect(ofNodes))
   const compiled = await compileEvaluation(readModel(published), { loss: { type: settings.loss } })
   const evaluator = await LocalTrainer.load(compiled)
   const { metrics } = await evaluator.evaluate(collect(ofFile)).finally(() => evaluator.close())
@@ -162,6 +163,23 @@ it.each(Object.entries(CASES))('publishes what the nodes have evaluated, for %s'
     expect(value / metrics[name as keyof typeof metrics]!).toBeCloseTo(1, 4)
   expect(descriptionIn(published)).toEqual(descriptionIn(network))
   expect(readModel(published).inputs).toEqual(readModel(network).inputs)
+})
+
+it('weighs the classes in the loss as in training, so that early stopping does not give up a rare one', async () => {
+  const settings = { loss: SOFTMAX, outputs: 2, toLabels: toClass }
+  const trained = await train(buildNetwork(settings), settings)
+  const evaluate = async (...weights: number[]) => {
+    const forest = { ...trained.forest, classWeights: Float32Array.from(weights) }
+    return (await evaluateForest({ ...trained, forest }, { samples: trained.rows.source })).metrics
+  }
+  const plain = await evaluate()
+  const first = await evaluate(1, 0)
+  const both = await evaluate(3, 1)
+  expect(first.loss).toBeLessThan(plain.loss!)
+  expect(both).toEqual({
+    accuracy: plain.accuracy,
+    loss: expect.closeTo(plain.loss! + 2 * first.loss!) as unknown,
+  })
 })
 
 describe('a published ensemble', async () => {

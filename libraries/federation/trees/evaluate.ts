@@ -1,4 +1,4 @@
-// Evaluates a forest on a node's rows, with the results that the evaluation graph of its published file would give.
+// Evaluates a forest on a node's rows. Apart from class weights, the graph of its published file gives the same results.
 import type { TrainingManifest } from '#training/manifest.ts'
 import type { EvaluateRequest, EvaluateResult, EvaluationSums } from '#training/runtime/requests.ts'
 import { getSampleWeight, listCountingSamples } from '#training/runtime/sample-weights.ts'
@@ -27,7 +27,7 @@ export async function evaluateForest(
       const weight = (weights?.[first + Math.floor(index / perRow)] ?? 1) / perRow
       const own = predictions.subarray(index * size, (index + 1) * size)
       if (rows.shape.loss === 'Squared') addNumber(totals, (own[0] ?? 0) - label, weight, forest)
-      else addClass(totals, own, label, weight)
+      else addClass(totals, own, label, [weight, forest.classWeights[label] ?? 1])
     })
     for (let row = first; row < end; row++)
       totals.weight += getSampleWeight({ y, count, weights }, row, manifest)
@@ -72,13 +72,21 @@ function addNumber(totals: Totals, error: number, weight: number, { labelScale }
   totals.squaredError += weight * error ** 2
 }
 
-/** A single logit is that of class 1, and its label may be a probability. */
-function addClass(totals: Totals, logits: Float32Array, label: number, weight: number): void {
+/**
+ * A single logit is that of class 1, and its label may be a probability. The loss has the class's weight: without it, the
+ * loss would keep falling while the trees forget a rare class, and early stopping would publish those trees.
+ */
+function addClass(
+  totals: Totals,
+  logits: Float32Array,
+  label: number,
+  [weight, classWeight]: readonly [number, number],
+): void {
   const isSingle = logits.length === 1
   const all = isSingle ? [0, logits[0] ?? 0] : [...logits]
   const largest = Math.max(...all)
   const total = all.reduce((powers, logit) => powers + Math.exp(logit - largest), 0)
   const ofLabel = isSingle ? label * (all[1] ?? 0) : (all[label] ?? 0)
-  totals.loss += weight * (largest + Math.log(total) - ofLabel)
+  totals.loss += weight * classWeight * (largest + Math.log(total) - ofLabel)
   if (all.indexOf(largest) === (isSingle ? Number(label > 0.5) : label)) totals.correct += weight
 }
