@@ -32,7 +32,9 @@ export function createCoefficientsFigure({ explanation, seeds }: FederationVerdi
       ? ['A category adds its coefficient, which compares it with the first category of its column.']
       : []),
     ...(terms.some(({ isMissing }) => isMissing)
-      ? ['A missing value adds its own coefficient instead of that of its column.']
+      ? [
+          'A missing value counts as its column’s mean or declared substitute, and adds the coefficient shown for that. It was not learned as an effect.',
+        ]
       : []),
     'The coefficients have no confidence intervals, and weight decay shrinks them. Inputs that repeat each other share their effect.',
   ]

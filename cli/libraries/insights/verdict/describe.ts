@@ -243,7 +243,7 @@ function listNotes(verdict: ShownVerdict): string[] {
   return [
     legend.filter(Boolean).join(' '),
     listNodeRows(verdict).some(({ overAlone }) => findEffect(overAlone, verdict) === 'Unknown') &&
-      'Too few: an interval needs 20 samples, from at least three groups or periods if the data has them.',
+      'Too few: an interval needs 20 samples, from at least three groups or periods if the data has them. A rare class needs more.',
     ...listSeedNotes(verdict),
     ...listTestSetNotes(verdict),
     ...listSampleNotes(verdict),
