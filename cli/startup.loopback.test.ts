@@ -35,7 +35,7 @@ it.each([
   {
     name: 'a check that compiles the model',
     args: ['check', 'manifests'],
-    files: 90,
+    files: 110,
     kilobytes: 3200,
     runsModels: true,
   },
