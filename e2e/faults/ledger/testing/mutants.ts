@@ -43,8 +43,8 @@ export const CONTROLLER_MUTANTS = {
   /** Sums all of its updates, including those that the hub has already counted. */
   careless: {
     file: '/edge-agent/aggregator/delivery.ts',
-    right: 'all.filter(({ participant }) => wanted.has(participant))',
-    wrong: 'all',
+    right: 'batch.commit.updates.filter(({ participant }) => wanted.has(participant))',
+    wrong: 'batch.commit.updates',
   },
   /** Ignores uncommitted updates after a restart. Losing committed updates would only hang the round. */
   amnesiac: {
