@@ -24,13 +24,12 @@ export const TREE_TRAINING: HubType = {
       },
     }),
   }),
-  async merge(campaign, round, context) {
-    const { blobs } = context
+  async merge(campaign, round, { blobs }) {
     const { trees: shape } = await readTreeDescriptor(
       blobs.path(campaign.start?.graphs.manifest.digest ?? ''),
     )
     const forest = decodeForest(shape, await readFile(blobs.path(round.attempt.base.digest)))
-    const next = growForest(shape, forest, await sumIntegers(campaign, round, context))
+    const next = growForest(shape, forest, await sumIntegers(campaign, round))
     const parameters = await blobs.put(encodeForest(next))
     return { parameters, state: {}, deltas: [], nextSumLength: getLayout(shape, next).length }
   },

@@ -3,7 +3,7 @@
 import { float32File } from '#federation/aggregation/float32-file.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { uploadPath } from '../campaign/update-files.ts'
-import { listSums, type CommittedRound, type MergeContext } from './merging.ts'
+import { listSums, type CommittedRound } from './merging.ts'
 
 /** 512 KiB of each file, so that the event loop is free between the slices. */
 const SLICE = 2 ** 17
@@ -26,11 +26,7 @@ export class IntegerOverflowError extends RangeError {
  * Returns the exact sum of a committed round's direct updates, zone sums and group sums.
  * @throws IntegerOverflowError if a word of the sum is out of range
  */
-export async function sumIntegers(
-  campaign: Campaign,
-  round: CommittedRound,
-  _context?: MergeContext,
-): Promise<Int32Array> {
+export async function sumIntegers(campaign: Campaign, round: CommittedRound): Promise<Int32Array> {
   const { number, commit, attempt } = round
   if (!commit || attempt.sumLength === undefined)
     throw new Error(`round ${number} is not committed, or does not sum integers`)
