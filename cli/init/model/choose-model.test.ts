@@ -12,8 +12,8 @@ const ROWS = Array.from({ length: 360 }, (_, row) =>
   [(row * 7) % 31, ((row * 11) % 37) / 2, row % 2 ? 'a' : 'b', row % 17 ? 'ok' : 'worn'].join(),
 )
 
-async function write(flags: Partial<InitFlags>) {
-  const root = createFolder({ 'rows.csv': ['x,load,side,state', ...ROWS].join('\n') })
+async function write(flags: Partial<InitFlags>, rows = ROWS) {
+  const root = createFolder({ 'rows.csv': ['x,load,side,state', ...rows].join('\n') })
   const folder = join(root, 'job')
   const lines = await init(folder, { data: [join(root, 'rows.csv')], label: 'side', nodes: 3, ...flags })
   const { rounds, models } = (await readFolderManifests(folder)).found
@@ -45,6 +45,16 @@ describe('--model trees', () => {
     const { spec, read } = await write({ model: 'trees', label: 'state' })
     expect(spec?.training?.classWeights).toBe('Balanced')
     expect(String(read('manifests/federated-round.yaml'))).toContain('overstate a rare class')
+  })
+
+  it('holds out only a tenth of the rows of large nodes, with the same split', async () => {
+    const many = Array.from({ length: 1700 }, (_, row) =>
+      [(row * 7) % 997, row % 89, row % 2 ? 'a' : 'b', 'ok'].join(),
+    )
+    const large = await write({ model: 'trees', nodes: 2 }, many)
+    const small = await write({ model: 'trees' })
+    expect(small.spec?.evaluation.holdoutFraction).toBe(0.2)
+    expect(large.spec?.evaluation).toEqual({ ...small.spec?.evaluation, holdoutFraction: 0.1 })
   })
 
   it('warns that a forecast of numbers cannot follow a trend', async () => {

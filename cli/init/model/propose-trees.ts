@@ -5,6 +5,8 @@ import { type CampaignFields, type Commented, extendCampaign, type Proposal } fr
 const TREES = { usual: 100, most: 300 }
 /** From this many rows on, trees often still improve after 100 rounds. Otherwise until.patience ends the campaign. */
 const MANY_ROWS = 5000
+/** With this many rows on every node, a tenth is enough for early stopping. */
+const LARGE_NODE_ROWS = 800
 /** The default of `trainer.trees.minMembers`. */
 const MIN_MEMBERS = 3
 
@@ -40,10 +42,12 @@ export function withTrees(proposal: Proposal): Proposal {
     fields: { rounds: sum(proposal.rows.values()) < MANY_ROWS ? TREES.usual : TREES.most },
     comments: { rounds: 'Each round adds one tree, or one per class if there are three or more.' },
   }
-  return [rounds, isPlain ? PLAIN : proposeMasks(nodes), proposeWeights(proposal)].reduce(
-    extendCampaign,
-    described,
-  )
+  return [
+    rounds,
+    isPlain ? PLAIN : proposeMasks(nodes),
+    proposeWeights(proposal),
+    proposeHoldout(proposal),
+  ].reduce(extendCampaign, described)
 }
 
 const PLAIN: Commented<CampaignFields> = {
@@ -72,5 +76,16 @@ function proposeWeights({ campaign: { fields, comments } }: Proposal): Commented
   return {
     fields: { training: { classWeights: 'Balanced' } },
     comments: { 'training.classWeights': `${comments['training.classWeights']}\n${meaning}` },
+  }
+}
+
+function proposeHoldout({ rows, campaign }: Proposal): Commented<CampaignFields> {
+  if (Math.min(...rows.values()) < LARGE_NODE_ROWS) return { fields: {}, comments: {} }
+  return {
+    fields: { evaluation: { ...campaign.fields.evaluation, holdoutFraction: 0.1 } },
+    comments: {
+      'evaluation.holdoutFraction':
+        'The trees never train on the held-out rows, and a tenth is enough for nodes of this size.',
+    },
   }
 }
