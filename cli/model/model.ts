@@ -42,7 +42,7 @@ export async function inspectFile(file: string, flags: InspectFlags): Promise<vo
     lines.join('') + formatInspection(inspection),
     flags.json,
   )
-  if (!inspection.trainable && !inspection.ensemble) process.exitCode = 1
+  if (!inspection.trainable) process.exitCode = 1
 }
 
 export async function compileFile(file: string, flags: CompileFlags): Promise<void> {
