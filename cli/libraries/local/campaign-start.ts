@@ -3,15 +3,11 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { StartRecord } from '#federation/coordinator/store/records.ts'
-import { TreeDescriptor } from '#federation/trees/descriptor.ts'
-import { readManifest, type TrainingManifest } from '#training/manifest.ts'
+import { readSampleManifest } from '#federation/trees/descriptor.ts'
+import type { TrainingManifest } from '#training/manifest.ts'
 
 export async function readCampaignManifest(hubDir: string, uid: string): Promise<TrainingManifest> {
   const text = await readFile(join(hubDir, 'campaigns', uid, 'start.json'), 'utf8')
   const { graphs } = StartRecord.parse(JSON.parse(text))
-  const descriptor: unknown = JSON.parse(
-    await readFile(new BlobStore(hubDir).path(graphs.manifest.digest), 'utf8'),
-  )
-  // Trees have no graphs, but their descriptor describes the samples in the same way.
-  return TreeDescriptor.safeParse(descriptor).data?.samples ?? readManifest(descriptor)
+  return await readSampleManifest(new BlobStore(hubDir).path(graphs.manifest.digest))
 }

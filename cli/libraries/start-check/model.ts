@@ -6,7 +6,7 @@ import type { ModelSize } from '#crds/estimate/bytes.ts'
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { CompiledTraining, CompilerOutput } from '#federation/coordinator/compiler.ts'
 import { type CheckedCampaignPlan, validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
-import type { TreeDescriptor } from '#federation/trees/descriptor.ts'
+import { readSampleManifest } from '#federation/trees/descriptor.ts'
 import { getCompiler } from '#hub/campaign-types/compilers.ts'
 import { getCompileSettings } from '#hub/campaign-types/index.ts'
 import { warnOfWithheldForm } from '#hub/campaigns/compile-warnings.ts'
@@ -68,10 +68,7 @@ export async function compileLocally(
   const warnings = [...warnOfWithheldForm(plan, base), ...(compiled.warnings ?? [])]
   const result = { parameterCount, size: toModelSize(compiled), podBytes, warnings }
   if (!getPlanType(plan).usesReaders) return result
-  const descriptor = JSON.parse(await readFile(getPath(compiled.manifest), 'utf8')) as
-    | TrainingManifest
-    | TreeDescriptor
-  const manifest = 'samples' in descriptor ? descriptor.samples : descriptor
+  const manifest = await readSampleManifest(getPath(compiled.manifest))
   const ofInputs = warnAboutNormalization(readModel(await readFile(path)))
   return { ...result, manifest, warnings: [...ofInputs, ...warnings] }
 }

@@ -22,7 +22,7 @@ export async function publishTrees(parts: PublishParts, output: WriteOutput): Pr
 }
 
 /** @param base the version that the campaign started from */
-export function writeTrees(base: Uint8Array, descriptor: TreeDescriptor, forest: Forest): Uint8Array {
+function writeTrees(base: Uint8Array, descriptor: TreeDescriptor, forest: Forest): Uint8Array {
   const plain = writeGraph(readSignature(base, readModel(base)), descriptor, forest)
   const [center = 0, width = 1] = forest.labelScale
   const scaled = readStoredScales(base).label ? withScaledOutput(plain, { center, width }) : plain

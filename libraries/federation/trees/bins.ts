@@ -1,5 +1,5 @@
 // The ranges that a feature's values are counted in. Round 1 counts on a fine grid that depends only on the survey. The
-// hub then joins its cells into bins, so every threshold is an edge of the grid and never a node's own value.
+// hub then joins its cells into bins, or divides crowded ones evenly, so no threshold is a node's own value.
 import { sum } from '#util/sum.ts'
 import type { Forest } from './forest.ts'
 import type { TreeShape } from './shape.ts'

@@ -1,7 +1,7 @@
 // What the compiler tells nodes and the hub about a campaign that grows trees. It takes the graph descriptor's place.
 import { readFile } from 'node:fs/promises'
 import * as z from 'zod'
-import { TrainingManifest } from '#training/manifest.ts'
+import { readManifest, TrainingManifest } from '#training/manifest.ts'
 import { TreeShape } from './shape.ts'
 
 export const TreeDescriptor = z.strictObject({
@@ -11,6 +11,12 @@ export const TreeDescriptor = z.strictObject({
   samples: TrainingManifest,
 })
 export type TreeDescriptor = z.infer<typeof TreeDescriptor>
+
+/** Reads what the readers need to know of the samples, from a descriptor of trees or of graphs. */
+export async function readSampleManifest(path: string): Promise<TrainingManifest> {
+  const descriptor: unknown = JSON.parse(await readFile(path, 'utf8'))
+  return TreeDescriptor.safeParse(descriptor).data?.samples ?? readManifest(descriptor)
+}
 
 export async function readTreeDescriptor(path: string): Promise<TreeDescriptor> {
   return TreeDescriptor.parse(JSON.parse(await readFile(path, 'utf8')))

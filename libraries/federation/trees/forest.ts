@@ -4,6 +4,7 @@
 // them, finishes the oldest and starts a new one. So every round has a model to evaluate, and a tree costs one round
 // instead of `depth`. The first `depth - 1` steps have fewer levels, because they finish earlier.
 import { SPLIT_WORDS } from '#kernels/boosting.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import type { TreeShape } from './shape.ts'
 
 export interface Forest {
@@ -69,11 +70,7 @@ export function encodeForest(forest: Forest): Uint8Array {
     Int32Array.of(forest[name].length),
     forest[name],
   ])
-  return Buffer.concat(
-    [Int32Array.of(MAGIC), ...sections].map(
-      (words) => new Uint8Array(words.buffer, words.byteOffset, words.byteLength),
-    ),
-  )
+  return Buffer.concat([Int32Array.of(MAGIC), ...sections].map(toBytes))
 }
 
 /** @throws RangeError unless the bytes are a forest of this shape */

@@ -4,7 +4,7 @@ import { withRule } from '#training/choice.ts'
 
 /** Every round sends all finished trees to the nodes, so the number of rounds has a limit of its own. */
 export const MAX_TREE_ROUNDS = 2000
-export const MAX_DEPTH = 8
+const MAX_DEPTH = 8
 
 export const TREE_FIELDS = {
   depth: z

@@ -14,4 +14,3 @@ export const TreeShape = z.strictObject({
     .min(1),
 })
 export type TreeShape = z.infer<typeof TreeShape>
-export type TreeFeature = TreeShape['features'][number]

@@ -16,6 +16,7 @@ import { computeClassWeights } from '#training/compiler/class-weights.ts'
 import { readModel, type SampleSource } from '#training/index.ts'
 import { toSource } from '#training/runtime/sample-source.ts'
 import { memoize } from '#util/memoize.ts'
+import { toBytes } from '#util/typed-arrays.ts'
 import type { AloneEngine, AloneSettings } from './alone-engine.ts'
 import type { NodeSamples, Predictor } from './scored-samples.ts'
 
@@ -94,5 +95,5 @@ function createPredictor(descriptor: TreeDescriptor): Predictor {
 const toParameters = (forest: Forest): Float32Array =>
   new Float32Array(new Uint8Array(encodeForest(forest)).buffer)
 
-const toForest = ({ trees }: TreeDescriptor, { buffer, byteOffset, byteLength }: Float32Array): Forest =>
-  decodeForest(trees, new Uint8Array(buffer, byteOffset, byteLength))
+const toForest = ({ trees }: TreeDescriptor, parameters: Float32Array): Forest =>
+  decodeForest(trees, toBytes(parameters))
