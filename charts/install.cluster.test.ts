@@ -142,14 +142,16 @@ describe('NOTES.txt', () => {
     expect(output).not.toContain('WARNING')
   })
 
-  it('omits disabled features and warns about an EmptyDir volume', async () => {
+  it('omits disabled features and warns about an EmptyDir volume and an image on Docker Hub', async () => {
     const values = {
       agent: { enabled: false },
       crds: { keep: false },
       hub: { address: ADDRESS, persistence: { type: 'EmptyDir' } },
+      image: { edgeAgent: { tag: '0.4.0' } },
     }
     const output = await notes(values)
     expect(output).toContain('WARNING: hub.persistence.type is EmptyDir.')
+    expect(output).toContain('WARNING: a node that lacks tributary/edge-agent:0.4.0')
     for (const absent of ['persistentvolumeclaim', 'customresourcedefinition', 'enforce=privileged']) {
       expect(output).not.toContain(absent)
     }

@@ -120,6 +120,27 @@ describe('helm template', () => {
     })
   })
 
+  it.each([
+    [
+      'the default of 0.4.0',
+      { repository: 'tributary/edge-agent', tag: '0.5.0' },
+      'tributary.invalid/edge-agent:0.5.0',
+    ],
+    ['a pinned older release', { tag: '0.4.0' }, 'tributary/edge-agent:0.4.0'],
+    [
+      'a mirror of Docker Hub',
+      { repository: 'docker.io/tributary/edge-agent', tag: '1' },
+      'docker.io/tributary/edge-agent:1',
+    ],
+  ])('names the image that the nodes have with %s', async (_, edgeAgent, expected) => {
+    const objects = await renderChart({
+      hub: { address: ADDRESS },
+      crds: { install: false },
+      image: { edgeAgent },
+    })
+    expect(getPodSpec(objects, 'agent').containers[0]?.image).toBe(expected)
+  })
+
   it("references images by tag, by digest, or by the chart's appVersion", async () => {
     const digest = `sha256:${'a'.repeat(64)}`
     const image = {
@@ -138,7 +159,7 @@ describe('helm template', () => {
     expect(agent.containers[0]?.image).toBe(`tributary/edge-agent@${digest}`)
     expect(agent['imagePullSecrets']).toEqual([{ name: 'registry' }])
     expect(getPodSpec(await renderChart(), 'hub').containers[0]?.image).toBe(
-      `tributary/operator:${packageDescription.version}`,
+      `tributary.invalid/operator:${packageDescription.version}`,
     )
   })
 

@@ -12,7 +12,13 @@ import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 const image = (repository: string, what: string) =>
   z
     .strictObject({
-      repository: z.string().min(1).default(repository).describe('Image repository, including the registry.'),
+      repository: z
+        .string()
+        .min(1)
+        .default(repository)
+        .describe(
+          'Image repository, including the registry. The default names the imported archive, and cannot be pulled.',
+        ),
       tag: z.string().max(128).default('').describe("Image tag. Empty: the chart's appVersion."),
       digest: z
         .string()
@@ -169,8 +175,8 @@ const Training = z
 export const Values = z.strictObject({
   image: z
     .strictObject({
-      operator: image('tributary/operator', 'Image of the operator and the hub.'),
-      edgeAgent: image('tributary/edge-agent', 'Image of all pods on edge nodes.'),
+      operator: image('tributary.invalid/operator', 'Image of the operator and the hub.'),
+      edgeAgent: image('tributary.invalid/edge-agent', 'Image of all pods on edge nodes.'),
     })
     .prefault({})
     .describe('Container images.'),

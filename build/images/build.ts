@@ -22,8 +22,9 @@ const CONFIG: Image['config'] = {
   WorkingDir: '/app',
 }
 
+/** No name under .invalid resolves (RFC 6761), so a node without the archive cannot pull a stranger's image. */
 export function imageReference(image: ImageName): string {
-  return `docker.io/tributary/${image}:${packageDescription.version}`
+  return `tributary.invalid/${image}:${packageDescription.version}`
 }
 
 /** Path of the archive to pass to Cluster.loadImage. */

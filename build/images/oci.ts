@@ -17,7 +17,7 @@ export interface Layer {
 }
 
 export interface Image {
-  /** Fully qualified, e.g. docker.io/tributary/operator:dev. */
+  /** Fully qualified, e.g. tributary.invalid/operator:1.0.0. */
   readonly reference: string
   readonly architecture: Architecture
   readonly layers: readonly Layer[]

@@ -13,7 +13,7 @@ it('uses the same image references in the chart and the build', () => {
     image: Record<'operator' | 'edgeAgent', { repository: string; tag: string }>
   }
   const named = [image.operator, image.edgeAgent].map(
-    ({ repository, tag }) => `docker.io/${repository}:${tag || appVersion}`,
+    ({ repository, tag }) => `${repository}:${tag || appVersion}`,
   )
   expect(named).toEqual([imageReference('operator'), imageReference('edge-agent')])
 })

@@ -1,10 +1,15 @@
-{{/* Image reference. Arguments: the image's values, and the default tag. */}}
+{{/* Image reference. Arguments: the image's values, and the default tag.
+Up to 0.4.0 the images were named tributary/NAME, which is somebody else's account on Docker Hub. An upgrade can combine
+either default with the images of either time, so the tag decides which name the node has. */}}
 {{- define "tributary.image" -}}
 {{- $image := index . 0 -}}
+{{- $isOlder := or $image.digest (regexMatch "^(dev|0\\.[1-4]\\.0)$" ($image.tag | default "")) -}}
+{{- $name := empty $isOlder | ternary "tributary.invalid/${2}" "tributary/${2}" -}}
+{{- $repository := regexReplaceAll "^tributary(\\.invalid)?/(operator|edge-agent)$" $image.repository $name -}}
 {{- if $image.digest -}}
-{{ $image.repository }}@{{ $image.digest }}
+{{ $repository }}@{{ $image.digest }}
 {{- else -}}
-{{ $image.repository }}:{{ $image.tag | default (index . 1) }}
+{{ $repository }}:{{ $image.tag | default (index . 1) }}
 {{- end -}}
 {{- end -}}
 

@@ -25,7 +25,8 @@ service: false
 # HTTP proxy for the connection to the hub, such as http://proxy.example:3128.
 proxy: ""
 image:
-  repository: tributary/edge-agent
+  # The default names the imported archive, and cannot be pulled.
+  repository: tributary.invalid/edge-agent
   # Empty: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent

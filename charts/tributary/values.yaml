@@ -5,8 +5,8 @@
 image:
   # Image of the operator and the hub.
   operator:
-    # Image repository, including the registry.
-    repository: tributary/operator
+    # Image repository, including the registry. The default names the imported archive, and cannot be pulled.
+    repository: tributary.invalid/operator
     # Image tag. Empty: the chart's appVersion.
     tag: ""
     # Image digest, sha256:HEX. Overrides the tag.
@@ -15,8 +15,8 @@ image:
     pullPolicy: IfNotPresent
   # Image of all pods on edge nodes.
   edgeAgent:
-    # Image repository, including the registry.
-    repository: tributary/edge-agent
+    # Image repository, including the registry. The default names the imported archive, and cannot be pulled.
+    repository: tributary.invalid/edge-agent
     # Image tag. Empty: the chart's appVersion.
     tag: ""
     # Image digest, sha256:HEX. Overrides the tag.

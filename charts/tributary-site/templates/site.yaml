@@ -25,7 +25,10 @@ spec:
       tolerations: {{ toJson .Values.tolerations }}
       containers:
         - name: site
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          {{- /* The image of 0.4.0 has another default name, and an upgrade can combine either default with either image. */}}
+          {{- $name := eq .Values.image.tag "0.4.0" | ternary "tributary/edge-agent" "tributary.invalid/edge-agent" }}
+          {{- $repository := regexReplaceAll "^tributary(\\.invalid)?/edge-agent$" .Values.image.repository $name }}
+          image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - join

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { type Progress, step } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
+import { imageReference } from '#build/images/build.ts'
 import { row, type Row } from '#build/report/rows.ts'
 import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -23,7 +24,6 @@ import { CHART, cloudNode, installRelease, listObjects, NAMESPACE } from '#e2e/p
 import { servedVersions, waitForServed } from '#e2e/product/request-load.ts'
 import { imagesUp } from '#e2e/product/up.ts'
 import type { Pod } from '#operator/kube/resources.ts'
-import packageDescription from '../../../package.json' with { type: 'json' }
 import { runOnCluster } from '../on-cluster.ts'
 import { startRequests } from './requests.ts'
 
@@ -44,7 +44,7 @@ async function installWithOldNode(cluster: Cluster, progress: Progress): Promise
     await run(process.execPath, ['build/images/build.ts'], { cwd: sources, timeoutMs: 20 * MINUTE })
     await cluster.loadImage(join(sources, '.tributary', 'images', 'edge-agent.tar'), [OLD])
     // That release still reported version 0.2.0.
-    const names = ['0.2.0', packageDescription.version].map((tag) => `docker.io/tributary/edge-agent:${tag}`)
+    const names = ['docker.io/tributary/edge-agent:0.2.0', imageReference('edge-agent')]
     await cluster.execOnNode(OLD, ['ctr', '--namespace', 'k8s.io', 'images', 'tag', '--force', ...names])
   })
   await step(progress, 'helm install', () => installRelease(cluster, { chart: CHART }))
