@@ -25,6 +25,12 @@ export const REASON_ANNOTATION = `${GROUP}/reason`
 /** With the value "true", nodes use the split of a retraining. Copies that 0.4.0 created lack it and keep their split. */
 export const RETRAINS_ANNOTATION = `${GROUP}/retrains`
 
+/** On a Namespace, with the value "true": the chart's admission policies give host access only to Tributary's own pods. */
+export const SHARED_NODES_LABEL = `${GROUP}/shared-nodes`
+
+/** A Lease in Tributary's namespace, whose renewTime is the moment of the last backup. */
+export const BACKUP_LEASE = 'tributary-backup'
+
 /** On a CampaignRecord: the name of its FederatedRound. */
 export const CAMPAIGN_LABEL = `${GROUP}/campaign`
 
