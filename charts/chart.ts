@@ -13,6 +13,7 @@ import { OperatorChart } from './operator.ts'
 import { priorityClassTemplate } from './priority-class.ts'
 import { RbacChart } from './rbac.ts'
 import { readmeFile } from './readme.ts'
+import { sharedNodesTemplate } from './shared-nodes/template.ts'
 import { imagePatternTemplate } from './trainer-values.ts'
 import { ARE_TWINS_ENABLED, TwinsChart } from './twins.ts'
 import { valuesFile, valuesSchemaFile } from './values-files.ts'
@@ -48,6 +49,7 @@ function workloadTemplates(): Record<string, string> {
     'hub.yaml': new HubChart(app, 'hub').templates(),
     'twins.yaml': `{{- if ${ARE_TWINS_ENABLED} }}\n${new TwinsChart(app, 'twins').templates()}{{- end }}\n`,
     'network-policies.yaml': `{{- if .Values.networkPolicy.enabled }}\n${new NetworkPolicyChart(app, 'policies').templates()}{{- end }}\n`,
+    'shared-nodes.yaml': sharedNodesTemplate(),
     'monitoring.yaml': monitoringTemplate(),
     'priority-class.yaml': `{{- if .Values.priorityClass.create }}\n${priorityClassTemplate()}{{- end }}\n`,
     'agent.yaml': `{{- if .Values.agent.enabled }}\n${new AgentChart(app, 'agent').templates()}{{- end }}\n`,
