@@ -174,6 +174,7 @@ describe('an installed chart', () => {
   it.each([
     ['operator', 'list nodes'],
     ['operator', 'watch nodes'],
+    ['operator', 'watch namespaces'],
     ['operator', 'create pods'],
     ['operator', 'patch pods'],
     ['operator', 'delete pods'],

@@ -36,6 +36,8 @@ type Rule = k8s.PolicyRule
 
 const operatorClusterRules: Rule[] = [
   { apiGroups: [''], resources: ['nodes'], verbs: ['list', 'watch'] },
+  // The operator creates no pods in a terminating namespace, and force-deletes those that would block its deletion.
+  { apiGroups: [''], resources: ['namespaces'], verbs: ['get', 'list', 'watch'] },
   // The operator creates training pods and edge controllers in each campaign's namespace.
   // With secure aggregation it then adds a label that depends on the pod's UID.
   { apiGroups: [''], resources: ['pods'], verbs: ['list', 'watch', 'create', 'patch', 'delete'] },

@@ -1,4 +1,5 @@
-// Runs the leader's controllers: one per kind, plus one for orphans. They react to cache and hub changes.
+// Runs the leader's controllers: one per kind, one for orphans and one for terminating namespaces.
+// They react to cache and hub changes.
 import type { Registry } from 'prom-client'
 import type { Clock } from '#util/clock.ts'
 import { DEFAULT_RECORD_LIMIT, startRecordKeeper } from './campaign-record/controller.ts'
@@ -31,6 +32,7 @@ import type { Key, Logger, Random } from './kube/types.ts'
 import { reconcile } from './runtime/reconcile.ts'
 import type { Reconciler } from './runtime/reconcile.ts'
 import { spreadTrust, type TrustSource } from './runtime/spread-trust.ts'
+import { releaseNamespace, wakeOnNamespaces } from './runtime/terminating-namespaces.ts'
 import { wakeOnChanges, wakeOnHubChanges } from './runtime/wake.ts'
 import { type SiteSettings, siteReconciler } from './site/reconciler.ts'
 import { wakeSites } from './site/wake.ts'
@@ -136,6 +138,9 @@ export async function startControllers(
   const orphans = startController(options, 'orphans', (key) =>
     handleOrphan({ ...options, client, deleted, beforeDrop }, key),
   )
+  const namespaces = startController(options, 'namespace', (name) =>
+    releaseNamespace({ ...caches, client, log: options.log }, name),
+  )
   const sites = options.sites && startReconciler('site', siteReconciler(sources, options.sites))
   const queues = {
     campaigns: campaigns.queue,
@@ -143,9 +148,10 @@ export async function startControllers(
     profiles: profiles.queue,
     budgets: budgets.queue,
     orphans: orphans.queue,
+    namespaces: namespaces.queue,
     sites: sites?.queue,
   }
-  const subscriptions = [wakeOnChanges(caches, queues), wakeOnBudgets(caches, queues)]
+  const subscriptions = [wakeOnChanges, wakeOnBudgets, wakeOnNamespaces].map((wake) => wake(caches, queues))
   if (sites) subscriptions.push(wakeSites(caches, sites.queue))
   // `stop` needs its own signal: the lease is released only after all work has stopped.
   const stopping = new AbortController()
@@ -159,7 +165,7 @@ export async function startControllers(
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe()
       stopping.abort()
-      const running = [campaigns, models, profiles, budgets, orphans, records, sites ?? []].flat()
+      const running = [campaigns, models, profiles, budgets, orphans, namespaces, records, sites ?? []].flat()
       await Promise.all([...running.map(({ controller }) => controller.stop()), keeper.stop()])
       await events.flush()
       await Promise.all([watching, spreading])

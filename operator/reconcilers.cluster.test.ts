@@ -1,14 +1,16 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { installCrds, createKubectl } from '#crds/testing/cluster.ts'
 import type { Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import { startApiServer } from '#e2e/cluster/api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { createKubeClient } from './kube/client.ts'
+import { isNamespaceTerminating } from './kube/errors.ts'
 import { loadKubeConfig } from './kube/kube-config.ts'
-import { events, namespaces } from './kube/resources.ts'
+import { events, namespaces, pods } from './kube/resources.ts'
 import { createHarness, until } from './kube/testing/harness.ts'
-import { federatedRounds } from './runtime/custom-resources.ts'
+import { deviceProfiles, edgeModels, federatedRounds } from './runtime/custom-resources.ts'
 import { BUDGET_SCENARIOS } from './testing/budget-scenarios.ts'
 import {
   getRound,
@@ -20,6 +22,8 @@ import {
   listPods,
   waitForRound,
   SCENARIOS,
+  setReady,
+  waitForThreePods,
   isNotDeleted,
   startOperator,
   withCampaign,
@@ -161,6 +165,48 @@ describe('reconcilers against a real API server', () => {
       })
     },
   )
+
+  it('lets a namespace go although a node with a training pod and a collector is unreachable', async () => {
+    await withCampaign(world, {}, async (running) => {
+      const { client, namespace } = running
+      const createPod = (name: string, nodeName: string, labels = {}) =>
+        client.create(pods, {
+          apiVersion: 'v1',
+          kind: 'Pod',
+          metadata: { namespace, name, labels },
+          spec: { nodeName, containers: [{ name: 'main', image: 'none' }] },
+        })
+      const listNames = async () => (await listPods(running)).map(({ metadata }) => metadata.name)
+      await running.bind((await waitForThreePods(running))!, 'edge-1')
+      const ours = { [LABELS.managedBy]: 'tributary', [LABELS.component]: COMPONENTS.collector }
+      await createPod('collector-offline', 'edge-1', ours)
+      await createPod('collector-online', 'edge-2', ours)
+      await createPod('foreign', 'edge-1')
+      await setReady(world, 'edge-1', 'Unknown')
+      try {
+        await client.delete(namespaces, { name: namespace })
+        await waitForPhase(running, 'Deleting')
+        // No controller manager runs here. From Kubernetes 1.33 on, it deletes the other objects only after the pods.
+        await kubectl(['delete', 'pods', '--all', '--wait=false', `--namespace=${namespace}`])
+        await until('only two pods are left', async () => (await listNames()).length === 2)
+        expect(await listNames()).toEqual(['collector-online', 'foreign'])
+        expect(await createPod('late', 'edge-2').catch(isNamespaceTerminating)).toBe(true)
+        await until('the profile reports the deletion', async () => {
+          const [profile] = await client.listAll(deviceProfiles, { namespace })
+          return profile?.status?.conditions?.[0]?.reason === 'NamespaceTerminating'
+        })
+        const reasons = (await getRound(running))?.status?.conditions?.map(({ reason }) => reason)
+        expect(reasons).toContain('NamespaceTerminating')
+        expect(reasons).not.toContain('PodsRejected')
+        await client.delete(edgeModels, ref(namespace))
+        await client.delete(federatedRounds, ref(namespace))
+        await waitForDeletion(running)
+        await until('the model is gone', async () => !(await client.get(edgeModels, ref(namespace))))
+      } finally {
+        await setReady(world, 'edge-1', 'True')
+      }
+    })
+  })
 
   it('trains and deletes campaigns with outdated CRDs, warns, and catches up after their upgrade', async () => {
     await kubectl(['delete', 'customresourcedefinition', 'campaignrecords.tributary.dev'])

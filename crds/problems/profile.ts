@@ -9,6 +9,7 @@ import {
   WHY_MODEL,
 } from './commands.ts'
 import { HUB_ADVICE } from './hub.ts'
+import { NAMESPACE_TERMINATING } from './namespace.ts'
 import type { Rows } from './row.ts'
 
 export const PROFILE = {
@@ -22,6 +23,7 @@ export const PROFILE = {
       LIST_NODES,
     ),
   },
+  NamespaceTerminating: { conditions: { Ready: 'None' }, ...NAMESPACE_TERMINATING },
   SpecWarnings: {
     conditions: { Misconfigured: 'Warning' },
     advice: warning(

@@ -23,6 +23,15 @@ describe('decide() for a DeviceProfile', () => {
     expect(status.conditions).toMatchObject([{ type: 'Ready', status: 'True', reason: 'NodesMatched' }])
   })
 
+  it('creates no collectors in a terminating namespace, and says so', () => {
+    const observed = { now: T0, profile: aSensorProfile(), nodes: [aNode('a')], collection: aCollection() }
+    expect(decide(observed).actions).toMatchObject([{ kind: 'apply' }])
+    expect(decide({ ...observed, isNamespaceTerminating: true })).toMatchObject({
+      actions: [],
+      status: { conditions: [{ type: 'Ready', status: 'False', reason: 'NamespaceTerminating' }] },
+    })
+  })
+
   it('reports NoNodesMatched and emits a warning if no node matches', () => {
     const { status } = decide({ now: T0, profile: aProfile(), nodes: [] })
     expect(status.conditions).toMatchObject([{ status: 'False', reason: 'NoNodesMatched' }])

@@ -41,6 +41,7 @@ const ROTATION_POLL_MS = 30_000
 export function decide(observed: Observation): Decision {
   const { now, profile, nodes } = observed
   const selected = selectNodes(profile.spec, profile.namespace, nodes)
+  if (observed.isNamespaceTerminating) return decideTermination(observed, selected)
   // Sites run no collectors.
   const matching = profile.spec.includeSites ? selected.filter(({ site }) => !site) : selected
   const desired = getDesiredCollection(observed)
@@ -53,8 +54,7 @@ export function decide(observed: Observation): Decision {
   return {
     status: {
       ...buildCommonStatus(profile, conditions, now),
-      matchedNodes: selected.length,
-      readyNodes: selected.filter(isReady).length,
+      ...countNodes(selected),
       ...(desired
         ? {
             ...buildCollectorStatus(profile, matching, desired),
@@ -71,6 +71,19 @@ export function decide(observed: Observation): Decision {
     ],
     ...(isProtected && callsAgent(profile) && { requeueAfterMs: ROTATION_POLL_MS }),
   }
+}
+
+/** Kubernetes deletes the collectors with the namespace, so the status drops what it said about them. */
+function decideTermination({ now, profile }: Observation, selected: readonly NodeView[]): Decision {
+  const problem = profileProblem('NamespaceTerminating', profile.namespace)
+  const common = buildCommonStatus(profile, [{ type: 'Ready', status: 'False', ...problem }], now)
+  // The hub's twins are removed with the profile only if its status has this field.
+  const twins = profile.status?.twins
+  return { status: { ...common, ...countNodes(selected), ...(twins && { twins }) }, actions: [] }
+}
+
+function countNodes(nodes: readonly NodeView[]): Pick<DeviceProfileStatus, 'matchedNodes' | 'readyNodes'> {
+  return { matchedNodes: nodes.length, readyNodes: nodes.filter(isReady).length }
 }
 
 function buildCollectorConditions(

@@ -19,6 +19,8 @@ import { listProtectedDatasets, type PrivacySources } from './privacy.ts'
 export interface Sources extends PrivacySources, Pick<Caches, 'profiles' | 'nodes' | 'pods' | 'daemonSets'> {
   hub: Pick<HubClient, 'readCollection' | 'applyTwinPlan'>
   now: () => number
+  /** Absent in environments that never delete namespaces. */
+  terminatingNamespaces?: Caches['terminatingNamespaces']
 }
 
 export interface Observation {
@@ -29,6 +31,7 @@ export interface Observation {
   collection?: CollectionView | undefined
   /** Names of data sets with a guarantee or budget. */
   protectedDatasets?: readonly string[]
+  isNamespaceTerminating?: boolean | undefined
 }
 
 export interface CollectionView {
@@ -57,6 +60,7 @@ export async function observe(
     nodes: toNodeViews(sources.nodes.list()),
     collection,
     protectedDatasets,
+    ...(sources.terminatingNamespaces?.get({ name: profile.namespace }) && { isNamespaceTerminating: true }),
   }
 }
 

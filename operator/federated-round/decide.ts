@@ -4,7 +4,7 @@ import { FINALIZER } from '#crds/common/names.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import type { PodView } from '../runtime/types.ts'
 import type { RoundPlan } from '#federation/wire/generated/tributary.ts'
-import { deleteAllPods, deletePods, decideDeletion } from './deletion.ts'
+import { deleteAllPods, deletePods, decideDeletion, decideTermination } from './deletion.ts'
 import type { Action, Decision, Observation } from './types.ts'
 import type { Candidate } from './participants/participants.ts'
 import { getPodName } from './participants/participants.ts'
@@ -42,6 +42,7 @@ export function decide(rawObservation: Observation): Decision {
   if (rawObservation.campaign.deleting) return withReturn(rawObservation, decideDeletion(rawObservation))
   const observation = discardRestoredProgress(rawObservation)
   const situation = assessSituation(observation)
+  if (observation.isNamespaceTerminating && situation.kind !== 'ended') return decideTermination(observation)
   const finalizer: Action[] = observation.campaign.finalizers.includes(FINALIZER)
     ? []
     : [{ kind: 'addFinalizer' }]

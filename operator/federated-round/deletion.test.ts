@@ -21,6 +21,13 @@ const kinds = (given: Observation): string[] => decide(given).actions.map(({ kin
 const progressing = (given: Observation) =>
   decide(given).status?.conditions?.find(({ type }) => type === 'Progressing')
 
+it('creates no pods in a terminating namespace, and says so', () => {
+  const terminating = anObservation({ isNamespaceTerminating: true })
+  expect(kinds(anObservation())).toContain('createPod')
+  expect(kinds(terminating)).toEqual([])
+  expect(progressing(terminating)).toMatchObject({ status: 'False', reason: 'NamespaceTerminating' })
+})
+
 describe('FederatedRound deletion', () => {
   it.each([
     {

@@ -47,6 +47,12 @@ export function decideDeletion(observed: Observation): Decision {
   }
 }
 
+/** Kubernetes may delete a namespace's pods before its other objects. Until its turn, the campaign starts nothing. */
+export function decideTermination(observed: Observation): Decision {
+  const problem = campaignProblem('NamespaceTerminating', observed.campaign.namespace)
+  return { actions: [], status: buildDeletingStatus(observed, problem) }
+}
+
 /** Deletes the campaign in the hub first, so that the hub tells the pods to clean up their directories. */
 function planCleanup(observed: Observation): Action[] {
   const campaign: Action[] =

@@ -47,6 +47,8 @@ export interface Sources
   /** From the chart value trainers.allowed. */
   allowedTrainers?: AllowedTrainers | undefined
   certifier?: Certifier | undefined
+  /** Absent in environments that never delete namespaces. */
+  terminatingNamespaces?: Caches['terminatingNamespaces']
   now: () => number
 }
 
@@ -83,6 +85,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     edgeControllers: [...controllers, ...others].map(toEdgeControllerView),
     agentLimitBytes: sources.agentLimitBytes,
     allowedTrainers: sources.allowedTrainers,
+    ...(sources.terminatingNamespaces?.get({ name: campaign.namespace }) && { isNamespaceTerminating: true }),
     hub: await tryHubCall(() => sources.hub.getCampaign(campaign.uid)),
   }
   const planned = { ...basics, ...(await fetchPlanning(sources, basics)) }

@@ -1,6 +1,6 @@
 // Remembers the writes that the API server rejects. The status is written before the actions run, so only the next
 // reconcile can show a rejection.
-import { ApiError } from '#operator/kube/errors.ts'
+import { ApiError, isNamespaceTerminating } from '#operator/kube/errors.ts'
 import type { Rejection } from './types.ts'
 
 /** Keep a message at least this long. A new message causes a status write, which triggers an immediate retry. */
@@ -39,7 +39,8 @@ export class Rejections {
 
 /** Admission returns 403 and validation 400 or 422. A webhook may return any code; one that is down causes 500. */
 function isRejection(error: unknown): error is ApiError {
-  if (!(error instanceof ApiError)) return false
+  // A namespace that is being deleted has its own reason, which follows as soon as the cache shows the deletion.
+  if (!(error instanceof ApiError) || isNamespaceTerminating(error)) return false
   // eslint-disable-next-line tributary/no-message-parsing -- the API server gives this cause only in its message
   return [400, 403, 422].includes(error.status) || /admission webhook|calling webhook/.test(error.message)
 }

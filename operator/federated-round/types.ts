@@ -75,6 +75,7 @@ export interface Observation {
   allowedTrainers?: AllowedTrainers | undefined
   /** The PrivacyBudgets that apply. Default: none. */
   budgets?: ObservedBudgets | undefined
+  isNamespaceTerminating?: boolean | undefined
   /** Why the last attempt to create each pod failed, by pod name. */
   rejectedPods?: ReadonlyMap<string, Rejection> | undefined
   /** Why the last write to each account failed, by budget name. */

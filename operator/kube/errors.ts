@@ -7,6 +7,7 @@ export interface ApiErrorInit {
   /** Precedes `message` in the error's message, for example "GET /api: 404 ". */
   prefix?: string
   retryAfterMs?: number | undefined
+  causeTypes?: readonly string[] | undefined
   cause?: unknown
 }
 
@@ -22,6 +23,8 @@ export class ApiError extends Error {
   /** The message without the request and the status. */
   readonly detail: string
   readonly retryAfterMs: number | undefined
+  /** The `reason` of each entry in the Status object's `details.causes`. */
+  readonly causeTypes: readonly string[]
 
   constructor(init: ApiErrorInit) {
     super((init.prefix ?? '') + init.message, init.cause === undefined ? undefined : { cause: init.cause })
@@ -29,6 +32,7 @@ export class ApiError extends Error {
     this.reason = init.reason
     this.detail = init.message.trim()
     this.retryAfterMs = init.retryAfterMs
+    this.causeTypes = init.causeTypes ?? []
   }
 
   /** The object was changed or created concurrently; reread it and retry. */
@@ -44,6 +48,11 @@ export class ApiError extends Error {
   get isExpired(): boolean {
     return this.status === 410
   }
+}
+
+/** Nothing can be created in a namespace that is being deleted. */
+export function isNamespaceTerminating(error: unknown): boolean {
+  return error instanceof ApiError && error.causeTypes.includes('NamespaceTerminating')
 }
 
 export function isConflict(error: unknown): boolean {

@@ -8,7 +8,7 @@ import type { Clock } from '#util/clock.ts'
 import { createHash } from 'node:crypto'
 import { truncateBytes } from '#util/text/shorten.ts'
 import type { KubeClient } from './api.ts'
-import { ApiError } from './errors.ts'
+import { ApiError, isNamespaceTerminating } from './errors.ts'
 import { formatMicroTime } from './lease-record.ts'
 import type { KubeMetrics } from './metrics.ts'
 import { events } from './resources.ts'
@@ -124,6 +124,8 @@ class Recorder implements EventRecorder {
       await writeOccurrence(this.#options.client, occurrence)
     } catch (error) {
       if (this.#shouldRetry(error, occurrence)) this.#requeue(key, occurrence)
+      // The namespace's events are about to be deleted, so this one is not worth a warning.
+      else if (isNamespaceTerminating(error)) this.#options.metrics.eventsDropped.inc()
       else this.#drop(occurrence.event, getErrorMessage(error))
     } finally {
       this.#startCooldown(key)

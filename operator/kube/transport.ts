@@ -200,7 +200,7 @@ function isSuccess(status: number | undefined): boolean {
 interface StatusBody {
   reason?: unknown
   message?: unknown
-  details?: { retryAfterSeconds?: unknown }
+  details?: { retryAfterSeconds?: unknown; causes?: unknown }
 }
 
 function statusError(response: http.IncomingMessage, body: Buffer, request: TransportRequest): ApiError {
@@ -215,7 +215,15 @@ function statusError(response: http.IncomingMessage, body: Buffer, request: Tran
     prefix: `${toPrefix(request)}${status} `,
     message: detail,
     retryAfterMs: parseRetryAfter(response.headers['retry-after'], parsed.details?.retryAfterSeconds),
+    causeTypes: listCauseTypes(parsed.details?.causes),
   })
+}
+
+function listCauseTypes(causes: unknown): string[] {
+  if (!Array.isArray(causes)) return []
+  return causes
+    .map((cause: { reason?: unknown } | null) => cause?.reason)
+    .filter((type) => typeof type === 'string')
 }
 
 function parseRetryAfter(header: string | undefined, fromBody: unknown): number | undefined {

@@ -7,8 +7,8 @@ import { SYSTEM_POD_SELECTOR, trimSystemPod } from './system-pods.ts'
 import type { Transform, ReadonlyCache } from '../kube/cache.ts'
 import { startInformer } from '../kube/informer.ts'
 import type { Informer, InformerOptions } from '../kube/informer.ts'
-import { daemonSets, nodes, pods } from '../kube/resources.ts'
-import type { DaemonSet, Node, Pod } from '../kube/resources.ts'
+import { daemonSets, namespaces, nodes, pods } from '../kube/resources.ts'
+import type { DaemonSet, Namespace, Node, Pod } from '../kube/resources.ts'
 import type { KubeObject, ResourceType } from '../kube/types.ts'
 import {
   deviceProfiles,
@@ -52,6 +52,8 @@ export interface Caches {
   daemonSets: ReadonlyCache<DaemonSet>
   /** The hub's pod, and unhealthy agent pods. */
   ownPods: ReadonlyCache<Pod>
+  /** Empty and not synced while the operator has the role of an older chart. */
+  terminatingNamespaces: ReadonlyCache<Namespace>
 }
 
 export interface OperatorCaches {
@@ -60,7 +62,8 @@ export interface OperatorCaches {
 }
 
 /** The caches that the operator waits for. */
-export function listCaches({ budgets: _budgets, sites: _sites, ...caches }: Caches): ReadonlyCache<never>[] {
+export function listCaches(all: Caches): ReadonlyCache<never>[] {
+  const { budgets: _budgets, sites: _sites, terminatingNamespaces: _namespaces, ...caches } = all
   return Object.values(caches) as ReadonlyCache<never>[]
 }
 
@@ -95,6 +98,9 @@ export function startCaches(options: CacheOptions, trust?: { certificate: HubCer
         transform: (pod) => trimSystemPod(markChangedKeys(pod, trust?.certificate)),
         namespace: options.installation.namespace,
         labelSelector: SYSTEM_POD_SELECTOR,
+      }),
+      terminatingNamespaces: startCache(namespaces, {
+        transform: (namespace) => (namespace.metadata.deletionTimestamp ? namespace : undefined),
       }),
     },
     stop: async () => {

@@ -80,6 +80,7 @@ describe('enqueueing on changes', () => {
       nodes: cache(),
       pods: cache(),
       ownPods: cache(),
+      terminatingNamespaces: cache(),
       daemonSets: cache(),
     }
     woken = []

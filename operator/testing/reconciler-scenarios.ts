@@ -57,7 +57,11 @@ async function makeNode(cluster: TestCluster, name: string, labels: Record<strin
   await setReady(cluster, name, 'True')
 }
 
-async function setReady({ client }: TestCluster, name: string, status: 'True' | 'Unknown'): Promise<void> {
+export async function setReady(
+  { client }: TestCluster,
+  name: string,
+  status: 'True' | 'Unknown',
+): Promise<void> {
   const conditions = [{ type: 'Ready', status, lastTransitionTime: '2026-01-01T00:00:00Z' }]
   await client.applyStatus(nodes, {
     apiVersion: 'v1',

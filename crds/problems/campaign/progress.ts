@@ -2,6 +2,7 @@
 import { critical, info, warning } from '../advice.ts'
 import { DESCRIBE_CAMPAIGN, LIST_NODES, LIST_PODS, LIST_VERSIONS, PREFLIGHT, WHY_MODEL } from '../commands.ts'
 import { HUB_ADVICE } from '../hub.ts'
+import { NAMESPACE_TERMINATING } from '../namespace.ts'
 import type { Rows } from '../row.ts'
 
 type ShortRound = Readonly<Record<'round' | 'attempt' | 'received' | 'minimumUpdates', number>>
@@ -144,6 +145,7 @@ export const PROGRESS = {
       LIST_PODS,
     ),
   },
+  NamespaceTerminating: { conditions: { Progressing: 'None' }, ...NAMESPACE_TERMINATING },
   PodsGivenUp: {
     conditions: { Progressing: 'Warning' },
     message: (seconds: number, pods: string) =>

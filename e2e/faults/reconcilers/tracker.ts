@@ -18,7 +18,8 @@ export function parsePath(path: string): ParsedPath {
   const [plain = ''] = path.split('?')
   const parts = plain.split('/').filter((part) => part !== '')
   const rest = parts.slice(parts[0] === 'api' ? 2 : 3)
-  const [resource = '', name = '', subresource = ''] = rest[0] === 'namespaces' ? rest.slice(2) : rest
+  const isNamespaced = rest[0] === 'namespaces' && rest.length > 2
+  const [resource = '', name = '', subresource = ''] = isNamespaced ? rest.slice(2) : rest
   return { resource, name, subresource }
 }
 
@@ -89,10 +90,10 @@ export function confine({ namespace, lane }: Mask): (path: string) => string {
   return (path) => {
     const { resource } = parsePath(path)
     if (path.includes('/namespaces/')) return path
-    if (resource === 'nodes') {
-      const selector = `labelSelector=${encodeURIComponent(`${LANE_LABEL}=${lane}`)}`
-      return `${path}${path.includes('?') ? '&' : '?'}${selector}`
-    }
+    const select = (parameter: string, selector: string): string =>
+      `${path}${path.includes('?') ? '&' : '?'}${parameter}=${encodeURIComponent(selector)}`
+    if (resource === 'nodes') return select('labelSelector', `${LANE_LABEL}=${lane}`)
+    if (resource === 'namespaces') return select('fieldSelector', `metadata.name=${namespace}`)
     return path.replace(`/${resource}`, `/namespaces/${namespace}/${resource}`)
   }
 }

@@ -35,6 +35,9 @@ const STATE_TYPES = [
   'ControllersAvailable',
   'BudgetAvailable',
 ]
+/** With these reasons, the rest of the status is not updated. */
+const IDLE_REASONS = ['Suspended', 'AwaitingPods', 'PodsGivenUp', 'NamespaceTerminating']
+
 const describeRestart = ({ isLocal }: Context): string =>
   isLocal
     ? 'Then run the folder again.'
@@ -169,7 +172,7 @@ function diagnoseFailure(
 function diagnoseUnfinished(subject: Case): Symptom[] {
   const { campaign, scope, context } = subject
   const all = listConditionProblems(campaign)
-  const idle = all.find(({ reason }) => ['Suspended', 'AwaitingPods', 'PodsGivenUp'].includes(reason))
+  const idle = all.find(({ reason }) => IDLE_REASONS.includes(reason))
   if (idle) return [toSymptom(scope, idle)]
   const problems = [checkProgress(campaign, context.now) ?? [], selectProblems(campaign, all)].flat()
   // Without the hub, the nodes' reports are stale, but Kubernetes still knows which nodes are offline.

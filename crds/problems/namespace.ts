@@ -1,0 +1,12 @@
+// The reason that campaigns and profiles share while their namespace is being deleted.
+import { warning } from './advice.ts'
+
+export const NAMESPACE_TERMINATING = {
+  message: (namespace: string): string =>
+    `namespace ${namespace} is being deleted; the operator creates no pods there, and force-deletes its pods on unreachable nodes`,
+  advice: warning(
+    "The namespace is being deleted. Tributary's pods on unreachable nodes are force-deleted, and may run until those nodes reconnect.",
+    "Wait. If the namespace stays, its conditions say what is left. An EdgeModel's deletion needs the hub.",
+    'kubectl describe namespace {namespace}',
+  ),
+}
