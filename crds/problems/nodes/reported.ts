@@ -117,16 +117,22 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     ),
     traits: ['Unselected', 'WithoutHub'],
   },
-  DatasetUnreadable: warning(
-    'Data set {dataset} cannot be read.',
-    "On the node, check that the path in the profile's spec.datasets exists, is readable and has valid rows.",
-    PREFLIGHT,
-  ),
-  DatasetMismatch: warning(
-    'Data set {dataset} does not fit the model.',
-    "Make the columns and labels in the profile's spec.datasets agree with spec.inputs and spec.outputs of EdgeModel {model}. To change spec.inputs or spec.outputs, create another EdgeModel.",
-    PREFLIGHT,
-  ),
+  DatasetUnreadable: {
+    ...warning(
+      'Data set {dataset} cannot be read.',
+      "On the node, check that the path in the profile's spec.datasets exists, is readable and has valid rows.",
+      PREFLIGHT,
+    ),
+    traits: ['Lasting'],
+  },
+  DatasetMismatch: {
+    ...warning(
+      'Data set {dataset} does not fit the model.',
+      "Make the columns and labels in the profile's spec.datasets agree with spec.inputs and spec.outputs of EdgeModel {model}. To change spec.inputs or spec.outputs, create another EdgeModel.",
+      PREFLIGHT,
+    ),
+    traits: ['Lasting'],
+  },
   TrainingDiverged: {
     ...warning(
       'The loss or a parameter became infinite or NaN.',
@@ -139,14 +145,20 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     'Check that the edge image is of the same release as the hub.',
     POD_LOG,
   ),
-  DatasetTooSmall: warning(
-    "The node has fewer training samples than the Rows guarantee or the site's policy requires.",
-    "Add data, talk to the site's owner, or start a campaign with a lower spec.privacy.guarantee.rows.minRows. To change spec.privacy, create another FederatedRound.",
-  ),
-  DatasetNotProtected: warning(
-    "A Rows guarantee cannot cover the node's data set.",
-    'Train on files that do not change, with one sample per row and no missing or undeclared label, in a new campaign.',
-  ),
+  DatasetTooSmall: {
+    ...warning(
+      "The node has fewer training samples than the Rows guarantee or the site's policy requires.",
+      "Add data, talk to the site's owner, or start a campaign with a lower spec.privacy.guarantee.rows.minRows. To change spec.privacy, create another FederatedRound.",
+    ),
+    traits: ['Lasting'],
+  },
+  DatasetNotProtected: {
+    ...warning(
+      "A Rows guarantee cannot cover the node's data set.",
+      'Train on files that do not change, with one sample per row and no missing or undeclared label, in a new campaign.',
+    ),
+    traits: ['Lasting'],
+  },
   AssignmentRejected: warning(
     "The hub asked for work that the pod's own privacy settings do not allow.",
     'Check that hub and edge controllers are of this release. After a restore of the hub, start a new campaign.',

@@ -9,6 +9,7 @@ import type { Observation } from '../types.ts'
 import { buildBudgetConditions } from '../budget/situation.ts'
 import { isBuffered } from '../plan.ts'
 import { formatNodeFailure } from './node-failure.ts'
+import { countFailingNodes } from './participant-issues.ts'
 import { formatBlocker } from '../situation.ts'
 import type { Situation } from '../situation.ts'
 import { buildControllerConditions } from '../edge-controllers/status.ts'
@@ -90,7 +91,7 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
         status: 'True',
         reason: 'RoundRunning',
         message: getCampaignType(spec).hasUpdates
-          ? describeRound(situation.round, isBuffered(spec))
+          ? describeRound(situation.round, observed)
           : describeTask(situation.round),
       }
     case 'publishing':
@@ -127,10 +128,10 @@ function describePlan({ round, attempt, participants }: RoundPlan, hub: Observat
 }
 
 /** Omits the number of updates received so far, so that the message does not change with every update. */
-function describeRound(round: RoundState, buffered: boolean): string {
+function describeRound(round: RoundState, observed: Observation): string {
   switch (round.phase) {
     case 'COLLECTING':
-      return `round ${round.round}, attempt ${round.attempt}: ${describeCollecting(round, buffered)}${describeMasking(round)}`
+      return `round ${round.round}, attempt ${round.attempt}: ${describeCollecting(round, observed)}${describeMasking(round)}`
     case 'SURVEYING':
       return `round ${round.round}: waiting for nodes to survey their data`
     case 'MERGING':
@@ -148,12 +149,15 @@ function describeTask({ attempt, wanted, minimumUpdates, deadlineUnixMs }: Round
   return `attempt ${attempt}: waiting for the results of ${wanted} nodes, or until ${formatTimestamp(deadlineUnixMs)} for at least ${minimumUpdates}`
 }
 
-function describeCollecting(round: RoundState, buffered: boolean): string {
+function describeCollecting(round: RoundState, observed: Observation): string {
   const { wanted, participants, minimumUpdates } = round
   const deadline = formatTimestamp(round.deadlineUnixMs)
-  return buffered || round.enoughUpdates !== undefined
-    ? `${participants.length} nodes training; the round closes after ${wanted} updates, or at ${deadline} with at least ${minimumUpdates}`
-    : `${wanted} nodes training; the round closes when all updates arrive, or at ${deadline} with at least ${minimumUpdates}`
+  const failing = countFailingNodes(observed)
+  const formatTraining = (asked: number): string =>
+    `${failing > 0 ? `${Math.max(0, asked - failing)} of ` : ''}${asked} nodes training`
+  return isBuffered(observed.campaign.spec) || round.enoughUpdates !== undefined
+    ? `${formatTraining(participants.length)}; the round closes after ${wanted} updates, or at ${deadline} with at least ${minimumUpdates}`
+    : `${formatTraining(wanted)}; the round closes when all updates arrive, or at ${deadline} with at least ${minimumUpdates}`
 }
 
 function evaluateReady(situation: Situation, progressing: ConditionState): ConditionState {

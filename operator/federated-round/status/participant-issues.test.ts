@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase, type RoundState } from '#federation/wire/generated/tributary.ts'
 import {
+  aCampaign,
   aHubState,
   aNode,
   aParticipant,
@@ -15,6 +16,32 @@ import type { Observation } from '../types.ts'
 describe('status.participants', () => {
   const causes = (observed: Observation) =>
     decide(observed).status?.participants?.map(({ node, reason }) => `${node} ${reason}`)
+
+  it.each([
+    ['has not reported yet', 'DatasetUnreadable', {}, ['a DatasetUnreadable']],
+    ['trains again', 'DatasetUnreadable', { steps: 1 }, []],
+    ['has delivered', 'DatasetUnreadable', { updateAccepted: true }, []],
+    ['may not fail again', 'TrainingDiverged', {}, []],
+    ['fails otherwise', 'DatasetUnreadable', { failureReason: 'DiskFull' }, ['a DiskFull']],
+  ])('follows a failed node into the next round, where it %s', (_, reason, state, want) => {
+    const inRound = (round: number, ofA: object, status?: Observation['campaign']['status']) =>
+      anObservation({
+        campaign: aCampaign({}, { status }),
+        pods: ['a', 'b', 'c'].map((node) => aPod(node)),
+        hub: aHubState({
+          current: aRoundState({ round }),
+          participants: [
+            aParticipant('a', { round, ...ofA }),
+            ...['b', 'c'].map((node) => aParticipant(node, { round })),
+          ],
+        }),
+      })
+    const next = inRound(2, state, decide(inRound(1, { failureReason: reason })).status)
+    expect(causes(next)).toEqual(want)
+    expect(decide(next).status?.conditions?.[0]?.message).toContain(
+      `: ${want.length > 0 ? '2 of ' : ''}3 nodes training`,
+    )
+  })
 
   it('reports an unreachable node rather than its disconnected pod', () => {
     const nodes = [aNode('a', { ready: 'Unknown' }), aNode('b'), aNode('c')]

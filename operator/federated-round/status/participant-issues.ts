@@ -21,6 +21,7 @@ type ParticipantIssue = NonNullable<FederatedRoundStatus['participants']>[number
 
 const MAX_ISSUES = 50
 const OPERATOR_REASONS = listNodeReasons('WithoutHub')
+const LASTING_FAILURES = listNodeReasons('Lasting')
 const LOGGED_FAILURES = listNodeReasons('Logged')
 
 export function listParticipantIssues(observed: Observation): ParticipantIssue[] {
@@ -31,6 +32,7 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
   const findBlocker = getBlockerFinder(observed)
   const exclusions = listExclusions(observed)
   const { runsUserCode } = getCampaignType(observed.campaign.spec)
+  const lasting = findLastingFailures(observed)
   const found: ParticipantIssue[] = []
   for (const name of listNodesToCheck(observed, participants, selected)) {
     const node = findMatchingNode(observed, name)
@@ -42,6 +44,7 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
       state: states.get(name),
       round: selected.has(name) ? current : undefined,
       buffered: isBuffered(observed.campaign.spec),
+      lastingFailure: lasting.get(name),
     }
     const cause =
       runsUserCode && !facts.pod?.isAtSite ? diagnoseTrainerNode(observed, name, facts) : diagnoseNode(facts)
@@ -49,6 +52,27 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
     if (found.length === MAX_ISSUES) break
   }
   return found.sort((a, b) => compareNames(a.node, b.node))
+}
+
+/**
+ * The hub forgets a node's failure when the next round or attempt opens. A participant's failure to use its data stays
+ * in the status until it trains again. Otherwise it would show only between the node's report and the end of each round.
+ */
+function findLastingFailures({ campaign, hub }: Observation): Map<string, Cause> {
+  const previous = campaign.status?.participants?.filter(({ reason }) => LASTING_FAILURES.includes(reason))
+  const failures = new Map(previous?.map(({ node, reason, message }) => [node, { reason, message }]))
+  const states = hub.kind === 'known' && failures.size > 0 ? hub.state.participants : []
+  for (const { node, steps, updateAccepted } of states) if (steps > 0 || updateAccepted) failures.delete(node)
+  return failures
+}
+
+/** Counts the participants of the current round that have failed in it, or are expected to. */
+export function countFailingNodes(observed: Observation): number {
+  if (observed.hub.kind !== 'known') return 0
+  const { current, participants } = observed.hub.state
+  const failed = participants.filter(({ failureReason }) => failureReason !== '').map(({ node }) => node)
+  const failing = new Set([...failed, ...findLastingFailures(observed).keys()])
+  return current?.participants.filter((node) => failing.has(node)).length ?? 0
 }
 
 function pickDetails(problem: NodeProblem | ParticipantIssue): Pick<ParticipantIssue, 'details'> {
@@ -114,6 +138,8 @@ interface NodeFacts {
   round: RoundState | undefined
   /** With FedBuff no node is late: its update counts in a later round. */
   buffered: boolean
+  /** From an earlier round or attempt. */
+  lastingFailure: Cause | undefined
 }
 
 function diagnoseNode(facts: NodeFacts): NodeProblem | undefined {
@@ -129,10 +155,12 @@ function diagnoseNode(facts: NodeFacts): NodeProblem | undefined {
 }
 
 /** Explains why a participant that has not failed has no update. */
-function diagnoseDelay({ pod, state, buffered }: NodeFacts, round: RoundState): NodeProblem | undefined {
+function diagnoseDelay(facts: NodeFacts, round: RoundState): NodeProblem | undefined {
+  const { pod, state, buffered } = facts
   if (!pod) return { reason: 'PodPending', pod }
   const problem =
-    classifyTrainingPod(pod) ?? (state?.connected ? undefined : classifySilence('the training pod'))
+    classifyTrainingPod(pod) ??
+    (state?.connected ? facts.lastingFailure : classifySilence('the training pod'))
   if (problem || isOpen(round) || buffered || state?.cutOff) return problem
   return { reason: 'Late', round: round.round, hasClosedEarly: round.reason === 'QuorumOutOfReach' }
 }
