@@ -67,6 +67,16 @@ const container: k8s.Container = {
   volumeMounts: [tokenMount],
 }
 
+/** A replica on another node keeps the APIService available. With one node, all replicas still run there. */
+const spread: k8s.TopologySpreadConstraint = {
+  topologyKey: 'kubernetes.io/hostname',
+  maxSkew: 1,
+  whenUnsatisfiable: 'ScheduleAnyway',
+  labelSelector: { matchLabels: selectorLabels('operator') },
+  // Otherwise the pods that an upgrade replaces would count, and the new ones could end up together.
+  matchLabelKeys: ['pod-template-hash'],
+}
+
 export class OperatorChart extends TemplateChart {
   constructor(scope: Construct, id: string) {
     super(scope, id)
@@ -80,6 +90,7 @@ export class OperatorChart extends TemplateChart {
             serviceAccountName: resourceName('operator'),
             automountServiceAccountToken: true,
             terminationGracePeriodSeconds: 30,
+            topologySpreadConstraints: [spread],
             containers: [container],
             volumes: [operatorTokenVolume],
           },
