@@ -1,6 +1,7 @@
-// Reads Tributary's own pods, their nodes, the hub's volume and the operator's lease, as far as the user may. They refine
-// the diagnosis, which also works without them, so no failure here is an error.
+// Reads Tributary's own pods, their nodes, the hub's volume, and the operator's lease and APIService, as far as the user
+// may. They refine the diagnosis, which also works without them, so no failure here is an error.
 import { LABELS } from '#crds/common/names.ts'
+import { API_SERVICE_NAME } from '#federation/wire/subresources.ts'
 import {
   type Claim,
   findDataVolume,
@@ -9,7 +10,7 @@ import {
 } from '#insights/diagnosis/hub-volume.ts'
 import { DEFAULT_SYSTEM_NAMESPACE, type SystemState } from '#insights/snapshot.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
-import { type Lease, leases, nodes, type Pod, pods } from '#operator/kube/resources.ts'
+import { type Lease, leases, type NodeCondition, nodes, type Pod, pods } from '#operator/kube/resources.ts'
 import { type KubeObject, resourceType } from '#operator/kube/types.ts'
 
 const LEASE_NAME = 'tributary-operator'
@@ -28,6 +29,12 @@ const volumes = resourceType<KubeObject & PersistentVolume>({
   plural: 'persistentvolumes',
   namespaced: false,
 })
+const apiServices = resourceType<KubeObject & { status?: { conditions?: NodeCondition[] } }>({
+  apiVersion: 'apiregistration.k8s.io/v1',
+  kind: 'APIService',
+  plural: 'apiservices',
+  namespaced: false,
+})
 
 export async function readSystem(client: KubeClient): Promise<SystemState> {
   const lease = await findLease(client)
@@ -35,18 +42,26 @@ export async function readSystem(client: KubeClient): Promise<SystemState> {
   const found = await orUndefined(client.listAll(pods, { namespace, labelSelector }))
   // Without a lease, an empty list may only mean that the chart is installed in another namespace.
   if (!lease && !found?.length) return {}
-  const [agents, unreadyNodes, pinnedVolume] = await Promise.all([
+  const [agents, unreadyNodes, pinnedVolume, apiService] = await Promise.all([
     orUndefined(client.list(pods, { namespace, labelSelector: AGENT_SELECTOR, limit: 1 })),
     listUnreadyNodes(client, found ?? []),
     readPinnedVolume(client, found ?? []),
+    orUndefined(readApiService(client)),
   ])
   // A filtered page may be empty although later ones are not.
   const hasAgents = agents && (agents.items.length > 0 || agents.continueToken !== undefined)
-  return { namespace, lease, pods: found, unreadyNodes, hasAgents, pinnedVolume }
+  return { namespace, lease, pods: found, unreadyNodes, hasAgents, pinnedVolume, apiService }
 }
 
 export async function findSystemNamespace(client: KubeClient): Promise<string> {
   return (await findLease(client))?.metadata.namespace ?? DEFAULT_SYSTEM_NAMESPACE
+}
+
+async function readApiService(client: KubeClient): Promise<SystemState['apiService']> {
+  const found = await client.get(apiServices, { name: API_SERVICE_NAME })
+  if (!found) return 'Absent'
+  const available = found.status?.conditions?.find(({ type }) => type === 'Available')
+  return available?.status === 'True' ? 'Available' : 'Unavailable'
 }
 
 async function readPinnedVolume(

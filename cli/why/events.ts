@@ -1,9 +1,15 @@
 // Reads recent Warning events. They show what no condition does, such as a write that failed.
+import { findRow } from '#crds/problems/advice.ts'
+import { AGENT_ADVICE } from '#crds/problems/nodes/reasons.ts'
 import { coreEvents, getEventTime } from '#operator/kube/core-events.ts'
 import type { ClusterReader } from '../cluster/reader.ts'
 import type { Explanation, Warning } from './explanation.ts'
 
 const MAX_EVENTS = 3
+
+/** A model's status lists its agents' current problems, so such an event is either covered by a finding or over. */
+const isOfAgent = ({ object, reason }: Warning): boolean =>
+  object.kind === 'EdgeModel' && findRow(AGENT_ADVICE, reason) !== undefined
 
 /** Newest first. Empty if the user may not read events. */
 export async function readWarnings(
@@ -29,6 +35,7 @@ export async function readWarnings(
   return lists
     .flat()
     .filter(({ reason }) => !covered.has(reason))
+    .filter((warning) => !isOfAgent(warning))
     .sort((a, b) => Date.parse(b.time) - Date.parse(a.time))
     .slice(0, MAX_EVENTS)
 }

@@ -17,7 +17,7 @@ export interface Advice {
 
 export type Values = Partial<
   Record<
-    'name' | 'namespace' | 'uid' | 'system' | 'model' | 'profile' | 'dataset' | 'node',
+    'name' | 'namespace' | 'uid' | 'system' | 'model' | 'profile' | 'dataset' | 'node' | 'configmap' | 'key',
     string | undefined
   >
 >

@@ -98,6 +98,8 @@ export interface SystemState {
   /** Set if the hub's volume is known to tie it to one node. */
   pinnedVolume?: PinnedVolume | undefined
   lease?: OperatorLease | undefined
+  /** The operator's APIService. While it is unavailable, no namespace in the cluster can be deleted. */
+  apiService?: 'Available' | 'Unavailable' | 'Absent' | undefined
   /** Unix milliseconds when the lease was read, if earlier than the snapshot's `now`. */
   readAt?: number | undefined
 }

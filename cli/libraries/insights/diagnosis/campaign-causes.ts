@@ -56,7 +56,7 @@ export function findOuterCause(problem: Problem, { campaign, scope, context }: C
     model !== undefined && (MODEL_REASONS.includes(reason) || waitedForModel)
       ? findRoot(context, toNeighborKey(scope, 'EdgeModel', model), MODEL_BLOCKERS)
       : findEmptyProfile(problem, { campaign, scope, context })
-  return context.system.findHubCause(problem) ?? (root && escalate(root, advice.severity))
+  return context.system.findHubCause(problem, scope) ?? (root && escalate(root, advice.severity))
 }
 
 const getDetails = ({ details, message = '' }: Problem): ProblemDetails =>

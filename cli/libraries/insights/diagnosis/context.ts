@@ -50,5 +50,5 @@ export function escalate(root: Finding, severity: Severity): Finding {
 }
 
 export function toHubOrOwnSymptom(scope: Scope, problem: Problem, { system }: Context): Symptom {
-  return toSymptom(scope, problem, system.findHubCause(problem))
+  return toSymptom(scope, problem, system.findHubCause(problem, scope))
 }

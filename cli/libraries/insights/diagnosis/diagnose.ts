@@ -6,6 +6,7 @@ import type { Campaign, FleetSnapshot, Metadata, Model, Profile } from '../snaps
 import { diagnoseBudget } from './budget.ts'
 import { diagnoseCampaign, findOutcome } from './campaign.ts'
 import type { Context } from './context.ts'
+import { isOutageConfirmed } from './hub-reports.ts'
 import { mergeSymptoms } from './merge.ts'
 import { diagnoseModel } from './model.ts'
 import { diagnoseProfile } from './profile.ts'
@@ -16,7 +17,7 @@ import { diagnoseSystem } from './system.ts'
 /** The most urgent finding comes first. */
 export function diagnose(snapshot: FleetSnapshot): Finding[] {
   const { now, campaigns, models, profiles, isLocal = false } = snapshot
-  const system = diagnoseSystem(snapshot)
+  const system = diagnoseSystem(snapshot, isLocal || isOutageConfirmed(snapshot))
   const symptoms = new Map<string, Symptom[]>()
   const byKey = new Map(profiles.map((profile) => [toKey('DeviceProfile', profile.metadata), profile]))
   const context: Context = { now, isLocal, system, symptoms, profiles: byKey }

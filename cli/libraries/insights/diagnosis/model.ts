@@ -1,4 +1,5 @@
 // Diagnoses an EdgeModel.
+import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import { type Advice, findRow, info } from '#crds/problems/advice.ts'
 import { DESCRIBE_MODEL, SHOW_ROLLOUT, DESCRIBE_SITE } from '#crds/problems/commands.ts'
 import { AGENT_ADVICE, atSite } from '#crds/problems/nodes/reasons.ts'
@@ -22,9 +23,19 @@ export const MODEL_BLOCKERS = [
   'Admitting',
 ]
 
+const CHECK_CONFIG_MAP = {
+  next: 'Check that ConfigMap {configmap} exists and has the key {key}. To create it, run `kubectl create configmap -n {namespace} {configmap} --from-file={key}=MODEL_FILE`.',
+  command: 'kubectl describe configmap -n {namespace} {configmap}',
+}
+
 export function diagnoseModel(model: Model, context: Context): Symptom[] {
-  const scope = createScope('EdgeModel', model.metadata, context, {})
-  const problems = listProblems(model.status?.conditions, 'EdgeModel', DESCRIBE_MODEL)
+  const { name: configmap, key } = parseConfigMapUri(model.spec.source?.storageUri ?? '') ?? {}
+  const scope = createScope('EdgeModel', model.metadata, context, { configmap, key })
+  const problems = listProblems(model.status?.conditions, 'EdgeModel', DESCRIBE_MODEL).map((problem) =>
+    configmap !== undefined && problem.reason === 'SourceUnreachable'
+      ? { ...problem, advice: { ...problem.advice, ...CHECK_CONFIG_MAP } }
+      : problem,
+  )
   const isAdmitted = !problems.some(({ type }) => type === 'Admitted')
   // Until admission, what the status says of rollouts and agents is a consequence, or stale.
   const shown = isAdmitted

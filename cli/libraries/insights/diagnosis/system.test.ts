@@ -39,6 +39,35 @@ describe('the hub', () => {
     )
   })
 
+  const other = { ...away, metadata: metadata('other') }
+
+  it.each([
+    ['one object reports it', { models: [away] }, 'Up'],
+    ['one object reports it, and its pod is not visible', { models: [away], system: {} }, 'Unknown'],
+    ['two objects report it', { models: [away, other] }, 'Down'],
+    ['a settled model has not noticed', { models: [away, other, model(HEALTHY, {}, 'settled')] }, 'Down'],
+    ['a campaign is running', { models: [away, other], campaigns: [reconciled(inRound({}))] }, 'Up'],
+    ['the operator is down', { models: [away, other], system: system({}, -60) }, 'Up'],
+    [
+      'the second object is no longer reconciled',
+      { models: [away, { ...away, metadata: metadata('other', { generation: 2 }) }] },
+      'Up',
+    ],
+    [
+      'the second object is being deleted',
+      { models: [away, { ...away, metadata: metadata('other', { deletionTimestamp: at(5) }) }] },
+      'Up',
+    ],
+  ])('has its health from more than one stale object (case: %s)', (_, changes, health) => {
+    const snapshot = fleet({ system: system(), ...changes })
+    const findings = diagnose(snapshot)
+    expect(getSystemHealth(snapshot, findings).hub).toBe(health)
+    expect(findings.some(({ object }) => object.kind === 'Hub')).toBe(health === 'Down')
+    expect(findingsFor(findings, { kind: 'EdgeModel', namespace: 'city', name: 'digits' })).toMatchObject([
+      { severity: 'Critical' },
+    ])
+  })
+
   it('is not blamed on the network if the keys have changed', () => {
     const untrusted = model([
       condition('Admitted', 'Unknown', 'HubUnreachable'),
@@ -127,8 +156,8 @@ describe('the hub', () => {
     [undefined, 'Running agents keep serving.'],
     [false, 'No agent pod exists, so no node serves a model.'],
   ])('and the operator say what still serves (agents exist: %s)', (hasAgents, sentence) => {
-    const systems = [system({ hasAgents }), system({ hasAgents, pods: [] }, -60)]
-    const causes = systems.flatMap((each) => diagnose(fleet({ models: [away], system: each })))
+    const systems = [system({ hasAgents }), system({ hasAgents, pods: [], apiService: 'Absent' }, -60)]
+    const causes = systems.flatMap((each) => diagnose(fleet({ models: [away, other], system: each })))
     expect(causes.map(({ cause }) => cause.slice(-sentence.length))).toEqual([sentence, sentence, sentence])
   })
 
@@ -197,6 +226,27 @@ describe('the operator', () => {
       { reason: 'OperatorDown', command: 'kubectl describe node cloud-2' },
     ])
   })
+
+  it.each([
+    [
+      'Unavailable',
+      {},
+      /Its APIService is unavailable, so no namespace.*kubectl delete apiservice v1alpha1\./,
+    ],
+    [undefined, {}, /If it left its APIService behind, no namespace.*operator\.replicas to 2/],
+    [undefined, undefined, undefined],
+    ['Available', {}, undefined],
+    ['Absent', {}, undefined],
+  ] as const)(
+    'says whether it blocks namespaces (APIService: %s, pod: %j)',
+    (apiService, status, expected) => {
+      const pods = [systemPod('hub'), systemPod('operator', status)]
+      const [finding] = diagnose(fleet({ system: system({ pods, apiService }, -60) }))
+      expect(`${finding?.cause} ${finding?.next}`).toMatch(
+        expected ?? /^The operator is down(?!.*APIService)/,
+      )
+    },
+  )
 
   it('is up for a user who may read its pod but not its lease', () => {
     expect(getSystemHealth(fleet({ system: system({ lease: undefined }) }), []).operator).toBe('Up')

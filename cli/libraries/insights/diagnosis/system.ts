@@ -2,6 +2,7 @@
 import { type Advice, critical } from '#crds/problems/advice.ts'
 import { DESCRIBE_NODE, HUB_LOG, OPERATOR_LOG } from '#crds/problems/commands.ts'
 import { describeOutage, HUB_ADVICE } from '#crds/problems/hub.ts'
+import { API_SERVICE_NAME } from '#federation/wire/subresources.ts'
 import type { Finding } from '../finding.ts'
 import {
   DEFAULT_SYSTEM_NAMESPACE,
@@ -20,8 +21,8 @@ export interface SystemDiagnosis {
   hubDown: Finding | undefined
   /** Undefined if the lease cannot be read. */
   isOperatorLeading: boolean | undefined
-  /** The hub's finding, if the hub is the cause of the problem. */
-  findHubCause: (problem: Problem) => Finding | undefined
+  /** The root cause of an object's problem with the hub. It is in the object itself if nothing confirms an outage. */
+  findHubCause: (problem: Problem, scope: Scope) => Finding | undefined
   /** The finding for an operator that only stale statuses give away. */
   suspectOperator: (since: string | undefined) => Finding
 }
@@ -33,7 +34,11 @@ const STALE = 'Statuses are stale, and no round or rollout step starts.'
 const CHECK_NODE = 'Check power, network and kubelet of node {node}.'
 const DESCRIBE_OPERATOR = 'kubectl describe pods -n {system} -l app.kubernetes.io/component=operator'
 
-export function diagnoseSystem({ now, models, system = {} }: FleetSnapshot): SystemDiagnosis {
+/** @param isConfirmed whether the objects' statuses together show that the hub is unreachable */
+export function diagnoseSystem(
+  { now, models, system = {} }: FleetSnapshot,
+  isConfirmed: boolean,
+): SystemDiagnosis {
   const namespace = system.namespace ?? DEFAULT_SYSTEM_NAMESPACE
   const scopeOf = (kind: 'Hub' | 'Operator'): Scope => ({
     object: { kind, namespace: system.namespace ?? '', name: `tributary-${kind.toLowerCase()}` },
@@ -45,21 +50,25 @@ export function diagnoseSystem({ now, models, system = {} }: FleetSnapshot): Sys
   const hubProblem = checkHub(system, operatorProblem !== undefined)
   const hubDown = hubProblem && toFinding(hub, withServing(hubProblem, system))
   const keysProblem = checkKeys(models)
+  const toOperatorFinding = (problem: Problem): Finding =>
+    toFinding(operator, withApiService(withServing(problem, system), system))
+  const operatorDown = operatorProblem && toOperatorFinding(operatorProblem)
   return {
     namespace,
-    operatorDown: operatorProblem && toFinding(operator, withServing(operatorProblem, system)),
+    operatorDown,
     hubDown,
     isOperatorLeading: system.lease && !operatorProblem,
-    findHubCause: (problem) => {
+    findHubCause: (problem, scope) => {
       const { reason, advice } = problem
       if (!advice.isOfHub) return undefined
       if (reason !== 'HubUnreachable') return toFinding(hub, problem)
+      const known = hubDown ?? (keysProblem && toFinding(hub, keysProblem)) ?? operatorDown
+      if (known) return known
       const isReady = listPods(system, 'hub').length > 0
-      const outage = withServing({ ...problem, advice: isReady ? HUB_CUT_OFF : advice }, system)
-      return hubDown ?? toFinding(hub, keysProblem ?? outage)
+      if (!isConfirmed) return toFinding(scope, { ...problem, advice: isReady ? CONTRADICTED : UNCONFIRMED })
+      return toFinding(hub, withServing({ ...problem, advice: isReady ? HUB_CUT_OFF : advice }, system))
     },
-    suspectOperator: (since) =>
-      toFinding(operator, withServing({ reason: 'OperatorDown', advice: SUSPECTED, since }, system)),
+    suspectOperator: (since) => toOperatorFinding({ reason: 'OperatorDown', advice: SUSPECTED, since }),
   }
 }
 
@@ -69,6 +78,34 @@ function withServing({ advice, ...problem }: Problem, { hasAgents }: SystemState
     hasAgents === false ? 'No agent pod exists, so no node serves a model.' : 'Running agents keep serving.'
   return { ...problem, advice: { ...advice, cause: `${advice.cause} ${serving}` } }
 }
+
+/** An operator that stops without a shutdown leaves its APIService behind, which makes API discovery fail. */
+function withApiService(problem: Problem, system: SystemState): Problem {
+  const { apiService } = system
+  const hasReadyPod = listPods(system, 'operator').some((pod) => !checkPod(pod, system))
+  if (apiService === undefined ? hasReadyPod : apiService !== 'Unavailable') return problem
+  const { advice } = problem
+  const effect = apiService ? 'Its APIService is unavailable, so' : 'If it left its APIService behind,'
+  const cause = `${advice.cause} ${effect} no namespace in the cluster can be deleted.`
+  const remedy = `To unblock deletions, run \`kubectl delete apiservice ${API_SERVICE_NAME}\`; the operator recreates it.`
+  const prevention =
+    listPods(system, 'operator').length === 1
+      ? " With two cloud nodes, set the chart's operator.replicas to 2."
+      : ''
+  return { ...problem, advice: { ...advice, cause, next: `${advice.next} ${remedy}${prevention}` } }
+}
+
+const CONTRADICTED = critical(
+  "The status says that the hub is unreachable, but the hub's pod is Ready. The status may be stale, or the hub may reject this object.",
+  'Fix the error that the message names. If the connection failed, check network policies and the Service tributary-hub.',
+  OPERATOR_LOG,
+)
+
+const UNCONFIRMED = critical(
+  'The status says that the hub is unreachable, but nothing else confirms an outage. The hub may be down, or may reject this object.',
+  "Fix the error that the message names. If the connection failed, check the hub's pod and its node.",
+  HUB_ADVICE.HubUnreachable.command,
+)
 
 const HUB_CUT_OFF = critical(
   "The hub is unreachable for the operator, although the hub's pod is Ready. Campaigns and rollouts wait.",
@@ -214,8 +251,9 @@ export function getSystemHealth(
   { system = {} }: FleetSnapshot,
   findings: readonly Finding[],
 ): { hub: Health; operator: Health } {
+  const outages = findings.filter(({ object }) => object.kind === 'Hub' || object.kind === 'Operator')
   const rate = (outage: string, isVisible: boolean): Health => {
-    if (findings.some(({ reason }) => reason === outage)) return 'Down'
+    if (outages.some(({ reason }) => reason === outage)) return 'Down'
     return isVisible ? 'Up' : 'Unknown'
   }
   return {
