@@ -1,12 +1,15 @@
 // Fits the state of the fleet on one screen, and counts what it leaves out.
+import { SHARED_NODES_LABEL } from '#crds/common/names.ts'
 import { refersToMessage } from '#crds/problems/advice.ts'
 import { countOf } from '#insights/diagnosis/symptom.ts'
 import { type Finding, SEVERITIES } from '#insights/finding.ts'
 import { describeParticipation } from '#insights/participation.ts'
 import { sanitize } from '#insights/sanitize.ts'
+import { formatAge } from '#util/text/duration.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { formatField, formatHeading, formatNextStep, formatSubject, type View } from '../output/findings.ts'
 import { alignColumns } from '../output/table.ts'
+import type { LastBackup } from './installation.ts'
 import type { FleetSummary, ObjectRow } from './summary.ts'
 
 /** Together, about 50 lines. */
@@ -18,7 +21,7 @@ export function formatStatus(summary: FleetSummary, view: View, isWide: boolean)
   const isEmpty = campaigns.length + models.length + profiles.length === 0
   const hint = view.namespace === undefined ? '' : ' Try --namespace or --all-namespaces.'
   const sections = [
-    formatHeadline(summary),
+    [...formatHeadline(summary), ...formatInstallation(summary, view, limit(LIMITS.names))],
     ...(isWide ? findings.map((finding) => formatFinding([finding], view)) : formatUrgent(findings, view)),
     formatObjects('Campaigns', campaigns, view, limit(LIMITS.campaigns)),
     formatObjects('Models', models, view, limit(LIMITS.others)),
@@ -46,6 +49,28 @@ function formatHeadline({ namespace, findings, hub, operator }: FleetSummary): s
       ? 'Hub and operator: either their pods are not visible to you, or Tributary is not installed and statuses are stale.'
       : `Hub: ${hub}. Operator: ${operator}.`
   return [`${scope}: ${state}${notes > 0 ? ` (${countOf(notes, 'note')}, shown by -o wide)` : ''}.`, system]
+}
+
+function formatInstallation(summary: FleetSummary, { now }: View, limit: number): string[] {
+  const { lastBackup, namespacesWithoutSharedNodesLabel: unlabeled } = summary
+  const names = formatList(unlabeled ?? [], limit)
+  return [
+    ...(lastBackup ? [`Last backup: ${describeBackup(lastBackup, now)}.`] : []),
+    ...(names ? [`Campaign namespaces without the label ${SHARED_NODES_LABEL}=true: ${names}.`] : []),
+  ].map((line) => sanitize(line))
+}
+
+function describeBackup(backup: LastBackup, now: number): string {
+  switch (backup.state) {
+    case 'Recorded':
+      return `${formatAge(now - Date.parse(backup.time))} ago`
+    case 'None':
+      return 'none is recorded'
+    case 'Forbidden':
+      return "unknown, because you may not read the leases in Tributary's namespace"
+    case 'Unknown':
+      return `unknown (${backup.message})`
+  }
 }
 
 /** Findings with the same reason share a place, so that a hundred of them do not push out the others. */

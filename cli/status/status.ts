@@ -8,6 +8,7 @@ import type { Dependencies } from '../dependencies.ts'
 import { type FailOn, getOutputWidth, setExitStatus } from '../output/findings.ts'
 import { print } from '../output/print.ts'
 import { formatStatus } from './format.ts'
+import { readInstallationFacts } from './installation.ts'
 import { summarizeFleet } from './summary.ts'
 
 export interface StatusFlags extends ReaderFlags {
@@ -23,7 +24,8 @@ export async function showStatus(flags: StatusFlags, { now }: Dependencies): Pro
   if (namespace !== undefined) await assertNamespaceExists(reader, namespace)
   // An upgraded cluster may lack the CRD, and an older role the permission.
   const { items: budgets } = await reader.listIfAvailable(privacyBudgets, { namespace })
-  const summary = summarizeFleet({ ...fleet, budgets }, namespace)
+  const facts = await readInstallationFacts(reader.client, fleet)
+  const summary = { ...summarizeFleet({ ...fleet, budgets }, namespace), ...facts }
   const view = { now: fleet.now, namespace, width: getOutputWidth() }
   setExitStatus(summary.findings, flags.failOn)
   await print(

@@ -7,6 +7,7 @@ import { describeProtection } from '#insights/protection.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import type { Fleet } from '../cluster/fleet.ts'
 import { getCells } from '../output/columns.ts'
+import type { InstallationFacts } from './installation.ts'
 
 /** Only campaigns have `nextStart` and `excluded`. */
 export interface ObjectRow extends Pick<FederatedRoundStatus, 'nextStart' | 'excluded'> {
@@ -20,7 +21,7 @@ export interface ObjectRow extends Pick<FederatedRoundStatus, 'nextStart' | 'exc
   finding?: Pick<Finding, 'id' | 'severity' | 'reason'> | undefined
 }
 
-export interface FleetSummary {
+export interface FleetSummary extends Partial<InstallationFacts> {
   formatVersion: 1
   time: string
   /** Null for all namespaces. */

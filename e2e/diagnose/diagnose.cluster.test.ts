@@ -7,11 +7,12 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { run } from '#build/common/run.ts'
 import { toolPath } from '#build/tools/tools.ts'
 import { renderChart } from '#charts/testing/helm.ts'
-import { GROUP } from '#crds/common/names.ts'
+import { BACKUP_LEASE, GROUP, SHARED_NODES_LABEL } from '#crds/common/names.ts'
 import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalRound } from '#crds/testing/manifests.ts'
 import { shareApiServer } from '#crds/testing/shared-api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
+import { API_GROUP, API_SERVICE_NAME } from '#federation/wire/subresources.ts'
 import type { Comparison } from '#insights/comparison/comparison.ts'
 import { campaign, condition, metadata, record, rounds } from '#insights/testing/objects.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
@@ -90,17 +91,19 @@ beforeAll(async () => {
   const waiting = { phase: 'Waiting', conditions: [condition('ModelReady', 'False', 'ModelNotReady')] }
   await create(federatedRounds, 'plant', minimalRound(), waiting)
   await create(federatedRounds, 'plant', minimalRound({}, 'second'), waiting)
-  await create(events, 'plant', {
-    metadata: { name: 'warning' },
-    type: 'Warning',
-    reason: 'ActionFailed',
-    note: 'the write failed',
-    action: 'Write',
-    reportingController: 'tributary.dev/test',
-    reportingInstance: 'test',
-    eventTime: '2026-01-01T00:00:00.000000Z',
-    regarding: { kind: 'EdgeModel', namespace: 'plant', name: 'digits', uid: modelUid },
-  })
+  // The status lists no agent, so the second event is over.
+  for (const reason of ['ActionFailed', 'NoAgent'])
+    await create(events, 'plant', {
+      metadata: { name: reason.toLowerCase() },
+      type: 'Warning',
+      reason,
+      note: 'the write failed',
+      action: 'Write',
+      reportingController: 'tributary.dev/test',
+      reportingInstance: 'test',
+      eventTime: '2026-01-01T00:00:00.000000Z',
+      regarding: { kind: 'EdgeModel', namespace: 'plant', name: 'digits', uid: modelUid },
+    })
   await createRecord('plant', 'gone', 'cccccccc-3', {
     conditions: [condition('Failed', 'True', 'MergeDiverged')],
   })
@@ -156,6 +159,31 @@ describe('status', () => {
     expect((await tributary('status', '-n', 'city', '--fail-on', 'warning')).status).toBe(0)
   })
 
+  it('shows the last backup and the namespaces without the label, or that the user may not read them', async () => {
+    const status = async (...args: string[]) => (await tributary('status', ...args)).out
+    const unlabeled = `Campaign namespaces without the label ${SHARED_NODES_LABEL}=true:`
+    expect(await status('-A')).toContain(`\nLast backup: none is recorded.\n${unlabeled} city, plant.\n`)
+    expect(await status(...VIEWER)).toMatch(/^Last backup: unknown, because you may not .*\n.*: plant\.$/m)
+    const renewTime = new Date(Date.now() - 9.5 * 3_600_000).toISOString().replace('Z', '000Z')
+    await create(leases, 'fl', { metadata: { name: BACKUP_LEASE }, spec: { renewTime } })
+    await kubectl(['label', 'namespace', 'plant', `${SHARED_NODES_LABEL}=true`])
+    expect(await status('-A')).toContain(`\nLast backup: 9h ago.\n${unlabeled} city.\n`)
+    expect(await status(...VIEWER)).not.toContain(unlabeled)
+    await kubectl([
+      'create',
+      'rolebinding',
+      'guest',
+      '--clusterrole=tributary-view',
+      '--user=guest',
+      '-n=city',
+    ])
+    const asGuest = async () =>
+      JSON.parse((await status('--as=guest', '-n=city', '-o=json')) || '{}') as object
+    await expect
+      .poll(asGuest, { timeout: 30_000 })
+      .toMatchObject({ lastBackup: { state: 'Forbidden' }, namespacesWithoutSharedNodesLabel: null })
+  })
+
   it('fails for a namespace that does not exist', async () => {
     const { status, errors } = await tributary('status', '-n', 'plnat', '--fail-on', 'warning')
     expect([status, errors]).toEqual([1, expect.stringContaining('namespace plnat does not exist')])
@@ -179,7 +207,7 @@ describe('why', () => {
     const { out } = await tributary('why', 'second', ...VIEWER)
     expect(out).toMatch(/^Critical: SourceUnreachable in em\/digits/m)
     expect(out).toContain('Effect:   fr/second has ModelNotReady')
-    expect(out).toContain('Run:      kubectl edit em -n plant digits')
+    expect(out).toContain('Run:      kubectl describe configmap -n plant digits-model')
     expect(out).toContain(String.raw`not ONNX \u001b]0;title\u0007\u009b2J Critical: forged`)
     expect(out).toMatch(/^[\n -~]+$/)
   })
@@ -255,6 +283,27 @@ describe('why', () => {
       await reader.client.delete(pods, { namespace: 'fl', name }, { gracePeriodSeconds: 0 })
     expect(alone.out).toMatch(/No agent pod\s+exists.*on node cloud-1.*kubectl describe node cloud-1/s)
     expect(out).toMatch(/agents\s+keep\s+serving/)
+  })
+
+  it('says that no namespace can be deleted while the APIService of a dead operator exists', async () => {
+    const service = { namespace: 'fl', name: 'gone' }
+    const spec = {
+      group: API_GROUP,
+      version: 'v1alpha1',
+      groupPriorityMinimum: 1,
+      versionPriority: 1,
+      service,
+    }
+    const apiService = { apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService', spec }
+    await renewLease(700_000)
+    const before = await tributary('why', 'operator')
+    await kubectl(['create', '--filename=-'], { ...apiService, metadata: { name: API_SERVICE_NAME } })
+    const { out } = await tributary('status', '-n', 'plant')
+    await kubectl(['delete', 'apiservice', API_SERVICE_NAME])
+    await renewLease(0)
+    expect(before.out).not.toContain('APIService')
+    expect(out).toContain('Its APIService is unavailable, so no namespace in the cluster can be deleted.')
+    expect(out).toContain(`kubectl delete apiservice ${API_SERVICE_NAME}`)
   })
 
   it('finds the expired lease in any namespace', async () => {
