@@ -1,5 +1,6 @@
 // Both ends must detect a silently dropped connection within 30 s, for gRPC streams and HTTP transfers.
 import { describe, expect, it } from 'vitest'
+import { PING_AFTER } from '#federation/coordinator/server/sessions.ts'
 import { KEEPALIVE } from '#federation/wire/channel.ts'
 import { DEFAULT_MIN_THROUGHPUT, CHECKS_PER_WINDOW } from '#federation/wire/transfer/http.ts'
 import { FIRST_MESSAGE_MS } from '#federation/wire/stream.ts'
@@ -19,4 +20,8 @@ describe('silently dropped connection', () => {
     expect(milliseconds).toBeGreaterThan(0)
     expect(milliseconds).toBeLessThanOrEqual(30_000)
   })
+})
+
+it("expects a client's ping before it sends its own", () => {
+  expect(PING_AFTER * DEFAULT_KEEPALIVE_MS).toBeGreaterThan(KEEPALIVE.timeMs)
 })

@@ -16,7 +16,7 @@ import type { RetentionOptions } from './retention/retention.ts'
 import type { TwinsApiSettings } from './twins/server.ts'
 import type { HubStagesContext } from './campaigns/hub-stages.ts'
 
-/** Used as both the ping interval and the ping timeout, so a dead connection is detected within 28 s. */
+/** A dead connection is detected within twice this time, which is 28 s. */
 export const DEFAULT_KEEPALIVE_MS = 14_000
 export const DEFAULT_IDLE_MS = 30_000
 export const DEFAULT_ORPHAN_GRACE_MS = 3_600_000
@@ -61,7 +61,7 @@ export interface HubOptions
   readonly healthPort: number
   /** Address to listen on; all by default. */
   readonly host?: string
-  /** Keepalive ping interval and ping timeout. Default 14 s. */
+  /** Half the time in which a dead connection is detected. Default 14 s. */
   readonly keepaliveMs?: number
   /** Idle timeout of uploads and downloads. Default 30 s. */
   readonly idleMs?: number

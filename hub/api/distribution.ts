@@ -22,7 +22,7 @@ import {
   mayReach,
 } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
-import { handleStream, type Listener } from '#federation/coordinator/server/streams.ts'
+import { handleRecheckedStream, type Listener } from '#federation/coordinator/server/streams.ts'
 import type { WallClock } from '#util/clock.ts'
 import type { ModelFilter } from '../recovery/inventory.ts'
 
@@ -40,7 +40,7 @@ type Call = ServerDuplexStream<AgentReport, DesiredModels>
 
 export function createDistributionService(context: DistributionContext): DistributionServer {
   return {
-    follow: handleStream(context, (call: Call, identity) => {
+    follow: handleRecheckedStream(context, (call: Call, identity) => {
       requireUser(identity, context.agentUsername)
       return new AgentSession(context, call, identity)
     }),

@@ -13,6 +13,8 @@ import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import { MAX_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
 import { Connections, type ConnectionLimits } from './connections.ts'
 import { limitCalls, limitRequests } from './overload.ts'
+import { DRAIN_MS, superviseSessions } from './sessions.ts'
+import { isRechecking } from './streams.ts'
 
 export interface MuxOptions {
   readonly key: string
@@ -46,10 +48,7 @@ export interface MuxServer {
 const HANDSHAKE_TIMEOUT_MS = 10_000
 const MAX_HEADER_BYTES = 32 * 1024
 const MAX_STREAMS_PER_CONNECTION = 100
-/** Maximum connection age, which forces clients to reauthenticate periodically. */
-const MAX_CONNECTION_AGE_MS = 30 * 60_000
-const DRAIN_MS = 1_000
-/** Idle time before TCP keepalive probes start. The probes detect a dead peer after another 10 s. */
+/** Idle time before TCP keepalive probes start on an HTTP connection. The probes detect a dead peer after another 10 s. */
 const PROBE_IDLE_MS = 15_000
 /** How many times per `idleMs` the HTTP timeouts are checked. */
 const CHECKS_PER_IDLE_PERIOD = 6
@@ -64,6 +63,7 @@ export async function startMuxServer(options: MuxOptions): Promise<MuxServer> {
   const overload = { connections, always, self: options.self }
   const grpc = grpcServer(options, limitCalls(overload))
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure())
+  superviseSessions(grpc, { keepaliveMs: options.keepaliveMs, recheckedPaths: listRecheckedPaths(options) })
   const http = httpServer(options, limitRequests(overload, options.onRequest))
   const tls = createTlsServer({
     key: options.key,
@@ -77,9 +77,9 @@ export async function startMuxServer(options: MuxOptions): Promise<MuxServer> {
     socket.setNoDelay(true)
     socket.on('error', options.onConnectionError)
     if (socket.alpnProtocol === 'h2') injector.injectConnection(socket)
-    else http.emit('connection', socket)
+    else http.emit('connection', socket.setKeepAlive(true, PROBE_IDLE_MS))
   })
-  const tcp = createTcpServer({ keepAlive: true, keepAliveInitialDelay: PROBE_IDLE_MS }, (socket) => {
+  const tcp = createTcpServer((socket) => {
     connections.add(socket, () => tls.emit('connection', socket))
   })
   const port = await listen(tcp, options)
@@ -100,16 +100,22 @@ export async function startMuxServer(options: MuxOptions): Promise<MuxServer> {
   }
 }
 
+function listRecheckedPaths({ services }: MuxOptions): Set<string> {
+  return new Set(
+    services.flatMap(({ definition, implementation }) =>
+      Object.entries(definition).flatMap(([name, { path }]) =>
+        isRechecking(implementation[name]) ? path : [],
+      ),
+    ),
+  )
+}
+
 function grpcServer(options: MuxOptions, interceptor: ServerInterceptor): GrpcServer {
   const server = new GrpcServer({
     interceptors: [interceptor],
     'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
     'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
     'grpc.max_concurrent_streams': MAX_STREAMS_PER_CONNECTION,
-    'grpc.keepalive_time_ms': options.keepaliveMs,
-    'grpc.keepalive_timeout_ms': options.keepaliveMs,
-    'grpc.max_connection_age_ms': MAX_CONNECTION_AGE_MS,
-    'grpc.max_connection_age_grace_ms': DRAIN_MS,
     'grpc.enable_channelz': 0,
   })
   for (const { definition, implementation } of options.services) server.addService(definition, implementation)

@@ -10,6 +10,7 @@ import {
   type CallContext,
 } from './grpc.ts'
 import { type ReviewedIdentity, endOnRevocation } from './identity.ts'
+import { createSpread, REAUTHENTICATION_MS } from './sessions.ts'
 
 /** The server side of one stream. */
 export interface Listener<Message> {
@@ -19,9 +20,11 @@ export interface Listener<Message> {
 
 type Call<Message, Answer> = ServerDuplexStream<Message, Answer>
 
+type Open<Message, Answer> = (call: Call<Message, Answer>, identity: ReviewedIdentity) => Listener<Message>
+
 export function handleStream<Message, Answer>(
   context: CallContext,
-  open: (call: Call<Message, Answer>, identity: ReviewedIdentity) => Listener<Message>,
+  open: Open<Message, Answer>,
 ): (call: Call<Message, Answer>) => void {
   const serve = async (call: Call<Message, Answer>): Promise<void> => {
     const identity = await context.identities.identify(getAuthorization(call.metadata))
@@ -49,6 +52,43 @@ export function handleStream<Message, Answer>(
       endWithError(call, error, context.self)
     })
   }
+}
+
+const recheckingHandlers = new WeakSet<object>()
+
+/** Whether the handler comes from `handleRecheckedStream`. */
+export function isRechecking(handler: object | undefined): boolean {
+  return handler !== undefined && recheckingHandlers.has(handler)
+}
+
+/**
+ * Like `handleStream`, but the token is checked again periodically, which costs far less than a new connection. The
+ * connection then has no maximum age, so use this only if a valid token is all that the caller needs.
+ */
+export function handleRecheckedStream<Message, Answer>(
+  context: CallContext,
+  open: Open<Message, Answer>,
+): (call: Call<Message, Answer>) => void {
+  const spread = createSpread()
+  const handler = handleStream<Message, Answer>(context, (call, identity) => {
+    const listener = open(call, identity)
+    const recheck = (): void => {
+      timer = setTimeout(recheck, REAUTHENTICATION_MS).unref()
+      context.identities.identify(getAuthorization(call.metadata)).catch(() => {
+        // Usually the token has expired and the client has a newer one, so the next stream gets the verdict.
+        const message =
+          "the stream's token has expired or could not be confirmed; reconnect with the current one"
+        listener.close()
+        endWithError(call, new RequestError('unavailable', 'TokenReviewFailed', message))
+      })
+    }
+    // The first check comes early, so that streams that opened together are not checked together.
+    let timer = setTimeout(recheck, REAUTHENTICATION_MS * spread()).unref()
+    call.once('close', () => clearTimeout(timer))
+    return listener
+  })
+  recheckingHandlers.add(handler)
+  return handler
 }
 
 const HELLO_TIMEOUT_MS = 10_000
