@@ -5,20 +5,31 @@ import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { binFolder, checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
-import { ensureBusyboxArchive, busyboxReference } from '#build/images/busybox.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
 /** The headings of the sections that contain commands. */
 export const SECTIONS = [
-  'Prepare the shell',
   'Back up',
+  'Restore',
   'Restore the volume',
   'Restore the objects',
   'Restore the Secrets',
   'Move the hub',
+  'Replace a lost node',
   'Restore into a new cluster',
   'Adopt or discard earlier versions',
   'Skip lost versions',
 ] as const
+
+/** The page's name for the archive. */
+export const ARCHIVE = 'backup.tar.gz'
+
+/** There is no terminal on which to confirm a restore. */
+const PRELUDE = `PATH=$TOOLS:$PATH
+tributary() {
+  if [ "$1" = restore ]; then set -- "$@" --yes; fi
+  "$NODE_PROGRAM" "$CLI_PROGRAM" "$@"
+}`
 
 type Section = (typeof SECTIONS)[number]
 
@@ -39,49 +50,26 @@ export async function runSection(
   section: Section,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  await runCommands(
-    cluster,
-    directory,
-    { name: section, commands: (await readCommands()).get(section) ?? '' },
-    variables,
-  )
-}
-
-/** Runs commands with the page's functions. */
-export async function runCommands(
-  cluster: Cluster,
-  directory: string,
-  { name, commands }: { name: string; commands: string },
-  variables: Readonly<Record<string, string>> = {},
-): Promise<void> {
-  const script = ['PATH=$TOOLS:$PATH', (await readCommands()).get('Prepare the shell'), commands].join('\n')
+  const script = [PRELUDE, (await readCommands()).get(section)].join('\n')
   // Pass the script on stdin, so that an error names the section instead of quoting the script.
-  await run('bash', ['--norc', '-eu', '-c', 'eval "$(cat)"', name], {
+  await run('bash', ['--norc', '-eu', '-c', 'eval "$(cat)"', section], {
     input: script,
     cwd: directory,
     timeoutMs: 15 * 60_000,
     environment: {
       TOOLS: binFolder,
       KUBECONFIG: cluster.kubeconfig,
-      BUSYBOX: busyboxReference,
+      NODE_PROGRAM: process.execPath,
+      CLI_PROGRAM,
       ...variables,
     },
   })
-}
-
-/** Preloads the BusyBox image that the page uses, because test clusters have no registry. */
-export async function loadBusybox(cluster: Cluster): Promise<void> {
-  await cluster.loadImage(
-    await ensureBusyboxArchive(),
-    cluster.nodes.filter(({ role }) => role === 'cloud').map(({ name }) => name),
-  )
 }
 
 /** Takes a backup as the page describes, and removes its directory after `use`. */
 export async function withBackup<T>(cluster: Cluster, use: (directory: string) => Promise<T>): Promise<T> {
   const directory = await mkdtemp(path.join(tmpdir(), 'tributary-backup-'))
   try {
-    await loadBusybox(cluster)
     await runSection(cluster, directory, 'Back up')
     return await use(directory)
   } finally {

@@ -36,8 +36,7 @@ export async function loseVolumeThenObjects(cluster: Cluster, ref: Ref): Promise
       await emptyHubVolume(cluster)
       const recovered = await waitForRecovery(cluster, ref, 'v2')
       await loseObjects(cluster, ref.namespace)
-      await runSection(cluster, backup, 'Restore the volume')
-      await runSection(cluster, backup, 'Restore the objects')
+      await runSection(cluster, backup, 'Restore')
       const restored = await waitForRollout(cluster, ref, TIMEOUT_MS, 'v2')
       return { recovered, restored, campaignReason: await waitForCompletionReason(cluster, ref) }
     }),

@@ -1,6 +1,7 @@
 /*
  * `make faults T=e2e/faults/moves`: moves the hub as docs/guides/backup.md describes, under inference load. The first
- * move interrupts a campaign. The second follows the loss of the hub's node, and uses the archive of the first.
+ * move interrupts a campaign. The second follows the loss of the hub's node, and uses the last of twenty backups of a
+ * running campaign. Then each of the twenty is restored.
  */
 import assert from 'node:assert/strict'
 import { mkdtempDisposable } from 'node:fs/promises'
@@ -12,15 +13,16 @@ import { row } from '#build/report/rows.ts'
 import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { loadBusybox, runCommands, runSection } from '#e2e/product/backup-page.ts'
+import { runSection } from '#e2e/product/backup-page.ts'
 import { deployModel, EXAMPLE, startRound } from '#e2e/product/campaign-namespace.ts'
 import { waitForCompletion, waitForRound } from '#e2e/product/campaign-status.ts'
 import { CHART, installRelease, listObjects, NAMESPACE } from '#e2e/product/install.ts'
 import { waitForServed, withRequestLoad } from '#e2e/product/request-load.ts'
-import { TIMEOUT_MS, train, waitForRecovery } from '#e2e/product/restore-scenario.ts'
+import { TIMEOUT_MS, train } from '#e2e/product/restore-scenario.ts'
 import { imagesUp } from '#e2e/product/up.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import { runOnCluster } from '../on-cluster.ts'
+import { BACKUPS, backUpDuringCampaign, pullVersions, restoreEach, type SavedBackup } from './backups.ts'
 
 const FIRST = 'cloud-1'
 const SECOND = 'cloud-2'
@@ -39,20 +41,43 @@ await runOnCluster(
     await using backup = await mkdtempDisposable(path.join(tmpdir(), 'tributary-move-'))
     await deployModel(cluster, MODEL.namespace)
     await waitForServed(cluster, MODEL, 1)
-    const { requests } = await withRequestLoad(cluster, [MODEL], async () => {
+    const { requests, result } = await withRequestLoad(cluster, [MODEL], async () => {
       await step(progress, 'move during a campaign', () => moveDuringCampaign(cluster, backup.path))
-      await step(progress, 'move off a lost node', () => moveOffLostNode(cluster, backup.path))
+      const backups = await step(progress, `${BACKUPS} backups`, () =>
+        backUpDuringCampaign(cluster, MODEL, backup.path),
+      )
+      const last = backups.at(-1)
+      assert.ok(last)
+      const seconds = await step(progress, 'move off a lost node', () => moveOffLostNode(cluster, last))
+      const restored = await step(progress, `${BACKUPS} restores`, () => restoreEach(cluster, MODEL, backups))
+      return { seconds, restored, versions: last.versions.length }
     })
     const { answered, failed, older, different, examples } = requests
     const note = [`${answered} responses`, ...examples].join('; ')
     const none = { goal: 0, unit: 'requests', direction: 'atMost' } as const
     return {
-      rows: [row({ ...none, name: 'failed or wrong responses', value: failed + older + different, note })],
+      rows: [
+        row({ ...none, name: 'failed or wrong responses', value: failed + older + different, note }),
+        row({
+          name: 'backups of a running campaign that restore',
+          value: result.restored,
+          goal: BACKUPS,
+          unit: 'backups',
+          direction: 'atLeast',
+        }),
+        row({
+          name: 'from the loss of the node until every version is back',
+          value: result.seconds,
+          goal: 300,
+          unit: 's',
+          direction: 'atMost',
+          note: `${result.versions} versions, three commands`,
+        }),
+      ],
     }
   },
   async (cluster, progress) => {
     await imagesUp(cluster, progress)
-    await loadBusybox(cluster)
     await apply(cluster, {
       apiVersion: 'storage.k8s.io/v1',
       kind: 'StorageClass',
@@ -75,29 +100,40 @@ async function moveDuringCampaign(cluster: Cluster, backup: string): Promise<voi
     timeoutMs: TIMEOUT_MS,
     when: ({ round = 0 }) => round >= 2,
   })
-  await runCommands(cluster, backup, { name: 'save the volume', commands: 'stop_hub && save_volume' })
-  await move(cluster, backup, SECOND)
+  await move(cluster, backup, SECOND, 'Move the hub')
   const { status } = await waitForCompletion(cluster, MODEL, TIMEOUT_MS)
   assert.partialDeepStrictEqual(status, { roundProgress: `${ROUNDS}/${ROUNDS}`, modelVersion: 'v2' })
   await waitForServed(cluster, MODEL, 2)
 }
 
-async function moveOffLostNode(cluster: Cluster, backup: string): Promise<void> {
+/** Returns the seconds until every version of the backup was pulled. */
+async function moveOffLostNode(cluster: Cluster, { directory, versions }: SavedBackup): Promise<number> {
+  const lostAt = performance.now()
   await cluster.disconnectNode(SECOND)
   await waitForAdvice(cluster, 'Check power')
+  await assert.rejects(runSection(cluster, directory, 'Restore'), /move the hub with these commands/)
   await cluster.kubectl(['taint', 'node', SECOND, 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute'])
   await waitForAdvice(cluster, "Check that the volume's node")
-  await move(cluster, backup, FIRST)
-  // The archive lacks version 2, so the nodes upload it.
-  await waitForRecovery(cluster, MODEL, 'v2')
-  await train(cluster, MODEL, 'after')
-  await waitForServed(cluster, MODEL, 3)
+  await move(cluster, directory, FIRST, 'Replace a lost node')
+  await pullVersions(cluster, MODEL, directory, versions)
+  const seconds = Math.round((performance.now() - lostAt) / 1000)
+  const { status } = await train(cluster, MODEL, 'after')
+  await waitForServed(cluster, MODEL, Number(status?.modelVersion?.slice(1)))
+  return seconds
 }
 
-async function move(cluster: Cluster, backup: string, node: string): Promise<void> {
+async function move(
+  cluster: Cluster,
+  backup: string,
+  node: string,
+  section: 'Move the hub' | 'Replace a lost node',
+): Promise<void> {
   const address = `${cluster.nodeAddress(node)}:30843`
   await createVolume(cluster, node, `moved-to-${node}`)
-  await runSection(cluster, backup, 'Move the hub', { CHART, NODE: node, ADDRESS: address })
+  await runSection(cluster, backup, section, { CHART, NODE: node, ADDRESS: address, LOST: SECOND })
+  await cluster.kubectl(['rollout', 'status', 'statefulset/tributary-hub', `--namespace=${NAMESPACE}`], {
+    timeoutMs: TIMEOUT_MS,
+  })
   const [hub] = await listObjects<Pod>(
     cluster,
     'pods',

@@ -6,7 +6,8 @@ import path from 'node:path'
 import { parse, stringify } from 'yaml'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import type { Progress } from '#build/common/progress.ts'
-import { loadBusybox, runSection, withBackup } from '#e2e/product/backup-page.ts'
+import { run } from '#build/common/run.ts'
+import { ARCHIVE, runSection, withBackup } from '#e2e/product/backup-page.ts'
 import { EXAMPLE, deployModel } from '#e2e/product/campaign-namespace.ts'
 import { waitForRollout } from '#e2e/product/campaign-status.ts'
 import { copyDataToNodes } from '#e2e/product/example.ts'
@@ -100,7 +101,6 @@ async function replaceCluster(
   await clusterDown(progress, CLUSTER.name)
   const cluster = await clusterUp(progress, CLUSTER)
   await imagesUp(cluster, progress)
-  await loadBusybox(cluster)
   await copyDataToNodes(cluster, EXAMPLE, 1)
   for (const [node, archive] of stores) {
     const file = path.join(backup, `${node}.tar`)
@@ -115,6 +115,7 @@ async function replaceCluster(
   }
   if (!cluster.provisionsVolumes) await createVolume(cluster)
   // Step 2 in docs/guides/backup.md. The new hub uses a PersistentVolumeClaim, so that both volume types are tested.
+  await run('tar', ['-xf', ARCHIVE, 'values.yaml'], { cwd: backup })
   const file = path.join(backup, 'values.yaml')
   const values = parse(await readFile(file, 'utf8')) as { hub: object }
   const hub = { ...values.hub, address: hubAddress(cluster), persistence: { type: 'PersistentVolumeClaim' } }

@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest'
+import type { Account, Entry } from '#crds/privacy-budget/privacy-budget.ts'
+import { mergeAccounts } from './accounts.ts'
+
+const CREATED_AT = '2027-01-01T00:00:00Z'
+const entry = (uid: string, spent: number, reserved = 10): Entry => ({
+  campaign: uid,
+  uid,
+  createdAt: CREATED_AT,
+  mechanism: { type: 'Nodes', noiseMultiplier: 1 },
+  reserved,
+  spent,
+  lastRound: spent,
+})
+const fold = (rounds: number) => ({
+  campaigns: rounds,
+  rounds,
+  createdUntil: CREATED_AT,
+  curve: [rounds, 2 * rounds],
+})
+const account = (budgetUid: string, revision: number, entries: Entry[], folded?: number): Account => ({
+  formatVersion: 1,
+  budgetUid,
+  revision,
+  entries,
+  ...(folded !== undefined && { folded: fold(folded) }),
+})
+
+const SAVED = account('old', 5, [entry('a', 3), entry('idle', 0)], 2)
+
+it.each<[string, Account | undefined, Entry[], number]>([
+  ['is empty', undefined, SAVED.entries, 2],
+  ['has spent more', account('old', 9, [entry('a', 7), entry('b', 1)], 2), [entry('a', 7), entry('b', 1)], 2],
+  ['has returned unused rounds', account('old', 9, [entry('a', 3, 3)], 2), [entry('a', 3, 3)], 2],
+  ['has folded the entries', account('old', 9, [entry('b', 1)], 5), [entry('b', 1)], 5],
+  ['is from an older etcd', account('old', 2, [entry('a', 1)]), [entry('idle', 0), entry('a', 3)], 2],
+  ['belongs to a new budget', account('new', 9, [entry('b', 1)]), [...SAVED.entries, entry('b', 1)], 2],
+  [
+    'belongs to a new budget that has folded',
+    account('new', 99, [entry('b', 1)], 5),
+    [...SAVED.entries, entry('b', 1)],
+    7,
+  ],
+])("keeps all spending, also when repeated, if the cluster's account %s", (_, live, entries, folded) => {
+  const merged = mergeAccounts(live, SAVED)
+  expect(merged).toEqual({ entries, folded: fold(folded) })
+  const written = { ...account(live?.budgetUid ?? 'new', (live?.revision ?? 0) + 1, []), ...merged }
+  expect(mergeAccounts(written, SAVED)).toEqual(merged)
+})

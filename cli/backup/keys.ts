@@ -1,0 +1,115 @@
+// Reads and restores the keys' Secrets, and restarts the programs that use them.
+import { GROUP, LABELS } from '#crds/common/names.ts'
+import { TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
+import { HUB_TLS_SECRET, SIGNING_SECRET } from '#operator/bootstrap/keyring.ts'
+import { CERTIFICATE_KEY_SECRET } from '#operator/bootstrap/trust.ts'
+import { pods, type Secret, secrets } from '#operator/kube/resources.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
+import { type HubInstallation, OPERATOR, waitUntil, WORKLOADS } from './installation.ts'
+import { toManifest } from './objects.ts'
+import { getHubAddress } from './placement.ts'
+
+const KEY_SECRETS = [SIGNING_SECRET, HUB_TLS_SECRET, CERTIFICATE_KEY_SECRET, TWINS_TLS_SECRET]
+/** On a restored Secret until its users have restarted, so that a repeated restore finishes that. */
+const PENDING_ANNOTATION = `${GROUP}/restart-pending`
+
+export interface KeyPlan {
+  readonly restored: readonly Secret[]
+  /** The names of Secrets that were rotated or renewed after the backup. */
+  readonly newer: readonly string[]
+}
+
+export async function readKeys({ client, namespace }: HubInstallation): Promise<Secret[]> {
+  const found = await Promise.all(KEY_SECRETS.map((name) => client.get(secrets, { namespace, name })))
+  return found.filter((secret) => secret !== undefined)
+}
+
+/** @param replacesNewer true to restore even the keys that a rotation has retired */
+export async function planKeys(
+  installation: HubInstallation,
+  saved: readonly Secret[],
+  replacesNewer: boolean,
+): Promise<KeyPlan> {
+  const present = await readKeys(installation)
+  const plan = { restored: [] as Secret[], newer: [] as string[] }
+  for (const secret of saved) {
+    const { name, uid } = secret.metadata
+    const live = present.find(({ metadata }) => metadata.name === name)
+    const isSame = toSortedJson(live?.data ?? {}) === toSortedJson(secret.data ?? {})
+    if (isSame && !live?.metadata.annotations?.[PENDING_ANNOTATION]) continue
+    if (!isSame && live && descendsFrom(live, uid) && !replacesNewer) plan.newer.push(name)
+    else plan.restored.push(secret)
+  }
+  return plan
+}
+
+/** On a restored Secret: the UID of the original. A rotation keeps both the object and this annotation. */
+const ORIGIN_ANNOTATION = `${GROUP}/restored-from`
+const descendsFrom = ({ metadata }: Secret, uid = ''): boolean =>
+  metadata.uid === uid || metadata.annotations?.[ORIGIN_ANNOTATION] === uid
+
+export async function writeKeys(
+  { client, namespace }: HubInstallation,
+  { restored }: KeyPlan,
+): Promise<void> {
+  for (const secret of restored) {
+    const { name, uid = '' } = secret.metadata
+    const live = await client.get(secrets, { namespace, name })
+    const { metadata, ...rest } = live ?? toManifest(secret)
+    const annotations = { ...metadata.annotations, [PENDING_ANNOTATION]: 'true', [ORIGIN_ANNOTATION]: uid }
+    const written = { ...rest, metadata: { ...metadata, namespace, annotations }, data: secret.data }
+    await (live ? client.replace(secrets, written) : client.create(secrets, written))
+  }
+}
+
+/** Restarts the operator first, because it publishes the keys that the others read. */
+export async function restartKeyUsers(
+  installation: HubInstallation,
+  { restored }: KeyPlan,
+  nowMs: number,
+): Promise<void> {
+  const { client, namespace } = installation
+  const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date(nowMs).toISOString() }
+  const restart = { spec: { template: { metadata: { annotations } } } }
+  await client.mergePatch(WORKLOADS.deployments, { namespace, name: OPERATOR }, restart)
+  await waitForOperator(installation)
+  for (const name of ['tributary-agent', 'tributary-agent-fetcher'])
+    if (await client.get(WORKLOADS.daemonSets, { namespace, name }))
+      await client.mergePatch(WORKLOADS.daemonSets, { namespace, name }, restart)
+  for (const pod of await listManagedPods(installation)) await client.delete(pods, pod.metadata)
+  const done = { metadata: { annotations: { [PENDING_ANNOTATION]: null } } }
+  for (const { metadata } of restored)
+    await client.mergePatch(secrets, { namespace, name: metadata.name }, done)
+}
+
+/** Deletes the operator's pods that have an earlier address of the hub, and returns their number. */
+export async function replaceMisdirectedPods(
+  installation: HubInstallation,
+  address: string,
+): Promise<number> {
+  const stale = (await listManagedPods(installation)).filter(
+    ({ spec }) => (getHubAddress(spec) ?? address) !== address,
+  )
+  if (stale.length > 0) await waitForOperator(installation)
+  for (const { metadata } of stale) await installation.client.delete(pods, metadata, { uid: metadata.uid })
+  return stale.length
+}
+
+const listManagedPods = ({ client }: HubInstallation) =>
+  client.listAll(pods, { labelSelector: `${LABELS.managedBy}=tributary` })
+
+async function waitForOperator(installation: HubInstallation): Promise<void> {
+  const { client, namespace } = installation
+  await waitUntil(installation, async () => {
+    const {
+      metadata,
+      spec,
+      status = {},
+    } = (await client.get(WORKLOADS.deployments, { namespace, name: OPERATOR })) ?? {}
+    const counts = [status.replicas, status.updatedReplicas, status.readyReplicas]
+    const isCurrent = status.observedGeneration === metadata?.generation
+    return isCurrent && counts.every((count = 0) => count === spec?.replicas)
+      ? undefined
+      : 'the operator has not restarted'
+  })
+}

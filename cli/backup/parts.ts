@@ -1,0 +1,2 @@
+export const PARTS = ['volume', 'objects', 'keys'] as const
+export type BackupPart = (typeof PARTS)[number]

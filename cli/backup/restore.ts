@@ -1,0 +1,190 @@
+// `tributary restore`. It changes nothing until the whole backup is verified, and every step can be repeated. The hub
+// stays stopped until the accounts and objects are back, so it cannot release a round that no budget has counted.
+import { sanitize } from '#insights/sanitize.ts'
+import { type KubeObject, toKey } from '#operator/kube/types.ts'
+import { sumBy } from '#util/sum.ts'
+import { formatBytes } from '#util/text/bytes.ts'
+import { formatList } from '#util/text/shorten.ts'
+import { ClusterReader } from '../cluster/reader.ts'
+import { askOnTerminal } from '../init/question.ts'
+import { ignoreClosedPipe } from '../output/print.ts'
+import * as chart from './installation.ts'
+import { type KeyPlan, planKeys, replaceMisdirectedPods, restartKeyUsers, writeKeys } from './keys.ts'
+import * as objects from './objects.ts'
+import { decidePlacement, ensureClaim, type HubPlacement, locateHub } from './placement.ts'
+import { type BackupPart, PARTS } from './parts.ts'
+import { type Backup, openBackup } from './source.ts'
+import { replaceVolume } from './volume.ts'
+
+export interface RestoreFlags extends chart.BackupFlags {
+  only?: BackupPart[]
+  yes?: true
+}
+
+interface RestorePlan {
+  readonly backup: Backup
+  readonly parts: readonly BackupPart[]
+  readonly address: string
+  readonly placement: HubPlacement
+  readonly keys: KeyPlan
+  readonly objects: objects.ObjectPlan
+}
+
+const MAX_LISTED = 10
+
+const print = (line: string): boolean => process.stdout.write(`${sanitize(line)}\n`)
+const listNames = (items: readonly KubeObject[]): string =>
+  formatList(
+    items.map(({ metadata }) => toKey(metadata)),
+    MAX_LISTED,
+  )
+const stopsHub = ({ parts, keys }: RestorePlan): boolean =>
+  parts.includes('volume') || keys.restored.length > 0
+
+export async function runRestore(path: string, flags: RestoreFlags, now: () => number): Promise<void> {
+  ignoreClosedPipe()
+  await using files = new AsyncDisposableStack()
+  const backup = await openBackup(path, flags.only ?? PARTS, files)
+  print(
+    backup.description
+      ? `The backup of ${backup.description.createdAt} is intact.`
+      : 'The backup is readable. A directory has no checksums.',
+  )
+  using reader = new ClusterReader({ ...flags, requestTimeout: 60 })
+  const installation = await chart.findInstallation(reader.client, flags)
+  const plan = await planRestore(installation, backup, flags)
+  if (stopsHub(plan) && plan.placement.commands.length > 0) {
+    print("The hub's node is lost. Make sure that it is powered off, and run:")
+    for (const command of plan.placement.commands) print(`  ${command}`)
+    throw new Error('nothing was changed; move the hub with these commands, and repeat the restore')
+  }
+  for (const line of [...describeVolume(plan), ...describeKeys(plan), ...describeObjects(plan)]) print(line)
+  if (!flags.yes) await confirm(path)
+  const failures = await restore(installation, plan, now)
+  for (const [object, cause] of failures)
+    print(`Could not restore ${objects.describeObject(object)}: ${cause}`)
+  if (failures.size > 0)
+    throw new Error(`${failures.size} objects are missing; remove the cause, and repeat with --only objects`)
+  print('Restored. Check the result with: tributary status -A')
+}
+
+/** Ignores suffixes such as -rc.1. */
+export function isNewerRelease(release: string, installed: string): boolean {
+  const [first = '', second = ''] = [release, installed].map((version) => /\d+\.\d+\.\d+/.exec(version)?.[0])
+  return second !== '' && first.localeCompare(second, 'en', { numeric: true }) > 0
+}
+
+async function planRestore(
+  installation: chart.HubInstallation,
+  backup: Backup,
+  { only }: RestoreFlags,
+): Promise<RestorePlan> {
+  const parts = only ?? PARTS
+  const { release = '' } = backup.description ?? {}
+  if (isNewerRelease(release, installation.release))
+    throw new Error(
+      `the backup is from release ${release}, but ${installation.release} is installed; upgrade the chart first`,
+    )
+  if (parts.join() !== 'objects' && chart.findDataVolume(installation).emptyDir)
+    throw new Error(
+      'stopping the hub would erase its EmptyDir volume; change hub.persistence.type, or pass --only objects',
+    )
+  const location = await locateHub(installation)
+  return {
+    backup,
+    parts,
+    address: location.address,
+    placement: decidePlacement(location),
+    keys: await planKeys(installation, parts.includes('keys') ? backup.secrets : [], only?.join() === 'keys'),
+    objects: await objects.planObjects(installation.client, parts.includes('objects') ? backup.objects : []),
+  }
+}
+
+function describeVolume({ backup, placement: { abandonedHost } }: RestorePlan): string[] {
+  if (!backup.volume) return []
+  const size = formatBytes(sumBy(backup.volume.entries, (entry) => entry.size))
+  return [
+    `Volume: replace all of the hub's data (${size} in the backup). Campaigns that have advanced since then fail.`,
+    ...(abandonedHost ? [`Volume: delete the claim of the old volume on node ${abandonedHost}.`] : []),
+  ]
+}
+
+function describeKeys({ keys: { restored, newer } }: RestorePlan): string[] {
+  const lines = newer.map(
+    (name) => `Keys: keep ${name}, which was rotated after the backup; --only keys replaces it.`,
+  )
+  if (restored.length === 0) return lines
+  return [
+    ...lines,
+    `Keys: replace ${restored.map(({ metadata }) => metadata.name).join(', ')}, and restart all of Tributary's pods.`,
+    'Keys: if you have rotated them since the backup, this restores retired keys, so rotate them again.',
+  ]
+}
+
+function describeObjects({ parts, objects: { missing, existing, patches } }: RestorePlan): string[] {
+  if (!parts.includes('objects')) return []
+  const byKind = Map.groupBy(missing, ({ kind }) => kind)
+  return [
+    `Objects: create ${missing.length}, and keep ${existing} that exist.`,
+    ...[...byKind].map(([kind, items]) => `  ${kind}: ${listNames(items)}`),
+    ...patches.map(
+      ({ name, labels, annotations }) =>
+        `  Namespace ${name} gets back ${Object.keys({ ...labels, ...annotations }).join(', ')}.`,
+    ),
+    ...missing.flatMap((object) => {
+      const caveat = objects.findCaveat(object)
+      return caveat ? `  ${objects.describeObject(object)} ${caveat}.` : []
+    }),
+  ]
+}
+
+async function confirm(path: string): Promise<void> {
+  if (path === '-' || !process.stdin.isTTY)
+    throw new Error('nothing was changed; to restore this, pass --yes')
+  if (!/^y(es)?$/i.test((await askOnTerminal('Restore this? [y/N]')).trim()))
+    throw new Error('nothing was changed')
+}
+
+async function restore(
+  installation: chart.HubInstallation,
+  plan: RestorePlan,
+  now: () => number,
+): Promise<Map<KubeObject, string>> {
+  const { client } = installation
+  const { backup, parts, keys, placement } = plan
+  try {
+    const raised = parts.join() === 'keys' ? [] : await objects.raiseAccounts(client, backup.objects)
+    if (raised.length > 0) print(`Added the backup's spending to the PrivacyBudgets ${listNames(raised)}.`)
+    if (!stopsHub(plan)) return await objects.createObjects(client, plan.objects)
+    print('Stopping the hub. Agents keep serving.')
+    await chart.setHubStopped(installation, true)
+    for (const pod of [chart.HUB_POD, chart.BACKUP_POD, chart.RESTORE_POD])
+      await chart.removePod(installation, pod)
+    await writeKeys(installation, keys)
+    if (backup.volume) {
+      await ensureClaim(installation, placement)
+      await using volume = await chart.mountVolume(installation, chart.RESTORE_POD)
+      await replaceVolume(volume, backup.volume)
+    }
+    if (keys.restored.length > 0) await restartKeyUsers(installation, keys, now())
+    const failures = await objects.createObjects(client, plan.objects)
+    await startHub(installation, plan)
+    return failures
+  } catch (error) {
+    print('The restore is incomplete, and the hub may be stopped. Remove the cause, and repeat the command.')
+    throw error
+  }
+}
+
+async function startHub(
+  installation: chart.HubInstallation,
+  { address, placement }: RestorePlan,
+): Promise<void> {
+  print('Starting the hub.')
+  await chart.setHubStopped(installation, false)
+  const replaced = await replaceMisdirectedPods(installation, address)
+  if (replaced > 0) print(`Deleted ${replaced} pods that had the hub's old address.`)
+  if (placement.cordoned.length > 0)
+    print(`The hub starts after: kubectl uncordon ${placement.cordoned.join(' ')}`)
+  else await chart.waitForPod(installation, chart.HUB_POD)
+}
