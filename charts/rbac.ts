@@ -1,7 +1,7 @@
 // One least-privilege service account per component. Training pods have no role; only the hub accepts their token.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
-import { GROUP } from '#crds/common/names.ts'
+import { BACKUP_LEASE, GROUP } from '#crds/common/names.ts'
 import { KINDS } from '#crds/kinds.ts'
 import { API_GROUP, SUBRESOURCES } from '#federation/wire/subresources.ts'
 import { TWINS_CA_CONFIG_MAP, TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
@@ -93,6 +93,12 @@ const operatorRules: Rule[] = [
     resources: ['leases'],
     resourceNames: [lease],
     verbs: ['get', 'update'],
+  },
+  {
+    apiGroups: ['coordination.k8s.io'],
+    resources: ['leases'],
+    resourceNames: [BACKUP_LEASE],
+    verbs: ['get'],
   },
   {
     apiGroups: ['apps'],

@@ -25,6 +25,7 @@ import { loadKubeConfig } from './kube/kube-config.ts'
 import { LeaderElection } from './kube/lease.ts'
 import { createKubeMetrics } from './kube/metrics.ts'
 import { deployments } from './kube/resources.ts'
+import { registerBackupMetric } from './metrics/backup.ts'
 import { registerObjectMetrics } from './metrics/object-metrics.ts'
 import { listCaches, startCaches } from './runtime/caches.ts'
 import type { Caches, OperatorCaches } from './runtime/caches.ts'
@@ -181,7 +182,10 @@ async function runElection(
   })
   const settings = environment.TRIBUTARY_OBJECT_METRICS
   const source = { caches: watches.caches, isLeader: () => election.isLeader, now: () => clock.now() }
-  if (settings) registerObjectMetrics(registry, { ...source, settings })
+  if (settings) {
+    registerObjectMetrics(registry, { ...source, settings })
+    registerBackupMetric(registry, client, environment.POD_NAMESPACE)
+  }
   return {
     lost: lost.promise,
     stop: async () => {

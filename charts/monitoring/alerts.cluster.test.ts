@@ -189,6 +189,21 @@ const CASES: Record<AlertName, Case[]> = {
     },
     { name: 'is quiet 30 days before', series: { [EXPIRY]: `${30 * 86_400}+0x30` }, at: { 25: null } },
   ],
+  TributaryBackupOld: [
+    {
+      name: 'fires after two days, and resolves after a backup',
+      series: {
+        'tributary_backup_timestamp_seconds{job="tributary-operator"}': `${900 - 3 * 86_400}+0x20 1200+0x20`,
+      },
+      at: {
+        15: {
+          description: 'Cause: no backup has succeeded for 3d 0h 0m 0s. Run: kubectl tributary backup FILE',
+        },
+        25: null,
+      },
+    },
+    { name: 'is quiet if the command was never used', series: led({}), at: { 25: null } },
+  ],
   TributaryHubBusy: [
     {
       name: 'fires at 90 %, and resolves',

@@ -147,6 +147,15 @@ export const ALERTS = {
       'Cause: the certificate in the Secret {{ $labels.secret }}, or its CA, ' +
       '{{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.',
   },
+  TributaryBackupOld: {
+    severity: 'warning',
+    forSeconds: 600,
+    // A daily job may fail once.
+    expr: `time() - max(last_over_time(tributary_backup_timestamp_seconds{${OPERATOR}}[5m])) > 2 * 86400`,
+    summary: 'The last backup is more than two days old.',
+    description:
+      'Cause: no backup has succeeded for {{ $value | humanizeDuration }}. Run: kubectl tributary backup FILE',
+  },
   TributaryHubBusy: {
     severity: 'warning',
     forSeconds: 600,

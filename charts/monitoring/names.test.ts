@@ -15,6 +15,7 @@ import { registerTwinMetrics } from '#hub/twins/store/metrics.ts'
 import { createExpiryGauge } from '#operator/bootstrap/follow-trust.ts'
 import { Cache } from '#operator/kube/cache.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
+import { registerBackupMetric } from '#operator/metrics/backup.ts'
 import { registerObjectMetrics } from '#operator/metrics/object-metrics.ts'
 import { ObjectMetricsSettings } from '#operator/metrics/settings.ts'
 import { ALERT_NAMES, ALERTS } from './alerts.ts'
@@ -38,6 +39,7 @@ async function listRegisteredMetrics(): Promise<string[]> {
   }
   createKubeMetrics(registry)
   createExpiryGauge(registry)
+  registerBackupMetric(registry, {} as never, '')
   registerObjectMetrics(registry, {
     caches,
     settings: ObjectMetricsSettings.parse({}),

@@ -343,6 +343,14 @@ rules:
       - get
       - update
   - apiGroups:
+      - coordination.k8s.io
+    resourceNames:
+      - tributary-backup
+    resources:
+      - leases
+    verbs:
+      - get
+  - apiGroups:
       - apps
     resourceNames:
       - tributary-operator
