@@ -7,6 +7,8 @@ import { waitForCaches } from './runtime/caches.ts'
 import type { Caches } from './runtime/caches.ts'
 import type { CollectorPodSettings } from './device-profile/daemon-set.ts'
 import { deviceProfileReconciler } from './device-profile/reconciler.ts'
+import { Definitions } from './edge-model/definitions.ts'
+import { guardCampaigns, guardModels, guardProfiles, guardSites } from './hub-rejections.ts'
 import { edgeModelReconciler } from './edge-model/reconciler.ts'
 import type { AllowedTrainers } from './federated-round/allowed-trainers.ts'
 import type { Sources } from './federated-round/observe.ts'
@@ -128,12 +130,20 @@ export async function startControllers(
     reconciler: Reconciler<Seen, Status, Action>,
   ): RunningController =>
     startController(options, name, (key) => reconcile(reconciler, { client, events }, key))
+  const definitions = new Definitions()
   const campaigns = startReconciler(
     'federatedround',
-    federatedRoundReconciler(sources, { ...context, certifier: options.certifier }),
+    guardCampaigns(
+      federatedRoundReconciler(sources, { ...context, certifier: options.certifier }),
+      definitions,
+      caches.models,
+    ),
   )
-  const models = startReconciler('edgemodel', edgeModelReconciler(sources, context))
-  const profiles = startReconciler('deviceprofile', deviceProfileReconciler(sources, { client, collectors }))
+  const models = startReconciler('edgemodel', guardModels(edgeModelReconciler(sources, context), definitions))
+  const profiles = startReconciler(
+    'deviceprofile',
+    guardProfiles(deviceProfileReconciler(sources, { client, collectors })),
+  )
   const budgets = startReconciler('privacybudget', privacyBudgetReconciler(sources, { client }))
   const orphans = startController(options, 'orphans', (key) =>
     handleOrphan({ ...options, client, deleted, beforeDrop }, key),
@@ -141,7 +151,7 @@ export async function startControllers(
   const namespaces = startController(options, 'namespace', (name) =>
     releaseNamespace({ ...caches, client, log: options.log }, name),
   )
-  const sites = options.sites && startReconciler('site', siteReconciler(sources, options.sites))
+  const sites = options.sites && startReconciler('site', guardSites(siteReconciler(sources, options.sites)))
   const queues = {
     campaigns: campaigns.queue,
     models: models.queue,

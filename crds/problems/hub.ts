@@ -1,6 +1,7 @@
 // Advice for the reasons whose cause is the hub, whichever kind reports them.
 import { type Advice, critical, warning } from './advice.ts'
 import { HUB_LOG } from './commands.ts'
+import type { Row } from './row.ts'
 
 const SHOW_VOLUME = 'kubectl get persistentvolumeclaim -n {system} data-tributary-hub-0'
 const MAKE_ROOM =
@@ -49,3 +50,15 @@ export const HUB_ADVICE = {
     ),
   ),
 }
+
+/** A permanent error. It concerns one object, so it says nothing about the hub's health. */
+export const hubRejected = (conditions: Row['conditions']) => ({
+  conditions,
+  message: (cause: string) =>
+    `the hub rejects this object: ${cause}. Undo the last edit, or after a rollback apply the original manifest again`,
+  advice: critical(
+    'The hub works, but rejects this object, which therefore waits. Nodes keep serving.',
+    "Correct what the message names. An immutable field that a rollback dropped can be set again, and a rejected one can be removed. If the spec is right, read the hub's log.",
+    HUB_LOG,
+  ),
+})

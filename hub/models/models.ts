@@ -27,6 +27,7 @@ import { recordAdoptedSource } from '../recovery/imports.ts'
 import { Recovery } from '../recovery/recovery.ts'
 import { findServedAhead, restartRollout } from '../recovery/restore-versions.ts'
 import { type CheckedModelPlan, assertUnchanged } from '#federation/coordinator/plan/plan.ts'
+import { describeDataChange } from '#federation/coordinator/plan/data-change.ts'
 import { removeTree } from '#util/files/records.ts'
 import type { WallClock } from '#util/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
@@ -48,7 +49,7 @@ export interface ModelsContext extends ManifestsContext {
   readonly orphanGraceMs?: number | undefined
 }
 
-const IMMUTABLE_FIELDS = ['namespace', 'name', 'data'] as const
+const IMMUTABLE_FIELDS = ['namespace', 'name'] as const
 
 export class Models {
   readonly recovery: Recovery
@@ -264,6 +265,8 @@ export class Models {
   async #update(model: Model, planned: CheckedModelPlan): Promise<void> {
     const plan = withLastRolledOut(planned, model.plan)
     if (JSON.stringify(plan) === JSON.stringify(model.plan)) return
+    const change = describeDataChange(model.plan.data, plan.data)
+    if (change !== undefined) throw new RequestError('conflict', 'PlanImmutable', change)
     assertUnchanged(`model ${plan.uid}`, IMMUTABLE_FIELDS, model.plan, plan)
     const { servingNodes: before, threads } = model.plan
     await prepareForSource(model, plan)

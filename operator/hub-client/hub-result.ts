@@ -2,14 +2,27 @@
 import { getErrorMessage } from '#util/errors.ts'
 import { HubError } from './rpc.ts'
 
-export type HubResult<T> =
-  | { kind: 'known'; state: T }
-  | { kind: 'unreachable'; message: string; isUntrusted?: true }
+export type HubResult<T> = { kind: 'known'; state: T } | HubFailure
+
+interface HubFailure {
+  kind: 'unreachable'
+  message: string
+  isUntrusted?: true
+  /** The hub works, but answers with a permanent error. See rejections.ts. */
+  isRejection?: true
+}
+
+export const toRejection = (message: string): HubFailure => ({
+  kind: 'unreachable',
+  message,
+  isRejection: true,
+})
 
 export async function tryHubCall<T>(call: () => Promise<T>): Promise<HubResult<T>> {
   try {
     return { kind: 'known', state: await call() }
   } catch (error) {
+    if (error instanceof HubError && error.isPermanent) return toRejection(error.message)
     const isUntrusted = error instanceof HubError && error.isUntrusted
     return { kind: 'unreachable', message: getErrorMessage(error), ...(isUntrusted && { isUntrusted }) }
   }

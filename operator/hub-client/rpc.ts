@@ -129,10 +129,21 @@ const GRPC_TIMESTAMP = / \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g
 const OTHER_CERTIFICATE =
   'the hub and the operator have different certificates, because the Secret tributary-hub-tls was replaced: restore it and restart the operator, or restart the operator, the hub and the agents'
 
+/** With these codes the hub has understood a request and will reject it again. A full disk has its own reason. */
+const PERMANENT_CODES = [
+  Code.INVALID_ARGUMENT,
+  Code.FAILED_PRECONDITION,
+  Code.NOT_FOUND,
+  Code.OUT_OF_RANGE,
+  Code.PERMISSION_DENIED,
+  Code.UNAUTHENTICATED,
+]
+
 export class HubError extends Error {
   override readonly name = 'HubError'
   readonly code: Code
   readonly isUnreachable: boolean
+  readonly isPermanent: boolean
   /** The hub responds, but with a certificate that the operator does not trust. */
   readonly isUntrusted: boolean
 
@@ -153,5 +164,6 @@ export class HubError extends Error {
     this.isUntrusted = isUntrusted
     this.code = error.code
     this.isUnreachable = isUnreachable
+    this.isPermanent = PERMANENT_CODES.includes(error.code)
   }
 }

@@ -1,7 +1,7 @@
 // The reasons that describe an EdgeModel's source, and its state on the hub.
 import { critical, info, warning } from '../advice.ts'
 import { EDIT_MODEL, HUB_LOG, VERSIONS } from '../commands.ts'
-import { HUB_ADVICE } from '../hub.ts'
+import { HUB_ADVICE, hubRejected } from '../hub.ts'
 import type { Rows } from '../row.ts'
 
 const CHECK_SOURCE = 'Check spec.source.storageUri, its credentials, and that the hub can reach it.'
@@ -98,6 +98,7 @@ export const ADMISSION = {
     conditions: { Admitted: 'None', RolledOut: 'None', Published: 'None', Drifted: 'None' },
     advice: HUB_ADVICE.HubUnreachable,
   },
+  HubRejected: hubRejected({ Admitted: 'Warning', RolledOut: 'None', Published: 'None', Drifted: 'None' }),
   HubOutdated: {
     conditions: {
       Admitted: 'Warning',
