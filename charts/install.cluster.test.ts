@@ -198,6 +198,7 @@ describe('an installed chart', () => {
     ['operator', 'create secrets'],
     ['operator', 'patch configmaps/tributary-trust'],
     ['operator', 'update leases.coordination.k8s.io/tributary-operator'],
+    ['operator', 'get leases.coordination.k8s.io/tributary-backup'],
     ['operator', 'get deployments.apps/tributary-operator'],
   ])('allows the %s to %s only in the release namespace', async (component, action) => {
     expect(await isAllowed(component, action)).toBe(true)

@@ -3,15 +3,19 @@ import { GROUP, LABELS } from '#crds/common/names.ts'
 import { TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
 import { HUB_TLS_SECRET, SIGNING_SECRET } from '#operator/bootstrap/keyring.ts'
 import { CERTIFICATE_KEY_SECRET } from '#operator/bootstrap/trust.ts'
+import { isConflict } from '#operator/kube/errors.ts'
 import { pods, type Secret, secrets } from '#operator/kube/resources.ts'
+import { retryIf } from '#util/retry.ts'
 import { toSortedJson } from '#util/sorted-json.ts'
 import { type HubInstallation, OPERATOR, waitUntil, WORKLOADS } from './installation.ts'
-import { toManifest } from './objects.ts'
+import { MAX_CONFLICTS, toManifest } from './objects.ts'
 import { getHubAddress } from './placement.ts'
 
 const KEY_SECRETS = [SIGNING_SECRET, HUB_TLS_SECRET, CERTIFICATE_KEY_SECRET, TWINS_TLS_SECRET]
 /** On a restored Secret until its users have restarted, so that a repeated restore finishes that. */
 const PENDING_ANNOTATION = `${GROUP}/restart-pending`
+/** On a restored Secret: the UID of the original. A rotation keeps both the object and this annotation. */
+const ORIGIN_ANNOTATION = `${GROUP}/restored-from`
 
 export interface KeyPlan {
   readonly restored: readonly Secret[]
@@ -43,8 +47,6 @@ export async function planKeys(
   return plan
 }
 
-/** On a restored Secret: the UID of the original. A rotation keeps both the object and this annotation. */
-const ORIGIN_ANNOTATION = `${GROUP}/restored-from`
 const descendsFrom = ({ metadata }: Secret, uid = ''): boolean =>
   metadata.uid === uid || metadata.annotations?.[ORIGIN_ANNOTATION] === uid
 
@@ -54,11 +56,14 @@ export async function writeKeys(
 ): Promise<void> {
   for (const secret of restored) {
     const { name, uid = '' } = secret.metadata
-    const live = await client.get(secrets, { namespace, name })
-    const { metadata, ...rest } = live ?? toManifest(secret)
-    const annotations = { ...metadata.annotations, [PENDING_ANNOTATION]: 'true', [ORIGIN_ANNOTATION]: uid }
-    const written = { ...rest, metadata: { ...metadata, namespace, annotations }, data: secret.data }
-    await (live ? client.replace(secrets, written) : client.create(secrets, written))
+    // The operator of a new installation may be creating the same Secret.
+    await retryIf(isConflict, MAX_CONFLICTS, async () => {
+      const live = await client.get(secrets, { namespace, name })
+      const { metadata, ...rest } = live ?? toManifest(secret)
+      const annotations = { ...metadata.annotations, [PENDING_ANNOTATION]: 'true', [ORIGIN_ANNOTATION]: uid }
+      const written = { ...rest, metadata: { ...metadata, namespace, annotations }, data: secret.data }
+      await (live ? client.replace(secrets, written) : client.create(secrets, written))
+    })
   }
 }
 

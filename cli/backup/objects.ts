@@ -26,7 +26,7 @@ export const OBJECT_TYPES: ResourceType<KubeObject>[] = [
   ...OTHER_KINDS,
   federatedRounds,
 ]
-const MAX_CONFLICTS = 10
+export const MAX_CONFLICTS = 10
 /** Records can be large, and a response has a size limit. */
 const PAGE_SIZE = 50
 
