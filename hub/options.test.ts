@@ -22,6 +22,6 @@ describe('silently dropped connection', () => {
   })
 })
 
-it("expects a client's ping before it sends its own", () => {
+it("expects an agent's ping before it sends its own", () => {
   expect(PING_AFTER * DEFAULT_KEEPALIVE_MS).toBeGreaterThan(KEEPALIVE.timeMs)
 })

@@ -80,7 +80,7 @@ async function until(isDone: () => boolean): Promise<void> {
 }
 
 describe('pings', () => {
-  it('are not sent to a client that pings every 20 s', async () => {
+  it('are not sent to an agent that pings every 20 s', async () => {
     await start(14_000)
     await openStream(RECHECKED)
     for (let count = 0; count < 5; count++) {
@@ -90,11 +90,12 @@ describe('pings', () => {
     expect(seen.pings).toBe(0)
   })
 
-  it('keep a client connected that sends none', async () => {
+  it('leave any other client 14 s to respond, and keep it connected although it sends none', async () => {
     await start(14_000)
     await openStream(OTHER)
     for (let count = 1; count <= 3; count++) {
-      vi.advanceTimersByTime(21_000)
+      vi.advanceTimersByTime(14_000)
+      vi.advanceTimersByTime(13_999)
       await until(() => seen.pings === count)
       // The response to the ping reaches the server before this request does.
       await openStream(OTHER)
@@ -102,10 +103,10 @@ describe('pings', () => {
     expect(seen.connections).toBe(1)
   })
 
-  it('close a silent connection 28 s after its last ping', async () => {
+  it.each([RECHECKED, OTHER])('close a silent connection of %s 28 s after its last ping', async (path) => {
     await start(14_000)
-    await openStream(RECHECKED)
-    vi.advanceTimersByTime(20_000)
+    await openStream(path)
+    vi.advanceTimersByTime(10_000)
     await ping()
     link.silence()
     vi.advanceTimersByTime(28_000)

@@ -8,7 +8,10 @@ export const REAUTHENTICATION_MS = 30 * 60_000
 export const DRAIN_MS = 1_000
 /** Connections that opened together reach their maximum age up to this fraction earlier or later. */
 const AGE_SPREAD = 0.1
-/** In units of `keepaliveMs`. This exceeds the interval of the clients' own pings, so the server rarely sends one. */
+/**
+ * When to ping a silent agent, in units of `keepaliveMs`. This exceeds the interval of its own pings, so the server
+ * rarely sends one. Other clients may be busy training: they are pinged earlier, and have longer to respond.
+ */
 export const PING_AFTER = 1.5
 const CLOSE_AFTER = 2
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2
@@ -33,42 +36,49 @@ export function superviseSessions(grpc: GrpcServer, options: SessionOptions): vo
   if (!server) throw new Error('grpc-js has created no HTTP/2 server')
   const spread = createSpread()
   server.on('session', (session) => {
-    closeWhenSilent(session, options.keepaliveMs)
-    const ageMs = REAUTHENTICATION_MS * (1 + AGE_SPREAD * (2 * spread() - 1))
-    closeWhenOld(session, ageMs, options.recheckedPaths)
+    const isRechecked = trackStreams(session, options.recheckedPaths)
+    closeWhenSilent(session, options.keepaliveMs, isRechecked)
+    closeWhenOld(session, REAUTHENTICATION_MS * (1 + AGE_SPREAD * (2 * spread() - 1)), isRechecked)
   })
 }
 
-function closeWhenSilent(session: ServerHttp2Session, keepaliveMs: number): void {
-  let deadline: NodeJS.Timeout | undefined
-  const silence = setTimeout(() => {
+/** Returns a function that tells whether the session has streams, all of which are rechecked. */
+function trackStreams(session: ServerHttp2Session, recheckedPaths: ReadonlySet<string>): () => boolean {
+  const paths = new Map<ServerHttp2Stream, string>()
+  session.on('stream', (stream, headers) => {
+    paths.set(stream, headers[':path'] ?? '')
+    stream.once('close', () => paths.delete(stream))
+  })
+  // A client can keep its half of a stream open after the server has rejected the stream.
+  return () =>
+    paths.size > 0 &&
+    paths.entries().every(([stream, path]) => recheckedPaths.has(path) && !stream.writableEnded)
+}
+
+function closeWhenSilent(session: ServerHttp2Session, keepaliveMs: number, isRechecked: () => boolean): void {
+  let timer: NodeJS.Timeout | undefined
+  const ping = (timeoutMs: number): void => {
     if (session.destroyed) return
-    deadline = setTimeout(() => session.destroy(), (CLOSE_AFTER - PING_AFTER) * keepaliveMs).unref()
+    // If this process was stalled, the response may be waiting, so read the sockets once more.
+    const deadline = setTimeout(() => setImmediate(() => timer === deadline && session.destroy()), timeoutMs)
+    timer = deadline.unref()
     session.ping((error) => {
       if (!error) onHeard()
     })
-  }, PING_AFTER * keepaliveMs).unref()
-  const onHeard = (): void => {
-    clearTimeout(deadline)
-    silence.refresh()
   }
-  session.on('ping', onHeard)
-  session.once('close', () => {
-    clearTimeout(silence)
-    clearTimeout(deadline)
-  })
+  const onHeard = (): void => {
+    clearTimeout(timer)
+    const waitMs = (isRechecked() ? PING_AFTER : 1) * keepaliveMs
+    timer = setTimeout(ping, waitMs, CLOSE_AFTER * keepaliveMs - waitMs).unref()
+  }
+  onHeard()
+  session.on('ping', onHeard).once('stream', onHeard)
+  session.once('close', () => clearTimeout(timer))
 }
 
-function closeWhenOld(session: ServerHttp2Session, ageMs: number, recheckedPaths: ReadonlySet<string>): void {
-  const paths = new Map<ServerHttp2Stream, string>()
-  session.on('stream', (stream, headers) => {
-    paths.set(stream as ServerHttp2Stream, headers[':path'] ?? '')
-    stream.once('close', () => paths.delete(stream as ServerHttp2Stream))
-  })
+function closeWhenOld(session: ServerHttp2Session, ageMs: number, isRechecked: () => boolean): void {
   const timer = setInterval(() => {
-    // A client can keep its half of a stream open after the server has rejected the stream.
-    const isRechecked = [...paths].map(([stream, path]) => recheckedPaths.has(path) && !stream.writableEnded)
-    if (isRechecked.length > 0 && isRechecked.every(Boolean)) return
+    if (isRechecked()) return
     session.close()
     setTimeout(() => session.destroy(), DRAIN_MS).unref()
   }, ageMs).unref()
