@@ -240,7 +240,8 @@ export const PERFORMANCE: Page = {
         'and agents. All share two cores, so at most 300 agents connect or download at once. Times vary by 25 ' +
         '% or more. With 2,000 pods, clients logged hundreds of stalls and stream errors, but all updates ' +
         'arrived. ' +
-        'Rounds with 1,000 participants reuse running pods.',
+        'Rounds with 1,000 participants reuse running pods. The idle figure includes token reviews and ' +
+        'reconnections at their normal rates.',
     },
   },
 }

@@ -3,12 +3,13 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { NAMESPACE } from '#charts/testing/helm.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
+import { EDGE_TOKEN_SECONDS } from '#federation/wire/protocol.ts'
 import { tokenFromFile } from '#federation/wire/token.ts'
 import { createControlClient } from '#operator/hub-client/hub-client.ts'
 import { nodes } from '#operator/kube/resources.ts'
 import { edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
-import { diffSnapshots, residentMegabytes, takeSnapshot } from './cost.ts'
+import { diffSnapshots, fetchMetric, residentMegabytes, takeSnapshot } from './cost.ts'
 import type { Cost } from './cost.ts'
 import type { Testbed } from './testbed.ts'
 import { forEachIndex, nodeName } from './simulated/nodes.ts'
@@ -18,7 +19,15 @@ import { requestToken } from './simulated/tokens.ts'
 
 const TIMEOUT_MS = 600_000
 const MAX_STARTING = 200
+/** A stream ends when its token expires. The kubelet renews tokens daily, so the token may be a day old at the start. */
+const STREAM_LIFETIME_MS = (EDGE_TOKEN_SECONDS - 86_400) * 1000
 const ACCOUNT = { namespace: NAMESPACE, name: 'tributary-agent' }
+
+interface IdleCost extends Cost {
+  readonly reconnections: number
+  /** The hub's requests to the API server, which are token reviews. */
+  readonly reviews: number
+}
 
 export class Agents {
   readonly #testbed: Testbed
@@ -26,6 +35,7 @@ export class Agents {
   #megabytesBefore = 0
   readonly #served = new Set<string>()
   #nextEvent = 0
+  #reconnected = 0
 
   constructor(testbed: Testbed, count: number) {
     this.#testbed = testbed
@@ -65,8 +75,26 @@ export class Agents {
     return (grown * 1000) / this.#count
   }
 
-  async idle(seconds: number): Promise<Cost> {
-    return this.#measure(() => sleep(seconds * 1000))
+  /**
+   * Measures the hub at rest. It checks tokens at its normal rate from the start. No token expires in so short a time,
+   * so agents reconnect on request, at the rate of a fleet whose tokens are of all ages.
+   */
+  async idle(seconds: number): Promise<IdleCost> {
+    const { crowds, install } = this.#testbed
+    const countReviews = async () => fetchMetric(install.healthPorts.hub, 'tributary_kube_requests_total')
+    const reviewsBefore = await countReviews()
+    const firstEvent = crowds.events.length
+    const gapMs = STREAM_LIFETIME_MS / this.#count
+    const cost = await this.#measure(async () => {
+      const startMs = performance.now()
+      for (let dueMs = 0; dueMs < seconds * 1000; dueMs += gapMs) {
+        const node = nodeName(this.#reconnected++ % this.#count)
+        crowds.send(node, { kind: 'reconnect', node })
+        await sleep(Math.max(0, startMs + Math.min(dueMs + gapMs, seconds * 1000) - performance.now()))
+      }
+    })
+    const reconnections = crowds.events.slice(firstEvent).filter(({ kind }) => kind === 'desired').length
+    return { ...cost, reconnections, reviews: (await countReviews()) - reviewsBefore }
   }
 
   /** Publishes the given round of a campaign as the next version and waits for the rollout. */

@@ -20,6 +20,8 @@ const NODES = 10_000
 const PARTICIPANTS = 1_000
 const ROUNDS = 4
 const IDLE_SECONDS = 60
+/** An idle agent repeats its report at this interval, so any shorter time could miss some. */
+const REST_SECONDS = 120
 const CAMPAIGN = 'thousand'
 
 const ROUND: readonly Goal[] = [
@@ -37,7 +39,7 @@ const sampledRoundGoals = (nodes: string): Goal[] => [
   },
   { name: `operator CPU time per round, 100 of ${nodes} nodes, new pods`, goal: 5, unit: 's' },
 ]
-const IDLE: Goal = { name: 'hub CPU use, 10,000 idle agents', goal: 15, unit: '%' }
+const IDLE: Goal = { name: 'hub CPU use, 10,000 idle agents', goal: 12, unit: '%' }
 const VERSION: Goal = {
   name: 'hub CPU time for a gated rollout to 10,000 agents',
   goal: 60,
@@ -71,11 +73,9 @@ export async function measureGoals(): Promise<Row[]> {
     let idleShare = 0
     await steps.run([IDLE], async () => {
       await measureCleanup(lab)
-      await agents.start()
-      const cost = await agents.idle(IDLE_SECONDS)
-      const memory = `${agents.kilobytesPerAgent().toFixed(0)} kB of hub memory each`
-      idleShare = cost.cpu.hub / cost.seconds
-      return [{ value: 100 * idleShare, note: `${memory}; ${formatBriefCost(cost)}` }]
+      const idle = await measureRest(agents)
+      idleShare = idle.value / 100
+      return [idle]
     })
     await steps.run([VERSION], async () => {
       const cost = await agents.publish(CAMPAIGN, ROUNDS)
@@ -100,6 +100,27 @@ export async function measureGoals(): Promise<Row[]> {
     await steps.run([LOW_MEMORY], () => measureLowMemory(lab))
     return [planning, ...small.rows, ...steps.rows]
   })
+}
+
+export async function measureIdleGoal(): Promise<Row[]> {
+  return withFleet(NODES, async (lab) => {
+    const steps = new Steps(lab.install)
+    await steps.run([IDLE], async () => [await measureRest(new Agents(lab, NODES))])
+    return steps.rows
+  })
+}
+
+async function measureRest(agents: Agents): Promise<Measurements[number]> {
+  await agents.start()
+  // The connections of the agents' first downloads close during this time.
+  await sleep(IDLE_SECONDS * 1000)
+  const cost = await agents.idle(REST_SECONDS)
+  const memory = `${agents.kilobytesPerAgent().toFixed(0)} kB of hub memory each`
+  const events = `${cost.reviews} token reviews and ${cost.reconnections} reconnections`
+  return {
+    value: (100 * cost.cpu.hub) / cost.seconds,
+    note: `${memory}; ${events}; ${formatBriefCost(cost)}`,
+  }
 }
 
 async function withFleet<T>(nodes: number, work: (lab: Testbed) => Promise<T>): Promise<T> {

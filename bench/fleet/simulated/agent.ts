@@ -37,6 +37,8 @@ export class Agent {
   readonly #abort = new AbortController()
   #served: readonly ServedModel[] = []
   #failure = ''
+  #cancelStream: (() => void) | undefined
+  #isReconnecting = false
 
   constructor(options: AgentOptions) {
     this.#options = options
@@ -57,17 +59,30 @@ export class Agent {
       keepOpen: (stream) =>
         keepOpenThrottled({
           ...stream,
+          open: () => {
+            const opened = stream.open()
+            this.#cancelStream = () => opened.call.cancel()
+            return opened
+          },
           onMessage: (message) => {
             emit({ kind: 'desired', node, number: 0, detail: '' })
             stream.onMessage(message)
           },
           onRetry: (error, waitMs) => {
-            emit({ kind: 'error', node, number: 0, detail: `agent: ${error.message}` })
+            if (!this.#isReconnecting)
+              emit({ kind: 'error', node, number: 0, detail: `agent: ${error.message}` })
+            this.#isReconnecting = false
             stream.onRetry(error, waitMs)
           },
         }),
     })
     follower.run().catch(() => undefined)
+  }
+
+  /** Ends the stream and its connection, as the hub does when the stream's token has expired. */
+  reconnect(): void {
+    this.#isReconnecting = true
+    this.#cancelStream?.()
   }
 
   /** Makes the agent report a failure from now on. The failure message has the given length. */

@@ -14,12 +14,13 @@ export type WorkerCommand =
   | { readonly kind: 'place'; readonly place: WorkerConfig }
   | { readonly kind: 'participate'; readonly node: string; readonly campaign: string; readonly token: string }
   | { readonly kind: 'serve'; readonly node: string; readonly token: string }
+  | { readonly kind: 'reconnect'; readonly node: string }
   /** Makes all agents report a load failure with a message of this length. */
   | { readonly kind: 'fail'; readonly characters: number }
   | { readonly kind: 'end'; readonly node: string; readonly campaign: string }
 
 const participants = new Map<string, Participant>()
-const agents: Agent[] = []
+const agents = new Map<string, Agent>()
 let place: WorkerConfig | undefined
 
 process.on('message', (command: WorkerCommand) => {
@@ -40,10 +41,13 @@ function handleCommand(command: WorkerCommand): void {
       return
     }
     case 'serve':
-      agents.push(new Agent({ node: command.node, hub: endpoint(command.token), emit }))
+      agents.set(command.node, new Agent({ node: command.node, hub: endpoint(command.token), emit }))
+      return
+    case 'reconnect':
+      agents.get(command.node)?.reconnect()
       return
     case 'fail':
-      for (const agent of agents) agent.fail(command.characters)
+      for (const agent of agents.values()) agent.fail(command.characters)
       return
     case 'end': {
       const key = `${command.campaign} ${command.node}`
