@@ -49,6 +49,7 @@ export const DesiredState = z.object({
       deltas: z.array(z.object({ baseDigest: z.string(), blob: Blob.optional() })).optional(),
       upcoming: z.object({ blobs: z.array(Blob) }).optional(),
       threads: z.int().min(1).optional(),
+      createdUnixMs: z.number().optional(),
     }),
   ),
   failures: z.array(z.object({ digest: z.string(), reason: z.string(), message: z.string() })),

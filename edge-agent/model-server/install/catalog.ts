@@ -1,7 +1,7 @@
 // Tracks the served models and the reasons why desired versions are not loaded. Version switches are atomic.
 import type { KeyObject } from 'node:crypto'
 
-import { qualifiedName } from '#federation/model-name.ts'
+import { compareAge, qualifiedName } from '#federation/model-name.ts'
 import type { ServedDetails, ServedModel, Trust } from '#federation/wire/generated/tributary.ts'
 
 import { findSigner, keyId } from '#federation/artifact/dsse.ts'
@@ -13,6 +13,7 @@ import { InferenceStats } from '../monitoring/inference-stats.ts'
 import type { PredictionDrift } from '../monitoring/prediction-drift.ts'
 import type { PersonalOutcome } from '../personal/personal-models.ts'
 import type { ModelRuntime } from '../runtime/no-runtime.ts'
+import type { DatedModel } from '../store/creation-times.ts'
 import type { ModelRejectedError, RejectionReason } from '../store/rejections.ts'
 import { type ModelIdentity, type ModelName, modelKey, type TrustedKeys } from '../store/verify.ts'
 
@@ -52,7 +53,7 @@ export class Catalog {
   readonly #details = new Map<string, ReportDetails>()
   /** The paths that match a model. Cleared when the set of models changes. */
   readonly #matches = new Map<string, ModelName[]>()
-  #expected: readonly ModelName[] = []
+  #expected: readonly DatedModel[] = []
 
   constructor(drift?: Pick<PredictionDrift, 'getIndex'>, keys?: TrustedKeys) {
     this.#drift = drift
@@ -95,7 +96,7 @@ export class Catalog {
   }
 
   /** Registers models before they load, so that their names resolve and clients know to wait. */
-  expect(models: readonly ModelName[]): void {
+  expect(models: readonly DatedModel[]): void {
     this.#expected = models
     this.#matches.clear()
   }
@@ -152,7 +153,7 @@ export class Catalog {
     return entry?.serving
   }
 
-  /** @param path `<namespace>.<name>`, or `<name>` if it is unique across namespaces */
+  /** @param path `<namespace>.<name>`, or `<name>` for the oldest model with that name */
   find(path: string): Lookup {
     const matches = this.#matches.get(path) ?? this.#matching(path)
     const [model] = matches
@@ -180,7 +181,9 @@ export class Catalog {
     const exact = known.filter((model) => qualifiedName(model) === path)
     if (exact.length > 0) return exact
     const named = known.filter(({ name }) => name === path)
-    return path.includes('.') ? named.filter(({ namespace }) => path.startsWith(`${namespace}.`)) : named
+    if (path.includes('.')) return named.filter(({ namespace }) => path.startsWith(`${namespace}.`))
+    const oldest = findOldest(this.#expected.filter(({ name }) => name === path))
+    return oldest ? [oldest] : named
   }
 
   report(): ServedModel[] {
@@ -216,6 +219,12 @@ const cacheSigner = memoizeLast<KeyObject | undefined>()
 /** Every report needs the signer, which changes only with the keys. */
 function getSigner(envelope: Uint8Array, keys: readonly KeyObject[]): KeyObject | undefined {
   return cacheSigner(envelope, [...keys], () => findSigner(envelope, keys))
+}
+
+/** Undefined unless every age is known: a guess could send one team's requests to another team's model. */
+function findOldest(models: readonly DatedModel[]): DatedModel | undefined {
+  if (models.some(({ createdUnixMs }) => createdUnixMs === undefined)) return undefined
+  return models.toSorted(compareAge)[0]
 }
 
 function formatNameHint(path: string): string {

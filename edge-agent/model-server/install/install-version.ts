@@ -14,6 +14,7 @@ import { applyRolloutRules } from './rollout-rules.ts'
 import type { ActiveModel } from './catalog.ts'
 import { type LoadingContext, loadModel, smokeTestIfInterrupted, mapLoadErrors } from './load.ts'
 import { type ModelStore, versionName } from '../store/store.ts'
+import type { DatedModel } from '../store/creation-times.ts'
 import type { LocalOverride } from '../store/local-override.ts'
 import { type OfferedDelta, buildFromDelta } from './delta-update.ts'
 import { ModelRejectedError } from '../store/rejections.ts'
@@ -28,7 +29,7 @@ import {
   checkWeights,
 } from '../store/verify.ts'
 
-export interface InstallTarget extends ModelIdentity {
+export interface InstallTarget extends ModelIdentity, DatedModel {
   readonly manifest: BlobReference
   /** An edge controller that also has the blobs. */
   readonly mirror?: Parent | undefined

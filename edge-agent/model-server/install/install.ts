@@ -7,6 +7,7 @@ import {
   installVersion,
   findInstalledManifest,
 } from './install-version.ts'
+import { saveCreationTimes } from '../store/creation-times.ts'
 import { readOverride } from '../store/local-override.ts'
 import { toRejection } from '../store/rejections.ts'
 import { prefetchUpcoming } from './prefetch.ts'
@@ -22,6 +23,7 @@ export async function installModels(
 ): Promise<boolean> {
   const { catalog, store } = context
   catalog.expect(desired)
+  await saveCreationTimes(store, desired)
   for (const model of [...catalog.names(), ...(await store.models())]) {
     if (desired.some(({ namespace, name }) => namespace === model.namespace && name === model.name)) continue
     await remove(context, model)

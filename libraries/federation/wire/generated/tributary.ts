@@ -1202,7 +1202,11 @@ export interface DesiredModel {
     | UpcomingVersion
     | undefined;
   /** see ModelPlan; older agents and fetchers ignore it */
-  threads?: number | undefined;
+  threads?:
+    | number
+    | undefined;
+  /** see ModelState; of the models with one name, the oldest gets the short name */
+  createdUnixMs?: number | undefined;
 }
 
 /** A version not yet rolled out to this node. The agent prefetches it only while the edge controller is available. */
@@ -1854,7 +1858,11 @@ export interface ModelPlan {
     | undefined;
   /** absent: all versions are kept */
   revisionHistoryLimit?: number | undefined;
-  quantization?: QuantizationPlan | undefined;
+  quantization?:
+    | QuantizationPlan
+    | undefined;
+  /** the EdgeModel's creationTimestamp */
+  createdUnixMs?: number | undefined;
 }
 
 /** spec.quantization of an EdgeModel. */
@@ -1949,7 +1957,11 @@ export interface ModelState {
     | boolean
     | undefined;
   /** absent from hubs of 0.3.0 and older, which ignore `holds` in ModelPlan.data */
-  supportsOutputKinds?: boolean | undefined;
+  supportsOutputKinds?:
+    | boolean
+    | undefined;
+  /** ModelPlan's, or that of an adopted EdgeModel; absent from hubs of 0.4.0 and older */
+  createdUnixMs?: number | undefined;
 }
 
 export const ModelState_Phase = {
@@ -12047,6 +12059,7 @@ function createBaseDesiredModel(): DesiredModel {
     deltas: [],
     upcoming: undefined,
     threads: undefined,
+    createdUnixMs: undefined,
   };
 }
 
@@ -12078,6 +12091,9 @@ export const DesiredModel: MessageFns<DesiredModel> = {
     }
     if (message.threads !== undefined) {
       writer.uint32(72).uint32(message.threads);
+    }
+    if (message.createdUnixMs !== undefined) {
+      writer.uint32(80).int64(message.createdUnixMs);
     }
     return writer;
   },
@@ -12167,6 +12183,14 @@ export const DesiredModel: MessageFns<DesiredModel> = {
             message.threads = reader.uint32();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.createdUnixMs = longToNumber(reader.int64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12201,6 +12225,7 @@ export const DesiredModel: MessageFns<DesiredModel> = {
       ? UpcomingVersion.fromPartial(object.upcoming)
       : undefined;
     message.threads = object.threads ?? undefined;
+    message.createdUnixMs = object.createdUnixMs ?? undefined;
     return message;
   },
 };
@@ -17474,6 +17499,7 @@ function createBaseModelPlan(): ModelPlan {
     promotion: undefined,
     revisionHistoryLimit: undefined,
     quantization: undefined,
+    createdUnixMs: undefined,
   };
 }
 
@@ -17526,6 +17552,9 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.quantization !== undefined) {
       QuantizationPlan.encode(message.quantization, writer.uint32(130).fork()).join();
+    }
+    if (message.createdUnixMs !== undefined) {
+      writer.uint32(136).int64(message.createdUnixMs);
     }
     return writer;
   },
@@ -17671,6 +17700,14 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.quantization = QuantizationPlan.decode(reader, reader.uint32());
             continue;
           }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.createdUnixMs = longToNumber(reader.int64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -17712,6 +17749,7 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     message.quantization = (object.quantization !== undefined && object.quantization !== null)
       ? QuantizationPlan.fromPartial(object.quantization)
       : undefined;
+    message.createdUnixMs = object.createdUnixMs ?? undefined;
     return message;
   },
 };
@@ -18098,6 +18136,7 @@ function createBaseModelState(): ModelState {
     retention: undefined,
     supportsNamedInputs: undefined,
     supportsOutputKinds: undefined,
+    createdUnixMs: undefined,
   };
 }
 
@@ -18159,6 +18198,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.supportsOutputKinds !== undefined) {
       writer.uint32(160).bool(message.supportsOutputKinds);
+    }
+    if (message.createdUnixMs !== undefined) {
+      writer.uint32(168).int64(message.createdUnixMs);
     }
     return writer;
   },
@@ -18328,6 +18370,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.supportsOutputKinds = reader.bool();
             continue;
           }
+          case 21: {
+            if (tag !== 168) {
+              break;
+            }
+
+            message.createdUnixMs = longToNumber(reader.int64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18374,6 +18424,7 @@ export const ModelState: MessageFns<ModelState> = {
       : undefined;
     message.supportsNamedInputs = object.supportsNamedInputs ?? undefined;
     message.supportsOutputKinds = object.supportsOutputKinds ?? undefined;
+    message.createdUnixMs = object.createdUnixMs ?? undefined;
     return message;
   },
 };
