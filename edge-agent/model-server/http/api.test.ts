@@ -58,6 +58,7 @@ beforeAll(async () => {
     metrics,
     softwareVersion: '1.2.3',
     started: () => started,
+    isPodReady: () => started,
     maximumBodyBytes: LIMIT,
   }
   app = createInferenceApi(options)
@@ -157,6 +158,7 @@ describe('health and metadata', () => {
       new ModelRejectedError('ManifestUntrusted', 'no signature verifies'),
     )
     expect((await get('/v2/health/ready')).status).toBe(503)
+    expect((await get('/v2/health/ready?scope=pod')).status).toBe(200)
     expect(await get('/v2/models/parking')).toEqual({
       status: 404,
       body: { error: 'model parking has no version loaded: ManifestUntrusted: no signature verifies' },

@@ -34,6 +34,8 @@ export interface OpenInferenceOptions {
   readonly softwareVersion: string
   /** True once every model on disk has been loaded or rejected. */
   readonly started: () => boolean
+  /** The answer to the pod's readiness probe. Default: the protocol's readiness. */
+  readonly isPodReady?: () => boolean
   readonly maximumBodyBytes: number
   readonly budget?: RequestBudget
   /** If absent, models take no files. */
@@ -55,12 +57,17 @@ export function createInferenceApi(options: OpenInferenceOptions): Hono {
   const { catalog, softwareVersion, started, budget = new RequestBudget(memoryLimit()) } = options
   const context = { ...options, budget, cache: new PredictionCache() }
   const app = new Hono()
-  const ready = () => started() && catalog.isReady
+  const isServerReady = () => started() && catalog.isReady
+  const { isPodReady = isServerReady } = options
   const get = (path: string, handler: Handler) =>
     app.get(path, handler).all(path, methodNotAllowed('GET, HEAD'))
   const extensions = ['binary_tensor_data']
   get('/v2/health/live', (c) => c.json({ live: true }))
-  get('/v2/health/ready', (c) => c.json({ ready: ready() }, ready() ? 200 : 503))
+  get('/v2/health/ready', (c) => {
+    // A parameter and not a route, so that the chart's probe also works with an older image, which ignores it.
+    const ready = c.req.query('scope') === 'pod' ? isPodReady() : isServerReady()
+    return c.json({ ready }, ready ? 200 : 503)
+  })
   // All routes below require a token.
   if (options.tokens)
     app.use(async (c, next) => {
