@@ -30,6 +30,10 @@ const fromTrustConfigMap = (name: string, key: string): k8s.EnvVar => ({
   valueFrom: { configMapKeyRef: { name: CREATED_BY_OPERATOR.trust, key } },
 })
 
+const SURGES = '.Values.agent.surge'
+/** On the host network, a declared port is a host port, and the scheduler would keep a second agent off the node. */
+export const HAS_UNDECLARED_PORT = `and ${SURGES} .Values.agent.hostNetwork`
+
 const daemonSetFields = {
   '/spec/template/spec/hostNetwork': onlyIf('.Values.agent.hostNetwork', true),
   '/spec/updateStrategy': blockFrom('tributary.agentUpdateStrategy'),
@@ -54,13 +58,35 @@ const serving: k8s.Container = {
     // A variable and not a flag, because older images reject unknown flags.
     variable('TRIBUTARY_SIGNING_PUBLIC_KEY_FILE', `${TRUST_DIR}/signing.pub`),
   ],
-  // With hostNetwork, the API server defaults hostPort to containerPort.
-  ports: [{ name: 'predict', containerPort: 8000 }],
-  livenessProbe: probe('/v2/health/live', 'predict'),
-  // Services and the next nodes of a rolling update wait for this probe.
-  readinessProbe: { ...probe('/v2/health/ready', 'predict'), periodSeconds: 2, failureThreshold: 30 },
   volumeMounts: [storeMount, { name: 'trust', mountPath: TRUST_DIR, readOnly: true }],
 }
+
+function probeAgent(path: string): object {
+  const port = action(`ternary .Values.agent.port "predict" ${SURGES}`)
+  return { ...probe(path, 'predict'), httpGet: { path, port, scheme: onlyIf(HAS_TLS, 'HTTPS') } }
+}
+
+/** Services and the next nodes of a rolling update wait for the readiness probe, or else for the startup probe. */
+const servingFields = {
+  '/spec/template/spec/containers/0/ports': onlyIf(`not (${HAS_UNDECLARED_PORT})`, [
+    { name: 'predict', containerPort: plain('agent.port') },
+  ]),
+  '/spec/template/spec/containers/0/livenessProbe': probeAgent('/v2/health/live'),
+  '/spec/template/spec/containers/0/readinessProbe': onlyIf(`not ${SURGES}`, {
+    ...probeAgent('/v2/health/ready?scope=pod'),
+    periodSeconds: 2,
+    failureThreshold: 30,
+  }),
+  // The old agent would answer an HTTP probe. An agent that is not ready may serve other models, so it is never killed.
+  '/spec/template/spec/containers/0/startupProbe': onlyIf(SURGES, {
+    exec: { command: ['/usr/local/bin/node', '/app/main.mjs', 'await-ready'] },
+    periodSeconds: 2,
+    timeoutSeconds: 90,
+    failureThreshold: 1_000_000,
+  }),
+}
+
+const surge = onlyIf(SURGES, variable('TRIBUTARY_SURGE', action('include "tributary.agentSurge" . | quote')))
 
 const tfliteDownloads = onlyIf(
   '.Values.agent.tfliteDownloads',
@@ -90,6 +116,8 @@ export class AgentChart extends TemplateChart {
     this.fill(server, {
       ...daemonSetFields,
       ...podValues('agent'),
+      ...servingFields,
+      '/spec/updateStrategy': blockFrom('tributary.servingUpdateStrategy'),
       '/spec/template/spec/runtimeClassName': onlyIf(
         '.Values.agent.runtimeClassName',
         text('agent.runtimeClassName'),
@@ -98,11 +126,11 @@ export class AgentChart extends TemplateChart {
         '.Values.agent.gpu',
         variable('TRIBUTARY_GPU', 'true'),
       ),
-      '/spec/template/spec/containers/0/ports/0/containerPort': plain('agent.port'),
-      '/spec/template/spec/containers/0/livenessProbe/httpGet/scheme': onlyIf(HAS_TLS, 'HTTPS'),
-      '/spec/template/spec/containers/0/readinessProbe/httpGet/scheme': onlyIf(HAS_TLS, 'HTTPS'),
     })
-    this.append(server, { ...agentProtection, '/spec/template/spec/containers/0/env': [tfliteDownloads] })
+    this.append(server, {
+      ...agentProtection,
+      '/spec/template/spec/containers/0/env': [tfliteDownloads, surge],
+    })
     const fetcher = this.addDaemonSet('agent-fetcher', fetching, [tokenVolume])
     this.fill(fetcher, {
       ...daemonSetFields,

@@ -129,6 +129,12 @@ const Agent = z
       .union([z.int().min(1), z.string().regex(/^[1-9][0-9]*%$/)])
       .default('50%')
       .describe('Maximum unavailable agents during a RollingUpdate, including unreachable nodes.'),
+    surge: z
+      .boolean()
+      .default(false)
+      .describe(
+        'If true, a RollingUpdate starts the new agent beside the old one, so that no request is lost. `maxUnavailable` then limits the nodes with two agents, and a node needs the memory for both.',
+      ),
     ...pod({
       ...edge,
       resources: { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '512Mi' } },

@@ -63,6 +63,7 @@ export interface Actions {
   readonly preflight: (flags: TrainFlags) => Promise<void>
   readonly prepare: (flags: PrepareFlags) => Promise<void>
   readonly serve: (flags: ServeFlags) => Promise<void>
+  readonly awaitReady: () => Promise<void>
   readonly fetch: (flags: FetchFlags) => Promise<void>
   readonly agent: (flags: ServeFlags & FetchFlags) => Promise<void>
   readonly aggregate: (flags: AggregateFlags) => Promise<void>
@@ -173,7 +174,7 @@ function addCampaignCommands(edge: Command, { train, preflight, prepare, aggrega
     .action(aggregate)
 }
 
-function addAgentCommands(edge: Command, { serve, fetch, agent }: Actions): void {
+function addAgentCommands(edge: Command, { serve, awaitReady, fetch, agent }: Actions): void {
   edge
     .command('serve')
     .description('serve the models in the state directory, including those that `fetch` downloads')
@@ -183,6 +184,10 @@ function addAgentCommands(edge: Command, { serve, fetch, agent }: Actions): void
     .option(...TLS_FOLDER)
     .option(...TOKENS_FOLDER)
     .action(serve)
+  edge
+    .command('await-ready')
+    .description("wait until this pod's `serve` is ready; the startup probe with the chart's agent.surge")
+    .action(awaitReady)
   edge
     .command('fetch')
     .description('download models from the hub for `serve`, and report the loaded versions to the hub')

@@ -17,6 +17,8 @@ const EXIT_SETTINGS = 2
 const EXIT_STOPPED = 143
 /** Grace period for running work after a signal. */
 const GRACE_MS = 2_000
+/** With `agent.surge`, an agent drains for up to 25 s. Its pod's grace period is 30 s. */
+export const SURGE_GRACE_MS = 28_000
 /** Kubernetes' default terminationMessagePath. */
 export const TERMINATION_LOG = '/dev/termination-log'
 const MAX_MESSAGE_LENGTH = 1024
@@ -32,14 +34,18 @@ class ParentExitedError extends Error {
 /** Runs the command and exits the process: with status 0 if the command completes, nonzero otherwise. */
 export async function runAndExit(
   command: (shutdown: AbortController) => Promise<unknown>,
-  { log, terminationLog }: { log: Logger; terminationLog: string },
+  {
+    log,
+    terminationLog,
+    graceMs = GRACE_MS,
+  }: { log: Logger; terminationLog: string; graceMs?: number | undefined },
 ): Promise<never> {
   const shutdown = new AbortController()
   const { signal } = shutdown
   watchShutdownTriggers(shutdown)
   try {
     checkTerminationLog(terminationLog)
-    const outcome = await Promise.race([command(shutdown), rejectAfterGracePeriod(signal)])
+    const outcome = await Promise.race([command(shutdown), rejectAfterGracePeriod(signal, graceMs)])
     log.info({ outcome }, 'finished')
     process.exit(0)
   } catch (error) {
@@ -75,9 +81,9 @@ function watchShutdownTriggers(shutdown: AbortController): void {
   else end()
 }
 
-async function rejectAfterGracePeriod(signal: AbortSignal): Promise<never> {
+async function rejectAfterGracePeriod(signal: AbortSignal, graceMs: number): Promise<never> {
   if (!signal.aborted) await once(signal, 'abort')
-  await delay(GRACE_MS)
+  await delay(graceMs)
   throw signal.reason
 }
 

@@ -1,4 +1,5 @@
 // The templates of the PodMonitors, the PrometheusRule and the dashboards' ConfigMaps.
+import { HAS_UNDECLARED_PORT } from '../agent.ts'
 import { HAS_TLS } from '../agent-protection.ts'
 import { type Component, labels, metadata, resourceName, selectorLabels } from '../common.ts'
 import { action, block, fields, onlyIf, renderTemplate } from '../helm.ts'
@@ -38,8 +39,24 @@ const KEEP_OBJECT_NAMESPACE = [
   { action: 'labeldrop', regex: 'exported_namespace' },
 ]
 
+const addAgentPort = (regex: string, host: string) => ({
+  action: 'replace',
+  sourceLabels: ['__meta_kubernetes_pod_ip'],
+  regex,
+  targetLabel: '__address__',
+  replacement: action(`printf "${host}:%d" (int .Values.agent.port) | quote`),
+})
+
+/** Prometheus finds a container without declared ports under its pod's address. The last rule is for IPv6. */
+const FIND_UNDECLARED_PORT = [
+  { action: 'keep', sourceLabels: ['__meta_kubernetes_pod_container_name'], regex: 'agent' },
+  addAgentPort('([^:]+)', '$1'),
+  addAgentPort('(.*:.*)', '[$1]'),
+].map((rule) => onlyIf(HAS_UNDECLARED_PORT, rule))
+
 function podMonitor(component: Component, endpoint: object): string {
   const relabelings = [
+    ...(component === 'agent' ? FIND_UNDECLARED_PORT : []),
     { action: 'replace', targetLabel: 'job', replacement: JOBS[component] },
     // By default the instance is the pod's address, which on the host network is that of its node.
     { action: 'replace', sourceLabels: ['__meta_kubernetes_pod_name'], targetLabel: 'instance' },
@@ -123,7 +140,7 @@ const when = (condition: string, ...documents: string[]): string =>
 
 export function monitoringTemplate(): string {
   const agentEndpoint = {
-    port: 'predict',
+    port: onlyIf(`not (${HAS_UNDECLARED_PORT})`, 'predict'),
     scheme: onlyIf(HAS_TLS, 'https'),
     tlsConfig: block('monitoring.podMonitors.agentTlsConfig'),
   }

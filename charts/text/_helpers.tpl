@@ -96,6 +96,24 @@ rollingUpdate:
 {{- end }}
 {{- end -}}
 
+{{/* Only the serving pods surge, because a node must have one fetcher. A DaemonSet cannot have both limits. */}}
+{{- define "tributary.servingUpdateStrategy" -}}
+{{- $strategy := include "tributary.agentUpdateStrategy" . | fromYaml -}}
+{{- if and .Values.agent.surge $strategy.rollingUpdate -}}
+{{- $_ := set $strategy "rollingUpdate" (dict "maxSurge" $strategy.rollingUpdate.maxUnavailable "maxUnavailable" 0) -}}
+{{- end -}}
+{{- toYaml $strategy -}}
+{{- end -}}
+
+{{/* An older agent lacks the command of the startup probe, so it would never become ready. */}}
+{{- define "tributary.agentSurge" -}}
+{{- $image := .Values.image.edgeAgent -}}
+{{- if and (not $image.digest) (regexMatch "^v?0[.][1-4][.]" (toString $image.tag)) -}}
+{{- fail (printf "agent.surge is true, but image.edgeAgent.tag is %s: use 0.5.0 or newer, or turn agent.surge off" $image.tag) -}}
+{{- end -}}
+true
+{{- end -}}
+
 {{/* Role labels must match by key: some platforms set the value "", others "true". A nodeSelector compares values, so
 role labels with an empty value in agent.nodeSelector become Exists requirements in the affinity. */}}
 {{- define "tributary.agentRoles" -}}

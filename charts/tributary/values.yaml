@@ -258,6 +258,9 @@ agent:
   updateStrategy: RollingUpdate
   # Maximum unavailable agents during a RollingUpdate, including unreachable nodes.
   maxUnavailable: 50%
+  # If true, a RollingUpdate starts the new agent beside the old one, so that no request is lost.
+  # `maxUnavailable` then limits the nodes with two agents, and a node needs the memory for both.
+  surge: false
   # Compute resources of the container.
   resources:
     # Guaranteed resources, such as cpu: 500m, memory: 256Mi.

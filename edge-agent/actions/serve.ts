@@ -11,7 +11,8 @@ import { readHost, readNumber } from './flags.ts'
 
 export async function serve(flags: ServeFlags, context: Context): Promise<never> {
   const options = await readServerOptions(flags, context)
-  return await runServer(options)
+  const surge = readSettings(ServingSettings, context.environment).TRIBUTARY_SURGE === 'true'
+  return await runServer({ ...options, surge })
 }
 
 export async function readServerOptions(

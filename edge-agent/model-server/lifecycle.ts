@@ -15,6 +15,11 @@ import { PredictionDrift } from './monitoring/prediction-drift.ts'
 import { BearerTokens } from './http/bearer-tokens.ts'
 import { Catalog } from './install/catalog.ts'
 import { CrashLoopGuard } from './install/crash-loop-guard.ts'
+import { Predecessor } from './handover/predecessor.ts'
+import { createReadySignal } from './handover/ready-signal.ts'
+import { HandoverOffer } from './handover/successor.ts'
+import { PodReadiness } from './install/readiness.ts'
+import { listDatedModels } from './store/creation-times.ts'
 import { HubSilence } from './monitoring/hub-silence.ts'
 import { rollBackFailingCanaries } from './install/local-rollback.ts'
 import { refreshPersonalModels, tidyPersonalParameters } from './install/personal-refresh.ts'
@@ -28,9 +33,14 @@ import { ModelStore } from './store/store.ts'
 import type { ModelName, TrustedKeys } from './store/verify.ts'
 import { TfliteFiles } from './store/tflite-files.ts'
 import { createInferenceApi } from './http/api.ts'
-import { openPort, type Port } from './http/listener.ts'
+import { createPort, type Port } from './http/listener.ts'
 import { RequestBudget } from './http/request-budget.ts'
-import { restoreModels, reloadDeadModels } from './install/restore.ts'
+import {
+  listCurrentVersions,
+  restoreModels,
+  reloadChangedModels,
+  reloadDeadModels,
+} from './install/restore.ts'
 import { type CompletedInference, ShadowRunner } from './monitoring/shadow-runner.ts'
 import type { ServerContext } from './install/shadow-models.ts'
 import { ShadowTrials } from './install/shadow-trials.ts'
@@ -41,6 +51,8 @@ export interface ServerOptions {
   readonly pod?: string | undefined
   /** Whether to use a GPU if a working one is available. */
   readonly gpu?: boolean
+  /** Whether this agent starts beside the running one and takes over its port, and later hands it over itself. */
+  readonly surge?: boolean
   readonly stateFolder: string
   /** Address to listen on; defaults to all interfaces. */
   readonly host?: string | undefined
@@ -69,6 +81,7 @@ const MAX_BODY_BYTES = 16 * 1024 * 1024
 const RELOAD_INTERVAL_MS = 10_000
 const CANARY_INTERVAL_MS = 2_000
 const HANDOVER_INTERVAL_MS = 2_000
+const READINESS_INTERVAL_MS = 2_000
 /** Secrets are polled, because the kubelet updates a mounted Secret by swapping symlinks. */
 const SECRETS_INTERVAL_MS = 2_000
 /** Retry failed restores. The cause may be temporary, such as low memory while a node's pods all start. */
@@ -81,6 +94,8 @@ interface ProcessContext extends ServerContext {
   readonly budget: RequestBudget
   readonly decoder: MediaDecoder
   readonly personal: PersonalModels
+  readonly readiness: PodReadiness
+  readonly signalReady: () => Promise<void>
 }
 
 /** Restores the installed models and serves until `work` ends. Rejects if the port or directory is unusable. */
@@ -89,13 +104,15 @@ export async function withServer<Outcome>(
   work: (context: ServerContext) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { stateFolder, log, signal } = options
+  const predecessor = options.surge ? await Predecessor.find(options) : undefined
   // Only an out-of-memory kill is blamed on the model being loaded; an ordinary restart is not.
   const journal = await CrashJournal.open(join(stateFolder, 'journal'), Date.now, memoryKills)
   const drift = new PredictionDrift({ file: join(stateFolder, 'answer-drift.json') })
   await drift.load(log)
-  await resetProfileDir(options)
-  const context = createContext(options, journal, drift)
-  const { catalog, store } = context
+  await prepareProfileDir(options, { isShared: predecessor !== undefined })
+  const replaced = new AbortController()
+  const context = { ...createContext(options, journal, drift), replaced: replaced.signal }
+  const { catalog, store, passes } = context
   // A graceful shutdown must not count as a crash of the models that are loaded or loading.
   const close = async () => {
     context.crashGuard.close()
@@ -108,31 +125,70 @@ export async function withServer<Outcome>(
   signal.addEventListener('abort', onAbort, { once: true })
   // Keep the drift counts of installed models that failed to load, because they may load later.
   const saveDrift = async () => await drift.save(await store.models())
-  const tasks = [
-    ...createModelTasks(context, options),
-    createPeriodicTask(saveDrift, SAVE_DRIFT_INTERVAL_MS, options),
-  ]
-  let started = false
-  catalog.expect(await store.models())
-  if (options.required) catalog.require(options.required)
-  const port = await listen(options, context, () => started)
-  try {
-    await restoreModels(context)
-    started = true
-    for (const task of tasks) task.start()
-    return await work(context)
-  } finally {
-    signal.removeEventListener('abort', onAbort)
-    await close()
-    for (const task of tasks) task.stop()
-    await port.close(options.drainMs)
+  const save = async () =>
     await saveDrift().catch((error: unknown) =>
       log.warn({ error: String(error) }, 'failed to persist drift counts'),
     )
+  const tasks = [
+    ...createModelTasks(context, options),
+    createPeriodicTask(save, SAVE_DRIFT_INTERVAL_MS, options),
+  ]
+  const retire = async () => {
+    replaced.abort()
+    for (const task of tasks) task.stop()
+    await close()
+  }
+  catalog.expect(await listDatedModels(store))
+  if (options.required) catalog.require(options.required)
+  const { port, reloading } = await createApiPort(options, context)
+  if (!predecessor) await port.listen()
+  reloading.start()
+  options.onListening?.(port.number)
+  const offer = options.surge
+    ? new HandoverOffer({ ...options, address: options, port, passes, save, retire })
+    : undefined
+  let ownsState = !predecessor
+  try {
+    await start(context, port, predecessor)
+    ownsState = true
+    for (const task of tasks) task.start()
+    await offer?.open()
+    await updateReadiness(context)
+    return await Promise.race([work(context), ...(offer ? [offer.failure] : [])])
+  } finally {
+    signal.removeEventListener('abort', onAbort)
+    ownsState &&= !replaced.signal.aborted
+    await retire()
+    reloading.stop()
+    await (offer ? offer.close() : port.close(options.drainMs))
+    if (ownsState) await save()
     await context.shadow.close()
     await context.decoder.close()
     await Promise.all(catalog.all().map(async ({ thread }) => await thread.terminate()))
   }
+}
+
+/** Loads the installed models, and then replaces the running agent, if any. */
+async function start(
+  context: ProcessContext,
+  port: Port,
+  predecessor: Predecessor | undefined,
+): Promise<void> {
+  const { catalog, store, drift, readiness, signalReady, log } = context
+  const versions = await listCurrentVersions(context)
+  await restoreModels(context)
+  await readiness.update()
+  const catchUp = async () => {
+    await drift.load(log)
+    catalog.expect(await listDatedModels(store))
+    await reloadChangedModels(context, versions)
+  }
+  await predecessor?.replace({ port, missing: readiness.missing, signalReady, catchUp })
+}
+
+async function updateReadiness({ readiness, signalReady }: ProcessContext): Promise<void> {
+  await readiness.update()
+  if (readiness.isReady) await signalReady()
 }
 
 function createModelTasks(context: ProcessContext, options: ServerOptions) {
@@ -144,6 +200,7 @@ function createModelTasks(context: ProcessContext, options: ServerOptions) {
     )
   return [
     serialized(reloadDeadModels, RELOAD_INTERVAL_MS),
+    serialized(updateReadiness, READINESS_INTERVAL_MS),
     serialized(restoreModels, RESTORE_INTERVAL_MS),
     serialized(refreshPersonalModels, HANDOVER_INTERVAL_MS),
     serialized(async () => await refreshPersonalModels(context, true), RESTORE_INTERVAL_MS),
@@ -156,10 +213,10 @@ function getProfileDir({ stateFolder }: ServerOptions): string {
   return join(stateFolder, 'profiles')
 }
 
-/** A crash while a model is loading leaves an ONNX Runtime profile behind. */
-async function resetProfileDir(options: ServerOptions): Promise<void> {
+/** A crash while a model is loading leaves an ONNX Runtime profile behind. Another agent may be writing one. */
+async function prepareProfileDir(options: ServerOptions, { isShared }: { isShared: boolean }): Promise<void> {
   try {
-    await rm(getProfileDir(options), { recursive: true, force: true })
+    if (!isShared) await rm(getProfileDir(options), { recursive: true, force: true })
     await mkdir(getProfileDir(options), { recursive: true })
   } catch (error) {
     options.log.warn(
@@ -202,6 +259,8 @@ function createContext(
     budget,
     decoder,
     passes: new SerialQueue(),
+    readiness: new PodReadiness({ store, catalog, log }),
+    signalReady: options.surge ? createReadySignal(pod) : async () => await Promise.resolve(),
     store,
     catalog,
     silence: new HubSilence(),
@@ -220,13 +279,9 @@ function createContext(
   }
 }
 
-async function listen(
-  options: ServerOptions,
-  context: ProcessContext,
-  started: () => boolean,
-): Promise<Pick<Port, 'close'>> {
+async function createApiPort(options: ServerOptions, context: ProcessContext) {
   const { softwareVersion, tokensFolder, log } = options
-  const { catalog, shadow, silence, drift, budget, decoder } = context
+  const { catalog, shadow, silence, drift, budget, decoder, readiness } = context
   const tokens = tokensFolder === undefined ? undefined : await BearerTokens.open(tokensFolder, log)
   const metrics = new AgentMetrics(catalog, silence, options.registry)
   const app = new Hono()
@@ -241,7 +296,8 @@ async function listen(
     metrics,
     onInference,
     softwareVersion,
-    started,
+    started: () => readiness.hasStarted,
+    isPodReady: () => readiness.isReady,
     budget,
     decoder,
     tokens,
@@ -249,19 +305,12 @@ async function listen(
   }
   app.route('/', createInferenceApi({ ...inference, maximumBodyBytes: MAX_BODY_BYTES }))
   const onEvicted = () => metrics.countRejection('TooManyConnections')
-  const port = await openPort(app, { ...options, maximumConnections: budget.maximumConnections, onEvicted })
+  const port = await createPort(app, { ...options, maximumConnections: budget.maximumConnections, onEvicted })
   const reloadSecrets = async () => {
     await port.reloadCertificate()
     await tokens?.reload()
   }
-  const reloading = createPeriodicTask(reloadSecrets, SECRETS_INTERVAL_MS, options)
-  reloading.start()
-  options.onListening?.(port.number)
-  const close = async (drainMs?: number) => {
-    reloading.stop()
-    await port.close(drainMs)
-  }
-  return { close }
+  return { port, reloading: createPeriodicTask(reloadSecrets, SECRETS_INTERVAL_MS, options) }
 }
 
 /** Runs a task at an interval, skipping a tick while the previous run is in progress. */

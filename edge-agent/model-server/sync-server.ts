@@ -1,13 +1,11 @@
 // The server's API for the fetcher: HTTP on a Unix socket. The server verifies and loads the desired models itself, and
 // tells the fetcher which blobs are missing. Requests are stateless, so either process can restart at any time.
-import { rm } from 'node:fs/promises'
-
 import { createAdaptorServer } from '@hono/node-server'
 import { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 
 import { retry } from '#util/retry.ts'
-import { sleep } from '#util/sleep.ts'
+import { raceAbort, sleep } from '#util/sleep.ts'
 import { DownloadError, blobFile, isBlobComplete } from '#federation/wire/blob-files.ts'
 
 import { type InstallerContext, type InstallTarget, BlobPendingError } from './install/install-version.ts'
@@ -20,6 +18,7 @@ import {
   getSocketPath,
 } from './sync-protocol.ts'
 import { type ServerContext, installAndCompare } from './install/shadow-models.ts'
+import { listenAt } from './unix-socket.ts'
 
 const RETRY_MS = 10_000
 
@@ -37,12 +36,7 @@ export async function startSyncServer(
 
 async function listen(context: ServerContext, socket: string): Promise<() => void> {
   const server = createAdaptorServer({ fetch: createSyncApp(context).fetch })
-  // A killed process leaves a stale socket file behind.
-  await rm(socket, { force: true })
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(socket, resolve)
-  })
+  await listenAt(server, socket)
   return () => server.close()
 }
 
@@ -56,7 +50,9 @@ function createSyncApp(context: ServerContext): Hono {
   app.post(PATHS.wish, bodyLimit({ maxSize: MAXIMUM_MESSAGE_BYTES }), async (c) => {
     const desired = DesiredState.parse(await c.req.json())
     // The fetcher cancels a sync by disconnecting. The next sync waits until this one has stopped.
-    return c.json(await syncOnce(context, desired, c.req.raw.signal))
+    const syncing = syncOnce(context, desired, c.req.raw.signal)
+    // After an error, the fetcher connects again and reaches the new agent.
+    return c.json(await (context.replaced ? raceAbort(syncing, context.replaced) : syncing))
   })
   app.onError((error, c) => c.text(error.message, 500))
   return app

@@ -48,8 +48,15 @@ export async function startEdgeProcess(
 }
 
 /** Starts the agent's model server, which has neither a hub address nor a token. */
-export function startServing(stateFolder: string, port: number): EdgeProcess {
-  return start([PROGRAM, 'serve', '--state-folder', stateFolder, '--port', String(port)], SIGNING)
+export function startServing(
+  stateFolder: string,
+  port: number,
+  environment: Record<string, string> = {},
+): EdgeProcess {
+  return start([PROGRAM, 'serve', '--state-folder', stateFolder, '--port', String(port)], {
+    ...SIGNING,
+    ...environment,
+  })
 }
 
 function start(args: readonly string[], env: Record<string, string>): EdgeProcess {

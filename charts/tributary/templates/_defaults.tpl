@@ -66,6 +66,7 @@ agent:
   gpu: false
   runtimeClassName: ""
   updateStrategy: RollingUpdate
+  surge: false
   priorityClassName: ""
   podSecurityContext:
     seccompProfile:

@@ -63,30 +63,13 @@ spec:
             - name: TRIBUTARY_TFLITE_DOWNLOADS
               value: {{ join "," .Values.agent.tfliteDownloads | quote }}
             {{- end }}
+            {{- if .Values.agent.surge }}
+            - name: TRIBUTARY_SURGE
+              value: {{ include "tributary.agentSurge" . | quote }}
+            {{- end }}
           image: {{ include "tributary.image" (list .Values.image.edgeAgent .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.edgeAgent.pullPolicy }}
-          livenessProbe:
-            failureThreshold: 6
-            httpGet:
-              path: /v2/health/live
-              port: predict
-              {{- if .Values.agent.tls.secretName }}
-              scheme: HTTPS
-              {{- end }}
-            periodSeconds: 10
           name: agent
-          ports:
-            - containerPort: {{ .Values.agent.port }}
-              name: predict
-          readinessProbe:
-            failureThreshold: 30
-            httpGet:
-              path: /v2/health/ready
-              port: predict
-              {{- if .Values.agent.tls.secretName }}
-              scheme: HTTPS
-              {{- end }}
-            periodSeconds: 2
           terminationMessagePolicy: File
           volumeMounts:
             - mountPath: /var/lib/tributary
@@ -111,6 +94,42 @@ spec:
           {{- with .Values.agent.resources }}
           resources:
             {{- toYaml . | nindent 12 }}
+          {{- end }}
+          {{- if not (and .Values.agent.surge .Values.agent.hostNetwork) }}
+          ports:
+            - name: predict
+              containerPort: {{ .Values.agent.port }}
+          {{- end }}
+          livenessProbe:
+            httpGet:
+              path: /v2/health/live
+              port: {{ ternary .Values.agent.port "predict" .Values.agent.surge }}
+              {{- if .Values.agent.tls.secretName }}
+              scheme: HTTPS
+              {{- end }}
+            periodSeconds: 10
+            failureThreshold: 6
+          {{- if not .Values.agent.surge }}
+          readinessProbe:
+            httpGet:
+              path: /v2/health/ready?scope=pod
+              port: {{ ternary .Values.agent.port "predict" .Values.agent.surge }}
+              {{- if .Values.agent.tls.secretName }}
+              scheme: HTTPS
+              {{- end }}
+            periodSeconds: 2
+            failureThreshold: 30
+          {{- end }}
+          {{- if .Values.agent.surge }}
+          startupProbe:
+            exec:
+              command:
+                - /usr/local/bin/node
+                - /app/main.mjs
+                - await-ready
+            periodSeconds: 2
+            timeoutSeconds: 90
+            failureThreshold: 1000000
           {{- end }}
       dnsPolicy: Default
       enableServiceLinks: false
@@ -170,7 +189,7 @@ spec:
       {{- if .Values.agent.runtimeClassName }}
       runtimeClassName: {{ .Values.agent.runtimeClassName | quote }}
       {{- end }}
-  {{- with (include "tributary.agentUpdateStrategy" . | fromYaml) }}
+  {{- with (include "tributary.servingUpdateStrategy" . | fromYaml) }}
   updateStrategy:
     {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -112,7 +112,10 @@ spec:
       app.kubernetes.io/instance: {{ .Release.Name | quote }}
       app.kubernetes.io/component: agent
   podMetricsEndpoints:
-    - port: predict
+    -
+      {{- if not (and .Values.agent.surge .Values.agent.hostNetwork) }}
+      port: predict
+      {{- end }}
       {{- if .Values.agent.tls.secretName }}
       scheme: https
       {{- end }}
@@ -123,6 +126,28 @@ spec:
       path: /metrics
       interval: {{ printf "%ds" (int .Values.monitoring.intervalSeconds) | quote }}
       relabelings:
+        {{- if and .Values.agent.surge .Values.agent.hostNetwork }}
+        - action: keep
+          sourceLabels:
+            - __meta_kubernetes_pod_container_name
+          regex: agent
+        {{- end }}
+        {{- if and .Values.agent.surge .Values.agent.hostNetwork }}
+        - action: replace
+          sourceLabels:
+            - __meta_kubernetes_pod_ip
+          regex: ([^:]+)
+          targetLabel: __address__
+          replacement: {{ printf "$1:%d" (int .Values.agent.port) | quote }}
+        {{- end }}
+        {{- if and .Values.agent.surge .Values.agent.hostNetwork }}
+        - action: replace
+          sourceLabels:
+            - __meta_kubernetes_pod_ip
+          regex: (.*:.*)
+          targetLabel: __address__
+          replacement: {{ printf "[$1]:%d" (int .Values.agent.port) | quote }}
+        {{- end }}
         - action: replace
           targetLabel: job
           replacement: tributary-agent
@@ -259,6 +284,26 @@ spec:
             {{- end }}
             {{- if not .Values.monitoring.alerts.runbookUrl }}
             runbook: docs/guides/runbook.md#tributarycertificateexpiring
+            {{- end }}
+        {{- end }}
+        {{- if (dig "TributaryBackupOld" "enabled" true .Values.monitoring.alerts.overrides) }}
+        - alert: TributaryBackupOld
+          expr: {{ "time() - max(last_over_time(tributary_backup_timestamp_seconds{job=\"tributary-operator\"}[5m])) > 2 * 86400" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
+          for: {{ printf "%ds" (int (dig "TributaryBackupOld" "forSeconds" 600 .Values.monitoring.alerts.overrides)) | quote }}
+          labels:
+            severity: {{ (dig "TributaryBackupOld" "severity" "warning" .Values.monitoring.alerts.overrides) | quote }}
+            namespace: {{ .Release.Namespace | quote }}
+            {{- with .Values.monitoring.alerts.labels }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          annotations:
+            summary: {{ "The last backup is more than two days old." | quote }}
+            description: {{ "Cause: no backup has succeeded for {{ $value | humanizeDuration }}. Run: kubectl tributary backup FILE" | quote }}
+            {{- if .Values.monitoring.alerts.runbookUrl }}
+            runbook_url: {{ print .Values.monitoring.alerts.runbookUrl "#tributarybackupold" | quote }}
+            {{- end }}
+            {{- if not .Values.monitoring.alerts.runbookUrl }}
+            runbook: docs/guides/runbook.md#tributarybackupold
             {{- end }}
         {{- end }}
         {{- if (dig "TributaryHubBusy" "enabled" true .Values.monitoring.alerts.overrides) }}

@@ -2,8 +2,9 @@
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, Server as TcpServer } from 'node:net'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 
 import { getRequestListener } from '@hono/node-server'
 import type { Hono } from 'hono'
@@ -38,13 +39,28 @@ export interface PortOptions {
 
 export interface Port {
   readonly number: number
+  readonly server: TcpServer
+  /** @param listener another agent's listening socket. Without one, binds the address. */
+  readonly listen: (listener?: object) => Promise<void>
   /** Reloads the certificate for new connections. If the new one is invalid, logs why and keeps the old one. */
   readonly reloadCertificate: () => Promise<void>
   /** Stops accepting connections, and waits up to `drainMs` for the requests in progress. */
   readonly close: (drainMs?: number) => Promise<void>
+  /**
+   * Moves the clients to another agent, and stops accepting after `lingerMs`. Closing an idle connection could cross a
+   * request, so each ends with its next response, or else after `drainMs`.
+   */
+  readonly drain: (drainMs: number, lingerMs?: number) => Promise<void>
 }
 
 export async function openPort(app: Hono, options: PortOptions): Promise<Port> {
+  const port = await createPort(app, options)
+  await port.listen()
+  return port
+}
+
+/** Returns a port that does not listen yet. */
+export async function createPort(app: Hono, options: PortOptions): Promise<Port> {
   const { host, port, tlsFolder, maximumConnections, onEvicted, log } = options
   const { server, reloadCertificate } =
     tlsFolder === undefined
@@ -54,13 +70,33 @@ export async function openPort(app: Hono, options: PortOptions): Promise<Port> {
   limitConnections(server, maximumConnections, onEvicted)
   // Hono's cleanup resets a rejected upload's connection after 500 ms, so the client would miss the error.
   const listener = getRequestListener(app.fetch, { autoCleanupIncoming: false })
+  let isDraining = false
   server.on('request', (request, response) => {
+    if (isDraining) response.setHeader('Connection', 'close')
     listener(request, response).catch(() => response.destroy())
   })
-  await once(server.listen({ port, ...(host !== undefined && { host }) }), 'listening')
-  server.on('error', (error) => log.error({ error: String(error) }, 'failed to accept a connection'))
-  const close = async (drainMs = 0) => await closeServer(server, drainMs)
-  return { number: (server.address() as AddressInfo).port, reloadCertificate, close }
+  let number = port
+  return {
+    get number() {
+      return number
+    },
+    server,
+    reloadCertificate,
+    listen: async (inherited) => {
+      await once(server.listen(inherited ?? { port, ...(host !== undefined && { host }) }), 'listening')
+      server.on('error', (error) => log.error({ error: String(error) }, 'failed to accept a connection'))
+      number = (server.address() as AddressInfo).port
+    },
+    close: async (drainMs = 0) => await closeServer(server, drainMs),
+    drain: async (drainMs, lingerMs = 0) => {
+      isDraining = true
+      await delay(lingerMs)
+      // The HTTP server's own close() would also close the idle connections.
+      TcpServer.prototype.close.call(server)
+      await once(server, 'close', { signal: AbortSignal.timeout(drainMs) }).catch(() => undefined)
+      server.closeAllConnections()
+    },
+  }
 }
 
 async function closeServer(server: Server, drainMs: number): Promise<void> {

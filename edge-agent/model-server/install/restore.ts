@@ -5,7 +5,7 @@ import { type LoadingContext, loadModel, smokeTestIfInterrupted } from './load.t
 import type { StoredVersion } from '../store/store.ts'
 import { ModelRejectedError, type RejectionReason, toRejection } from '../store/rejections.ts'
 import { readRolloutState } from '../store/rollout-record.ts'
-import { type ModelName, checkManifest, checkModel } from '../store/verify.ts'
+import { type ModelName, checkManifest, checkModel, modelKey } from '../store/verify.ts'
 
 /** The stored files may be intact after these failures. */
 const NODE_FAILURES: readonly RejectionReason[] = ['DiskUnusable', 'InternalError']
@@ -23,6 +23,22 @@ export async function reloadDeadModels(context: LoadingContext): Promise<void> {
   for (const { manifest, thread } of context.catalog.all()) {
     if (!thread.alive) await restoreModel(context, manifest)
   }
+}
+
+/** Follows the versions that another agent has activated since this one loaded its models. */
+export async function reloadChangedModels(context: LoadingContext, before: CurrentVersions): Promise<void> {
+  const now = await listCurrentVersions(context)
+  for (const model of await context.store.models())
+    if (now.get(modelKey(model)) !== before.get(modelKey(model))) await restoreModel(context, model)
+}
+
+type CurrentVersions = ReadonlyMap<string, string | undefined>
+
+export async function listCurrentVersions({ store }: LoadingContext): Promise<CurrentVersions> {
+  const versions = new Map<string, string | undefined>()
+  for (const model of await store.models())
+    versions.set(modelKey(model), (await store.candidates(model))[0]?.name)
+  return versions
 }
 
 async function restoreModel(context: LoadingContext, { namespace, name }: ModelName): Promise<boolean> {

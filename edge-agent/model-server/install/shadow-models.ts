@@ -19,6 +19,8 @@ export interface ServerContext extends LoadingContext {
   readonly silence: HubSilence
   /** Serializes all operations that change which versions are loaded. */
   readonly passes: SerialQueue
+  /** Aborts when a new agent has taken over. No further pass runs then. */
+  readonly replaced?: AbortSignal
 }
 
 /** Installs the desired models, then loads their shadow models. */
