@@ -8,7 +8,7 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 # T limits a target to a directory or a file: make test T=operator/kube, make lint T=libraries/federation/wire.
 T ?=
 FOLDERS := $(wildcard libraries crds hub operator edge-agent site-agent cli charts build e2e examples bench)
-GENERATED := version crds wire chart cli openapi capabilities
+GENERATED := version additions crds wire chart cli openapi capabilities
 LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
 SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
@@ -109,6 +109,9 @@ verify: $(GENERATED:%=verify-%) ## Fail if a generated file is out of date
 
 generate-version: deps
 	node build/release/version.ts
+
+generate-additions: deps
+	node e2e/compatibility/surface/additions.ts
 
 generate-crds: deps
 	node crds/generate.ts

@@ -4,6 +4,7 @@ import * as z from 'zod'
 import { GROUP, VERSION } from './common/names.ts'
 import { validations } from './common/rules.ts'
 import type { Kind } from './kinds.ts'
+import { buildImmutableRules } from './releases/immutable.ts'
 
 /** Converts a zod schema to a structural OpenAPI schema, including all defaults and descriptions. */
 export function openApiSchema(shape: z.ZodType): Record<string, unknown> {
@@ -60,6 +61,8 @@ function withDefault(node: SchemaNode): SchemaNode {
 const INITIAL_STATUS = { observedGeneration: -1 }
 
 export function customResourceDefinition(kind: Kind): Record<string, unknown> {
+  const spec = openApiSchema(kind.spec)
+  const rules = [...(kind.rules ?? []), ...buildImmutableRules(kind.kind, spec, kind.immutable)]
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -88,12 +91,12 @@ export function customResourceDefinition(kind: Kind): Record<string, unknown> {
               type: 'object',
               description: kind.description,
               required: ['spec'],
-              ...(kind.rules ? validations(...kind.rules) : {}),
+              ...(rules.length > 0 && validations(...rules)),
               properties: {
                 apiVersion: { type: 'string' },
                 kind: { type: 'string' },
                 metadata: { type: 'object' },
-                spec: openApiSchema(kind.spec),
+                spec,
                 ...(kind.account && { account: openApiSchema(kind.account) }),
                 ...(kind.status && { status: { ...openApiSchema(kind.status), default: INITIAL_STATUS } }),
               },

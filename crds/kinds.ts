@@ -4,13 +4,18 @@ import { CampaignRecordSpec } from './campaign-record/campaign-record.ts'
 import { type Rule, rule } from './common/rules.ts'
 import { DeviceProfileSpec, DeviceProfileStatus } from './device-profile/device-profile.ts'
 import { EdgeModelSpec, EdgeModelStatus } from './edge-model/edge-model.ts'
-import { FederatedRoundSpec, FederatedRoundStatus } from './federated-round/federated-round.ts'
+import {
+  FederatedRoundSpec,
+  FederatedRoundStatus,
+  IMMUTABLE_ROUND_FIELDS,
+} from './federated-round/federated-round.ts'
 import {
   Account,
   PrivacyBudgetSpec,
   PrivacyBudgetStatus,
   accountRules,
 } from './privacy-budget/privacy-budget.ts'
+import type { ImmutableFields } from './releases/immutable.ts'
 import { SiteSpec, SiteStatus } from './site/site.ts'
 
 export interface PrinterColumn {
@@ -35,6 +40,7 @@ export interface Kind {
   columns: PrinterColumn[]
   /** These rules apply to the whole object, so they can check its name. */
   rules?: Rule[]
+  immutable?: ImmutableFields
 }
 
 const age: PrinterColumn = {
@@ -81,6 +87,7 @@ export const KINDS: Kind[] = [
       ),
     ],
     spec: FederatedRoundSpec,
+    immutable: IMMUTABLE_ROUND_FIELDS,
     status: FederatedRoundStatus,
     columns: [
       column('Phase', '.status.phase', 'Current phase of the campaign.'),
@@ -111,6 +118,7 @@ export const KINDS: Kind[] = [
     shortNames: ['em'],
     description: 'A named model with a history of immutable, signed versions, and the nodes that serve it.',
     spec: EdgeModelSpec,
+    immutable: { inputs: '', outputs: '' },
     status: EdgeModelStatus,
     columns: [
       column('Version', '.status.latestVersion', 'Version that the nodes should serve.'),

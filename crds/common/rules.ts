@@ -33,15 +33,11 @@ export const validations = (...rules: Rule[]): { 'x-kubernetes-validations': Rul
   'x-kubernetes-validations': rules,
 })
 
-export function immutable(kind: string, field: string, presence: 'Always' | 'Optional' = 'Always'): Rule {
-  const same = `self.${field} == oldSelf.${field}`
-  return rule(
-    presence === 'Always'
-      ? same
-      : `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || ${same})`,
-    `${field} cannot be changed: create another ${kind}`,
-    { fieldPath: `.${field}` },
-  )
+/** For a scalar that every release has. Other immutable fields belong in `immutable` of their kind. */
+export function immutable(kind: string, field: string): Rule {
+  return rule(`self.${field} == oldSelf.${field}`, `${field} cannot be changed: create another ${kind}`, {
+    fieldPath: `.${field}`,
+  })
 }
 
 /** Requires a field unless the CEL expression `exempt` holds. The error is a "Required value", as from a schema. */

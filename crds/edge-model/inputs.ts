@@ -149,8 +149,9 @@ const names = (object: string): string =>
   `${object}.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : [])`
 
 export const inputsRules = [
+  // Rejects a mere reordering. releases/immutable.ts rejects all other changes.
   rule(
-    `has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs && ${names('self')} == ${names('oldSelf')}))`,
+    `!has(self.inputs) || !has(oldSelf.inputs) || self.inputs != oldSelf.inputs || ${names('self')} == ${names('oldSelf')}`,
     'inputs cannot be changed: create another EdgeModel',
     { fieldPath: '.inputs' },
   ),

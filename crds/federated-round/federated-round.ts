@@ -1,5 +1,6 @@
 // FederatedRound: a campaign that trains or evaluates an EdgeModel, or summarizes data.
 import * as z from 'zod'
+import type { ImmutableFields } from '../releases/immutable.ts'
 import { Aggregation, aggregationRules } from './aggregation.ts'
 import { Hierarchy, hierarchyRules } from './hierarchy.ts'
 import { LateUpdates, lateUpdatesRules } from './late-updates.ts'
@@ -8,7 +9,7 @@ import { Participants, participantsRules } from './participants.ts'
 import { Personalization } from './personalization.ts'
 import { Privacy } from './privacy.ts'
 import { privacyRules } from './privacy-rules.ts'
-import { immutable, rule, seconds, validations } from '../common/rules.ts'
+import { rule, seconds, validations } from '../common/rules.ts'
 import { Survey } from './survey.ts'
 import { Task, taskRules } from './task.ts'
 import { Trainer, trainerRules } from './trainer.ts'
@@ -156,12 +157,6 @@ export const FederatedRoundSpec = z
   })
   .meta(
     validations(
-      ...['dataset', 'evaluation', 'aggregation', 'transfer'].map((field) =>
-        immutable('FederatedRound', field),
-      ),
-      ...['modelRef', 'training', 'survey', 'personalization', 'privacy'].map((field) =>
-        immutable('FederatedRound', field, 'Optional'),
-      ),
       rule(
         '!has(self.participants.perRound) || self.participants.perRound >= self.completion.minUpdates',
         'participants.perRound must be at least completion.minUpdates, or no round can reach its quorum',
@@ -188,3 +183,24 @@ export const FederatedRoundSpec = z
 export type FederatedRoundSpec = z.output<typeof FederatedRoundSpec>
 
 export { FederatedRoundStatus } from './status.ts'
+
+export const IMMUTABLE_ROUND_FIELDS: ImmutableFields = {
+  modelRef: '',
+  dataset: '',
+  training: '',
+  evaluation: '',
+  aggregation: '',
+  privacy: '',
+  transfer: '',
+  survey: '',
+  personalization: '',
+  // The default may be spelled out or left out.
+  task: keepsDefault('task', 'Training'),
+  trainer: keepsDefault('trainer', 'Builtin'),
+}
+
+function keepsDefault(field: string, type: string): string {
+  const isDefault = (root: string): string =>
+    `(!has(${root}.spec.${field}) || ${root}.spec.${field}.type == '${type}')`
+  return `${isDefault('self')} && ${isDefault('oldSelf')}`
+}

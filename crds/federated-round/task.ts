@@ -92,11 +92,6 @@ function rejectFields(fields: UnusedFields, exempt: string, prefix = ''): Rule[]
 }
 
 export const taskRules: Rule[] = [
-  rule(
-    `((${trains('self')}) && (${trains('oldSelf')})) || (has(self.task) && has(oldSelf.task) && self.task == oldSelf.task)`,
-    'task cannot be changed: create another FederatedRound',
-    { fieldPath: '.task' },
-  ),
   required('modelRef', `!(${isNot('Statistics')})`, 'only task.type Statistics needs no modelRef'),
   required('rounds', `!(${trains('self')})`, 'a campaign that trains needs rounds'),
   required('training', `!(${trains('self')}) || ${USES_CONTAINER}`, 'a campaign that trains needs training'),

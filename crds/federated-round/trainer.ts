@@ -152,10 +152,8 @@ export const Trainer = z
   .meta(validations(...memberRequiresType('Container', 'Trees'), ...typeRequiresMember('Container')))
   .describe('What trains and evaluates on the nodes. If unset, the built-in engine. Immutable.')
 
-const hasContainer = (self: string): string => `has(${self}.trainer) && has(${self}.trainer.container)`
-
 /** CEL: the campaign has a container trainer. */
-export const USES_CONTAINER = `(${hasContainer('self')})`
+export const USES_CONTAINER = '(has(self.trainer) && has(self.trainer.container))'
 
 /** CEL: the start of a rule that applies only to container trainers. */
 export const IS_BUILTIN = '!has(self.trainer) || !has(self.trainer.container)'
@@ -179,11 +177,6 @@ const NOT_RECEIVED: readonly (readonly [field: string, isUnset: string, remedy: 
 const COMPILED_STRATEGIES = Object.entries(STRATEGIES).flatMap(([type, row]) => (row.objective ? [type] : []))
 
 export const trainerRules: Rule[] = [
-  rule(
-    `(!${USES_CONTAINER} && !(${hasContainer('oldSelf')})) || (has(self.trainer) && has(oldSelf.trainer) && self.trainer == oldSelf.trainer)`,
-    'trainer cannot be changed: create another FederatedRound',
-    { fieldPath: '.trainer' },
-  ),
   required('training.loss', `!has(self.training) || ${USES_CONTAINER}`, 'the built-in engine needs a loss'),
   ...NOT_RECEIVED.map(([field, isUnset, remedy]) =>
     rule(

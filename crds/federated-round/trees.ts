@@ -34,8 +34,7 @@ export const Trees = z
   )
 export type Trees = z.output<typeof Trees>
 
-const hasTrees = (self: string): string => `has(${self}.trainer) && ${self}.trainer.type == 'Trees'`
-const NO_TREES = `!(${hasTrees('self')})`
+const NO_TREES = "!(has(self.trainer) && self.trainer.type == 'Trees')"
 const IS_PLAIN = "(has(self.trainer.trees) && self.trainer.trees.histograms == 'Plain')"
 
 const inTraining = (holds: string): string => `!has(self.training) || (${holds})`
@@ -84,11 +83,6 @@ const forTrees = (field: string, holds: string, message: string): Rule =>
   rule(`${NO_TREES} || (${holds})`, message, { fieldPath: `.${field}` })
 
 export const treeRules: Rule[] = [
-  rule(
-    `(${NO_TREES} && !(${hasTrees('oldSelf')})) || (has(self.trainer) && has(oldSelf.trainer) && self.trainer == oldSelf.trainer)`,
-    'trainer cannot be changed: create another FederatedRound',
-    { fieldPath: '.trainer' },
-  ),
   forTrees(
     'trainer',
     "!has(self.task) || self.task.type == 'Training'",

@@ -84,11 +84,15 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
   trainerChange("a trainer's image", { container: { image: 'other' } }),
   trainerChange("a trainer's config", { container: { config: { depth: '2' } } }),
   trainerChange("the order of a trainer's metrics", { container: { metrics: METRICS.toReversed() } }),
-  trainerChange('the built-in engine', containerRound().spec['trainer'], minimalRound({}, 'builtin')),
-  trainerChange('the depth of trees', { trees: { depth: 5 } }, treeRound()),
-  trainerChange('the masks of trees', { trees: { histograms: 'Plain' } }, treeRound()),
+  trainerChange(
+    'the built-in engine',
+    containerRound().spec['trainer'],
+    minimalRound({ trainer: {} }, 'builtin'),
+  ),
+  trainerChange('the depth of trees', { trees: { depth: 5 } }, treeRound({}, {}, 'fixed-trees')),
+  trainerChange('the masks of trees', { trees: { histograms: 'Plain' } }, treeRound({}, {}, 'fixed-trees')),
   trainerChange('the engine of trees', null, treeRound()),
-  trainerChange('the engine, to trees', { type: 'Trees' }, minimalRound({}, 'builtin')),
+  trainerChange('the engine, to trees', { type: 'Trees' }, minimalRound({ trainer: {} }, 'builtin')),
   roundChange('dataset', 'other'),
   roundChange('training', { epochs: 7 }),
   roundChange('evaluation', { split: 'Random' }),
@@ -156,6 +160,16 @@ export const VALID_CHANGES: Change[] = [
     name: 'the history limit of an EdgeModel with the most inputs and columns',
     stored: minimalModel({ inputs: WIDE_INPUTS }, 'widest-inputs'),
     change: { revisionHistoryLimit: 7 },
+  },
+  {
+    name: 'a field that a rollback dropped from an EdgeModel with the most inputs and columns',
+    stored: minimalModel({ inputs: WIDE_INPUTS }, 'widest-dropped'),
+    change: {
+      inputs: WIDE_INPUTS.map(({ name, columns }) => ({
+        name,
+        columns: columns.map((column) => ({ ...column, size: 2 })),
+      })),
+    },
   },
   ...VALID_PRIVACY_CHANGES,
   {

@@ -66,6 +66,148 @@ spec:
           description: A named model with a history of immutable, signed versions, and the nodes that serve it.
           required:
             - spec
+          x-kubernetes-validations:
+            - rule: "(has(self.spec.inputs) && has(oldSelf.spec.inputs) && self.spec.inputs == oldSelf.spec.inputs) ||
+                ((has(self.spec.inputs) || !has(oldSelf.spec.inputs) || (has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected'))) && (!has(self.spec.inputs) || !has(oldSelf.spec.inputs) ||
+                self.spec.inputs.map(item0, (has(item0.name) ? [item0.name] : [])) ==
+                oldSelf.spec.inputs.map(item0, (has(item0.name) ? [item0.name] : [])) ||
+                oldSelf.spec.inputs.all(item0, (has(item0.name) ? false : true)) || ((has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected')) && self.spec.inputs.all(item0, (has(item0.name) ? false : true)))) &&
+                (!has(self.spec.inputs) || !has(oldSelf.spec.inputs) || self.spec.inputs.map(item0,
+                (has(item0.window) ? [item0.window] : [])) == oldSelf.spec.inputs.map(item0,
+                (has(item0.window) ? [item0.window] : []))) && (!has(self.spec.inputs) ||
+                !has(oldSelf.spec.inputs) || self.spec.inputs.map(item0, (has(item0.image) ? [item0.image] :
+                [])) == oldSelf.spec.inputs.map(item0, (has(item0.image) ? [item0.image] : [])) ||
+                oldSelf.spec.inputs.all(item0, (has(item0.image) ? false : true)) || ((has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected')) && self.spec.inputs.all(item0, (has(item0.image) ? false : true)))) &&
+                (!has(self.spec.inputs) || !has(oldSelf.spec.inputs) || self.spec.inputs.map(item0,
+                (has(item0.audio) ? [item0.audio] : [])) == oldSelf.spec.inputs.map(item0, (has(item0.audio) ?
+                [item0.audio] : [])) || oldSelf.spec.inputs.all(item0, (has(item0.audio) ? false : true)) ||
+                ((has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected')) && self.spec.inputs.all(item0, (has(item0.audio) ? false :
+                true)))) && (!has(self.spec.inputs) || !has(oldSelf.spec.inputs) ||
+                self.spec.inputs.map(item0, (has(item0.maskOf) ? [item0.maskOf] : [])) ==
+                oldSelf.spec.inputs.map(item0, (has(item0.maskOf) ? [item0.maskOf] : [])) ||
+                oldSelf.spec.inputs.all(item0, (has(item0.maskOf) ? false : true)) || ((has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected')) && self.spec.inputs.all(item0, (has(item0.maskOf) ? false : true)))))"
+              message: "inputs cannot be changed: create another EdgeModel"
+              fieldPath: .spec.inputs
+            - rule: "(has(self.spec.inputs) && has(oldSelf.spec.inputs) && self.spec.inputs == oldSelf.spec.inputs) ||
+                (!has(self.spec.inputs) || !has(oldSelf.spec.inputs) || self.spec.inputs.map(item0,
+                (has(item0.columns) ? item0.columns.map(item1, (has(item1.name) ? [item1.name] : [])) : []))
+                == oldSelf.spec.inputs.map(item0, (has(item0.columns) ? item0.columns.map(item1,
+                (has(item1.name) ? [item1.name] : [])) : [])))"
+              message: "inputs cannot be changed: create another EdgeModel"
+              fieldPath: .spec.inputs
+            - rule: "(has(self.spec.inputs) && has(oldSelf.spec.inputs) && self.spec.inputs == oldSelf.spec.inputs) ||
+                (!has(self.spec.inputs) || !has(oldSelf.spec.inputs) || self.spec.inputs.map(item0,
+                (has(item0.columns) ? item0.columns.map(item1, (has(item1.size) ? [item1.size] : [])) : []))
+                == oldSelf.spec.inputs.map(item0, (has(item0.columns) ? item0.columns.map(item1,
+                (has(item1.size) ? [item1.size] : [])) : [])) || oldSelf.spec.inputs.all(item0,
+                (has(item0.columns) ? item0.columns.all(item1, (has(item1.size) ? false : true)) : true)) ||
+                ((has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected')) && self.spec.inputs.all(item0, (has(item0.columns) ?
+                item0.columns.all(item1, (has(item1.size) ? false : true)) : true))))"
+              message: "inputs cannot be changed: create another EdgeModel"
+              fieldPath: .spec.inputs
+            - rule: "(has(self.spec.inputs) && has(oldSelf.spec.inputs) && self.spec.inputs == oldSelf.spec.inputs) ||
+                (!has(self.spec.inputs) || !has(oldSelf.spec.inputs) || self.spec.inputs.map(item0,
+                (has(item0.columns) ? item0.columns.map(item1, (has(item1.padding) ? [item1.padding] : [])) :
+                [])) == oldSelf.spec.inputs.map(item0, (has(item0.columns) ? item0.columns.map(item1,
+                (has(item1.padding) ? [item1.padding] : [])) : [])) || oldSelf.spec.inputs.all(item0,
+                (has(item0.columns) ? item0.columns.all(item1, (has(item1.padding) ? false : true)) : true))
+                || ((has(oldSelf.status) && has(oldSelf.status.conditions) &&
+                oldSelf.status.conditions.exists(c, c.reason == 'HubRejected')) && self.spec.inputs.all(item0,
+                (has(item0.columns) ? item0.columns.all(item1, (has(item1.padding) ? false : true)) :
+                true))))"
+              message: "inputs cannot be changed: create another EdgeModel"
+              fieldPath: .spec.inputs
+            - rule: "(has(self.spec.inputs) && has(oldSelf.spec.inputs) && self.spec.inputs == oldSelf.spec.inputs) ||
+                (!has(self.spec.inputs) || !has(oldSelf.spec.inputs) || self.spec.inputs.map(item0,
+                (has(item0.columns) ? item0.columns.map(item1, (has(item1.categories) ? [item1.categories] :
+                [])) : [])) == oldSelf.spec.inputs.map(item0, (has(item0.columns) ? item0.columns.map(item1,
+                (has(item1.categories) ? [item1.categories] : [])) : [])))"
+              message: "inputs cannot be changed: create another EdgeModel"
+              fieldPath: .spec.inputs
+            - rule: "(has(self.spec.inputs) && has(oldSelf.spec.inputs) && self.spec.inputs == oldSelf.spec.inputs) ||
+                (!has(self.spec.inputs) || !has(oldSelf.spec.inputs) || self.spec.inputs.map(item0,
+                (has(item0.columns) ? item0.columns.map(item1, (has(item1.scale) ? [item1.scale] : [])) : []))
+                == oldSelf.spec.inputs.map(item0, (has(item0.columns) ? item0.columns.map(item1,
+                (has(item1.scale) ? [item1.scale] : [])) : [])))"
+              message: "inputs cannot be changed: create another EdgeModel"
+              fieldPath: .spec.inputs
+            - rule: "(has(self.spec.inputs) && has(oldSelf.spec.inputs) && self.spec.inputs == oldSelf.spec.inputs) ||
+                (!has(self.spec.inputs) || !has(oldSelf.spec.inputs) || self.spec.inputs.map(item0,
+                (has(item0.columns) ? item0.columns.map(item1, (has(item1.missing) ? [item1.missing] : [])) :
+                [])) == oldSelf.spec.inputs.map(item0, (has(item0.columns) ? item0.columns.map(item1,
+                (has(item1.missing) ? [item1.missing] : [])) : [])))"
+              message: "inputs cannot be changed: create another EdgeModel"
+              fieldPath: .spec.inputs
+            - rule: "(has(self.spec.outputs) && has(oldSelf.spec.outputs) && self.spec.outputs == oldSelf.spec.outputs) ||
+                ((has(self.spec.outputs) || !has(oldSelf.spec.outputs) || (has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected'))) && (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) ||
+                self.spec.outputs.map(item0, (has(item0.column) ? [item0.column] : [])) ==
+                oldSelf.spec.outputs.map(item0, (has(item0.column) ? [item0.column] : []))) &&
+                (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0,
+                (has(item0.holds) ? [item0.holds] : [])) == oldSelf.spec.outputs.map(item0, (has(item0.holds)
+                ? [item0.holds] : [])) || oldSelf.spec.outputs.all(item0, (has(item0.holds) ? false : true))
+                || ((has(oldSelf.status) && has(oldSelf.status.conditions) &&
+                oldSelf.status.conditions.exists(c, c.reason == 'HubRejected')) &&
+                self.spec.outputs.all(item0, (has(item0.holds) ? false : true)))) && (!has(self.spec.outputs)
+                || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0, (has(item0.ahead) ?
+                [item0.ahead] : [])) == oldSelf.spec.outputs.map(item0, (has(item0.ahead) ? [item0.ahead] :
+                []))) && (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) ||
+                self.spec.outputs.map(item0, (has(item0.steps) ? [item0.steps] : [])) ==
+                oldSelf.spec.outputs.map(item0, (has(item0.steps) ? [item0.steps] : [])) ||
+                oldSelf.spec.outputs.all(item0, (has(item0.steps) ? false : true)) || ((has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected')) && self.spec.outputs.all(item0, (has(item0.steps) ? false : true)))) &&
+                (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0,
+                (has(item0.classes) ? item0.classes.map(each, each) : [])) == oldSelf.spec.outputs.map(item0,
+                (has(item0.classes) ? item0.classes.map(each, each) : []))) && (!has(self.spec.outputs) ||
+                !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0, (has(item0.below) ? [item0.below] :
+                [])) == oldSelf.spec.outputs.map(item0, (has(item0.below) ? [item0.below] : []))) &&
+                (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0,
+                (has(item0.later) ? [item0.later] : [])) == oldSelf.spec.outputs.map(item0, (has(item0.later)
+                ? [item0.later] : []))) && (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) ||
+                self.spec.outputs.map(item0, (has(item0.scale) ? [item0.scale] : [])) ==
+                oldSelf.spec.outputs.map(item0, (has(item0.scale) ? [item0.scale] : [])) ||
+                oldSelf.spec.outputs.all(item0, (has(item0.scale) ? false : true)) || ((has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected')) && self.spec.outputs.all(item0, (has(item0.scale) ? false : true)))) &&
+                (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0,
+                (has(item0.ignore) ? [item0.ignore] : [])) == oldSelf.spec.outputs.map(item0,
+                (has(item0.ignore) ? [item0.ignore] : [])) || oldSelf.spec.outputs.all(item0,
+                (has(item0.ignore) ? false : true)) || ((has(oldSelf.status) && has(oldSelf.status.conditions)
+                && oldSelf.status.conditions.exists(c, c.reason == 'HubRejected')) &&
+                self.spec.outputs.all(item0, (has(item0.ignore) ? false : true)))) && (!has(self.spec.outputs)
+                || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0, (has(item0.padding) ?
+                [item0.padding] : [])) == oldSelf.spec.outputs.map(item0, (has(item0.padding) ?
+                [item0.padding] : [])) || oldSelf.spec.outputs.all(item0, (has(item0.padding) ? false : true))
+                || ((has(oldSelf.status) && has(oldSelf.status.conditions) &&
+                oldSelf.status.conditions.exists(c, c.reason == 'HubRejected')) &&
+                self.spec.outputs.all(item0, (has(item0.padding) ? false : true)))) &&
+                (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0,
+                (has(item0.reconstruct) ? [item0.reconstruct] : [])) == oldSelf.spec.outputs.map(item0,
+                (has(item0.reconstruct) ? [item0.reconstruct] : [])) || oldSelf.spec.outputs.all(item0,
+                (has(item0.reconstruct) ? false : true)) || ((has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected')) && self.spec.outputs.all(item0, (has(item0.reconstruct) ? false : true)))) &&
+                (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0,
+                (has(item0.anomalyQuantile) ? [item0.anomalyQuantile] : [])) ==
+                oldSelf.spec.outputs.map(item0, (has(item0.anomalyQuantile) ? [item0.anomalyQuantile] : []))
+                || oldSelf.spec.outputs.all(item0, (has(item0.anomalyQuantile) ? false : true)) ||
+                ((has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected')) && self.spec.outputs.all(item0, (has(item0.anomalyQuantile) ?
+                false : true)))))"
+              message: "outputs cannot be changed: create another EdgeModel"
+              fieldPath: .spec.outputs
           properties:
             apiVersion:
               type: string
@@ -1300,18 +1442,18 @@ spec:
                   minimum: 0
                   maximum: 10000
               x-kubernetes-validations:
-                - rule: "has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs &&
-                    self.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : []) ==
-                    oldSelf.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : [])))"
+                - rule: "!has(self.inputs) || !has(oldSelf.inputs) || self.inputs != oldSelf.inputs || self.inputs.map(i,
+                    has(i.columns) ? i.columns.map(c, c.name) : []) == oldSelf.inputs.map(i, has(i.columns) ?
+                    i.columns.map(c, c.name) : [])"
                   message: "inputs cannot be changed: create another EdgeModel"
                   fieldPath: .inputs
                 - rule: "!has(self.inputs) || !has(self.outputs) || self.inputs.all(i, has(i.columns) || has(i.maskOf)) ||
                     self.outputs.all(o, !has(o.ahead))"
                   message: ahead forecasts the rows of a table and cannot be used with image or audio
                   fieldPath: .outputs
-                - rule: "has(self.outputs) == has(oldSelf.outputs) && (!has(self.outputs) || (self.outputs == oldSelf.outputs &&
-                    self.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : []) == oldSelf.outputs.map(o,
-                    has(o.classes) ? o.classes.map(c, c) : [])))"
+                - rule: "!has(self.outputs) || !has(oldSelf.outputs) || self.outputs != oldSelf.outputs || self.outputs.map(o,
+                    has(o.classes) ? o.classes.map(c, c) : []) == oldSelf.outputs.map(o, has(o.classes) ?
+                    o.classes.map(c, c) : [])"
                   message: "outputs cannot be changed: create another EdgeModel"
                   fieldPath: .outputs
               description: Desired state.

@@ -76,6 +76,227 @@ spec:
               message: "metadata.name must have at most 63 characters: training pods are named after it"
               messageExpression: "'\"' + self.metadata.name + '\": metadata.name must have at most 63 characters: training
                 pods are named after it'"
+            - rule: (has(self.spec.modelRef) && has(oldSelf.spec.modelRef) && self.spec.modelRef == oldSelf.spec.modelRef)
+                || ((has(self.spec.modelRef) == has(oldSelf.spec.modelRef)) && (!has(self.spec.modelRef) ||
+                !has(oldSelf.spec.modelRef) || self.spec.modelRef == oldSelf.spec.modelRef))
+              message: "modelRef cannot be changed: create another FederatedRound"
+              fieldPath: .spec.modelRef
+            - rule: (has(self.spec.dataset) && has(oldSelf.spec.dataset) && self.spec.dataset == oldSelf.spec.dataset) ||
+                ((has(self.spec.dataset) == has(oldSelf.spec.dataset)) && (!has(self.spec.dataset) ||
+                !has(oldSelf.spec.dataset) || self.spec.dataset == oldSelf.spec.dataset))
+              message: "dataset cannot be changed: create another FederatedRound"
+              fieldPath: .spec.dataset
+            - rule: (has(self.spec.training) && has(oldSelf.spec.training) && self.spec.training == oldSelf.spec.training)
+                || ((has(self.spec.training) == has(oldSelf.spec.training)) && (!has(self.spec.training) ||
+                !has(oldSelf.spec.training) || has(self.spec.training.loss) ==
+                has(oldSelf.spec.training.loss)) && (!has(self.spec.training) || !has(oldSelf.spec.training)
+                || !has(self.spec.training.loss) || !has(oldSelf.spec.training.loss) ||
+                has(self.spec.training.loss.type) == has(oldSelf.spec.training.loss.type)) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.loss) ||
+                !has(oldSelf.spec.training.loss) || !has(self.spec.training.loss.type) ||
+                !has(oldSelf.spec.training.loss.type) || self.spec.training.loss.type ==
+                oldSelf.spec.training.loss.type) && (!has(self.spec.training) || !has(oldSelf.spec.training)
+                || !has(self.spec.training.loss) || !has(oldSelf.spec.training.loss) ||
+                has(self.spec.training.loss.huber) == has(oldSelf.spec.training.loss.huber)) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.loss) ||
+                !has(oldSelf.spec.training.loss) || !has(self.spec.training.loss.huber) ||
+                !has(oldSelf.spec.training.loss.huber) || self.spec.training.loss.huber ==
+                oldSelf.spec.training.loss.huber) && (!has(self.spec.training) || !has(oldSelf.spec.training)
+                || !has(self.spec.training.loss) || !has(oldSelf.spec.training.loss) ||
+                has(self.spec.training.loss.model) || !has(oldSelf.spec.training.loss.model) ||
+                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                !has(self.spec.training.loss) || !has(oldSelf.spec.training.loss) ||
+                !has(self.spec.training.loss.model) || !has(oldSelf.spec.training.loss.model) ||
+                self.spec.training.loss.model == oldSelf.spec.training.loss.model) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) || has(self.spec.training.optimizer)
+                == has(oldSelf.spec.training.optimizer)) && (!has(self.spec.training) ||
+                !has(oldSelf.spec.training) || !has(self.spec.training.optimizer) ||
+                !has(oldSelf.spec.training.optimizer) || self.spec.training.optimizer ==
+                oldSelf.spec.training.optimizer) && (!has(self.spec.training) || !has(oldSelf.spec.training)
+                || has(self.spec.training.schedule) == has(oldSelf.spec.training.schedule)) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.schedule)
+                || !has(oldSelf.spec.training.schedule) || self.spec.training.schedule ==
+                oldSelf.spec.training.schedule) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                has(self.spec.training.epochs) == has(oldSelf.spec.training.epochs)) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.epochs) ||
+                !has(oldSelf.spec.training.epochs) || self.spec.training.epochs ==
+                oldSelf.spec.training.epochs) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                has(self.spec.training.classWeights) || !has(oldSelf.spec.training.classWeights) ||
+                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                !has(self.spec.training.classWeights) || !has(oldSelf.spec.training.classWeights) ||
+                self.spec.training.classWeights == oldSelf.spec.training.classWeights) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                has(self.spec.training.augmentation) || !has(oldSelf.spec.training.augmentation) ||
+                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                !has(self.spec.training.augmentation) || !has(oldSelf.spec.training.augmentation) ||
+                self.spec.training.augmentation == oldSelf.spec.training.augmentation) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                has(self.spec.training.gradientClipping) == has(oldSelf.spec.training.gradientClipping)) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                !has(self.spec.training.gradientClipping) || !has(oldSelf.spec.training.gradientClipping) ||
+                self.spec.training.gradientClipping == oldSelf.spec.training.gradientClipping) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) || has(self.spec.training.output) ==
+                has(oldSelf.spec.training.output)) && (!has(self.spec.training) || !has(oldSelf.spec.training)
+                || !has(self.spec.training.output) || !has(oldSelf.spec.training.output) ||
+                self.spec.training.output == oldSelf.spec.training.output) && (!has(self.spec.training) ||
+                !has(oldSelf.spec.training) || has(self.spec.training.frozenParameters) ==
+                has(oldSelf.spec.training.frozenParameters)) && (!has(self.spec.training) ||
+                !has(oldSelf.spec.training) || !has(self.spec.training.frozenParameters) ||
+                !has(oldSelf.spec.training.frozenParameters) || self.spec.training.frozenParameters ==
+                oldSelf.spec.training.frozenParameters) && (!has(self.spec.training) ||
+                !has(oldSelf.spec.training) || has(self.spec.training.adapters) ||
+                !has(oldSelf.spec.training.adapters) || (has(oldSelf.status) && has(oldSelf.status.conditions)
+                && oldSelf.status.conditions.exists(c, c.reason == 'HubRejected'))) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.adapters)
+                || !has(oldSelf.spec.training.adapters) || self.spec.training.adapters ==
+                oldSelf.spec.training.adapters) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                has(self.spec.training.memoryLimit) == has(oldSelf.spec.training.memoryLimit)) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                !has(self.spec.training.memoryLimit) || !has(oldSelf.spec.training.memoryLimit) ||
+                self.spec.training.memoryLimit == oldSelf.spec.training.memoryLimit) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) || has(self.spec.training.batchSize)
+                == has(oldSelf.spec.training.batchSize)) && (!has(self.spec.training) ||
+                !has(oldSelf.spec.training) || !has(self.spec.training.batchSize) ||
+                !has(oldSelf.spec.training.batchSize) || self.spec.training.batchSize ==
+                oldSelf.spec.training.batchSize) && (!has(self.spec.training) || !has(oldSelf.spec.training)
+                || has(self.spec.training.threads) == has(oldSelf.spec.training.threads)) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.threads)
+                || !has(oldSelf.spec.training.threads) || self.spec.training.threads ==
+                oldSelf.spec.training.threads) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                has(self.spec.training.device) || !has(oldSelf.spec.training.device) || (has(oldSelf.status)
+                && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                !has(self.spec.training.device) || !has(oldSelf.spec.training.device) ||
+                self.spec.training.device == oldSelf.spec.training.device) && (!has(self.spec.training) ||
+                !has(oldSelf.spec.training) || has(self.spec.training.seed) ==
+                has(oldSelf.spec.training.seed)) && (!has(self.spec.training) || !has(oldSelf.spec.training)
+                || !has(self.spec.training.seed) || !has(oldSelf.spec.training.seed) ||
+                self.spec.training.seed == oldSelf.spec.training.seed))
+              message: "training cannot be changed: create another FederatedRound"
+              fieldPath: .spec.training
+            - rule: (has(self.spec.evaluation) && has(oldSelf.spec.evaluation) && self.spec.evaluation ==
+                oldSelf.spec.evaluation) || ((has(self.spec.evaluation) == has(oldSelf.spec.evaluation)) &&
+                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
+                has(self.spec.evaluation.holdoutFraction) == has(oldSelf.spec.evaluation.holdoutFraction)) &&
+                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
+                !has(self.spec.evaluation.holdoutFraction) || !has(oldSelf.spec.evaluation.holdoutFraction) ||
+                self.spec.evaluation.holdoutFraction == oldSelf.spec.evaluation.holdoutFraction) &&
+                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
+                has(self.spec.evaluation.split) == has(oldSelf.spec.evaluation.split)) &&
+                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
+                !has(self.spec.evaluation.split) || !has(oldSelf.spec.evaluation.split) ||
+                self.spec.evaluation.split == oldSelf.spec.evaluation.split) && (!has(self.spec.evaluation) ||
+                !has(oldSelf.spec.evaluation) || has(self.spec.evaluation.metrics) ||
+                !has(oldSelf.spec.evaluation.metrics) || (has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected'))) && (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
+                !has(self.spec.evaluation.metrics) || !has(oldSelf.spec.evaluation.metrics) ||
+                self.spec.evaluation.metrics == oldSelf.spec.evaluation.metrics) &&
+                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
+                has(self.spec.evaluation.deadlineSeconds) == has(oldSelf.spec.evaluation.deadlineSeconds)) &&
+                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
+                !has(self.spec.evaluation.deadlineSeconds) || !has(oldSelf.spec.evaluation.deadlineSeconds) ||
+                self.spec.evaluation.deadlineSeconds == oldSelf.spec.evaluation.deadlineSeconds))
+              message: "evaluation cannot be changed: create another FederatedRound"
+              fieldPath: .spec.evaluation
+            - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
+                oldSelf.spec.aggregation) || ((has(self.spec.aggregation) == has(oldSelf.spec.aggregation)) &&
+                (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation) ||
+                has(self.spec.aggregation.strategy) == has(oldSelf.spec.aggregation.strategy)) &&
+                (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation) ||
+                !has(self.spec.aggregation.strategy) || !has(oldSelf.spec.aggregation.strategy) ||
+                self.spec.aggregation.strategy == oldSelf.spec.aggregation.strategy) &&
+                (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation) ||
+                has(self.spec.aggregation.clipping) || !has(oldSelf.spec.aggregation.clipping) ||
+                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected'))) && (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation)
+                || !has(self.spec.aggregation.clipping) || !has(oldSelf.spec.aggregation.clipping) ||
+                self.spec.aggregation.clipping == oldSelf.spec.aggregation.clipping) &&
+                (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation) ||
+                has(self.spec.aggregation.maxSamples) || !has(oldSelf.spec.aggregation.maxSamples) ||
+                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected'))) && (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation)
+                || !has(self.spec.aggregation.maxSamples) || !has(oldSelf.spec.aggregation.maxSamples) ||
+                self.spec.aggregation.maxSamples == oldSelf.spec.aggregation.maxSamples))
+              message: "aggregation cannot be changed: create another FederatedRound"
+              fieldPath: .spec.aggregation
+            - rule: (has(self.spec.privacy) && has(oldSelf.spec.privacy) && self.spec.privacy == oldSelf.spec.privacy) ||
+                ((has(self.spec.privacy) || !has(oldSelf.spec.privacy) || (has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected'))) && (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) ||
+                self.spec.privacy == oldSelf.spec.privacy))
+              message: "privacy cannot be changed: create another FederatedRound"
+              fieldPath: .spec.privacy
+            - rule: (has(self.spec.transfer) && has(oldSelf.spec.transfer) && self.spec.transfer == oldSelf.spec.transfer)
+                || ((has(self.spec.transfer) == has(oldSelf.spec.transfer)) && (!has(self.spec.transfer) ||
+                !has(oldSelf.spec.transfer) || self.spec.transfer == oldSelf.spec.transfer))
+              message: "transfer cannot be changed: create another FederatedRound"
+              fieldPath: .spec.transfer
+            - rule: (has(self.spec.survey) && has(oldSelf.spec.survey) && self.spec.survey == oldSelf.spec.survey) ||
+                ((has(self.spec.survey) || !has(oldSelf.spec.survey) || (has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected'))) && (!has(self.spec.survey) || !has(oldSelf.spec.survey) || self.spec.survey
+                == oldSelf.spec.survey))
+              message: "survey cannot be changed: create another FederatedRound"
+              fieldPath: .spec.survey
+            - rule: (has(self.spec.personalization) && has(oldSelf.spec.personalization) && self.spec.personalization ==
+                oldSelf.spec.personalization) || ((has(self.spec.personalization) ==
+                has(oldSelf.spec.personalization)) && (!has(self.spec.personalization) ||
+                !has(oldSelf.spec.personalization) || has(self.spec.personalization.type) ==
+                has(oldSelf.spec.personalization.type)) && (!has(self.spec.personalization) ||
+                !has(oldSelf.spec.personalization) || !has(self.spec.personalization.type) ||
+                !has(oldSelf.spec.personalization.type) || self.spec.personalization.type ==
+                oldSelf.spec.personalization.type) && (!has(self.spec.personalization) ||
+                !has(oldSelf.spec.personalization) || has(self.spec.personalization.localParameters) ==
+                has(oldSelf.spec.personalization.localParameters)) && (!has(self.spec.personalization) ||
+                !has(oldSelf.spec.personalization) || !has(self.spec.personalization.localParameters) ||
+                !has(oldSelf.spec.personalization.localParameters) ||
+                self.spec.personalization.localParameters == oldSelf.spec.personalization.localParameters) &&
+                (!has(self.spec.personalization) || !has(oldSelf.spec.personalization) ||
+                has(self.spec.personalization.ditto) == has(oldSelf.spec.personalization.ditto)) &&
+                (!has(self.spec.personalization) || !has(oldSelf.spec.personalization) ||
+                !has(self.spec.personalization.ditto) || !has(oldSelf.spec.personalization.ditto) ||
+                self.spec.personalization.ditto == oldSelf.spec.personalization.ditto) &&
+                (!has(self.spec.personalization) || !has(oldSelf.spec.personalization) ||
+                has(self.spec.personalization.serve) || !has(oldSelf.spec.personalization.serve) ||
+                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected'))) && (!has(self.spec.personalization) ||
+                !has(oldSelf.spec.personalization) || !has(self.spec.personalization.serve) ||
+                !has(oldSelf.spec.personalization.serve) || self.spec.personalization.serve ==
+                oldSelf.spec.personalization.serve))
+              message: "personalization cannot be changed: create another FederatedRound"
+              fieldPath: .spec.personalization
+            - rule: (has(self.spec.task) && has(oldSelf.spec.task) && self.spec.task == oldSelf.spec.task) ||
+                ((!has(self.spec.task) || self.spec.task.type == 'Training') && (!has(oldSelf.spec.task) ||
+                oldSelf.spec.task.type == 'Training')) || ((has(self.spec.task) || !has(oldSelf.spec.task) ||
+                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected'))) && (!has(self.spec.task) || !has(oldSelf.spec.task) ||
+                self.spec.task == oldSelf.spec.task))
+              message: "task cannot be changed: create another FederatedRound"
+              fieldPath: .spec.task
+            - rule: (has(self.spec.trainer) && has(oldSelf.spec.trainer) && self.spec.trainer == oldSelf.spec.trainer) ||
+                ((!has(self.spec.trainer) || self.spec.trainer.type == 'Builtin') &&
+                (!has(oldSelf.spec.trainer) || oldSelf.spec.trainer.type == 'Builtin')) ||
+                ((has(self.spec.trainer) || !has(oldSelf.spec.trainer) || (has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected'))) && (!has(self.spec.trainer) || !has(oldSelf.spec.trainer) ||
+                has(self.spec.trainer.type) == has(oldSelf.spec.trainer.type)) && (!has(self.spec.trainer) ||
+                !has(oldSelf.spec.trainer) || !has(self.spec.trainer.type) || !has(oldSelf.spec.trainer.type)
+                || self.spec.trainer.type == oldSelf.spec.trainer.type) && (!has(self.spec.trainer) ||
+                !has(oldSelf.spec.trainer) || has(self.spec.trainer.container) ==
+                has(oldSelf.spec.trainer.container)) && (!has(self.spec.trainer) || !has(oldSelf.spec.trainer)
+                || !has(self.spec.trainer.container) || !has(oldSelf.spec.trainer.container) ||
+                self.spec.trainer.container == oldSelf.spec.trainer.container) && (!has(self.spec.trainer) ||
+                !has(oldSelf.spec.trainer) || has(self.spec.trainer.trees) || !has(oldSelf.spec.trainer.trees)
+                || (has(oldSelf.status) && has(oldSelf.status.conditions) &&
+                oldSelf.status.conditions.exists(c, c.reason == 'HubRejected'))) && (!has(self.spec.trainer)
+                || !has(oldSelf.spec.trainer) || !has(self.spec.trainer.trees) ||
+                !has(oldSelf.spec.trainer.trees) || self.spec.trainer.trees == oldSelf.spec.trainer.trees))
+              message: "trainer cannot be changed: create another FederatedRound"
+              fieldPath: .spec.trainer
           properties:
             apiVersion:
               type: string
@@ -2588,36 +2809,6 @@ spec:
                 - dataset
                 - participants
               x-kubernetes-validations:
-                - rule: self.dataset == oldSelf.dataset
-                  message: "dataset cannot be changed: create another FederatedRound"
-                  fieldPath: .dataset
-                - rule: self.evaluation == oldSelf.evaluation
-                  message: "evaluation cannot be changed: create another FederatedRound"
-                  fieldPath: .evaluation
-                - rule: self.aggregation == oldSelf.aggregation
-                  message: "aggregation cannot be changed: create another FederatedRound"
-                  fieldPath: .aggregation
-                - rule: self.transfer == oldSelf.transfer
-                  message: "transfer cannot be changed: create another FederatedRound"
-                  fieldPath: .transfer
-                - rule: has(self.modelRef) == has(oldSelf.modelRef) && (!has(self.modelRef) || self.modelRef ==
-                    oldSelf.modelRef)
-                  message: "modelRef cannot be changed: create another FederatedRound"
-                  fieldPath: .modelRef
-                - rule: has(self.training) == has(oldSelf.training) && (!has(self.training) || self.training ==
-                    oldSelf.training)
-                  message: "training cannot be changed: create another FederatedRound"
-                  fieldPath: .training
-                - rule: has(self.survey) == has(oldSelf.survey) && (!has(self.survey) || self.survey == oldSelf.survey)
-                  message: "survey cannot be changed: create another FederatedRound"
-                  fieldPath: .survey
-                - rule: has(self.personalization) == has(oldSelf.personalization) && (!has(self.personalization) ||
-                    self.personalization == oldSelf.personalization)
-                  message: "personalization cannot be changed: create another FederatedRound"
-                  fieldPath: .personalization
-                - rule: has(self.privacy) == has(oldSelf.privacy) && (!has(self.privacy) || self.privacy == oldSelf.privacy)
-                  message: "privacy cannot be changed: create another FederatedRound"
-                  fieldPath: .privacy
                 - rule: "!has(self.participants.perRound) || self.participants.perRound >= self.completion.minUpdates"
                   message: participants.perRound must be at least completion.minUpdates, or no round can reach its quorum
                   fieldPath: .participants.perRound
@@ -2630,10 +2821,6 @@ spec:
                   message: template.resources.limits.memory must be at least training.memoryLimit plus 192Mi for the process;
                     samples need extra memory
                   fieldPath: .template.resources.limits
-                - rule: ((!has(self.task) || self.task.type == 'Training') && (!has(oldSelf.task) || oldSelf.task.type ==
-                    'Training')) || (has(self.task) && has(oldSelf.task) && self.task == oldSelf.task)
-                  message: "task cannot be changed: create another FederatedRound"
-                  fieldPath: .task
                 - rule: has(self.modelRef) || !(!has(self.task) || self.task.type != 'Statistics')
                   message: only task.type Statistics needs no modelRef
                   fieldPath: .modelRef
@@ -2796,11 +2983,6 @@ spec:
                   message: "this task.type does not use training.device: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.device: remove it'"
                   fieldPath: .training.device
-                - rule: (!(has(self.trainer) && has(self.trainer.container)) && !(has(oldSelf.trainer) &&
-                    has(oldSelf.trainer.container))) || (has(self.trainer) && has(oldSelf.trainer) &&
-                    self.trainer == oldSelf.trainer)
-                  message: "trainer cannot be changed: create another FederatedRound"
-                  fieldPath: .trainer
                 - rule: has(self.training.loss) || !has(self.training) || (has(self.trainer) && has(self.trainer.container))
                   message: the built-in engine needs a loss
                   fieldPath: .training.loss
@@ -2879,11 +3061,6 @@ spec:
                   message: "QFedAvg needs the trainer's learning rate and loss: set training.optimizer.learningRate, and declare
                     a metric that is reported as loss"
                   fieldPath: .aggregation.strategy.type
-                - rule: (!(has(self.trainer) && self.trainer.type == 'Trees') && !(has(oldSelf.trainer) && oldSelf.trainer.type
-                    == 'Trees')) || (has(self.trainer) && has(oldSelf.trainer) && self.trainer ==
-                    oldSelf.trainer)
-                  message: "trainer cannot be changed: create another FederatedRound"
-                  fieldPath: .trainer
                 - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.task) || self.task.type ==
                     'Training')"
                   message: "trainer.type Trees only trains: remove trainer, because the built-in engine evaluates trees too"

@@ -22,6 +22,13 @@ export const WITH_SITES = '6d258d04'
 export const RELEASES = [FIRST_RELEASE, BEFORE_PRIVACY, WITH_PRIVACY, WITH_SITES] as const
 export type Release = (typeof RELEASES)[number]
 
+export const VERSIONS: Record<Release, string> = {
+  [FIRST_RELEASE]: '0.1.0',
+  [BEFORE_PRIVACY]: '0.2.0',
+  [WITH_PRIVACY]: '0.3.0',
+  [WITH_SITES]: '0.4.0',
+}
+
 /** `make test` runs the programs of this release only, and `make faults` runs those of the others. */
 export const LAST_RELEASE = RELEASES.at(-1) as Release
 

@@ -28,6 +28,7 @@ export function checkRules(before: Schema, after: Schema): string[] {
   const replaced = released.filter((rule) => !present.includes(rule))
   return present
     .filter((rule) => !released.includes(rule) && !needsNewField(rule, before, after))
+    .filter((rule) => !guardsImmutableField(rule, before))
     .flatMap((rule) => {
       // Ignore unchanged rules: they refer to other fields, which the samples do not contain.
       const related = replaced.filter((old) => replaced.length === 1 || shareFields(old, rule))
@@ -73,6 +74,21 @@ function needsNewField(rule: string, before: Schema, after: Schema): boolean {
   if (field === undefined || before.properties?.[field]) return false
   const added = after.properties?.[field]
   return added !== undefined && added.default === undefined
+}
+
+/** Whether the rule accepts a field of the spec as long as it is unchanged, and the release could not change it either. */
+function guardsImmutableField(rule: string, before: Schema): boolean {
+  const [, field] =
+    /^\(has\(self\.spec\.(\w+)\) && has\(oldSelf\.spec\.\1\) && self\.spec\.\1 == oldSelf\.spec\.\1\) \|\| /.exec(
+      rule,
+    ) ?? []
+  const spec = before.properties?.['spec']
+  if (field === undefined || !spec) return false
+  const comparison = new RegExp(`== oldSelf(\\.spec)?\\.${field}\\b`)
+  return (
+    !spec.properties?.[field] ||
+    [...getRules(before), ...getRules(spec)].some((each) => comparison.test(each))
+  )
 }
 
 interface Change {
