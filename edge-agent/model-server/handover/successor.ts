@@ -98,7 +98,8 @@ export class HandoverOffer {
       log.error({ error: String(error) }, 'failed to close the journal'),
     )
     await channel.closed
-    if (!signal.aborted) this.#failure.reject(new Error('the agent that took over has exited; restarting'))
+    if (!this.#options.signal.aborted)
+      this.#failure.reject(new Error('the agent that took over has exited; restarting'))
     await new Promise(() => undefined)
   }
 }
