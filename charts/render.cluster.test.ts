@@ -49,10 +49,10 @@ describe('helm template', () => {
         'app.kubernetes.io/name': 'tributary',
         'app.kubernetes.io/instance': 'tributary',
       })
-      const clusterWide = kind.startsWith('Cluster') || kind === 'CustomResourceDefinition'
+      const clusterWide = /^(Cluster|CustomResourceDefinition|ValidatingAdmissionPolicy)/.test(kind)
       expect([kind, metadata.namespace]).toEqual([kind, clusterWide ? undefined : 'tributary-system'])
     }
-    expect(objects).toHaveLength(32)
+    expect(objects).toHaveLength(46)
   })
 
   it('merges security contexts over the defaults', async () => {
@@ -340,7 +340,7 @@ describe('helm template', () => {
   })
 
   it('accepts global values from a parent chart', async () => {
-    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(32)
+    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(46)
   })
 })
 

@@ -1,8 +1,9 @@
 // Only Tributary's own pods get host access, and a team can neither change nor enter them.
 // A pod is Tributary's because of who creates it. A label counts only if a team cannot make that creator set it.
 import { GROUP, LABELS } from '#crds/common/names.ts'
+import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import { DATA_VOLUME } from '#operator/federated-round/training-pod/profile-config.ts'
-import { HOST_ACCESS, OTHER_CONTROLS, POD_PARTS, toCheck } from './baseline.ts'
+import { type Control, HOST_ACCESS, OTHER_CONTROLS, POD_PARTS, toCheck } from './baseline.ts'
 import { ALLOWED_DIRS, explainForbiddenDir, isAllowedDir, isWithin } from './host-paths.ts'
 import { CALLER, cel, CONTAINERS_CHANGED, fromHelm, literal, type Policy } from './policy.ts'
 
@@ -24,6 +25,14 @@ const PATH = 'v.hostPath.path'
 const IS_OWN_READINGS = `${PATH}.startsWith(variables.readings + '/' + request.namespace + '_')`
 const IS_OWN_STATE = `v.name != '${DATA_VOLUME}' && (${isWithin(PATH, 'variables.campaigns')} || ${isWithin(PATH, "variables.models + '/personal/' + request.namespace")})`
 
+/** With such a token, a team could pose as its edge controller, to which the agents send their own tokens. */
+const HUB_TOKEN: Control = {
+  field: 'the audience of a projected token',
+  values: `object.spec.?volumes.orValue([]).filter(v, v.?projected.?sources.orValue([]).exists(s, s.?serviceAccountToken.?audience.orValue('') == '${TOKEN_AUDIENCE}')).map(v, '${TOKEN_AUDIENCE}')`,
+  isAllowed: 'false',
+  remedy: 'use another audience',
+}
+
 export const PODS: Policy = {
   name: 'pods',
   rules: [{ group: '', resources: ['pods', 'pods/ephemeralcontainers'], operations: ['CREATE', 'UPDATE'] }],
@@ -43,12 +52,14 @@ export const PODS: Policy = {
     forbidden: `variables.hostVolumes.filter(v, !(${IS_OWN_READINGS} || !variables.isCollector && (${IS_OWN_STATE} || ${isAllowedDir(PATH)})))`,
   },
   checks: [
-    ...HOST_ACCESS.map((control) =>
-      toCheck(
-        control,
-        "In this namespace, only Tributary's pods and an administrator's preflight have host access",
-      ),
-    ).map((check) => ({ ...check, expression: `variables.isOwn || ${check.expression}` })),
+    ...[...HOST_ACCESS, HUB_TOKEN]
+      .map((control) =>
+        toCheck(
+          control,
+          "In this namespace, only Tributary's pods and an administrator's preflight have access to the host and the hub",
+        ),
+      )
+      .map((check) => ({ ...check, expression: `variables.isOwn || ${check.expression}` })),
     ...OTHER_CONTROLS.map((control) =>
       toCheck(control, 'Pods in this namespace must meet the Pod Security level baseline'),
     ),
@@ -93,6 +104,22 @@ export const POD_ACCESS: Policy = {
     {
       expression: "request.operation == 'CONNECT' ? variables.isAdministrator : variables.mayInSystem",
       messageExpression: cel`${'request.name'} is named like Tributary's pods, which have host access, so only an administrator may enter, reach or bind it: use kubectl logs. If the pod is yours, give it a name of less than 63 characters with another ending`,
+    },
+  ],
+}
+
+/** The role admin can request a token that is bound to any pod. See HUB_TOKEN. */
+export const TOKENS: Policy = {
+  name: 'tokens',
+  rules: [{ group: '', resources: ['serviceaccounts/token'], operations: ['CREATE'] }],
+  when: `'${TOKEN_AUDIENCE}' in object.spec.?audiences.orValue([])`,
+  variables: CALLER,
+  checks: [
+    {
+      expression: "'system:nodes' in request.userInfo.groups || variables.mayInSystem",
+      messageExpression: literal(
+        `spec.audiences has ${TOKEN_AUDIENCE}, which is reserved for Tributary's pods: use another audience`,
+      ),
     },
   ],
 }

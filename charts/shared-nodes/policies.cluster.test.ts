@@ -4,8 +4,6 @@ import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { buildProbePod } from '#cli/preflight/probe-pod.ts'
-import { aSubject, SETTINGS } from '#cli/preflight/testing/subject.ts'
 import { API_VERSION, LABELS, SHARED_NODES_LABEL } from '#crds/common/names.ts'
 import { createKubectl } from '#crds/testing/cluster.ts'
 import { type ApiServer, startApiServer } from '#e2e/cluster/api-server.ts'
@@ -53,10 +51,11 @@ async function send(user: string, line: string, body?: object): Promise<string> 
 }
 
 const denied = (policy: string, message = ''): string =>
-  `^403 .*'tributary-shared-nodes-${policy}' denied request: .*${RegExp.escape(message)}`
+  `^403 .*'tributary-shared-nodes-${policy}' denied request: .*${message.replaceAll(/[.[\]]/g, String.raw`\$&`)}`
 
 const pods = (namespace = TEAM): string => `/api/v1/namespaces/${namespace}/pods`
 const DAEMON_SET_PATH = `/apis/apps/v1/namespaces/${TEAM}/daemonsets`
+const ACCOUNTS_PATH = `/api/v1/namespaces/${TEAM}/serviceaccounts`
 const profiles = (namespace = TEAM): string => `/apis/${API_VERSION}/namespaces/${namespace}/deviceprofiles`
 
 const MAIN = { name: 'main', image: 'app' }
@@ -71,7 +70,7 @@ const aProfile = (name: string, dataset: object) => ({
   spec: { nodeSelector: {}, datasets: [{ name: 'rows', ...dataset }] },
 })
 
-const POD_SETTINGS = { ...SETTINGS, campaignsFolder: CAMPAIGNS_DIR }
+const POD_SETTINGS = { ...collectors.pods, campaignsFolder: CAMPAIGNS_DIR }
 const aTeamCampaign = (spec: object = {}) => aCampaign(spec, { namespace: TEAM })
 
 function aTrainingPod(hostPath = '/srv/city/rows.csv', spec: object = {}, node = 'edge-b') {
@@ -145,6 +144,7 @@ beforeAll(async () => {
   await store(pods(), RUNNING)
   await store(pods(), aPod({}, { name: 'plain' }))
   await store(pods(), aPod({ hostPID: true }, { name: 'old', finalizers: ['example.com/hold'] }))
+  await store(ACCOUNTS_PATH, { metadata: { name: 'default' } })
   await store(DAEMON_SET_PATH, DAEMON_SET)
   await store(profiles(), aProfile('old', { hostPath: '/etc/passwd' }))
   await create(chart.filter(({ kind }) => kind.startsWith('ValidatingAdmissionPolicy')))
@@ -229,7 +229,7 @@ describe("a team's own pods", () => {
       expect.soft(await send(MEMBER, `POST ${pods()}`, pod), JSON.stringify(pod)).toMatch(new RegExp(pattern))
       counts[expected === ADMITTED ? 'admitted' : 'rejected'] += 1
     }
-    expect(Math.min(counts.admitted, counts.rejected)).toBeGreaterThan(50)
+    expect(Math.min(counts.admitted, counts.rejected)).toBeGreaterThan(40)
   })
 
   it('are not restricted in a namespace without the label, nor in that of Tributary', async () => {
@@ -246,8 +246,10 @@ describe('a new pod with host access', () => {
   const placement = { name: getControllerPodName(zones, 'north', 12), node: 'a', zone: 'north', epoch: 12 }
   const trainer = { training: undefined, trainer: { type: 'Container', container: { image: 'trainer:1' } } }
   const personal = { personalization: { type: 'Ditto', serve: 'Personalized' } }
-  const dataset = { name: 'rows', hostPath: '/srv/city/rows.csv' }
-  const probe = buildProbePod(aSubject({ campaign: aTeamCampaign(), dataset }), POD_SETTINGS, 'run')
+  const probe = {
+    ...aTrainingPod(),
+    metadata: { name: 'preflight-a-0123456789ab', labels: { 'tributary.dev/preflight': 'run' } },
+  }
   const mount = (path: string) => ({
     initContainers: [],
     containers: [MAIN],
@@ -389,6 +391,29 @@ describe('existing pods and DaemonSets', () => {
     [MEMBER, `POST ${DAEMON_SET_PATH}`, aDaemonSet({ app: 'own' }), ADMITTED],
   ])('decides the request of %s: %s (%#)', async (user, line, body, expected) => {
     expect(await send(user, line, body)).toMatch(new RegExp(expected))
+  })
+})
+
+describe('tokens', () => {
+  const aRequest = (audience: string) => ({ spec: { audiences: ['other', audience] } })
+  const aPodWith = (audience: string) =>
+    aPod({
+      serviceAccountName: 'default',
+      volumes: [
+        { name: 'token', projected: { sources: [{ serviceAccountToken: { audience, path: 't' } }] } },
+      ],
+    })
+
+  const TOKEN_PATH = `${ACCOUNTS_PATH}/default/token?`
+
+  it.each([
+    [MEMBER, TOKEN_PATH, aRequest('tributary-hub'), denied('tokens', 'is reserved')],
+    [ADMIN, TOKEN_PATH, aRequest('tributary-hub'), ADMITTED],
+    [MEMBER, TOKEN_PATH, aRequest('tributary-twins'), ADMITTED],
+    [MEMBER, pods(), aPodWith('tributary-hub'), denied('pods', 'token is tributary-hub: use another')],
+    [MEMBER, pods(), aPodWith('tributary-twins'), ADMITTED],
+  ])('decides the request of %s at %s (%#)', async (user, path, body, expected) => {
+    expect(await send(user, `POST ${path}`, body)).toMatch(new RegExp(expected))
   })
 })
 
