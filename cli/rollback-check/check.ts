@@ -37,9 +37,10 @@ export async function checkRollback(flags: RollbackFlags): Promise<void> {
   const { to, namespace } = flags
   const obstacles: Obstacle[] = []
   for (const type of TYPES.filter(({ namespaced }) => namespaced || namespace === undefined)) {
-    const objects = await reader.list(type, { namespace }).catch((error: Error) => {
+    const objects = await reader.list(type, { namespace }).catch((error: unknown) => {
+      const { cause } = error as Error
       // With crds.install: false, an installation may lack the later kinds.
-      if (type !== edgeModels && error.cause instanceof ApiError && error.cause.status === 404) return []
+      if (type !== edgeModels && cause instanceof ApiError && cause.status === 404) return []
       throw error
     })
     obstacles.push(...objects.flatMap((object) => listObstacles(type.kind, object, to)))

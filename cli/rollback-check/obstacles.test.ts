@@ -22,7 +22,7 @@ it.each([
     'EdgeModel',
     '0.4.0',
     ['status.versions[].parentDigest: a version has trees'],
-    { status: { parameterCount: 0, versions: [{ parentDigest: 'a' }] } },
+    { status: { versions: [{ parentDigest: 'a' }] } },
   ],
   ['FederatedRound', '0.2.0', [], { spec: { ...round, evaluation: { split: 'Tail' } } }],
   [

@@ -43,8 +43,8 @@ const USES: readonly Use[] = [
     capability: 'trees',
     kind: 'EdgeModel',
     path: 'status.versions[].parentDigest',
-    // Only trees are trained without having parameters.
-    matches: (_, model) => select(model, 'status.parameterCount').includes(0),
+    // Only trees are trained without having parameters, and the status omits a count of 0.
+    matches: (_, model) => select(model, 'status.parameterCount').length === 0,
     detail: 'a version has trees',
     remedy:
       'The older release serves it, but cannot train it. Remove spec.retraining, and start no campaign on it.',

@@ -93,8 +93,9 @@ export class VersionPublisher {
             spending: publication.spending,
           },
           onAgents: listUnknownVersions(model, this.#context.deletions),
+          // Without a count, the status would show that of the source.
           parameterCount: getType(parts.type).replacesModel
-            ? undefined
+            ? 0
             : model.lineage.findLast(({ digest }) => digest === publication.baseDigest)?.parameterCount,
         }
         // A node may have uploaded this round's version meanwhile.
