@@ -5,18 +5,18 @@ import type { deviceProfileReconciler } from './device-profile/reconciler.ts'
 import type { Definitions } from './edge-model/definitions.ts'
 import type { edgeModelReconciler } from './edge-model/reconciler.ts'
 import type { federatedRoundReconciler } from './federated-round/reconciler.ts'
-import { type HubResult, toRejection } from './hub-client/hub-result.ts'
-import { reportRejections } from './hub-client/rejections.ts'
+import { toRejection } from './hub-client/hub-result.ts'
+import { type Reporting, reportRejections } from './hub-client/rejections.ts'
 import type { Caches } from './runtime/caches.ts'
 import { toObserved } from './runtime/views.ts'
 import type { siteReconciler } from './site/reconciler.ts'
 
-const OWN_HUB = {
-  getHub: ({ hub }: { hub: HubResult<unknown> }) => hub,
-  setHub: <Seen>(observed: Seen, hub: HubResult<never>): Seen => ({ ...observed, hub }),
-}
+type Models = ReturnType<typeof edgeModelReconciler>
+type Campaigns = ReturnType<typeof federatedRoundReconciler>
+type Profiles = ReturnType<typeof deviceProfileReconciler>
+type Sites = ReturnType<typeof siteReconciler>
 
-export function guardModels(inner: ReturnType<typeof edgeModelReconciler>, definitions: Definitions) {
+export function guardModels(inner: Models, definitions: Definitions): Reporting<Models> {
   const guarded: typeof inner = {
     ...inner,
     observe: async (ref) => {
@@ -32,15 +32,18 @@ export function guardModels(inner: ReturnType<typeof edgeModelReconciler>, defin
       if (action.kind === 'applyModel') definitions.record(action.plan)
     },
   }
-  return reportRejections(guarded, OWN_HUB)
+  return reportRejections(guarded, {
+    getHub: ({ hub }) => hub,
+    setHub: (observed, hub) => ({ ...observed, hub }),
+  })
 }
 
 /** A campaign also waits while the hub rejects its EdgeModel, from whose spec the training pods are configured. */
 export function guardCampaigns(
-  inner: ReturnType<typeof federatedRoundReconciler>,
+  inner: Campaigns,
   definitions: Definitions,
   models: Caches['models'],
-) {
+): Reporting<Campaigns> {
   const guarded: typeof inner = {
     ...inner,
     observe: async (ref) => {
@@ -55,15 +58,24 @@ export function guardCampaigns(
     },
   }
   // A campaign must not publish or complete with a plan that differs from its spec.
-  return reportRejections(guarded, { ...OWN_HUB, lasting: 'applyCampaign', prerequisite: 'writeAccount' })
+  return reportRejections(guarded, {
+    getHub: ({ hub }) => hub,
+    setHub: (observed, hub) => ({ ...observed, hub }),
+    lasting: 'applyCampaign',
+    prerequisite: 'writeAccount',
+  })
 }
 
-export const guardProfiles = (inner: ReturnType<typeof deviceProfileReconciler>) =>
+export const guardProfiles = (inner: Profiles): Reporting<Profiles> =>
   reportRejections(inner, {
     getHub: ({ collection }) => collection?.hub,
     setHub: (observed, hub) =>
       observed.collection ? { ...observed, collection: { ...observed.collection, hub } } : observed,
   })
 
-export const guardSites = (inner: ReturnType<typeof siteReconciler>) =>
-  reportRejections(inner, { ...OWN_HUB, condition: 'Ready' })
+export const guardSites = (inner: Sites): Reporting<Sites> =>
+  reportRejections(inner, {
+    getHub: ({ hub }) => hub,
+    setHub: (observed, hub) => ({ ...observed, hub }),
+    condition: 'Ready',
+  })

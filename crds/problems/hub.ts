@@ -52,7 +52,9 @@ export const HUB_ADVICE = {
 }
 
 /** A permanent error. It concerns one object, so it says nothing about the hub's health. */
-export const hubRejected = (conditions: Row['conditions']) => ({
+export const hubRejected = (
+  conditions: Row['conditions'],
+): Omit<Row, 'message'> & { message: (cause: string) => string } => ({
   conditions,
   message: (cause: string) =>
     `the hub rejects this object: ${cause}. Undo the last edit, or after a rollback apply the original manifest again`,

@@ -41,6 +41,11 @@ interface Guarded<Seen, Action> {
   readonly isEdited?: boolean
 }
 
+export type Reporting<Inner> =
+  Inner extends Reconciler<infer Seen, infer Status, infer Action>
+    ? Reconciler<Guarded<Seen, Action>, Status, Action>
+    : never
+
 export function reportRejections<Seen, Status extends Conditioned, Action extends { kind: string }>(
   inner: Reconciler<Seen, Status, Action>,
   options: RejectionOptions<Seen, Action>,
