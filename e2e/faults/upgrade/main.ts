@@ -1,70 +1,144 @@
 /*
- * `make faults T=e2e/faults/upgrade`: upgrades a released installation to the current code during a campaign with
- * zones. The operator and hub are upgraded first, then agents, edge controllers and training pods.
+ * `make faults T=e2e/faults/upgrade`: installs the last release, upgrades, uses new fields, rolls back as
+ * `tributary rollback-check` advises, and upgrades again. Every stage trains a version, and every agent gets requests.
  */
+import { execFile } from 'node:child_process'
+import { type Progress, step } from '#build/common/progress.ts'
 import { row } from '#build/report/rows.ts'
-import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { runTool } from '#build/tools/tools.ts'
+import type { Obstacle } from '#cli/rollback-check/obstacles.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
+import { findCondition, type HasConditions } from '#crds/common/find-condition.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
-import { EXAMPLE, startCampaign } from '#e2e/product/campaign-namespace.ts'
-import { waitForCompletion, waitForRollout, waitForRound } from '#e2e/product/campaign-status.ts'
-import { CHART, edgeNodes, installRelease } from '#e2e/product/install.ts'
-import { step } from '#build/common/progress.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import { LAST_RELEASE } from '#e2e/compatibility/release.ts'
+import { deployModel, EXAMPLE, withSpec } from '#e2e/product/campaign-namespace.ts'
+import { getModel, type Ref, waitForCompletion } from '#e2e/product/campaign-status.ts'
+import { readManifest } from '#e2e/product/example.ts'
+import { CHART, edgeNodes, installRelease, listObjects, NAMESPACE } from '#e2e/product/install.ts'
+import { waitForServed, withRequestLoad } from '#e2e/product/request-load.ts'
+import { imagesUp } from '#e2e/product/up.ts'
 import { runOnCluster } from '../on-cluster.ts'
-import { installReleased } from './released.ts'
+import { applyNewFields, EXPECTED_OBSTACLES, growTrees, TREES } from './new-fields.ts'
+import { loadRelease } from './released.ts'
 
 const MINUTE = 60_000
-const ROUNDS = 8
-const REF = { namespace: 'upgrade', name: EXAMPLE }
-type CompletedRound = NonNullable<FederatedRoundStatus['history']>[number]
-
-await runOnCluster(
-  { name: 'upgrade', topology: defaultTopology },
-  async (cluster, progress) => {
-    const nodes = edgeNodes(cluster).length
-    await startCampaign(cluster, REF.namespace, {
-      rounds: ROUNDS,
-      completion: { minUpdates: nodes, deadlineSeconds: 600, maxAttempts: 3 },
-      training: { epochs: 8 },
-      hierarchy: { type: 'Zones' },
-    })
-    await waitUntilTraining(cluster, 2)
-    await step(progress, 'helm upgrade: chart, operator and hub', () =>
-      installRelease(cluster, { chart: CHART, keepAgents: true }),
-    )
-    await waitUntilTraining(cluster, 4)
-    await step(progress, 'helm upgrade: agents, controllers and training pods', async () => {
-      await installRelease(cluster, { chart: CHART })
-      await cluster.kubectl(['delete', 'pods', '--all', `--namespace=${REF.namespace}`, '--timeout=120s'], {
-        timeoutMs: 3 * MINUTE,
-      })
-    })
-    const { status } = await waitForCompletion(cluster, REF, 20 * MINUTE)
-    const { status: model } = await waitForRollout(cluster, REF, 5 * MINUTE, 'v2')
-    return { rows: toRows(status?.history ?? [], nodes, model?.updated ?? '') }
-  },
-  installReleased,
-)
-
-async function waitUntilTraining(cluster: Cluster, round: number): Promise<void> {
-  await waitForRound(cluster, REF, {
-    what: `trains in round ${round}`,
-    timeoutMs: 10 * MINUTE,
-    when: (status) => (status.round ?? 0) >= round && status.phase === 'Training',
-  })
+const DIGITS = { namespace: TREES.namespace, name: EXAMPLE }
+const topology = {
+  ...defaultTopology,
+  nodes: defaultTopology.nodes.slice(0, 3),
+  nodeMonitorGraceSeconds: 120,
 }
 
-function toRows(history: readonly CompletedRound[], nodes: number, updated: string) {
-  const fewest = Math.min(...history.map(({ updates }) => updates))
-  const [serving = 0] = updated.split('/').map(Number)
-  return [
-    row({ name: 'rounds completed', value: history.length, goal: ROUNDS, unit: 'rounds' }),
-    row({
-      name: 'fewest updates merged in a round',
-      value: fewest,
-      goal: nodes,
-      unit: 'updates',
-    }),
-    row({ name: 'nodes that serve the merged model afterwards', value: serving, goal: nodes, unit: 'nodes' }),
-  ]
+await runOnCluster({ name: 'upgrade', topology }, runSuite, async (cluster, progress) => {
+  const chart = await loadRelease(cluster, progress, LAST_RELEASE)
+  await imagesUp(cluster, progress)
+  await step(progress, 'helm install: the last release', () => installRelease(cluster, { chart }))
+})
+
+async function runSuite(cluster: Cluster, progress: Progress) {
+  const published = new Set<string>()
+  const train = async (version: number): Promise<void> => {
+    await step(progress, `train version ${version}`, () => trainDigits(cluster, version))
+    for (const each of await listVersions(cluster)) published.add(each)
+  }
+  await deployModel(cluster, DIGITS.namespace)
+  await train(2)
+  const { result: obstacles, requests } = await withRequestLoad(cluster, [DIGITS], async () => {
+    await step(progress, 'helm upgrade', () => installRelease(cluster, { chart: CHART }))
+    await step(progress, 'use new fields', () => growTrees(cluster))
+    await train(3)
+    const listed = await checkRollback(cluster)
+    await cluster.kubectl(['delete', 'federatedround', TREES.name, `--namespace=${TREES.namespace}`])
+    await step(progress, 'helm rollback', () => rollBack(cluster))
+    await train(4)
+    await step(progress, 'every object is Ready after the rollback', () => waitUntilReady(cluster))
+    await step(progress, 'helm upgrade again', () => installRelease(cluster, { chart: CHART }))
+    await applyNewFields(cluster)
+    await train(5)
+    return listed
+  })
+  const objects = await waitUntilReady(cluster)
+  const kept = new Set(await listVersions(cluster))
+  const misjudged = new Set(obstacles).symmetricDifference(new Set(EXPECTED_OBSTACLES))
+  const none = { goal: 0, direction: 'atMost' } as const
+  const note = `${requests.answered} answered; ${requests.failed} failed while an agent was being replaced`
+  return {
+    rows: [
+      row({
+        ...none,
+        name: 'versions lost',
+        value: published.difference(kept).size,
+        unit: `of ${published.size}`,
+      }),
+      row({ name: 'objects that are Ready at the end', value: objects, goal: 8, unit: 'objects' }),
+      row({
+        ...none,
+        name: 'fields that rollback-check missed or listed wrongly',
+        value: misjudged.size,
+        unit: 'fields',
+        note: [...misjudged].join(', '),
+      }),
+      row({
+        ...none,
+        name: 'responses from an older version, or with a changed prediction',
+        value: requests.older + requests.different,
+        unit: 'responses',
+        note,
+      }),
+    ],
+  }
+}
+
+async function trainDigits(cluster: Cluster, version: number): Promise<void> {
+  const completion = { minUpdates: edgeNodes(cluster).length, deadlineSeconds: 900 }
+  const spec = { rounds: 1, completion, training: { epochs: 1 } }
+  const metadata = { ...DIGITS, name: `version-${version}` }
+  const campaign = { ...withSpec(await readManifest(EXAMPLE, 'federated-round'), spec), metadata }
+  await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(campaign) })
+  await waitForCompletion(cluster, metadata, 15 * MINUTE)
+  await waitForServed(cluster, DIGITS, version)
+  await waitFor({ what: `version ${version} in the status`, timeoutMs: 5 * MINUTE }, async () =>
+    (await getModel(cluster, DIGITS))?.status?.latestVersion === `v${version}` ? true : undefined,
+  )
+}
+
+async function listVersions(cluster: Cluster): Promise<string[]> {
+  const list = async (ref: Ref): Promise<string[]> => {
+    const { versions = [] } = (await getModel(cluster, ref))?.status ?? {}
+    return versions.map(({ version, digest }) => `${ref.name} ${version} ${digest}`)
+  }
+  return [...(await list(DIGITS)), ...(await list(TREES))]
+}
+
+async function checkRollback({ kubeconfig }: Cluster): Promise<string[]> {
+  const args = [CLI_PROGRAM, 'rollback-check', '--output=json', `--kubeconfig=${kubeconfig}`]
+  const stdout = await new Promise<string>((resolve, reject) => {
+    execFile(process.execPath, args, { timeout: 5 * MINUTE }, (error, output) => {
+      if (error?.code === 3) resolve(output)
+      else reject(new Error('rollback-check did not exit with status 3', { cause: error }))
+    })
+  })
+  const { obstacles } = JSON.parse(stdout) as { obstacles: Obstacle[] }
+  return obstacles.map(({ kind, name, field }) => `${kind} ${name} ${field}`)
+}
+
+async function rollBack({ kubeconfig }: Cluster): Promise<void> {
+  const flags = [`--namespace=${NAMESPACE}`, `--kubeconfig=${kubeconfig}`, '--wait', '--timeout=10m']
+  await runTool('helm', ['rollback', 'tributary', ...flags], { timeoutMs: 11 * MINUTE })
+}
+
+/** Returns the number of objects. */
+function waitUntilReady(cluster: Cluster): Promise<number> {
+  type Listed = HasConditions & { kind: string; metadata: { name: string; generation: number } }
+  return waitFor({ what: 'every object to be Ready', timeoutMs: 10 * MINUTE, intervalMs: 2000 }, async () => {
+    const objects = await listObjects<Listed>(cluster, 'edgemodels,federatedrounds,deviceprofiles', '-A')
+    for (const object of objects) {
+      const ready = findCondition(object, 'Ready')
+      if (ready?.status !== 'True' || ready.observedGeneration !== object.metadata.generation)
+        throw new Error(`${object.kind} ${object.metadata.name}: ${JSON.stringify(ready)}`)
+    }
+    return objects.length
+  })
 }
