@@ -47,7 +47,7 @@ export class Channel {
     const { Pipe, constants } = getBinding('pipe_wrap')
     this.#pipe = new Pipe(constants.IPC)
     if (fd !== undefined) checkStatus(this.#pipe.open(fd))
-    this.#socket = new Socket({ handle: this.#pipe, manualStart: true } as SocketConstructorOpts)
+    this.#socket = new Socket({ handle: this.#pipe, manualStart: true } as unknown as SocketConstructorOpts)
     // An error also closes the socket.
     this.#socket.on('error', () => undefined)
     this.closed = new Promise((resolve) => this.#socket.once('close', () => resolve(undefined)))
