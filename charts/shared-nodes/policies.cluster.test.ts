@@ -78,7 +78,7 @@ function aTrainingPod(hostPath = '/srv/city/rows.csv', spec: object = {}, node =
   const pod = {
     name: getPodName(campaign, node),
     node,
-    dataset: { name: 'rows', hostPath },
+    dataset: { name: 'rows', hostPath, labelColumns: ['y'] },
     modelUid: 'model',
   }
   return buildTrainingPod(campaign, pod, POD_SETTINGS)
