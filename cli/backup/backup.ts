@@ -37,7 +37,7 @@ export async function runBackup(path: string, flags: chart.BackupFlags, now: () 
   await checkTarget(path)
   using reader = new ClusterReader({ ...flags, requestTimeout: 60 })
   const { client } = reader
-  const installation = await chart.findInstallation(client, flags)
+  const installation = await chart.findInstallation(client, flags, await chart.checkRights(client, flags))
   await using volume = await openVolume(installation)
   const campaigns = await listKind(client, federatedRounds)
   const createdAt = new Date((await reader.readTime()) ?? now()).toISOString()

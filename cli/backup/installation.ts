@@ -40,7 +40,6 @@ const defineWorkload = (kind: string) =>
 export const WORKLOADS = {
   statefulSets: defineWorkload('StatefulSet'),
   deployments: defineWorkload('Deployment'),
-  daemonSets: defineWorkload('DaemonSet'),
 }
 
 export const OPERATOR = 'tributary-operator'
@@ -55,7 +54,8 @@ const POLL_MS = 500
 /** An abandoned pod releases the volume after a day. */
 const IDLE_SCRIPT = "process.on('SIGTERM', () => process.exit()); setTimeout(() => {}, 86_400_000)"
 
-export async function findInstallation(client: KubeClient, flags: BackupFlags): Promise<HubInstallation> {
+/** Returns the chart's namespace. */
+export async function checkRights(client: KubeClient, flags: BackupFlags): Promise<string> {
   const namespace = flags.namespace ?? (await findSystemNamespace(client))
   const rights = [
     { verb: 'create', resource: 'pods', subresource: 'exec' },
@@ -68,7 +68,18 @@ export async function findInstallation(client: KubeClient, flags: BackupFlags): 
       `a backup holds the keys, so you need an administrator's rights; you may not ${denied} in namespace ${namespace}`,
     )
   }
-  const hub = await client.get(WORKLOADS.statefulSets, { namespace, name: 'tributary-hub' })
+  return namespace
+}
+
+export const findHub = (client: KubeClient, namespace: string): Promise<Workload | undefined> =>
+  client.get(WORKLOADS.statefulSets, { namespace, name: 'tributary-hub' })
+
+export async function findInstallation(
+  client: KubeClient,
+  flags: BackupFlags,
+  namespace: string,
+): Promise<HubInstallation> {
+  const hub = await findHub(client, namespace)
   if (!hub)
     throw new Error(
       `namespace ${namespace} has no hub; install the chart, or name its namespace with --namespace`,

@@ -4,7 +4,8 @@ import { TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
 import { HUB_TLS_SECRET, SIGNING_SECRET } from '#operator/bootstrap/keyring.ts'
 import { CERTIFICATE_KEY_SECRET } from '#operator/bootstrap/trust.ts'
 import { isConflict } from '#operator/kube/errors.ts'
-import { pods, type Secret, secrets } from '#operator/kube/resources.ts'
+import { nodes, pods, type Secret, secrets } from '#operator/kube/resources.ts'
+import { toNodeView } from '#operator/runtime/views.ts'
 import { retryIf } from '#util/retry.ts'
 import { toSortedJson } from '#util/sorted-json.ts'
 import { type HubInstallation, OPERATOR, waitUntil, WORKLOADS } from './installation.ts'
@@ -17,20 +18,24 @@ const PENDING_ANNOTATION = `${GROUP}/restart-pending`
 /** On a restored Secret: the UID of the original. A rotation keeps both the object and this annotation. */
 const ORIGIN_ANNOTATION = `${GROUP}/restored-from`
 
+const AGENT_SELECTOR = `app.kubernetes.io/name=tributary,${LABELS.component} in (agent,agent-fetcher)`
+
+type KeyLocation = Pick<HubInstallation, 'client' | 'namespace'>
+
 export interface KeyPlan {
   readonly restored: readonly Secret[]
   /** The names of Secrets that were rotated or renewed after the backup. */
   readonly newer: readonly string[]
 }
 
-export async function readKeys({ client, namespace }: HubInstallation): Promise<Secret[]> {
+export async function readKeys({ client, namespace }: KeyLocation): Promise<Secret[]> {
   const found = await Promise.all(KEY_SECRETS.map((name) => client.get(secrets, { namespace, name })))
   return found.filter((secret) => secret !== undefined)
 }
 
 /** @param replacesNewer true to restore even the keys that a rotation has retired */
 export async function planKeys(
-  installation: HubInstallation,
+  installation: KeyLocation,
   saved: readonly Secret[],
   replacesNewer: boolean,
 ): Promise<KeyPlan> {
@@ -50,10 +55,7 @@ export async function planKeys(
 const descendsFrom = ({ metadata }: Secret, uid = ''): boolean =>
   metadata.uid === uid || metadata.annotations?.[ORIGIN_ANNOTATION] === uid
 
-export async function writeKeys(
-  { client, namespace }: HubInstallation,
-  { restored }: KeyPlan,
-): Promise<void> {
+export async function writeKeys({ client, namespace }: KeyLocation, { restored }: KeyPlan): Promise<void> {
   for (const secret of restored) {
     const { name, uid = '' } = secret.metadata
     // The operator of a new installation may be creating the same Secret.
@@ -70,7 +72,7 @@ export async function writeKeys(
 /** Restarts the operator first, because it publishes the keys that the others read. */
 export async function restartKeyUsers(
   installation: HubInstallation,
-  { restored }: KeyPlan,
+  plan: KeyPlan,
   nowMs: number,
 ): Promise<void> {
   const { client, namespace } = installation
@@ -78,10 +80,31 @@ export async function restartKeyUsers(
   const restart = { spec: { template: { metadata: { annotations } } } }
   await client.mergePatch(WORKLOADS.deployments, { namespace, name: OPERATOR }, restart)
   await waitForOperator(installation)
-  for (const name of ['tributary-agent', 'tributary-agent-fetcher'])
-    if (await client.get(WORKLOADS.daemonSets, { namespace, name }))
-      await client.mergePatch(WORKLOADS.daemonSets, { namespace, name }, restart)
+  await replaceAgents(installation)
   for (const pod of await listManagedPods(installation)) await client.delete(pods, pod.metadata)
+  await clearPending(installation, plan)
+}
+
+/**
+ * An agent with another key reports no version, so the hub would send it an older one. A rolling restart would leave
+ * such agents running when the hub starts.
+ */
+async function replaceAgents(installation: HubInstallation): Promise<void> {
+  const { client, namespace } = installation
+  const list = () => client.listAll(pods, { namespace, labelSelector: AGENT_SELECTOR })
+  const old = new Map((await list()).map(({ metadata }) => [metadata.uid, metadata]))
+  for (const metadata of old.values()) await client.delete(pods, metadata)
+  const ready = (await client.listAll(nodes)).filter((node) => toNodeView(node).ready === 'True')
+  const readyNames = new Set(ready.map(({ metadata }) => metadata.name))
+  await waitUntil(installation, async () => {
+    const left = (await list()).find(
+      ({ metadata, spec }) => old.has(metadata.uid) && readyNames.has(spec?.nodeName ?? ''),
+    )
+    return left && `pod ${namespace}/${left.metadata.name} has not stopped`
+  })
+}
+
+export async function clearPending({ client, namespace }: KeyLocation, { restored }: KeyPlan): Promise<void> {
   const done = { metadata: { annotations: { [PENDING_ANNOTATION]: null } } }
   for (const { metadata } of restored)
     await client.mergePatch(secrets, { namespace, name: metadata.name }, done)

@@ -56,7 +56,7 @@ export async function readObjects(client: KubeClient, campaigns: KubeObject[]): 
   const used = new Set(objects.map(({ metadata }) => metadata.namespace))
   const sources = new Map<string, KubeObject>()
   for (const { metadata, spec } of objects.filter((object) => isKind(object, edgeModels))) {
-    const { name } = parseConfigMapUri(spec.source.storageUri) ?? {}
+    const { name } = parseConfigMapUri(spec.source?.storageUri ?? '') ?? {}
     const source = name && (await client.get(configMaps, { namespace: metadata.namespace, name }))
     if (source) sources.set(toKey(source.metadata), source)
   }

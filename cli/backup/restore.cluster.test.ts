@@ -9,7 +9,6 @@ import { type FaultyCluster, startFaultyCluster } from '#operator/kube/testing/c
 import type { KubeObject } from '#operator/kube/types.ts'
 import { edgeModels, federatedRounds, privacyBudgets } from '#operator/runtime/custom-resources.ts'
 import { runBackup } from './backup.ts'
-import type { HubInstallation } from './installation.ts'
 import { planKeys, readKeys, writeKeys } from './keys.ts'
 import { createObjects, findCaveat, listKind, planObjects, raiseAccounts, readObjects } from './objects.ts'
 import { isNewerRelease } from './restore.ts'
@@ -131,7 +130,7 @@ describe('objects', () => {
 
 it("replaces another installation's keys, but not those of a later rotation", async () => {
   const namespace = await cluster.namespace()
-  const installation = { client, namespace } as HubInstallation
+  const installation = { client, namespace }
   const ref = { namespace, name: SIGNING_SECRET }
   const create = (key: string) =>
     client.create(secrets, { apiVersion: 'v1', kind: 'Secret', metadata: ref, data: { [key]: 'eA==' } })

@@ -9,7 +9,14 @@ import { ClusterReader } from '../cluster/reader.ts'
 import { askOnTerminal } from '../init/question.ts'
 import { ignoreClosedPipe } from '../output/print.ts'
 import * as chart from './installation.ts'
-import { type KeyPlan, planKeys, replaceMisdirectedPods, restartKeyUsers, writeKeys } from './keys.ts'
+import {
+  clearPending,
+  type KeyPlan,
+  planKeys,
+  replaceMisdirectedPods,
+  restartKeyUsers,
+  writeKeys,
+} from './keys.ts'
 import * as objects from './objects.ts'
 import { decidePlacement, ensureClaim, type HubPlacement, locateHub } from './placement.ts'
 import { type BackupPart, PARTS } from './parts.ts'
@@ -51,7 +58,18 @@ export async function runRestore(path: string, flags: RestoreFlags, now: () => n
       : 'The backup is readable. A directory has no checksums.',
   )
   using reader = new ClusterReader({ ...flags, requestTimeout: 60 })
-  const installation = await chart.findInstallation(reader.client, flags)
+  const { client } = reader
+  const namespace = await chart.checkRights(client, flags)
+  if (flags.only?.join() === 'keys' && !(await chart.findHub(client, namespace))) {
+    const keys = await planKeys({ client, namespace }, backup.secrets, true)
+    print(`Keys: write ${keys.restored.length} Secrets into namespace ${namespace}, which has no hub yet.`)
+    if (!flags.yes) await confirm(path)
+    await writeKeys({ client, namespace }, keys)
+    await clearPending({ client, namespace }, keys)
+    print('Restored the keys. Install the chart, and then restore the rest.')
+    return
+  }
+  const installation = await chart.findInstallation(client, flags, namespace)
   const plan = await planRestore(installation, backup, flags)
   if (stopsHub(plan) && plan.placement.commands.length > 0) {
     print("The hub's node is lost. Make sure that it is powered off, and run:")
@@ -117,6 +135,7 @@ function describeKeys({ keys: { restored, newer } }: RestorePlan): string[] {
   return [
     ...lines,
     `Keys: replace ${restored.map(({ metadata }) => metadata.name).join(', ')}, and restart all of Tributary's pods.`,
+    'Keys: agents that started with other keys may have deleted the versions that they could not verify.',
     'Keys: if you have rotated them since the backup, this restores retired keys, so rotate them again.',
   ]
 }

@@ -75,17 +75,19 @@ describe('a snapshot', () => {
   })
 
   it('has the files of one instant, although they change during its scan', async () => {
-    const between = Array.from({ length: 300 }, (_, index) => [`between/${index}`, ''] as const)
-    const root = writeFiles('volume', { a: '', ...Object.fromEntries(between), z: '' })
+    const between = Array.from({ length: 500 }, (_, index) => [`between/${index}`, ''] as const)
+    const root = writeFiles('volume', { a: '', ...Object.fromEntries(between), 'z/z': '' })
     const volume = createLocalVolume(root)
     const isPinned = (): boolean =>
       fs
         .readdirSync(root)
         .some((name) => name.startsWith('backup-') && fs.readdirSync(join(root, name)).length > 0)
     const taking = takeSnapshot(volume)
-    while (!isPinned()) await setImmediate()
+    await setImmediate()
+    // Yielding here would give the scan time to finish.
+    while (!isPinned());
     // The scan has passed `a`. At no instant is `z` newer than `a`.
-    for (const name of ['a', 'z']) {
+    for (const name of ['a', 'z/z']) {
       fs.writeFileSync(join(dir, 'next'), 'new')
       fs.renameSync(join(dir, 'next'), join(root, name))
     }
