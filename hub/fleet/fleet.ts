@@ -81,6 +81,7 @@ export class Fleet {
         deltas,
         handling,
         threads,
+        createdUnixMs: model.createdUnixMs,
       }
       if (!target.upcoming || model.agents.of(node).record?.digest !== version.digest) return [desired]
       const upcoming = this.#prefetches.getUpcoming(node, target.upcoming, {

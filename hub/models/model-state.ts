@@ -38,6 +38,7 @@ export function buildModelState(model: Model): ModelState {
     history: buildHistoryState(model),
     source: getSourceState(model),
     retention: getRetentionState(model),
+    createdUnixMs: model.createdUnixMs,
     ...SUPPORTED,
     ...(latest?.format && { format: latest.format }),
   }

@@ -26,6 +26,7 @@ import { Deletions } from '../recovery/deletions.ts'
 import { recordAdoptedSource } from '../recovery/imports.ts'
 import { Recovery } from '../recovery/recovery.ts'
 import { findServedAhead, restartRollout } from '../recovery/restore-versions.ts'
+import { withFirstCreation } from './first-creation.ts'
 import { type CheckedModelPlan, assertUnchanged } from '#federation/coordinator/plan/plan.ts'
 import { describeDataChange } from '#federation/coordinator/plan/data-change.ts'
 import { removeTree } from '#util/files/records.ts'
@@ -263,16 +264,17 @@ export class Models {
   }
 
   async #update(model: Model, planned: CheckedModelPlan): Promise<void> {
-    const plan = withLastRolledOut(planned, model.plan)
+    const plan = withFirstCreation(withLastRolledOut(planned, model.plan), model.plan)
     if (JSON.stringify(plan) === JSON.stringify(model.plan)) return
     const change = describeDataChange(model.plan.data, plan.data)
     if (change !== undefined) throw new RequestError('conflict', 'PlanImmutable', change)
     assertUnchanged(`model ${plan.uid}`, IMMUTABLE_FIELDS, model.plan, plan)
-    const { servingNodes: before, threads } = model.plan
+    const { servingNodes: before, threads, createdUnixMs } = model.plan
+    const affectsAgents = threads !== plan.threads || createdUnixMs !== plan.createdUnixMs
     await prepareForSource(model, plan)
     await model.savePlan(plan)
     const moved = this.#context.fleet.setServingNodes(model, before, plan.servingNodes)
-    this.#notify(model, threads === plan.threads ? moved : [...new Set([...moved, ...plan.servingNodes])])
+    this.#notify(model, affectsAgents ? [...new Set([...moved, ...plan.servingNodes])] : moved)
   }
 
   async #remove(model: Model): Promise<void> {
@@ -301,7 +303,11 @@ export class Models {
     await earlier.agents.save()
     await Promise.all([stopModel(earlier), stopModel(later)])
     await removeTree(later.directory)
-    const adopted = await moveToOwnDirectory(earlier.directory, later.plan, clock.now())
+    const adopted = await moveToOwnDirectory(
+      earlier.directory,
+      withFirstCreation(later.plan, earlier.plan),
+      clock.now(),
+    )
     Object.assign(adopted, { planSerial: later.planSerial, confirmedRevision: earlier.confirmedRevision })
     await this.#register(adopted)
     this.recovery.electActiveModels()

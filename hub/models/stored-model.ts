@@ -107,6 +107,20 @@ export class Model {
     return this.history.record.uid || this.plan.uid
   }
 
+  /**
+   * Decides which of the models with one name gets the short name. A restored EdgeModel has a new creation time, so the
+   * first version counts too: a backup of 0.4.0 has no earlier plan with that time.
+   */
+  get createdUnixMs(): number | undefined {
+    const { createdUnixMs } = this.plan
+    if (createdUnixMs === undefined) return undefined
+    return Math.min(
+      createdUnixMs,
+      this.versions[0]?.createdMs ?? Infinity,
+      this.pruned[0]?.createdMs ?? Infinity,
+    )
+  }
+
   get identity(): Pick<CheckedModelPlan, 'namespace' | 'name' | 'uid'> {
     return { namespace: this.plan.namespace, name: this.plan.name, uid: this.signedUid }
   }

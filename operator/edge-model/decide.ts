@@ -81,6 +81,7 @@ function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: 
     uid: model.uid,
     namespace: model.namespace,
     name: model.name,
+    ...(model.createdAt > 0 && { createdUnixMs: model.createdAt }),
     ...buildSourcePlan(model.spec),
     servingNodes: serving.map((node) => node.name),
     data: serializeDataSpec(model.spec),

@@ -8,7 +8,7 @@ import { indexAgentPods } from '../runtime/system-pods.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
 import { hasEnded, toNodeViews, toObserved } from '../runtime/views.ts'
 import type { EdgeModel } from '../runtime/types.ts'
-import type { CampaignView, Observation } from './types.ts'
+import type { CampaignView, ConflictingModel, Observation } from './types.ts'
 import { hasNameConflict } from './name-conflict.ts'
 import { listServers } from '../runtime/sites.ts'
 
@@ -27,9 +27,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   // Read campaigns before the hub. If a campaign appears finished, the hub's state then includes its version.
   const campaigns = listCampaigns(sources, model)
   const hub = await tryHubCall(() => sources.hub.getModel(model.uid))
-  const conflictingModels = [...sources.models.values()]
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined && hasNameConflict(model, metadata))
-    .map((each) => toObserved(each))
+  const conflictingModels = await listConflictingModels(sources, model)
   return {
     now: sources.now(),
     model,
@@ -47,6 +45,21 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     agentLimitBytes: sources.agentLimitBytes,
     hub,
   }
+}
+
+async function listConflictingModels(
+  { models, hub }: Sources,
+  model: EdgeModel,
+): Promise<ConflictingModel[]> {
+  const others = [...models.values()]
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined && hasNameConflict(model, metadata))
+    .map((each) => toObserved(each))
+  return await Promise.all(
+    others.map(async (other) => {
+      const result = await tryHubCall(() => hub.getModel(other.uid))
+      return { ...other, createdUnixMs: result.kind === 'known' ? result.state.createdUnixMs : undefined }
+    }),
+  )
 }
 
 function listPersonalizedCampaigns({ campaigns }: Sources, { namespace, name }: EdgeModel): string[] {

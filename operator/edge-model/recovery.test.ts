@@ -130,4 +130,17 @@ describe('EdgeModel name conflicts', () => {
     expect(conditionWithConflict('north')?.message).toMatch(/plant\.digits.*city\.digits/)
     expect(conditionWithConflict('south')).toBeUndefined()
   })
+
+  it.each([
+    { own: T0, other: T0 + 1000, want: undefined },
+    { own: T0, other: T0, want: undefined },
+    { own: T0, other: T0 - 1000, want: 'plant.digits' },
+    { own: T0 + 1000, other: undefined, want: 'plant.digits' },
+  ])('warns only the newer model, and says whose model answers: $own, $other', ({ own, other, want }) => {
+    const conflictingModels = [{ ...aModel('plant', 'north'), createdUnixMs: other }]
+    const { status } = decide({ ...observe({ ...hubWith(1), createdUnixMs: own }), conflictingModels })
+    expect(condition(status, 'ShortNameAmbiguous')?.message).toEqual(
+      want && expect.stringContaining(`the older ${want} answers the short name`),
+    )
+  })
 })

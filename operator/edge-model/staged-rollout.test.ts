@@ -131,7 +131,17 @@ describe('rollout plan', () => {
     const nodes = [aNode('a', { labels: HELD })]
     expect(
       Object.keys(getPlan(anObservation(undefined, { model: modelWith(undefined), nodes })) ?? {}),
-    ).toEqual(['uid', 'namespace', 'name', 'storageUri', 'digest', 'servingNodes', 'data', 'history'])
+    ).toEqual([
+      'uid',
+      'namespace',
+      'name',
+      'createdUnixMs',
+      'storageUri',
+      'digest',
+      'servingNodes',
+      'data',
+      'history',
+    ])
   })
 })
 

@@ -15,6 +15,9 @@ export interface CampaignView extends Pick<
   copiedFor: string | undefined
 }
 
+/** `createdUnixMs` is the hub's, which outlasts a restore. */
+export type ConflictingModel = EdgeModel & Pick<ModelState, 'createdUnixMs'>
+
 export interface Observation {
   now: number
   model: EdgeModel
@@ -26,7 +29,7 @@ export interface Observation {
   /** The campaigns that train this model with a guarantee. */
   guaranteedCampaigns?: readonly Pick<CampaignView, 'spec'>[]
   /** Other EdgeModels whose serving name collides with this model's short or qualified name. */
-  conflictingModels?: readonly EdgeModel[]
+  conflictingModels?: readonly ConflictingModel[]
   agentPods: AgentPods
   /** The agents' memory limit. Default: that of the chart. */
   agentLimitBytes?: number | undefined

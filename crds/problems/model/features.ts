@@ -13,10 +13,12 @@ const describeExportFailure = (version: number, uri: string, cause: string): str
 export const FEATURES = {
   NameConflict: {
     conditions: { ShortNameAmbiguous: 'Warning' },
-    message: (others: string, name: string) =>
-      `nodes of this model also serve ${others}; clients must use qualified names, here ${name}`,
+    message: (others: string, name: string, oldest?: string) =>
+      oldest === undefined
+        ? `nodes of this model also serve ${others}; clients must use qualified names, here ${name}`
+        : `nodes of this model also serve ${others}; the older ${oldest} answers the short name there, so clients of this model must use ${name}`,
     advice: warning(
-      'Another EdgeModel on the same nodes has this name, so requests for the short name fail.',
+      'Another EdgeModel on the same nodes has this name, so the short name does not reach this model there.',
       'Make clients request {namespace}.{name}, or separate the models with spec.serving.nodeSelector.',
     ),
   },

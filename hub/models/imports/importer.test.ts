@@ -142,6 +142,18 @@ describe('a push', () => {
     expect([restored.signedUid, digestsOf(restored)]).toEqual([uid, digests(0)])
   })
 
+  it.each([
+    { created: 1000, want: 1000 },
+    { created: undefined, want: 5000 },
+  ])('keeps its age after a restore, also from a plan without one: $created', async ({ created, want }) => {
+    const { apply, push } = await open('volume', { clock: { now: () => 5000 } })
+    await apply({ createdUnixMs: created })
+    await push(file(0))
+    const restored = { uid: randomUUID(), createdUnixMs: 9000 }
+    for (const plan of [restored, restored])
+      expect(buildModelState(await apply(plan)).createdUnixMs).toBe(want)
+  })
+
   it('continues a model that has lost all its versions, once they are skipped', async () => {
     const { apply, push } = await open()
     const status = { uid, revision: 3, versions: [{ version: 1, digest: digests(0)[0], createdMs: 0 }] }

@@ -260,6 +260,13 @@ export const CAPABILITIES = {
         'With masks, it exits with a message that names the key `maskedSums`. Otherwise the node fails with `TreesNotSupported`.',
     },
   },
+  shortNames: {
+    since: '0.5.0',
+    feature: 'The oldest EdgeModel keeps a shared short name',
+    operator: 'The short name gives status 404.',
+    hub: 'The same, and both models report `NameConflict`.',
+    agent: 'If it or its fetcher is older, the short name gives status 404.',
+  },
 } satisfies Record<string, Row>
 
 export type Capability = keyof typeof CAPABILITIES

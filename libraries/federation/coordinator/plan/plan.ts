@@ -204,6 +204,8 @@ export const ModelPlanSchema = z.object({
   history: z.string().max(MAX_JSON_LENGTH).optional(),
   /** Threads on which agents compute a prediction. If absent, 1. */
   threads: z.int().min(1).optional(),
+  /** Absent in plans from operators of 0.4.0 and older. */
+  createdUnixMs: z.int().min(0).optional(),
   /** If absent, all versions are kept. */
   revisionHistoryLimit: z.int().min(0).optional(),
   quantization: z
