@@ -18,7 +18,7 @@ export interface Obstacle {
 
 const DELETE_CAMPAIGN = 'Delete the campaign, even if it has finished. Its published versions stay.'
 const KEEP_BUDGET =
-  'Do not delete the budget. Save it with kubectl get -o yaml, because the older CRD drops part of its account. After the next upgrade, put that account back with a higher revision. Until then its data set cannot be trained on.'
+  'Do not delete the budget. Its data set cannot be trained on until the next upgrade. The older CRD drops exchangesRows, so every Rows campaign is then charged as if it had a Tail split. To avoid that, save the account and put it back with a higher revision.'
 const KEEP_MANIFEST =
   'Recreate the EdgeModel without this. Or keep its manifest and apply it after the next upgrade; the older release cannot manage the model until then.'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Entry } from '#crds/privacy-budget/privacy-budget.ts'
-import { isTooNew, planAccountWrite } from './ledger.ts'
+import { isTooNew, planAccountWrite, toBudget } from './ledger.ts'
 import type { Budget } from './types.ts'
 
 const SPEC = { dataset: 'digits', protects: 'Rows', epsilon: 50, delta: 1e-6 }
@@ -26,6 +26,20 @@ it.each([
   ({ stored, mechanisms, want }) => {
     const writes = planAccountWrite(aBudget(stored), { entries: mechanisms.map(anEntry) })
     expect(writes.map(({ account }) => account.formatVersion)).toEqual([want])
+  },
+)
+
+it.each([
+  { formatVersion: 1, mechanisms: [ROWS], want: [undefined] },
+  { formatVersion: 2, mechanisms: [ROWS, EXCHANGING], want: [undefined, true] },
+  { formatVersion: 2, mechanisms: [ROWS, ROWS], want: [true, true] },
+])(
+  'charges the higher cost only if a rollback dropped exchangesRows: $want',
+  ({ formatVersion, mechanisms, want }) => {
+    const account = { formatVersion, revision: 1, entries: mechanisms.map(anEntry) }
+    const resource = { metadata: { name: 'a', uid: 'b' }, spec: SPEC, account }
+    const { ledger } = toBudget(resource as unknown as Parameters<typeof toBudget>[0], [])
+    expect(ledger.entries.map(({ mechanism }) => mechanism.exchangesRows)).toEqual(want)
   },
 )
 

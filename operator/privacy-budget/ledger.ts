@@ -18,9 +18,23 @@ const MAX_CLOSED_ENTRIES = 64
 /** @param campaigns those of the budget's namespace */
 export function toBudget(resource: PrivacyBudgetResource, campaigns: readonly Reader[]): Budget {
   const { spec, account } = resource
-  const stored = { entries: account?.entries ?? [], folded: account?.folded }
+  const stored = { entries: readEntries(account), folded: account?.folded }
   const ledger = campaigns.reduce<Ledger>((before, campaign) => adopt(before, campaign, spec), stored)
   return { ...toObserved(resource), account, ledger }
+}
+
+/**
+ * An account of format 2 has an entry with `exchangesRows`, unless a rollback to 0.3.0 made the API server drop that
+ * field. Nobody knows any longer which entries had it, so all that could have are charged the higher cost.
+ */
+function readEntries(account: Budget['account']): readonly Entry[] {
+  const entries = account?.entries ?? []
+  if (account?.formatVersion !== 2 || getFormatVersion({ entries }) === 2) return entries
+  return entries.map((entry) =>
+    entry.mechanism.type === 'Rows'
+      ? { ...entry, mechanism: { ...entry.mechanism, exchangesRows: true } }
+      : entry,
+  )
 }
 
 export const isTooNew = ({ account }: Budget): boolean => (account?.formatVersion ?? 0) > ACCOUNT_FORMAT
