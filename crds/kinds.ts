@@ -8,6 +8,7 @@ import {
   FederatedRoundSpec,
   FederatedRoundStatus,
   IMMUTABLE_ROUND_FIELDS,
+  protectionRules,
 } from './federated-round/federated-round.ts'
 import {
   Account,
@@ -85,6 +86,7 @@ export const KINDS: Kind[] = [
           value: 'self.metadata.name',
         },
       ),
+      ...protectionRules,
     ],
     spec: FederatedRoundSpec,
     immutable: IMMUTABLE_ROUND_FIELDS,

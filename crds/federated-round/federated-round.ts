@@ -9,7 +9,7 @@ import { Participants, participantsRules } from './participants.ts'
 import { Personalization } from './personalization.ts'
 import { Privacy } from './privacy.ts'
 import { privacyRules } from './privacy-rules.ts'
-import { rule, seconds, validations } from '../common/rules.ts'
+import { type Rule, rule, seconds, validations } from '../common/rules.ts'
 import { Survey } from './survey.ts'
 import { Task, taskRules } from './task.ts'
 import { Trainer, trainerRules } from './trainer.ts'
@@ -198,6 +198,16 @@ export const IMMUTABLE_ROUND_FIELDS: ImmutableFields = {
   task: keepsDefault('task', 'Training'),
   trainer: keepsDefault('trainer', 'Builtin'),
 }
+
+/** Earlier rounds ran without the protection, and a finished campaign would claim one that it never had. */
+export const protectionRules: Rule[] = ['privacy', 'aggregation.clipping', 'aggregation.maxSamples'].map(
+  (field) =>
+    rule(
+      `!has(self.spec.${field}) || has(oldSelf.spec.${field}) || !has(oldSelf.status) || !has(oldSelf.status.round) || oldSelf.status.round == 0`,
+      `${field} cannot be added after the first round has begun: create another FederatedRound`,
+      { fieldPath: `.spec.${field}` },
+    ),
+)
 
 function keepsDefault(field: string, type: string): string {
   const isDefault = (root: string): string =>

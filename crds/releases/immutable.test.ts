@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { openApiSchema } from '../definition.ts'
+import { protectionRules } from '../federated-round/federated-round.ts'
 import { KINDS } from '../kinds.ts'
 import { validateRules } from '../validation/rules.ts'
 import { isNewField, listAdditions } from './additions.ts'
@@ -41,4 +42,15 @@ describe.each(KINDS.filter(({ immutable }) => immutable))('a $kind', ({ kind, sp
       changedWhileRejected: isAccepted(one, other, 'HubRejected'),
     }).toEqual({ set: true, removed: false, removedWhileRejected: true, changedWhileRejected: false })
   })
+})
+
+it.each([
+  { spec: { privacy: {}, aggregation: {} } },
+  { spec: { aggregation: { clipping: {} } } },
+  { spec: { aggregation: { maxSamples: 5 } } },
+])('lets a campaign regain a protection only before its first round: $spec', (after) => {
+  const schema = { 'x-kubernetes-validations': protectionRules }
+  const isAccepted = (round: number): boolean =>
+    validateRules(schema, after, { spec: { aggregation: {} }, status: { round } }).next().done === true
+  expect([0, 1].map(isAccepted)).toEqual([true, false])
 })
