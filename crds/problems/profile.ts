@@ -8,7 +8,7 @@ import {
   LIST_NODES,
   WHY_MODEL,
 } from './commands.ts'
-import { HUB_ADVICE } from './hub.ts'
+import { HUB_ADVICE, hubRejected } from './hub.ts'
 import { NAMESPACE_TERMINATING } from './namespace.ts'
 import type { Rows } from './row.ts'
 
@@ -185,6 +185,7 @@ export const PROFILE = {
     ),
     note: 'The agent is down, lacks the model, rejects the token, or has an untrusted certificate.',
   },
+  HubRejected: hubRejected({ Collecting: 'Warning', ModelsOffered: 'None', Reporting: 'None' }),
   HubUnreachable: {
     conditions: { Collecting: 'None', ModelsOffered: 'None', Reporting: 'None' },
     advice: HUB_ADVICE.HubUnreachable,

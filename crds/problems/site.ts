@@ -1,6 +1,6 @@
 // The reasons of a Site.
 import { info, warning } from './advice.ts'
-import { HUB_ADVICE } from './hub.ts'
+import { HUB_ADVICE, hubRejected } from './hub.ts'
 import type { Rows } from './row.ts'
 
 const ASK_OWNER = 'Ask its owner to run tributary site status.'
@@ -26,6 +26,7 @@ export const SITE = {
       'Let it join under another name.',
     ),
   },
+  HubRejected: hubRejected({ Ready: 'Warning' }),
   HubOutdated: {
     conditions: { Ready: 'Warning' },
     message: () => 'the hub runs an older release that does not support sites: upgrade it',

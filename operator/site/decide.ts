@@ -84,6 +84,7 @@ function assessSilence({ site: { status }, now }: SiteObservation, silentMs: num
 }
 
 function listProblems({ hub, report, assignments }: SiteObservation): SiteReport['problems'] {
+  if (hub.kind === 'unreachable' && hub.isRejection) return []
   if (hub.kind !== 'known')
     return [{ reason: 'HubUnreachable', message: 'the hub is unreachable, so this status may be outdated' }]
   const own = {

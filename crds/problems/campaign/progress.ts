@@ -1,7 +1,7 @@
 // The reasons that describe a campaign's rounds, edge controllers and end.
 import { critical, info, warning } from '../advice.ts'
 import { DESCRIBE_CAMPAIGN, LIST_NODES, LIST_PODS, LIST_VERSIONS, PREFLIGHT, WHY_MODEL } from '../commands.ts'
-import { HUB_ADVICE } from '../hub.ts'
+import { HUB_ADVICE, hubRejected } from '../hub.ts'
 import { NAMESPACE_TERMINATING } from '../namespace.ts'
 import type { Rows } from '../row.ts'
 
@@ -160,11 +160,17 @@ export const PROGRESS = {
     conditions: { Progressing: 'Warning' },
     advice: { ...HUB_ADVICE.HubOutdated, severity: 'Critical' },
   },
+  HubRejected: hubRejected({
+    ModelReady: 'None',
+    ParticipantsAvailable: 'None',
+    ControllersAvailable: 'None',
+    Progressing: 'Warning',
+  }),
   PodsRejected: {
     conditions: { Progressing: 'Warning' },
     advice: critical(
       "The API server rejects the campaign's pods.",
-      "Change the namespace's quota or Pod Security level, or spec.template.resources. The operator retries.",
+      "Change the namespace's quota, Pod Security level or annotation tributary.dev/host-paths, or spec.template.resources. The operator retries.",
       PREFLIGHT,
     ),
   },
