@@ -1,9 +1,10 @@
 // `tributary rollback-check`: reads the objects and prints what stands in the way of a rollback. It changes nothing.
+import { SHARED_NODES_LABEL } from '#crds/common/names.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import { sanitize, toSafeJson } from '#insights/sanitize.ts'
 import { decodeSecret, KEY_KINDS, readKeyring } from '#operator/bootstrap/keyring.ts'
 import { ApiError } from '#operator/kube/errors.ts'
-import { secrets } from '#operator/kube/resources.ts'
+import { namespaces, secrets } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import {
   deviceProfiles,
@@ -22,6 +23,7 @@ export interface RollbackFlags extends ReaderFlags {
 
 /** As for `status --fail-on`. Status 1 means that the check itself failed. */
 const FOUND_STATUS = 3
+const SHARED_NODES_SINCE = '0.5.0'
 
 /** CampaignRecords are left out: an older release only omits their newer numbers, and nothing can be done about it. */
 const TYPES: readonly ResourceType<KubeObject>[] = [
@@ -45,10 +47,26 @@ export async function checkRollback(flags: RollbackFlags): Promise<void> {
     })
     obstacles.push(...objects.flatMap((object) => listObstacles(type.kind, object, to)))
   }
-  obstacles.push(...(await listKeyObstacles(reader, flags)))
+  obstacles.push(...(await listKeyObstacles(reader, flags)), ...(await listNamespaceObstacles(reader, flags)))
   const text = flags.output ? toSafeJson({ to, obstacles }) : formatObstacles(obstacles, flags)
   process.stdout.write(`${text.trimEnd()}\n`)
   if (obstacles.length > 0) process.exitCode = FOUND_STATUS
+}
+
+async function listNamespaceObstacles(
+  reader: ClusterReader,
+  { to, namespace }: RollbackFlags,
+): Promise<Obstacle[]> {
+  if (namespace !== undefined || !isNewer(SHARED_NODES_SINCE, to)) return []
+  const labeled = await reader.list(namespaces, { labelSelector: `${SHARED_NODES_LABEL}=true` })
+  return labeled.map(({ metadata: { name } }) => ({
+    kind: 'Namespace',
+    name,
+    field: `the label ${SHARED_NODES_LABEL}`,
+    since: SHARED_NODES_SINCE,
+    remedy:
+      'The older chart has no admission policies, so whoever may create pods here becomes root on the nodes. Withdraw that right until the next upgrade.',
+  }))
 }
 
 async function listKeyObstacles(
