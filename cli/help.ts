@@ -88,13 +88,18 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Topic>>>> = {
       'site manifest',
     ),
   },
-  'Other commands:': {
+  'Administer a cluster:': {
+    backup: topic("save the hub's volume, the keys and the objects", 'backup tributary.tar.gz'),
+    restore: topic('restore a backup', 'restore tributary.tar.gz'),
+    'rollback-check': topic('list what the previous release would not understand', 'rollback-check'),
     keys: topic(
       'show or rotate the keys of a cluster',
       'keys status -n tributary-system',
       'keys rotate signing hub',
       'keys fingerprint',
     ),
+  },
+  'Other commands:': {
     completion: topic('print a script for shell completion', 'completion bash'),
   },
 }

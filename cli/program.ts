@@ -2,6 +2,7 @@
 import { Command } from 'commander'
 import { createJoinCommand, createSiteCommand } from '#site-agent/commands/commands.ts'
 import packageDescription from '../package.json' with { type: 'json' }
+import { createBackupCommand, createRestoreCommand } from './backup/command.ts'
 import { createCheckCommand } from './check/command.ts'
 import { createCompareCommand } from './compare/command.ts'
 import { createCompleteCommand, createCompletionCommand } from './completion/command.ts'
@@ -20,6 +21,7 @@ import { createPreflightCommand } from './preflight/command.ts'
 import { createPullCommand } from './pull/command.ts'
 import { createPushCommand } from './push/command.ts'
 import { createReplayCommand } from './replay/command.ts'
+import { createRollbackCheckCommand } from './rollback-check/command.ts'
 import { createRolloutCommand } from './rollout/command.ts'
 import { createRunCommand } from './run/command.ts'
 import { createServeCommand } from './serve/command.ts'
@@ -63,6 +65,9 @@ export function createProgram(dependencies: Dependencies): Command {
     createCheckCommand(dependencies),
     createModelCommand(),
     createDataCommand(),
+    createBackupCommand(dependencies),
+    createRestoreCommand(dependencies),
+    createRollbackCheckCommand(dependencies),
     createKeysCommand(dependencies),
     createCompletionCommand(),
     createCompleteCommand(program, dependencies),
