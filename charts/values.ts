@@ -59,7 +59,9 @@ const Operator = z
       .min(1)
       .max(5)
       .default(1)
-      .describe('Number of replicas. One is the leader; the others are on standby.'),
+      .describe(
+        'Number of replicas. One is the leader; the others are on standby. Use 2 if there are two cloud nodes: while no replica runs, Kubernetes may be unable to delete any namespace.',
+      ),
     leaderElection: LeaderElection,
     requestTimeoutSeconds: seconds(60).describe('Timeout of each API server request.'),
     campaignRecordLimit: z

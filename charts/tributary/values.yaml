@@ -33,7 +33,8 @@ logLevel: info
 
 # The operator, which turns manifests into training pods, round plans and statuses.
 operator:
-  # Number of replicas. One is the leader; the others are on standby.
+  # Number of replicas. One is the leader; the others are on standby. Use 2 if there are two cloud nodes:
+  # while no replica runs, Kubernetes may be unable to delete any namespace.
   replicas: 1
   # Leader election of the operator. The defaults match the K3s controllers; raise them if API server outages
   # last longer.
