@@ -20,7 +20,7 @@ const ORIGIN_ANNOTATION = `${GROUP}/restored-from`
 
 const AGENT_SELECTOR = `app.kubernetes.io/name=tributary,${LABELS.component} in (agent,agent-fetcher)`
 
-type KeyLocation = Pick<HubInstallation, 'client' | 'namespace'>
+export type KeyLocation = Pick<HubInstallation, 'client' | 'namespace'>
 
 export interface KeyPlan {
   readonly restored: readonly Secret[]

@@ -11,6 +11,7 @@ import { ignoreClosedPipe } from '../output/print.ts'
 import * as chart from './installation.ts'
 import {
   clearPending,
+  type KeyLocation,
   type KeyPlan,
   planKeys,
   replaceMisdirectedPods,
@@ -61,12 +62,7 @@ export async function runRestore(path: string, flags: RestoreFlags, now: () => n
   const { client } = reader
   const namespace = await chart.checkRights(client, flags)
   if (flags.only?.join() === 'keys' && !(await chart.findHub(client, namespace))) {
-    const keys = await planKeys({ client, namespace }, backup.secrets, true)
-    print(`Keys: write ${keys.restored.length} Secrets into namespace ${namespace}, which has no hub yet.`)
-    if (!flags.yes) await confirm(path)
-    await writeKeys({ client, namespace }, keys)
-    await clearPending({ client, namespace }, keys)
-    print('Restored the keys. Install the chart, and then restore the rest.')
+    await restoreKeysFirst({ client, namespace }, backup, () => confirm(path, flags))
     return
   }
   const installation = await chart.findInstallation(client, flags, namespace)
@@ -77,13 +73,29 @@ export async function runRestore(path: string, flags: RestoreFlags, now: () => n
     throw new Error('nothing was changed; move the hub with these commands, and repeat the restore')
   }
   for (const line of [...describeVolume(plan), ...describeKeys(plan), ...describeObjects(plan)]) print(line)
-  if (!flags.yes) await confirm(path)
+  await confirm(path, flags)
   const failures = await restore(installation, plan, now)
   for (const [object, cause] of failures)
     print(`Could not restore ${objects.describeObject(object)}: ${cause}`)
   if (failures.size > 0)
     throw new Error(`${failures.size} objects are missing; remove the cause, and repeat with --only objects`)
   print('Restored. Check the result with: tributary status -A')
+}
+
+/** Before the chart is installed, so that no agent ever starts with other keys. */
+async function restoreKeysFirst(
+  location: KeyLocation,
+  backup: Backup,
+  ask: () => Promise<void>,
+): Promise<void> {
+  const keys = await planKeys(location, backup.secrets, true)
+  print(
+    `Keys: write ${keys.restored.length} Secrets into namespace ${location.namespace}, which has no hub yet.`,
+  )
+  await ask()
+  await writeKeys(location, keys)
+  await clearPending(location, keys)
+  print('Restored the keys. Install the chart, and then restore the rest.')
 }
 
 /** Ignores suffixes such as -rc.1. */
@@ -157,7 +169,8 @@ function describeObjects({ parts, objects: { missing, existing, patches } }: Res
   ]
 }
 
-async function confirm(path: string): Promise<void> {
+async function confirm(path: string, { yes }: RestoreFlags): Promise<void> {
+  if (yes) return
   if (path === '-' || !process.stdin.isTTY)
     throw new Error('nothing was changed; to restore this, pass --yes')
   if (!/^y(es)?$/i.test((await askOnTerminal('Restore this? [y/N]')).trim()))
