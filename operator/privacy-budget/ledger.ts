@@ -27,7 +27,7 @@ export function toBudget(resource: PrivacyBudgetResource, campaigns: readonly Re
  * An account of format 2 has an entry with `exchangesRows`, unless a rollback to 0.3.0 made the API server drop that
  * field. Nobody knows any longer which entries had it, so all that could have are charged the higher cost.
  */
-function readEntries(account: Budget['account']): readonly Entry[] {
+function readEntries(account: Budget['account']): Entry[] {
   const entries = account?.entries ?? []
   if (account?.formatVersion !== 2 || getFormatVersion({ entries }) === 2) return entries
   return entries.map((entry) =>

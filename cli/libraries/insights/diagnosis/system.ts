@@ -2,7 +2,6 @@
 import { type Advice, critical } from '#crds/problems/advice.ts'
 import { DESCRIBE_NODE, HUB_LOG, OPERATOR_LOG } from '#crds/problems/commands.ts'
 import { describeOutage, HUB_ADVICE } from '#crds/problems/hub.ts'
-import { API_SERVICE_NAME } from '#federation/wire/subresources.ts'
 import type { Finding } from '../finding.ts'
 import {
   DEFAULT_SYSTEM_NAMESPACE,
@@ -26,6 +25,9 @@ export interface SystemDiagnosis {
   /** The finding for an operator that only stale statuses give away. */
   suspectOperator: (since: string | undefined) => Finding
 }
+
+/** As in the wire's subresources.ts, which the browser cannot load. */
+const API_SERVICE_NAME = 'v1alpha1.subresources.tributary.dev'
 
 /** A restart hands the lease over within this time. */
 const HANDOVER_MS = 15_000

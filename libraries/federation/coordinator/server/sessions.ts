@@ -51,8 +51,7 @@ function trackStreams(session: ServerHttp2Session, recheckedPaths: ReadonlySet<s
   })
   // A client can keep its half of a stream open after the server has rejected the stream.
   return () =>
-    paths.size > 0 &&
-    paths.entries().every(([stream, path]) => recheckedPaths.has(path) && !stream.writableEnded)
+    paths.size > 0 && [...paths].every(([stream, path]) => recheckedPaths.has(path) && !stream.writableEnded)
 }
 
 function closeWhenSilent(session: ServerHttp2Session, keepaliveMs: number, isRechecked: () => boolean): void {
