@@ -199,14 +199,26 @@ export const IMMUTABLE_ROUND_FIELDS: ImmutableFields = {
   trainer: keepsDefault('trainer', 'Builtin'),
 }
 
-/** Earlier rounds ran without the protection, and a finished campaign would claim one that it never had. */
-export const protectionRules: Rule[] = ['privacy', 'aggregation.clipping', 'aggregation.maxSamples'].map(
-  (field) =>
-    rule(
-      `!has(self.spec.${field}) || has(oldSelf.spec.${field}) || !has(oldSelf.status) || !has(oldSelf.status.round) || oldSelf.status.round == 0`,
-      `${field} cannot be added after the first round has begun: create another FederatedRound`,
-      { fieldPath: `.spec.${field}` },
-    ),
+/**
+ * Earlier rounds ran without the protection, and a finished campaign would claim one that it never had. Removing one
+ * would allow a second value, while a budget's account still has the noise of the first.
+ */
+export const protectionRules: Rule[] = ['privacy', 'aggregation.clipping', 'aggregation.maxSamples'].flatMap(
+  (field) => {
+    const at = { fieldPath: `.spec.${field}` }
+    return [
+      rule(
+        `!has(self.spec.${field}) || has(oldSelf.spec.${field}) || !has(oldSelf.status) || !has(oldSelf.status.round) || oldSelf.status.round == 0`,
+        `${field} cannot be added after the first round has begun: create another FederatedRound`,
+        at,
+      ),
+      rule(
+        `has(self.spec.${field}) || !has(oldSelf.spec.${field})`,
+        `${field} cannot be removed: create another FederatedRound`,
+        at,
+      ),
+    ]
+  },
 )
 
 function keepsDefault(field: string, type: string): string {

@@ -48,9 +48,11 @@ it.each([
   { spec: { privacy: {}, aggregation: {} } },
   { spec: { aggregation: { clipping: {} } } },
   { spec: { aggregation: { maxSamples: 5 } } },
-])('lets a campaign regain a protection only before its first round: $spec', (after) => {
+])('lets a campaign regain a protection only before its first round, and never lose it: $spec', (after) => {
   const schema = { 'x-kubernetes-validations': protectionRules }
   const isAccepted = (round: number): boolean =>
     validateRules(schema, after, { spec: { aggregation: {} }, status: { round } }).next().done === true
   expect([0, 1].map(isAccepted)).toEqual([true, false])
+  const rejected = { ...after, status: { round: 0, conditions: [{ reason: 'HubRejected' }] } }
+  expect([...validateRules(schema, { spec: { aggregation: {} } }, rejected)]).toHaveLength(1)
 })
