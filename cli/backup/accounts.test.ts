@@ -26,6 +26,8 @@ const account = (budgetUid: string, revision: number, entries: Entry[], folded?:
   ...(folded !== undefined && { folded: fold(folded) }),
 })
 
+const getCost = ({ spent }: Entry): number[] => fold(spent).curve
+
 const SAVED = account('old', 5, [entry('a', 3), entry('idle', 0)], 2)
 
 it.each<[string, Account | undefined, Entry[], number]>([
@@ -33,6 +35,7 @@ it.each<[string, Account | undefined, Entry[], number]>([
   ['has spent more', account('old', 9, [entry('a', 7), entry('b', 1)], 2), [entry('a', 7), entry('b', 1)], 2],
   ['has returned unused rounds', account('old', 9, [entry('a', 3, 3)], 2), [entry('a', 3, 3)], 2],
   ['has folded the entries', account('old', 9, [entry('b', 1)], 5), [entry('b', 1)], 5],
+  ['has folded other entries after an etcd restore', account('old', 9, [], 4), [entry('a', 3)], 4],
   ['is from an older etcd', account('old', 2, [entry('a', 1)]), [entry('idle', 0), entry('a', 3)], 2],
   ['belongs to a new budget', account('new', 9, [entry('b', 1)]), [...SAVED.entries, entry('b', 1)], 2],
   [
@@ -42,8 +45,8 @@ it.each<[string, Account | undefined, Entry[], number]>([
     7,
   ],
 ])("keeps all spending, also when repeated, if the cluster's account %s", (_, live, entries, folded) => {
-  const merged = mergeAccounts(live, SAVED)
+  const merged = mergeAccounts(live, SAVED, getCost)
   expect(merged).toEqual({ entries, folded: fold(folded) })
   const written = { ...account(live?.budgetUid ?? 'new', (live?.revision ?? 0) + 1, []), ...merged }
-  expect(mergeAccounts(written, SAVED)).toEqual(merged)
+  expect(mergeAccounts(written, SAVED, getCost)).toEqual(merged)
 })

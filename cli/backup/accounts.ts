@@ -1,16 +1,25 @@
 // Combines a PrivacyBudget's account with the one in a backup. Pure. The result never has less spent than either of
 // them: if it cannot tell whether both count the same rounds, it counts them twice.
 import type { Account, Entry } from '#crds/privacy-budget/privacy-budget.ts'
+import type { Curve } from '#federation/privacy/accountant.ts'
+import { sumBy } from '#util/sum.ts'
 import type { Ledger } from '#operator/privacy-budget/types.ts'
 
-export function mergeAccounts(live: Account | undefined, saved: Account): Ledger {
+/** @param getCost what an entry adds to the folded curve */
+export function mergeAccounts(
+  live: Account | undefined,
+  saved: Account,
+  getCost: (entry: Entry) => Curve,
+): Ledger {
   if (!live) return { entries: saved.entries, folded: saved.folded }
   const isLater = continues(live, saved)
   const foldedUntil = isLater && live.folded ? Date.parse(live.folded.createdUntil) : -Infinity
   // A later account has dropped the entries that it folded, and those that returned their whole reservation.
-  const isDropped = ({ createdAt, spent }: Entry): boolean =>
-    isLater && (spent === 0 || Date.parse(createdAt) <= foldedUntil)
-  const missing = saved.entries.filter((entry) => !find(live, entry) && !isDropped(entry))
+  const absent = saved.entries.filter((entry) => !find(live, entry) && !(isLater && entry.spent === 0))
+  const old = absent.filter(({ createdAt }) => Date.parse(createdAt) <= foldedUntil)
+  // After a restore of etcd, the account may have folded later campaigns without ever having had these.
+  const isFolded = covers(live, [saved.folded?.curve ?? [], ...old.map(getCost)])
+  const missing = isFolded ? absent.filter((entry) => !old.includes(entry)) : absent
   return {
     entries: [...missing, ...live.entries.map((entry) => mergeEntries(entry, find(saved, entry)))],
     folded: isLater ? live.folded : addFolded(live.folded, saved.folded),
@@ -19,6 +28,13 @@ export function mergeAccounts(live: Account | undefined, saved: Account): Ledger
 
 const find = ({ entries }: Account, { uid }: Entry): Entry | undefined =>
   entries.find((entry) => entry.uid === uid)
+
+/** Sums that are taken in another order differ in their last bits. */
+const ROUNDING = 1e-12
+
+const covers = ({ folded }: Account, curves: readonly Curve[]): boolean =>
+  folded?.curve.every((value, order) => sumBy(curves, (curve) => curve[order]) <= value * (1 + ROUNDING)) ??
+  false
 
 /** Whether `live` has developed from `saved`, in the same object or after an earlier restore. */
 function continues(live: Account, saved: Account): boolean {

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { COPY_OF_LABEL } from '#crds/common/names.ts'
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { entryCurve } from '#crds/privacy-budget/account.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ApiError, isConflict } from '#operator/kube/errors.ts'
 import { configMaps, namespaces } from '#operator/kube/resources.ts'
@@ -96,7 +97,7 @@ export async function planObjects(client: KubeClient, saved: readonly KubeObject
       const live = await client.get(type, object.metadata)
       if (live?.metadata.deletionTimestamp)
         throw new Error(
-          `${describeObject(live)} is being deleted; wait until it is gone. Nothing was changed`,
+          `${describeObject(live)} is being deleted; wait until it is gone. If that needs the hub, first restore with --only volume,keys. Nothing was changed`,
         )
       if (live) plan.existing += 1
       else plan.missing.push(object)
@@ -163,7 +164,14 @@ export async function raiseAccounts(client: KubeClient, saved: readonly KubeObje
         throw new Error(
           `${describeObject(live)} limits the data set ${live.spec.dataset}, but ${budget.spec.dataset} in the backup; give it another name, and repeat the restore`,
         )
-      const [write] = planAccountWrite(toBudget(live, []), mergeAccounts(live.account, budget.account))
+      // The ledger has what a rollback dropped from an account.
+      const present = toBudget(live, [])
+      const merged = mergeAccounts(
+        live.account && { ...live.account, ...present.ledger },
+        { ...budget.account, ...toBudget(budget, []).ledger },
+        (entry) => entryCurve(entry, entry.spent, live.spec.protects),
+      )
+      const [write] = planAccountWrite(present, merged)
       if (!write) return
       await writeAccount(client, write)
       raised.push(budget)

@@ -126,6 +126,19 @@ describe('objects', () => {
       ['live', 2],
     ])
   })
+
+  it('keep the higher cost of an account that a rollback pruned', async () => {
+    const namespace = await cluster.namespace()
+    const { metadata } = await client.create(privacyBudgets, createBudget(namespace, 'live', 2))
+    const { account, ...saved } = createBudget(namespace, 'saved', 3)
+    const mechanism = { type: 'Rows', noiseMultiplier: 1 }
+    const entries = account.entries.map((entry) => ({ ...entry, mechanism }))
+    const pruned = { ...saved, account: { ...account, formatVersion: 2, entries } }
+    await raiseAccounts(client, [pruned])
+    expect((await client.get(privacyBudgets, metadata))?.account?.entries[0]?.mechanism.exchangesRows).toBe(
+      true,
+    )
+  })
 })
 
 it("replaces another installation's keys, but not those of a later rotation", async () => {

@@ -87,7 +87,7 @@ function parseObjects(name: string, text: string | undefined): KubeObject[] {
   if (text === undefined) throw new Error(`it lacks ${name}`)
   try {
     return text
-      .split(/^(?=\{)/m)
+      .split(/\n(?=\{)/)
       .filter((document) => document.trim() !== '')
       .map((document) => JSON.parse(document) as { items?: unknown[] })
       .flatMap((document) => document.items ?? [document])

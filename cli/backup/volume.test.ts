@@ -173,7 +173,8 @@ describe('a restore', () => {
 
   it('reads a directory that was made with kubectl and tar', async () => {
     const print = (value: object): string => `${JSON.stringify(value, undefined, 4)}\n`
-    const named = (kind: string) => ({ apiVersion: 'v1', kind, metadata: { name: 'a' } })
+    // JSON leaves a line separator unescaped, and it must not start a document.
+    const named = (kind: string) => ({ apiVersion: 'v1', kind, metadata: { name: 'a' }, note: '\u2028{' })
     const list = (...kinds: string[]) => print({ apiVersion: 'v1', items: kinds.map(named), kind: 'List' })
     const old = writeFiles('old', {
       'values.yaml': 'hub: {}',
