@@ -156,7 +156,7 @@ describe('helm template', () => {
       })
     }
     const agent = getPodSpec(objects, 'agent')
-    expect(agent.containers[0]?.image).toBe(`tributary/edge-agent@${digest}`)
+    expect(agent.containers[0]?.image).toBe(`tributary.invalid/edge-agent@${digest}`)
     expect(agent['imagePullSecrets']).toEqual([{ name: 'registry' }])
     expect(getPodSpec(await renderChart(), 'hub').containers[0]?.image).toBe(
       `tributary.invalid/operator:${packageDescription.version}`,

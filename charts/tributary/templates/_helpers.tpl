@@ -3,11 +3,11 @@ Up to 0.4.0 the images were named tributary/NAME, which is somebody else's accou
 either default with the images of either time, so the tag decides which name the node has. */}}
 {{- define "tributary.image" -}}
 {{- $image := index . 0 -}}
-{{- $isOlder := or $image.digest (regexMatch "^(dev|0\\.[1-4]\\.0)$" ($image.tag | default "")) -}}
-{{- $name := empty $isOlder | ternary "tributary.invalid/${2}" "tributary/${2}" -}}
+{{- $isOlder := regexMatch "^0\\.[1-4]\\.0$" ($image.tag | default "") -}}
+{{- $name := $isOlder | ternary "tributary/${2}" "tributary.invalid/${2}" -}}
 {{- $repository := regexReplaceAll "^tributary(\\.invalid)?/(operator|edge-agent)$" $image.repository $name -}}
 {{- if $image.digest -}}
-{{ $repository }}@{{ $image.digest }}
+{{ $image.repository }}@{{ $image.digest }}
 {{- else -}}
 {{ $repository }}:{{ $image.tag | default (index . 1) }}
 {{- end -}}
