@@ -81,6 +81,8 @@ program
     await ensureTools(apiServerTools, { cacheFolder: toolCacheFolder, progress })
     const server = await startApiServer()
     process.stdout.write(`KUBECONFIG=${server.kubeconfig}\n`)
+    // Neither the server's processes nor a signal listener keeps this process alive.
+    using _alive = setInterval(() => undefined, 60_000)
     await new Promise<void>((resolve) => {
       for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => resolve())
     })
