@@ -1,5 +1,5 @@
 // Reads and restores the keys' Secrets, and restarts the programs that use them.
-import { GROUP, LABELS } from '#crds/common/names.ts'
+import { GROUP, LABELS, RESTORED_FROM_ANNOTATION } from '#crds/common/names.ts'
 import { TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
 import { HUB_TLS_SECRET, SIGNING_SECRET } from '#operator/bootstrap/keyring.ts'
 import { CERTIFICATE_KEY_SECRET } from '#operator/bootstrap/trust.ts'
@@ -15,8 +15,6 @@ import { getHubAddress } from './placement.ts'
 const KEY_SECRETS = [SIGNING_SECRET, HUB_TLS_SECRET, CERTIFICATE_KEY_SECRET, TWINS_TLS_SECRET]
 /** On a restored Secret until its users have restarted, so that a repeated restore finishes that. */
 const PENDING_ANNOTATION = `${GROUP}/restart-pending`
-/** On a restored Secret: the UID of the original. A rotation keeps both the object and this annotation. */
-const ORIGIN_ANNOTATION = `${GROUP}/restored-from`
 
 const AGENT_SELECTOR = `app.kubernetes.io/name=tributary,${LABELS.component} in (agent,agent-fetcher)`
 
@@ -52,8 +50,9 @@ export async function planKeys(
   return plan
 }
 
+/** A rotation keeps both the object and its annotations. */
 const descendsFrom = ({ metadata }: Secret, uid = ''): boolean =>
-  metadata.uid === uid || metadata.annotations?.[ORIGIN_ANNOTATION] === uid
+  metadata.uid === uid || metadata.annotations?.[RESTORED_FROM_ANNOTATION] === uid
 
 export async function writeKeys({ client, namespace }: KeyLocation, { restored }: KeyPlan): Promise<void> {
   for (const secret of restored) {
@@ -62,7 +61,11 @@ export async function writeKeys({ client, namespace }: KeyLocation, { restored }
     await retryIf(isConflict, MAX_CONFLICTS, async () => {
       const live = await client.get(secrets, { namespace, name })
       const { metadata, ...rest } = live ?? toManifest(secret)
-      const annotations = { ...metadata.annotations, [PENDING_ANNOTATION]: 'true', [ORIGIN_ANNOTATION]: uid }
+      const annotations = {
+        ...metadata.annotations,
+        [PENDING_ANNOTATION]: 'true',
+        [RESTORED_FROM_ANNOTATION]: uid,
+      }
       const written = { ...rest, metadata: { ...metadata, namespace, annotations }, data: secret.data }
       await (live ? client.replace(secrets, written) : client.create(secrets, written))
     })

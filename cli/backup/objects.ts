@@ -1,9 +1,8 @@
 // Reads and restores Kubernetes objects. A restore creates the missing ones and never changes an existing spec, so it
 // can be repeated, and cannot roll an existing model back.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { COPY_OF_LABEL } from '#crds/common/names.ts'
+import { COPY_OF_LABEL, RESTORED_FROM_ANNOTATION } from '#crds/common/names.ts'
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
-import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { entryCurve } from '#crds/privacy-budget/account.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ApiError, isConflict } from '#operator/kube/errors.ts'
@@ -11,7 +10,6 @@ import { configMaps, namespaces } from '#operator/kube/resources.ts'
 import { type KubeObject, type ResourceType, toKey } from '#operator/kube/types.ts'
 import { planAccountWrite, toBudget } from '#operator/privacy-budget/ledger.ts'
 import { writeAccount } from '#operator/privacy-budget/write.ts'
-import { isConditionTrue } from '#operator/runtime/conditions.ts'
 import * as kinds from '#operator/runtime/custom-resources.ts'
 import { hasEnded } from '#operator/runtime/views.ts'
 import { getErrorMessage } from '#util/errors.ts'
@@ -68,16 +66,13 @@ export async function readObjects(client: KubeClient, campaigns: KubeObject[]): 
 /** With their old owners, Kubernetes would delete the objects as garbage. */
 export function toManifest(object: KubeObject): KubeObject {
   const { status: _status, ...manifest } = object as KubeObject & { status?: unknown }
-  const { name, namespace, labels, annotations } = object.metadata
-  const spec = isKind(object, federatedRounds) &&
-    wouldRunAgain(object) && { spec: { ...object.spec, suspend: true } }
-  return { ...manifest, ...spec, metadata: { name, namespace, labels, annotations } }
-}
-
-/** The hub remembers only the completed campaigns that trained. */
-function wouldRunAgain(campaign: kinds.FederatedRoundResource): boolean {
-  const hasFailed = isConditionTrue(campaign.status?.conditions, 'Failed')
-  return hasFailed || (hasEnded(campaign) && !getCampaignType(campaign.spec).hasUpdates)
+  const { name, namespace, labels, annotations, uid = '' } = object.metadata
+  const metadata = { name, namespace, labels, annotations }
+  if (!isKind(object, federatedRounds)) return { ...manifest, metadata }
+  // An ended campaign would run again and spend its budget, unless the hub remembers that it completed.
+  const spec = hasEnded(object) && { spec: { ...object.spec, suspend: true } }
+  const origin = { ...annotations, [RESTORED_FROM_ANNOTATION]: uid }
+  return { ...manifest, ...spec, metadata: { ...metadata, annotations: origin } }
 }
 
 export interface ObjectPlan {
@@ -86,10 +81,17 @@ export interface ObjectPlan {
   readonly existing: number
   /** For existing namespaces, the labels and annotations that they lack. */
   readonly patches: readonly KubeObject['metadata'][]
+  /** The saved models with trained versions, whose name now belongs to a model with another history. */
+  readonly replaced: readonly kinds.EdgeModelResource[]
 }
 
 export async function planObjects(client: KubeClient, saved: readonly KubeObject[]): Promise<ObjectPlan> {
-  const plan = { missing: [] as KubeObject[], existing: 0, patches: [] as KubeObject['metadata'][] }
+  const plan = {
+    missing: [] as KubeObject[],
+    existing: 0,
+    patches: [] as KubeObject['metadata'][],
+    replaced: [] as kinds.EdgeModelResource[],
+  }
   const getCreation = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? ''
   const sorted = saved.filter(isSaved).sort((a, b) => getCreation(a).localeCompare(getCreation(b)))
   for (const type of OBJECT_TYPES) {
@@ -102,10 +104,21 @@ export async function planObjects(client: KubeClient, saved: readonly KubeObject
       if (live) plan.existing += 1
       else plan.missing.push(object)
       if (live && type === namespaces) plan.patches.push(...findLostMetadata(live, object))
+      if (live && isTrainedModel(object) && hasOtherHistory(live, object)) plan.replaced.push(object)
     }
   }
   return plan
 }
+
+export const isTrainedModel = (object: KubeObject): object is kinds.EdgeModelResource =>
+  isKind(object, edgeModels) && (object.status?.versions ?? []).some(({ version }) => version > 1)
+
+/** The UID that a model's versions are signed for. */
+export const getHistoryUid = ({ metadata, status }: kinds.EdgeModelResource): string =>
+  status?.history?.uid ?? metadata.uid ?? ''
+
+const hasOtherHistory = (live: KubeObject, saved: kinds.EdgeModelResource): boolean =>
+  getHistoryUid(live as kinds.EdgeModelResource) !== getHistoryUid(saved)
 
 function findLostMetadata(
   { metadata: live }: KubeObject,
@@ -123,8 +136,8 @@ export function findCaveat(object: KubeObject): string | undefined {
   if (isKind(object, edgeModels) && object.spec.rollout?.version !== undefined)
     return `has rollout.version ${object.spec.rollout.version}, so nodes with a newer version roll back`
   if (!isKind(object, federatedRounds)) return undefined
-  if (wouldRunAgain(object)) return 'had ended, and is suspended so that it does not run again'
-  return hasEnded(object) || object.spec.suspend ? undefined : 'was running, and restarts from round 1'
+  if (hasEnded(object)) return 'had ended, and is suspended so that it does not run again'
+  return object.spec.suspend ? undefined : 'was running, and restarts from round 1'
 }
 
 /** Returns the reason for each object that could not be created. */

@@ -45,7 +45,7 @@ function createBudget(namespace: string, uid: string, spent: number, epsilon = 5
 }
 
 describe('objects', () => {
-  it('return without owners, and campaigns that would run again are suspended', async () => {
+  it('return without owners, and ended campaigns are suspended', async () => {
     const namespace = 'restored'
     const marks = { labels: { shared: 'true' }, annotations: { paths: '/srv' } }
     const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'gone', uid: 'gone' }]
@@ -68,14 +68,15 @@ describe('objects', () => {
     ].map((object) => inNamespace<KubeObject>(namespace, object))
     saved.push({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, ...marks } })
     expect(saved.slice(0, 4).map(findCaveat)).toEqual([
-      undefined,
-      ...['suspended', 'suspended', 'roll back'].map((text): unknown => expect.stringContaining(text)),
+      ...['suspended', 'suspended', 'suspended', 'roll back'].map((text): unknown =>
+        expect.stringContaining(text),
+      ),
     ])
     expect((await restore(saved)).size).toBe(0)
 
     const campaigns = await client.listAll(federatedRounds, { namespace })
     expect(campaigns.map(({ metadata, spec }) => [metadata.name, spec.suspend])).toEqual([
-      ['done', false],
+      ['done', true],
       ['evaluation', true],
       ['failed', true],
     ])
@@ -87,6 +88,11 @@ describe('objects', () => {
     expect(read.find(({ metadata }) => metadata.name === namespace)?.metadata).toMatchObject(marks)
 
     const model = { namespace, name: 'digits' }
+    const live = await client.get(edgeModels, model)
+    const trained = (uid?: string) =>
+      ({ ...live, status: { versions: [{ version: 2 }], history: { uid } } }) as KubeObject
+    expect((await planObjects(client, [trained(live?.metadata.uid)])).replaced).toEqual([])
+    expect((await planObjects(client, [trained('deleted')])).replaced).toHaveLength(1)
     await client.mergePatch(edgeModels, model, { spec: { rollout: { version: 3 } } })
     await client.mergePatch(
       namespaces,

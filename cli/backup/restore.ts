@@ -72,7 +72,13 @@ export async function runRestore(path: string, flags: RestoreFlags, now: () => n
     for (const command of plan.placement.commands) print(`  ${command}`)
     throw new Error('nothing was changed; move the hub with these commands, and repeat the restore')
   }
-  for (const line of [...describeVolume(plan), ...describeKeys(plan), ...describeObjects(plan)]) print(line)
+  for (const line of [
+    ...describeVolume(plan),
+    ...describeKeys(plan),
+    ...describeObjects(plan),
+    ...describeVersions(plan),
+  ])
+    print(line)
   await confirm(path, flags)
   const failures = await restore(installation, plan, now)
   for (const [object, cause] of failures)
@@ -167,6 +173,24 @@ function describeObjects({ parts, objects: { missing, existing, patches } }: Res
       return caveat ? `  ${objects.describeObject(object)} ${caveat}.` : []
     }),
   ]
+}
+
+function describeVersions({ parts, objects: { missing, replaced } }: RestorePlan): string[] {
+  const created = parts.includes('volume') ? [] : missing.filter(objects.isTrainedModel)
+  const lines = created.map(
+    (model) =>
+      `  ${objects.describeObject(model)} returns untrained if its deletion removed its versions. In that case, restore without --only instead.`,
+  )
+  return lines.concat(
+    replaced.flatMap((model) => {
+      const { namespace = '', name } = model.metadata
+      const patch = JSON.stringify({ spec: { recovery: { adopt: objects.getHistoryUid(model) } } })
+      return [
+        `  ${objects.describeObject(model)} was recreated, so it will not get the backup's versions. For those, delete it before a full restore, or if it is untrained, run afterward:`,
+        `    kubectl -n ${namespace} patch edgemodel ${name} --type=merge -p '${patch}'`,
+      ]
+    }),
+  )
 }
 
 async function confirm(path: string, { yes }: RestoreFlags): Promise<void> {

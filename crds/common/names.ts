@@ -31,6 +31,12 @@ export const SHARED_NODES_LABEL = `${GROUP}/shared-nodes`
 /** A Lease in Tributary's namespace, whose renewTime is the moment of the last backup. */
 export const BACKUP_LEASE = 'tributary-backup'
 
+/** On a FederatedRound or Secret that `tributary restore` wrote: the UID of the object in the backup. */
+export const RESTORED_FROM_ANNOTATION = `${GROUP}/restored-from`
+
+/** On an agent's pod that starts beside its predecessor. */
+export const SURGE_LABEL = `${GROUP}/surge`
+
 /** On a CampaignRecord: the name of its FederatedRound. */
 export const CAMPAIGN_LABEL = `${GROUP}/campaign`
 

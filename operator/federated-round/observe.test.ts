@@ -102,6 +102,31 @@ async function observeWith(spec: object, outputs?: object[]): Promise<Observatio
   )
 }
 
+it.each([
+  { annotations: {}, want: undefined },
+  { annotations: { 'tributary.dev/restored-from': 'old' }, want: 'old' },
+])("continues a deleted campaign's record only after a restore: $want", async ({ annotations, want }) => {
+  const campaign = { ...round, metadata: { ...round.metadata, annotations }, status: undefined }
+  const hub = Object.assign(new ScriptedHub(), { getCompletion: () => Promise.resolve('{"uid":"old"}') })
+  const caches = {
+    models: cacheOf<never>(),
+    profiles: cacheOf<never>(),
+    nodes: cacheOf<never>(),
+    pods: cacheOf<never>(),
+  }
+  const others = {
+    hub,
+    now: () => 0,
+    listPods: () => Promise.resolve([]),
+    deletedCampaigns: () => Promise.resolve(['old']),
+  }
+  const observed = await observe(
+    { campaigns: cacheOf<FederatedRoundResource>(campaign), ...caches, ...others },
+    ref,
+  )
+  expect(observed?.recorded?.record?.uid).toBe(want)
+})
+
 describe('observing a task', () => {
   it.each([
     { type: 'Training', spec: {}, hasModel: true, hasRecord: true },

@@ -121,8 +121,8 @@ async function fetchCompletionRecord(
   if (text === undefined) return {}
   const record = parseRecord(text)
   // The record can outlive its campaign if the hub was down during the deletion or restored from an older backup.
-  const wasDeleted =
-    record && record.uid !== campaign.uid && (await deletedCampaigns?.())?.includes(record.uid)
+  const isOwn = [campaign.uid, campaign.restoredFrom].includes(record?.uid)
+  const wasDeleted = record && !isOwn && (await deletedCampaigns?.())?.includes(record.uid)
   return { recorded: { text, record: wasDeleted ? undefined : record } }
 }
 

@@ -49,10 +49,16 @@ describe('handleOrphan for a campaign', () => {
       uids: ['uid-1'],
       records: 0,
     },
-  ])('$name', async ({ uids, records }) => {
+    {
+      name: 'keeps the completion record if the deleted FederatedRound was restored',
+      uids: ['uid-1'],
+      found: { metadata: { uid: 'uid-2', annotations: { 'tributary.dev/restored-from': 'uid-1' } } },
+      records: 1,
+    },
+  ])('$name', async ({ uids, found, records }) => {
     const hub = await hubWithCampaign()
     await hub.applyCampaign(CampaignPlan.fromPartial({ ...campaign, completion: '{}' }))
-    const context = { client: apiServer(() => undefined), hub, log }
+    const context = { client: apiServer(() => found), hub, log }
     await handleOrphan(
       { ...context, deleted: { uids: () => Promise.resolve(uids) } },
       orphanKey('campaign', campaign),

@@ -1,6 +1,6 @@
 // Cleans up campaigns, models, twins and pods whose custom resource is gone, after a forced finalizer removal or a
 // cluster restore. Confirms with the API server first, because the cache may be stale.
-import { LABELS } from '#crds/common/names.ts'
+import { LABELS, RESTORED_FROM_ANNOTATION } from '#crds/common/names.ts'
 import { type Change, TwinPlan } from '#federation/wire/generated/tributary.ts'
 import type { DeletedCampaigns } from './deleted-campaigns.ts'
 import type { HubClient } from '../hub-client/hub-client.ts'
@@ -47,7 +47,9 @@ async function dropCampaign(context: OrphanContext, orphan: Orphan): Promise<voi
   await context.beforeDrop?.(orphan)
   log.info(orphan, 'deleting orphaned campaign from the hub: its FederatedRound no longer exists')
   // A campaign is not an orphan if it was deleted normally while the hub was down.
-  await hub.deleteCampaign(uid, { orphaned: !(await deleted.uids()).includes(uid) })
+  // A restore undoes that deletion.
+  const isRestored = found?.metadata.annotations?.[RESTORED_FROM_ANNOTATION] === uid
+  await hub.deleteCampaign(uid, { orphaned: isRestored || !(await deleted.uids()).includes(uid) })
 }
 
 /** Backup tools restore pods without owner references, so the garbage collector does not delete those pods. */
