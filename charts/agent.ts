@@ -3,6 +3,7 @@
 // root without capabilities, because the kubelet creates directories owned by root.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
+import { SURGE_LABEL } from '#crds/common/names.ts'
 import { agentProtection, HAS_TLS } from './agent-protection.ts'
 import {
   fromPod,
@@ -68,6 +69,10 @@ function probeAgent(path: string): object {
 
 /** Services and the next nodes of a rolling update wait for the readiness probe, or else for the startup probe. */
 const servingFields = {
+  [`/spec/template/metadata/labels/${SURGE_LABEL.replace('/', '~1')}`]: onlyIf(
+    SURGES,
+    action('"true" | quote'),
+  ),
   '/spec/template/spec/containers/0/ports': onlyIf(`not (${HAS_UNDECLARED_PORT})`, [
     { name: 'predict', containerPort: plain('agent.port') },
   ]),

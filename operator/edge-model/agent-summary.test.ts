@@ -167,6 +167,18 @@ describe('agent pod that is not running', () => {
       agents: ['b CrashLoopBackOff: agent pod tributary-agent-x is not running: exit code 137'],
     })
   })
+
+  it.each([
+    { version: 2, row: 'Ready 2/2 True AllAgentsUpdated', reason: 'AgentUpdateBlocked' },
+    { version: 0, row: 'Degraded 1/2 False AgentsFailing', reason: 'CrashLoopBackOff' },
+  ])('is $reason in a surge, if the node reports version $version', ({ version, row, reason }) => {
+    const pods = new Map([['b', aPod('b', { name: 'x', reason: 'CrashLoopBackOff', message: 'no' })]])
+    const agents = [connectedAgent('a'), { ...connectedAgent('b'), version }]
+    expect(summarize(agents, { agentPods: { ...NONE, serving: pods, surging: pods } })).toMatchObject({
+      row,
+      agents: [`b ${reason}: agent pod x is not running: no`],
+    })
+  })
 })
 
 describe('fetcher pod that is not running', () => {

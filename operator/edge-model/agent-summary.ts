@@ -29,6 +29,8 @@ export interface AgentSummary {
   behind: AgentIssue[]
   /** Agents that have loaded the target version but are disconnected or not running. */
   disconnected: AgentIssue[]
+  /** Agents that serve the target version while their replacement cannot start. They count as updated. */
+  blocked: AgentIssue[]
   /** Number of nodes frozen at their current version by the hold label or a local override. */
   held: number
 }
@@ -57,6 +59,7 @@ export function summarizeAgents(
   const agents = new Map(state.agents.map((agent) => [agent.node, agent]))
   const behind: AgentIssue[] = []
   const disconnected: AgentIssue[] = []
+  const blocked: AgentIssue[] = []
   const byLabel = new Set(heldByLabel)
   let updated = 0
   let held = 0
@@ -68,6 +71,7 @@ export function summarizeAgents(
       diagnoseAgent({ node, agent, latest, versions, ...context, hasHoldLabel: byLabel.has(node.name) })
     if (!cause) {
       if (hasLoaded(agent, latest)) updated++
+      blocked.push(...listBlocked(node, agent, context))
       continue
     }
     const issue = {
@@ -79,7 +83,24 @@ export function summarizeAgents(
     if (hasLoaded(agent, latest)) disconnected.push(issue)
     else behind.push(issue)
   }
-  return { latest, serving, updated, behind, disconnected, held }
+  return { latest, serving, updated, behind, disconnected, blocked, held }
+}
+
+/** A fetcher reports version 0 if no server answers, so any other version shows that the old pod still serves. */
+function findBlockedPod(
+  node: NodeView,
+  agent: AgentState | undefined,
+  { agentPods }: AgentContext,
+): PodView | undefined {
+  return agent?.connected && agent.version > 0 ? agentPods.surging?.get(node.name) : undefined
+}
+
+function listBlocked(node: NodeView, agent: AgentState | undefined, context: AgentContext): AgentIssue[] {
+  const agentPod = findBlockedPod(node, agent, context)
+  if (!agentPod || !agent) return []
+  return [
+    { node: node.name, version: agent.version, ...toStatusCause({ reason: 'AgentUpdateBlocked', agentPod }) },
+  ]
 }
 
 /** Whether any disconnected agent is still within its grace period. If so, a later reconcile is needed. */
@@ -108,7 +129,7 @@ function diagnoseAgent(input: AgentInput): NodeProblem | undefined {
   // Kubernetes may mark a node as not Ready while its agent is still connected to the hub.
   if (node.ready !== 'True' && !agent?.connected) return classifyReadiness(node, agent?.version)
   const agentPod = agentPods.serving.get(node.name)
-  if (agentPod) return { reason: agentPod.reason, agentPod }
+  if (agentPod && !findBlockedPod(node, agent, input)) return { reason: agentPod.reason, agentPod }
   const fetcher = agentPods.fetching.get(node.name)
   // This fetcher will never reconnect, so it gets no grace period.
   if (fetcher?.reason === KEYS_CHANGED && !agent?.connected) return fetcher

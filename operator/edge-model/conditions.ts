@@ -52,9 +52,9 @@ function evaluateGates(observed: Observation): ConditionInput[] {
 }
 
 /** Counts the agents that do not fit in status.agents by reason, most frequent first. */
-export function countUnlistedAgents({ behind, disconnected }: AgentSummary): [string, number][] {
+export function countUnlistedAgents({ behind, disconnected, blocked }: AgentSummary): [string, number][] {
   const counts = new Map<string, number>()
-  for (const { reason } of [...behind, ...disconnected].slice(MAX_AGENTS))
+  for (const { reason } of [...behind, ...disconnected, ...blocked].slice(MAX_AGENTS))
     counts.set(reason, (counts.get(reason) ?? 0) + 1)
   return [...counts].sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
 }

@@ -209,7 +209,7 @@ function buildHubFields(
   rollout: AgentSummary,
   staged: RolloutState | undefined,
 ): Partial<EdgeModelStatus> {
-  const { latest, serving, updated, behind, disconnected, held } = rollout
+  const { latest, serving, updated, behind, disconnected, blocked, held } = rollout
   const unlisted = countUnlistedAgents(rollout).slice(0, MAX_UNLISTED_REASONS)
   return {
     ...(latest ? { latestVersion: `v${latest.version}` } : {}),
@@ -217,7 +217,7 @@ function buildHubFields(
     ...(latest && formatMetric(latest)),
     ...(state.parameterCount > 0 ? { parameterCount: state.parameterCount } : {}),
     versions: state.versions.slice(0, 10).map(toVersionStatus),
-    agents: [...behind, ...disconnected].slice(0, MAX_AGENTS),
+    agents: [...behind, ...disconnected, ...blocked].slice(0, MAX_AGENTS),
     ...(unlisted.length > 0 && { unlistedAgents: Object.fromEntries(unlisted) }),
     ...buildHistoryStatus(state.history),
     ...(staged && { rollout: buildRolloutStatus(staged, held) }),

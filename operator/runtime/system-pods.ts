@@ -1,5 +1,5 @@
 // Tracks Tributary's own pods in order to explain failures: the hub's pod, and unhealthy agent pods.
-import { LABELS } from '#crds/common/names.ts'
+import { LABELS, SURGE_LABEL } from '#crds/common/names.ts'
 import type { ReadonlyCache } from '../kube/cache.ts'
 import type { Node, Pod } from '../kube/resources.ts'
 import type { PodView } from './types.ts'
@@ -28,12 +28,15 @@ export function trimSystemPod(pod: Pod): Pod | undefined {
 export interface AgentPods {
   serving: ReadonlyMap<string, PodView>
   fetching: ReadonlyMap<string, PodView>
+  /** Those of `serving` beside which an older pod may still serve. */
+  surging?: ReadonlyMap<string, PodView>
 }
 
 export function indexAgentPods(pods: ReadonlyCache<Pod>): AgentPods {
   const byNode = (matches: (pod: Pod) => boolean) =>
     new Map(pods.list(matches).map((pod) => [toPodView(pod).node, toPodView(pod)]))
-  return { serving: byNode(isServing), fetching: byNode(isFetching) }
+  const surging = byNode((pod) => pod.metadata.labels?.[SURGE_LABEL] === 'true')
+  return { serving: byNode(isServing), fetching: byNode(isFetching), surging }
 }
 
 /** Explains why the hub may be unreachable, with a remedy. Returns undefined if its pod and node look healthy. */

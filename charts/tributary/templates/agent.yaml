@@ -25,6 +25,9 @@ spec:
         app.kubernetes.io/component: agent
         app.kubernetes.io/instance: {{ .Release.Name | quote }}
         app.kubernetes.io/name: tributary
+        {{- if .Values.agent.surge }}
+        tributary.dev/surge: {{ "true" | quote }}
+        {{- end }}
       {{- with .Values.agent.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}

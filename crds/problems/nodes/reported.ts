@@ -220,6 +220,11 @@ export const OF_AGENTS: Readonly<Record<string, NodeAdvice>> = {
     'The node serves a version that the hub lost, and cannot upload it.',
     "Restore the hub's volume, or set spec.recovery.skipVersions (docs/guides/backup.md).",
   ),
+  AgentUpdateBlocked: warning(
+    'The new agent cannot start, so the old one keeps serving and the update of the agents waits.',
+    "Read the new pod's log. If it is Pending, make room for two agents. To replace the old pod anyway, delete it.",
+    AGENT_LOG,
+  ),
   AgentOutdated: warning(
     'The agent is too old to install this version.',
     'Upgrade the agents.',

@@ -25,8 +25,9 @@ const POD = `-n {namespace} -l tributary.dev/federated-round={uid},app.kubernete
 export const DESCRIBE_POD = `kubectl describe $(kubectl get pods ${POD} -o name) -n {namespace}`
 export const POD_LOG = `kubectl logs -n {namespace} $(kubectl get pods ${POD} -o name) --all-containers --tail=50`
 export const DELETE_POD = `kubectl delete pods ${POD}`
+/** The newest, because a node has two while one replaces the other. */
 const systemPod = (component: string): string =>
-  `$(kubectl get pods -n {system} -l app.kubernetes.io/component=${component} ${ON_NODE} -o name)`
+  `$(kubectl get pods -n {system} -l app.kubernetes.io/component=${component} ${ON_NODE} --sort-by=.metadata.creationTimestamp -o name | tail -n 1)`
 export const DESCRIBE_AGENT = `kubectl describe -n {system} ${systemPod('agent')}`
 export const AGENT_LOG = `kubectl logs -n {system} ${systemPod('agent')} --tail=50`
 export const FETCHER_LOG = `kubectl logs -n {system} ${systemPod('agent-fetcher')} --tail=50`
