@@ -40,6 +40,15 @@ interface Use {
 
 const USES: readonly Use[] = [
   {
+    capability: 'shortNames',
+    kind: 'EdgeModel',
+    path: 'status.conditions[].reason',
+    matches: (reason) => reason === 'NameConflict',
+    detail: 'NameConflict',
+    remedy:
+      'The older release answers the shared short name with status 404. Let the clients of both models use NAMESPACE.NAME.',
+  },
+  {
     capability: 'trees',
     kind: 'EdgeModel',
     path: 'status.versions[].parentDigest',
