@@ -121,7 +121,7 @@ export const RELIABILITY: Page = {
     moves: {
       text:
         'The hub [moves](../guides/backup.md#move-the-hub) to another node and address during a campaign, and back ' +
-        'after that node is lost. Local volumes that the suite creates stand in for those of K3s.',
+        'after that node is lost. Local volumes that the suite creates stand in for those of K3s. Twenty backups are taken at random moments of a campaign, and each is restored.',
     },
     alerts: {
       text:
@@ -154,7 +154,22 @@ export const RELIABILITY: Page = {
         'before and after their repair. A foreign certificate, a full disk and a stopped kubelet are repaired without the printed command.',
     },
     transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },
-    upgrade: { text: 'A campaign runs while Helm upgrades the cluster from 0.1.0 to the current release.' },
+    upgrade: {
+      text: 'Under requests, Helm upgrades the last release, rolls back after new fields were used, and upgrades again. Every stage trains a version.',
+    },
+    surge: {
+      text:
+        'Two agents are upgraded from 0.4.0 and restarted with `agent.surge`, under requests on new and keep-alive ' +
+        'connections, also while one model is unusable. Then the value is turned off and on.',
+    },
+    'shared-nodes': {
+      text:
+        'A namespace’s administrator runs the tutorial’s campaign in a labeled namespace, on an administrator’s profile with a ' +
+        'running sensor. That user then tries to reach the host with pods, workloads, changed images, debug containers, `exec` and a token.',
+    },
+    'first-upgrade': {
+      text: 'A campaign runs while Helm upgrades the cluster from 0.1.0 to the current release.',
+    },
     'small-node': {
       text:
         'Two nodes run the chart’s values for 1 GB. Their kubelets see 1 GiB, limit all pods together to 600 MiB and evict nothing. ' +
