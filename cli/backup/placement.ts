@@ -1,22 +1,9 @@
 // Finds out whether the hub can run where the chart puts it, and replaces a claim that ties it to another node.
-import { type Claim, findPinnedVolume, type PersistentVolume } from '#insights/diagnosis/hub-volume.ts'
+import { findPinnedVolume } from '#insights/diagnosis/hub-volume.ts'
 import { type Node, nodes, type Pod, pods } from '#operator/kube/resources.ts'
-import { type KubeObject, resourceType } from '#operator/kube/types.ts'
 import { toNodeView } from '#operator/runtime/views.ts'
+import { claims, volumes } from '../cluster/system.ts'
 import { HUB_CLAIM, HUB_POD, type HubInstallation, OPERATOR, waitUntil, WORKLOADS } from './installation.ts'
-
-const claims = resourceType<KubeObject & Claim>({
-  apiVersion: 'v1',
-  kind: 'PersistentVolumeClaim',
-  plural: 'persistentvolumeclaims',
-  namespaced: true,
-})
-const volumes = resourceType<KubeObject & PersistentVolume>({
-  apiVersion: 'v1',
-  kind: 'PersistentVolume',
-  plural: 'persistentvolumes',
-  namespaced: false,
-})
 
 const HOSTNAME = 'kubernetes.io/hostname'
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service'

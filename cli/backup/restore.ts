@@ -6,6 +6,7 @@ import { sumBy } from '#util/sum.ts'
 import { formatBytes } from '#util/text/bytes.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { ClusterReader } from '../cluster/reader.ts'
+import { isNewer } from '../cluster/releases.ts'
 import { askOnTerminal } from '../init/question.ts'
 import { ignoreClosedPipe } from '../output/print.ts'
 import * as chart from './installation.ts'
@@ -107,7 +108,7 @@ async function restoreKeysFirst(
 /** Ignores suffixes such as -rc.1. */
 export function isNewerRelease(release: string, installed: string): boolean {
   const [first = '', second = ''] = [release, installed].map((version) => /\d+\.\d+\.\d+/.exec(version)?.[0])
-  return second !== '' && first.localeCompare(second, 'en', { numeric: true }) > 0
+  return second !== '' && isNewer(first, second)
 }
 
 async function planRestore(

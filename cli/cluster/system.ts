@@ -10,29 +10,23 @@ import {
 } from '#insights/diagnosis/hub-volume.ts'
 import { DEFAULT_SYSTEM_NAMESPACE, type SystemState } from '#insights/snapshot.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
-import { type Lease, leases, type NodeCondition, nodes, type Pod, pods } from '#operator/kube/resources.ts'
+import { apiServices, type Lease, leases, nodes, type Pod, pods } from '#operator/kube/resources.ts'
 import { type KubeObject, resourceType } from '#operator/kube/types.ts'
 
 const LEASE_NAME = 'tributary-operator'
 const labelSelector = `app.kubernetes.io/name=tributary,${LABELS.component} in (hub,operator)`
 const AGENT_SELECTOR = `app.kubernetes.io/name=tributary,${LABELS.component}=agent`
 
-const claims = resourceType<KubeObject & Claim>({
+export const claims = resourceType<KubeObject & Claim>({
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
   plural: 'persistentvolumeclaims',
   namespaced: true,
 })
-const volumes = resourceType<KubeObject & PersistentVolume>({
+export const volumes = resourceType<KubeObject & PersistentVolume>({
   apiVersion: 'v1',
   kind: 'PersistentVolume',
   plural: 'persistentvolumes',
-  namespaced: false,
-})
-const apiServices = resourceType<KubeObject & { status?: { conditions?: NodeCondition[] } }>({
-  apiVersion: 'apiregistration.k8s.io/v1',
-  kind: 'APIService',
-  plural: 'apiservices',
   namespaced: false,
 })
 

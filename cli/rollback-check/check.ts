@@ -14,7 +14,8 @@ import {
   sites,
 } from '#operator/runtime/custom-resources.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
-import { isNewer, listObstacles, type Obstacle } from './obstacles.ts'
+import { isNewer } from '../cluster/releases.ts'
+import { listObstacles, type Obstacle } from './obstacles.ts'
 
 export interface RollbackFlags extends ReaderFlags {
   to: string

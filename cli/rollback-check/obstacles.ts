@@ -5,6 +5,7 @@ import { type Addition, isNewField, listAdditions } from '#crds/releases/additio
 import { isFields } from '#crds/validation/schema.ts'
 import { CAPABILITIES, type Capability } from '#federation/capabilities/capabilities.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
+import { isNewer } from '../cluster/releases.ts'
 
 export interface Obstacle {
   readonly kind: string
@@ -107,9 +108,6 @@ const USES: readonly Use[] = [
     remedy: 'Recreate the EdgeModel with such a source.',
   },
 ]
-
-export const isNewer = (version: string, other: string): boolean =>
-  version.localeCompare(other, 'en', { numeric: true }) > 0
 
 export function listObstacles(kind: string, object: KubeObject, release: string): Obstacle[] {
   const added = listAdditions(kind)

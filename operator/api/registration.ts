@@ -4,21 +4,9 @@ import { LABELS } from '#crds/common/names.ts'
 import { API_GROUP, API_SERVICE_NAME, API_VERSION } from '#federation/wire/subresources.ts'
 import type { WallClock } from '#util/clock.ts'
 import type { KubeClient } from '../kube/api.ts'
-import { type NodeCondition, type Pod, pods } from '../kube/resources.ts'
+import { type ApiService, apiServices, type Pod, pods } from '../kube/resources.ts'
 import { type KubeObject, type Logger, resourceType } from '../kube/types.ts'
 import { API_NAME } from './names.ts'
-
-interface ApiService extends KubeObject {
-  spec?: { caBundle?: string; service?: { namespace?: string; name?: string; port?: number } }
-  status?: { conditions?: NodeCondition[] }
-}
-
-const apiServices = resourceType<ApiService>({
-  apiVersion: 'apiregistration.k8s.io/v1',
-  kind: 'APIService',
-  plural: 'apiservices',
-  namespaced: false,
-})
 
 const clusterRoles = resourceType<KubeObject>({
   apiVersion: 'rbac.authorization.k8s.io/v1',

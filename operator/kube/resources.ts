@@ -252,6 +252,18 @@ export const namespaces = resourceType<Namespace>({
   plural: 'namespaces',
   namespaced: false,
 })
+
+export interface ApiService extends KubeObject {
+  spec?: { caBundle?: string; service?: { namespace?: string; name?: string; port?: number } }
+  status?: { conditions?: NodeCondition[] }
+}
+
+export const apiServices = resourceType<ApiService>({
+  apiVersion: 'apiregistration.k8s.io/v1',
+  kind: 'APIService',
+  plural: 'apiservices',
+  namespaced: false,
+})
 export const deployments = resourceType<Deployment>({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
