@@ -86,6 +86,13 @@ export function summarizeAgents(
   return { latest, serving, updated, behind, disconnected, blocked, held }
 }
 
+/** The agents that need attention, in the order of status.agents. */
+export const listAgentIssues = ({ behind, disconnected, blocked }: AgentSummary): AgentIssue[] => [
+  ...behind,
+  ...disconnected,
+  ...blocked,
+]
+
 /** A fetcher reports version 0 if no server answers, so any other version shows that the old pod still serves. */
 function findBlockedPod(
   node: NodeView,

@@ -10,7 +10,7 @@ import type { Observation } from './types.ts'
 import { listUnsupportedSettings } from './data-spec.ts'
 import { buildPublishedConditions } from './export.ts'
 import { evaluateRecovery } from './recovery.ts'
-import type { AgentIssue, AgentSummary } from './agent-summary.ts'
+import { type AgentIssue, type AgentSummary, listAgentIssues } from './agent-summary.ts'
 import {
   buildGateConditions,
   isHubOutdated,
@@ -52,9 +52,9 @@ function evaluateGates(observed: Observation): ConditionInput[] {
 }
 
 /** Counts the agents that do not fit in status.agents by reason, most frequent first. */
-export function countUnlistedAgents({ behind, disconnected, blocked }: AgentSummary): [string, number][] {
+export function countUnlistedAgents(rollout: AgentSummary): [string, number][] {
   const counts = new Map<string, number>()
-  for (const { reason } of [...behind, ...disconnected, ...blocked].slice(MAX_AGENTS))
+  for (const { reason } of listAgentIssues(rollout).slice(MAX_AGENTS))
     counts.set(reason, (counts.get(reason) ?? 0) + 1)
   return [...counts].sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
 }

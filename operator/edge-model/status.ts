@@ -29,7 +29,7 @@ import type { Retraining } from './retraining.ts'
 import { listHeldNodes } from './rollout-plan.ts'
 import { buildThreadsConditions } from './serving-threads.ts'
 import { buildSourceConditions, buildSourceStatus, sourceEvents } from './source.ts'
-import { summarizeAgents } from './agent-summary.ts'
+import { listAgentIssues, summarizeAgents } from './agent-summary.ts'
 import type { AgentSummary, RolloutTarget } from './agent-summary.ts'
 import {
   isRolloutStarting,
@@ -209,7 +209,7 @@ function buildHubFields(
   rollout: AgentSummary,
   staged: RolloutState | undefined,
 ): Partial<EdgeModelStatus> {
-  const { latest, serving, updated, behind, disconnected, blocked, held } = rollout
+  const { latest, serving, updated, held } = rollout
   const unlisted = countUnlistedAgents(rollout).slice(0, MAX_UNLISTED_REASONS)
   return {
     ...(latest ? { latestVersion: `v${latest.version}` } : {}),
@@ -217,7 +217,7 @@ function buildHubFields(
     ...(latest && formatMetric(latest)),
     ...(state.parameterCount > 0 ? { parameterCount: state.parameterCount } : {}),
     versions: state.versions.slice(0, 10).map(toVersionStatus),
-    agents: [...behind, ...disconnected, ...blocked].slice(0, MAX_AGENTS),
+    agents: listAgentIssues(rollout).slice(0, MAX_AGENTS),
     ...(unlisted.length > 0 && { unlistedAgents: Object.fromEntries(unlisted) }),
     ...buildHistoryStatus(state.history),
     ...(staged && { rollout: buildRolloutStatus(staged, held) }),
