@@ -9,7 +9,7 @@ import { Participants, participantsRules } from './participants.ts'
 import { Personalization } from './personalization.ts'
 import { Privacy } from './privacy.ts'
 import { privacyRules } from './privacy-rules.ts'
-import { type Rule, rule, seconds, validations } from '../common/rules.ts'
+import { isUnchanged, type Rule, rule, seconds, validations } from '../common/rules.ts'
 import { Survey } from './survey.ts'
 import { Task, taskRules } from './task.ts'
 import { Trainer, trainerRules } from './trainer.ts'
@@ -206,14 +206,16 @@ export const IMMUTABLE_ROUND_FIELDS: ImmutableFields = {
 export const protectionRules: Rule[] = ['privacy', 'aggregation.clipping', 'aggregation.maxSamples'].flatMap(
   (field) => {
     const at = { fieldPath: `.spec.${field}` }
+    // As with every rule for an immutable field, an update that leaves the field alone passes.
+    const unchanged = isUnchanged(`spec.${field.split('.')[0] ?? ''}`)
     return [
       rule(
-        `!has(self.spec.${field}) || has(oldSelf.spec.${field}) || !has(oldSelf.status) || !has(oldSelf.status.round) || oldSelf.status.round == 0`,
+        `(${unchanged}) || !has(self.spec.${field}) || has(oldSelf.spec.${field}) || !has(oldSelf.status) || !has(oldSelf.status.round) || oldSelf.status.round == 0`,
         `${field} cannot be added after the first round has begun: create another FederatedRound`,
         at,
       ),
       rule(
-        `has(self.spec.${field}) || !has(oldSelf.spec.${field})`,
+        `(${unchanged}) || has(self.spec.${field}) || !has(oldSelf.spec.${field})`,
         `${field} cannot be removed: create another FederatedRound`,
         at,
       ),

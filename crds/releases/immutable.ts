@@ -1,7 +1,7 @@
 // Builds the CEL rules for immutable fields. A rollback makes the API server drop the fields that the older CRD lacks,
 // so these may be set while they are absent. A dropped field looks like one that was never set, and only the hub knows
 // the difference. Such a field can therefore also be removed, but only while the object reports the hub's rejection.
-import { type Rule, rule } from '../common/rules.ts'
+import { isUnchanged, type Rule, rule } from '../common/rules.ts'
 import type { Schema } from '../validation/schema.ts'
 import { isNewField, listAdditions } from './additions.ts'
 
@@ -16,7 +16,6 @@ export function buildImmutableRules(kind: string, spec: Schema, fields: Immutabl
   const droppable = listAdditions(kind).flatMap((addition) => (isNewField(addition) ? addition.path : []))
   return Object.entries(fields).flatMap(([name, exemption]) => {
     const path = `spec.${name}`
-    const unchanged = `has(self.${path}) && has(oldSelf.${path}) && self.${path} == oldSelf.${path}`
     const clauses = compareField(spec.properties?.[name] ?? {}, path, droppable)
     // The API server limits the cost of each rule, and one pass over the largest nested list takes a fifth of that.
     const { cheap = [], costly = [] } = Object.groupBy(clauses, (clause) =>
@@ -24,7 +23,7 @@ export function buildImmutableRules(kind: string, spec: Schema, fields: Immutabl
     )
     return [cheap.map((clause) => `(${clause})`).join(' && '), ...costly].map((expression) =>
       rule(
-        [unchanged, exemption, expression].flatMap((part) => (part ? `(${part})` : [])).join(' || '),
+        [isUnchanged(path), exemption, expression].flatMap((part) => (part ? `(${part})` : [])).join(' || '),
         `${name} cannot be changed: create another ${kind}`,
         { fieldPath: `.${path}` },
       ),

@@ -76,26 +76,36 @@ spec:
               message: "metadata.name must have at most 63 characters: training pods are named after it"
               messageExpression: "'\"' + self.metadata.name + '\": metadata.name must have at most 63 characters: training
                 pods are named after it'"
-            - rule: "!has(self.spec.privacy) || has(oldSelf.spec.privacy) || !has(oldSelf.status) ||
-                !has(oldSelf.status.round) || oldSelf.status.round == 0"
+            - rule: (has(self.spec.privacy) && has(oldSelf.spec.privacy) && self.spec.privacy == oldSelf.spec.privacy) ||
+                !has(self.spec.privacy) || has(oldSelf.spec.privacy) || !has(oldSelf.status) ||
+                !has(oldSelf.status.round) || oldSelf.status.round == 0
               message: "privacy cannot be added after the first round has begun: create another FederatedRound"
               fieldPath: .spec.privacy
-            - rule: has(self.spec.privacy) || !has(oldSelf.spec.privacy)
+            - rule: (has(self.spec.privacy) && has(oldSelf.spec.privacy) && self.spec.privacy == oldSelf.spec.privacy) ||
+                has(self.spec.privacy) || !has(oldSelf.spec.privacy)
               message: "privacy cannot be removed: create another FederatedRound"
               fieldPath: .spec.privacy
-            - rule: "!has(self.spec.aggregation.clipping) || has(oldSelf.spec.aggregation.clipping) || !has(oldSelf.status)
-                || !has(oldSelf.status.round) || oldSelf.status.round == 0"
+            - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
+                oldSelf.spec.aggregation) || !has(self.spec.aggregation.clipping) ||
+                has(oldSelf.spec.aggregation.clipping) || !has(oldSelf.status) || !has(oldSelf.status.round)
+                || oldSelf.status.round == 0
               message: "aggregation.clipping cannot be added after the first round has begun: create another FederatedRound"
               fieldPath: .spec.aggregation.clipping
-            - rule: has(self.spec.aggregation.clipping) || !has(oldSelf.spec.aggregation.clipping)
+            - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
+                oldSelf.spec.aggregation) || has(self.spec.aggregation.clipping) ||
+                !has(oldSelf.spec.aggregation.clipping)
               message: "aggregation.clipping cannot be removed: create another FederatedRound"
               fieldPath: .spec.aggregation.clipping
-            - rule: "!has(self.spec.aggregation.maxSamples) || has(oldSelf.spec.aggregation.maxSamples) ||
-                !has(oldSelf.status) || !has(oldSelf.status.round) || oldSelf.status.round == 0"
+            - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
+                oldSelf.spec.aggregation) || !has(self.spec.aggregation.maxSamples) ||
+                has(oldSelf.spec.aggregation.maxSamples) || !has(oldSelf.status) || !has(oldSelf.status.round)
+                || oldSelf.status.round == 0
               message: "aggregation.maxSamples cannot be added after the first round has begun: create another
                 FederatedRound"
               fieldPath: .spec.aggregation.maxSamples
-            - rule: has(self.spec.aggregation.maxSamples) || !has(oldSelf.spec.aggregation.maxSamples)
+            - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
+                oldSelf.spec.aggregation) || has(self.spec.aggregation.maxSamples) ||
+                !has(oldSelf.spec.aggregation.maxSamples)
               message: "aggregation.maxSamples cannot be removed: create another FederatedRound"
               fieldPath: .spec.aggregation.maxSamples
             - rule: (has(self.spec.modelRef) && has(oldSelf.spec.modelRef) && self.spec.modelRef == oldSelf.spec.modelRef)
