@@ -415,7 +415,7 @@ describe('container configuration', () => {
     const objects = await renderChart({
       ...withAddress(),
       logLevel: 'debug',
-      agent: { gpu: true, tfliteDownloads: ['city/*'] },
+      agent: { surge: true, gpu: true, tfliteDownloads: ['city/*'] },
     })
     const operator = getEnvironment(getPodSpec(objects, 'operator'), provided)
     const {

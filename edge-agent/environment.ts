@@ -122,8 +122,6 @@ export const ServingSettings = z.object({
     .max(64 * 1024),
   TRIBUTARY_POD_UID: podUid,
   TRIBUTARY_GPU: z.enum(['true', 'false'], 'expected true or false').optional(),
-  /** A variable, so that older releases ignore it. */
-  TRIBUTARY_SURGE: z.enum(['true', 'false'], 'expected true or false').optional(),
   /** A file with the current keys. It takes precedence, and is followed. */
   TRIBUTARY_SIGNING_PUBLIC_KEY_FILE: z.string().min(1).optional(),
   TRIBUTARY_TFLITE_DOWNLOADS: z
@@ -133,6 +131,8 @@ export const ServingSettings = z.object({
       'expected NAMESPACE/NAME or NAMESPACE/*, separated by commas',
     )
     .optional(),
+  /** A variable, so that older releases ignore it. */
+  TRIBUTARY_SURGE: z.enum(['true', 'false'], 'expected true or false').optional(),
 })
 
 export const FetchSettings = HubSettings.extend({
