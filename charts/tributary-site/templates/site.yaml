@@ -26,8 +26,8 @@ spec:
       containers:
         - name: site
           {{- /* The image of 0.4.0 has another default name, and an upgrade can combine either default with either image. */}}
-          {{- $name := eq .Values.image.tag "0.4.0" | ternary "tributary/edge-agent" "tributary.invalid/edge-agent" }}
-          {{- $repository := regexReplaceAll "^tributary(\\.invalid)?/edge-agent$" .Values.image.repository $name }}
+          {{- $default := eq .Values.image.tag "0.4.0" | ternary "tributary/edge-agent" "tributary.invalid/edge-agent" }}
+          {{- $repository := regexReplaceAll "^tributary(\\.invalid)?/edge-agent$" .Values.image.repository $default }}
           image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
