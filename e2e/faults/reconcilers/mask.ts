@@ -6,6 +6,7 @@ export interface Mask {
 }
 
 const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g
+const UNIX_MS = /(?<=UnixMs":)\d+/g
 const UID = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g
 /** In the name of a pod or a CampaignRecord. */
 const NAME_HASH = /digits-([0-9a-f]{12}|[0-9a-f]{8})/g
@@ -17,6 +18,7 @@ export function applyMask(text: string, { namespace, lane }: Mask): string {
     .replaceAll(namespace, '<namespace>')
     .replaceAll(`-${lane}`, '')
     .replaceAll(TIME, '<time>')
+    .replaceAll(UNIX_MS, '0')
     .replaceAll(UID, '<uid>')
     .replaceAll(HISTORY, '<history>')
     .replaceAll(NAME_HASH, 'digits-<hash>')

@@ -107,5 +107,6 @@ describe('state comparison', () => {
     expect(applyMask(text, { namespace: 'plan-a1', lane: 'lane-a0' })).toBe(
       '<namespace> edge-1 <time> digits-<hash> <uid>',
     )
+    expect(applyMask('{"createdUnixMs":17}', { namespace: 'a1', lane: 'a0' })).toBe('{"createdUnixMs":0}')
   })
 })
