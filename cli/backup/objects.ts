@@ -117,8 +117,11 @@ export const isTrainedModel = (object: KubeObject): object is kinds.EdgeModelRes
 export const getHistoryUid = ({ metadata, status }: kinds.EdgeModelResource): string =>
   status?.history?.uid ?? metadata.uid ?? ''
 
-const hasOtherHistory = (live: KubeObject, saved: kinds.EdgeModelResource): boolean =>
-  getHistoryUid(live as kinds.EdgeModelResource) !== getHistoryUid(saved)
+/** A model that the hub has not seen yet, as after an interrupted restore, still adopts the saved versions. */
+function hasOtherHistory(live: KubeObject, saved: kinds.EdgeModelResource): boolean {
+  const { uid } = (live as kinds.EdgeModelResource).status?.history ?? {}
+  return uid !== undefined && uid !== getHistoryUid(saved)
+}
 
 function findLostMetadata(
   { metadata: live }: KubeObject,

@@ -91,6 +91,14 @@ describe('objects', () => {
     const live = await client.get(edgeModels, model)
     const trained = (uid?: string) =>
       ({ ...live, status: { versions: [{ version: 2 }], history: { uid } } }) as KubeObject
+    expect((await planObjects(client, [trained('deleted')])).replaced).toEqual([])
+    const status = { history: { uid: live?.metadata.uid ?? '', revision: 1, highestVersion: 1 } }
+    await client.applyStatus(edgeModels, {
+      apiVersion: live?.apiVersion,
+      kind: 'EdgeModel',
+      metadata: model,
+      status,
+    })
     expect((await planObjects(client, [trained(live?.metadata.uid)])).replaced).toEqual([])
     expect((await planObjects(client, [trained('deleted')])).replaced).toHaveLength(1)
     await client.mergePatch(edgeModels, model, { spec: { rollout: { version: 3 } } })
