@@ -15,5 +15,5 @@ it.each([
   const pod = find(objects, 'Deployment', 'clinic').spec?.template.spec
   expect(pod?.containers[0]?.image).toBe(expected)
   expect(pod?.volumes).toContainEqual({ name: 'policy', configMap: { name: 'clinic' } })
-  expect(find(objects, 'ConfigMap', 'clinic').data).toHaveProperty(['policy.yaml'])
+  expect(find(objects, 'ConfigMap', 'clinic')['data']).toHaveProperty(['policy.yaml'])
 })

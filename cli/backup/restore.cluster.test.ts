@@ -94,7 +94,7 @@ describe('objects', () => {
     expect((await planObjects(client, [trained('deleted')])).replaced).toEqual([])
     const status = { history: { uid: live?.metadata.uid ?? '', revision: 1, highestVersion: 1 } }
     await client.applyStatus(edgeModels, {
-      apiVersion: live?.apiVersion,
+      apiVersion: edgeModels.apiVersion,
       kind: 'EdgeModel',
       metadata: model,
       status,
