@@ -1,6 +1,6 @@
 // Only Tributary's own pods get host access, and a team can neither change nor enter them.
 // A pod is Tributary's because of who creates it. A label counts only if a team cannot make that creator set it.
-import { GROUP, LABELS } from '#crds/common/names.ts'
+import { LABELS, PROBE_LABEL } from '#crds/common/names.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import { DATA_VOLUME } from '#operator/federated-round/training-pod/profile-config.ts'
 import { type Control, HOST_ACCESS, OTHER_CONTROLS, POD_PARTS, toCheck } from './baseline.ts'
@@ -46,7 +46,7 @@ export const PODS: Policy = {
     campaigns: fromHelm('.Values.training.storePath'),
     models: fromHelm('.Values.agent.storePath'),
     isCollector: `variables.user == '${DAEMON_SET_CONTROLLER}' && ${hasLabel('object', LABELS.deviceProfile)}`,
-    isProbe: `${hasLabel('object', `${GROUP}/preflight`)} && variables.isAdministrator`,
+    isProbe: `${hasLabel('object', PROBE_LABEL)} && variables.isAdministrator`,
     // POD_CHANGES decides who may change such a pod.
     isOwn: `oldObject != null ? (${HAD_HOST_ACCESS}) : object.metadata.name.matches('${OWN_NAME}') && (variables.isOperator || variables.isCollector || variables.isProbe)`,
     forbidden: `variables.hostVolumes.filter(v, !(${IS_OWN_READINGS} || !variables.isCollector && (${IS_OWN_STATE} || ${isAllowedDir(PATH)})))`,

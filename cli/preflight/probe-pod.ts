@@ -1,13 +1,11 @@
 // Turns a campaign's training pod into a probe. Image, user, mounts, network, tolerations and pull secrets stay. Pure.
-import { COMPONENTS, GROUP, LABELS, TRAINER_CONTAINER } from '#crds/common/names.ts'
+import { COMPONENTS, LABELS, PROBE_LABEL, TRAINER_CONTAINER } from '#crds/common/names.ts'
 import { getPodName } from '#operator/federated-round/participants/participants.ts'
 import { DATA_VOLUME } from '#operator/federated-round/training-pod/profile-config.ts'
 import * as training from '#operator/federated-round/training-pod/training-pod.ts'
 import type { Pod, PodSpec } from '#operator/kube/resources.ts'
 import type { Subject } from './types.ts'
 
-/** On every probe pod, with the ID of its run. */
-export const PROBE_LABEL = `${GROUP}/preflight`
 /** Stands for the campaign's UID, so all probes share one empty directory on a node. */
 const uid = 'preflight'
 

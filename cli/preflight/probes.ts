@@ -1,4 +1,5 @@
 // Runs probe pods with the caller's credentials, and deletes them whatever happens.
+import { PROBE_LABEL } from '#crds/common/names.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { sleep } from '#util/sleep.ts'
 import { reviewOwnAccess } from '#operator/kube/access-review.ts'
@@ -8,7 +9,6 @@ import { nodes, type Pod, pods } from '#operator/kube/resources.ts'
 import { toNodeView, toPodView } from '#operator/runtime/views.ts'
 import { printNote } from '../output/print.ts'
 import type { Probe } from './judge.ts'
-import { PROBE_LABEL } from './probe-pod.ts'
 import type { Session, Subject } from './types.ts'
 
 const POLL_MS = 1000

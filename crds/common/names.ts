@@ -60,5 +60,7 @@ export const TRAINER_CONTAINER = 'trainer'
 
 /** Selectors see this label on every Site, with its name as the value. */
 export const SITE_LABEL = `${GROUP}/site`
+/** On every probe pod of `tributary preflight`, with the ID of its run. */
+export const PROBE_LABEL = `${GROUP}/preflight`
 /** On a Site: what a running `tributary preflight` asks of it, as JSON. */
 export const PREFLIGHT_ANNOTATION = `${GROUP}/preflight`
