@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { COMPONENTS, LABELS, PROBE_LABEL } from '#crds/common/names.ts'
 import { installCrds, createKubectl } from '#crds/testing/cluster.ts'
 import type { Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
@@ -181,6 +181,7 @@ describe('reconcilers against a real API server', () => {
       const ours = { [LABELS.managedBy]: 'tributary', [LABELS.component]: COMPONENTS.collector }
       await createPod('collector-offline', 'edge-1', ours)
       await createPod('collector-online', 'edge-2', ours)
+      await createPod('probe', 'edge-1', { [PROBE_LABEL]: 'run' })
       await createPod('foreign', 'edge-1')
       await setReady(world, 'edge-1', 'Unknown')
       try {

@@ -1,6 +1,6 @@
 // Lets the deletion of a namespace finish. Kubernetes waits for each pod's kubelet to confirm that the pod has stopped,
 // which an unreachable node cannot do. Only here does the operator force-delete pods: nothing can replace them.
-import { LABELS } from '#crds/common/names.ts'
+import { LABELS, PROBE_LABEL } from '#crds/common/names.ts'
 import { forEachConcurrent } from '#util/for-each-concurrent.ts'
 import type { KubeClient } from '../kube/api.ts'
 import type { ReconcileResult } from '../kube/controller.ts'
@@ -13,6 +13,8 @@ import { toNodeView } from './views.ts'
 /** A node can become unreachable while its pod terminates. */
 const RECHECK_MS = 15_000
 const MAX_CONCURRENT_DELETIONS = 16
+/** A `preflight` that is killed leaves its probes behind, and they lack the operator's label. */
+const SELECTORS = [`${LABELS.managedBy}=tributary`, PROBE_LABEL]
 
 interface NamespaceContext extends Pick<Caches, 'nodes' | 'terminatingNamespaces'> {
   client: KubeClient
@@ -23,8 +25,8 @@ export async function releaseNamespace(context: NamespaceContext, name: string):
   const { client, log, nodes, terminatingNamespaces } = context
   if (!terminatingNamespaces.get({ name })) return {}
   // The cache omits healthy collectors, and a collector on an unreachable node looks healthy.
-  const labelSelector = `${LABELS.managedBy}=tributary`
-  const remaining = await client.listAll(pods, { namespace: name, labelSelector })
+  const lists = SELECTORS.map((labelSelector) => client.listAll(pods, { namespace: name, labelSelector }))
+  const remaining = (await Promise.all(lists)).flat()
   if (remaining.length === 0) return {}
   // This read follows the list, so that a stale cache cannot expose the pods of a new namespace with the same name.
   if (!(await client.get(namespaces, { name }))?.metadata.deletionTimestamp) return {}
