@@ -21,6 +21,7 @@ const guarantee = 'self.privacy.guarantee'
 const masking = 'self.privacy.secureAggregation'
 const NO_GUARANTEE = `!has(self.privacy) || !has(${guarantee})`
 const HAS_NODES = `(has(${guarantee}) && ${guarantee}.type == 'Nodes')`
+const HAS_RATE = `(has(${guarantee}) && has(${guarantee}.rows) && has(${guarantee}.rows.samplingRate))`
 const codec = 'self.transfer.upload.codec.type'
 const MEANS = celList(MEAN_METRICS)
 
@@ -137,7 +138,7 @@ const ROWS: readonly Requirement[] = [
   ],
   [
     'privacy.guarantee.rows.minRows',
-    `!has(${guarantee}.rows) || !has(self.training) || ${guarantee}.rows.minRows >= 2 * self.training.batchSize`,
+    `!has(${guarantee}.rows) || !has(${guarantee}.rows.minRows) || !has(self.training) || ${guarantee}.rows.minRows >= 2 * self.training.batchSize`,
     'minRows must be at least twice training.batchSize, so that batches are samples of the rows: raise it, or lower batchSize',
   ],
   [
@@ -149,6 +150,16 @@ const ROWS: readonly Requirement[] = [
     'evaluation.split',
     "self.evaluation.split != 'Groups'",
     'with Groups, one row can move a whole group between training and evaluation, which guarantee type Rows does not cover: use Random or Tail',
+  ],
+  [
+    'evaluation.split',
+    `!${HAS_RATE} || self.evaluation.split != 'Tail'`,
+    'with Tail, the number of rows decides which are held out, which rows.samplingRate does not cover: use Random',
+  ],
+  [
+    'aggregation.maxSamples',
+    `!${HAS_RATE} || !has(self.aggregation.maxSamples)`,
+    'with rows.samplingRate all updates weigh the same: remove aggregation.maxSamples',
   ],
   [
     'training.device',
@@ -192,7 +203,7 @@ const SECURE_AGGREGATION: readonly Requirement[] = [
   ],
   [
     'aggregation.maxSamples',
-    `has(self.aggregation.maxSamples) || ${HAS_NODES}`,
+    `has(self.aggregation.maxSamples) || ${HAS_NODES} || ${HAS_RATE}`,
     'secureAggregation encodes weights as a share of aggregation.maxSamples: set it to the samples of your largest node, or use guarantee type Nodes',
   ],
   [

@@ -6,11 +6,37 @@ import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 
 const Rows = z
   .object({
-    maximumNorm: BOUNDS.norm.default(1).describe("L2 norm that each sample's gradient is scaled down to."),
-    minRows: BOUNDS.minRows.describe(
-      'Fewest training samples, after the holdout, that a node may have. A node with fewer fails with DatasetTooSmall. A higher value needs less noise.',
-    ),
+    maximumNorm: BOUNDS.norm
+      .default(1)
+      .describe('L2 norm that the gradient of each sample or group is scaled down to.'),
+    samplingRate: BOUNDS.samplingRate
+      .optional()
+      .describe(
+        "Share of a node's samples or groups in each step. A round has training.epochs / samplingRate steps. Every node divides by training.batchSize, so a larger node moves the model further, and no node is too small.",
+      ),
+    groupBy: BOUNDS.groupBy
+      .meta({ 'x-kubernetes-list-type': 'atomic' })
+      .optional()
+      .describe(
+        "Protects all rows of a group at a node, such as a patient, instead of one row. It must equal the data set's groupBy, and needs samplingRate.",
+      ),
+    minRows: BOUNDS.minRows
+      .optional()
+      .describe(
+        'In place of samplingRate, treats every node like one with this many training samples, after the holdout. A node with fewer fails with DatasetTooSmall. A higher value needs less noise.',
+      ),
   })
+  .meta(
+    validations(
+      rule(
+        'has(self.samplingRate) != has(self.minRows)',
+        'set either samplingRate, such as 0.15, or minRows',
+      ),
+      rule('!has(self.groupBy) || has(self.samplingRate)', 'groupBy needs samplingRate in place of minRows', {
+        fieldPath: '.groupBy',
+      }),
+    ),
+  )
   .describe('Parameters of type Rows.')
 
 const Guarantee = z
@@ -18,7 +44,7 @@ const Guarantee = z
     type: z
       .enum(['Nodes', 'Rows'])
       .describe(
-        'Nodes: protects all data of one node; the hub adds the noise and is trusted; for about 100 nodes or more. Rows: protects one sample, also from the hub; each node trains with DP-SGD.',
+        'Nodes: protects all data of one node; the hub adds the noise and is trusted; for about 100 nodes or more. Rows: protects one sample or group, also from the hub; each node trains with DP-SGD.',
       ),
     epsilon: BOUNDS.epsilon.describe('Privacy loss after maxRounds rounds. A lower value needs more noise.'),
     delta: BOUNDS.delta.describe(

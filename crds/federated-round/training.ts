@@ -53,7 +53,7 @@ export const Training = z
       .max(1000)
       .default(1)
       .describe(
-        "Passes over a node's training samples per round. With a Rows guarantee, a pass is minRows samples.",
+        "Passes over a node's training samples per round. With a Rows guarantee, a pass is 1 / samplingRate steps, or minRows samples.",
       ),
     classWeights: z
       .enum(['Equal', 'Balanced', 'SquareRoot'])
@@ -92,7 +92,14 @@ export const Training = z
     memoryLimit: Quantity.optional().describe(
       'Memory limit for training, excluding the samples and the process itself, such as 64Mi. To meet it, the compiler may run one step per call, recompute activations or split the batch. A model that cannot fit is rejected.',
     ),
-    batchSize: z.int().min(1).max(65536).default(32).describe('Samples per optimizer step.'),
+    batchSize: z
+      .int()
+      .min(1)
+      .max(65536)
+      .default(32)
+      .describe(
+        "Samples per optimizer step. With a guarantee's rows.samplingRate, it is the divisor of each step: use the batch of a node of average size.",
+      ),
     threads: z
       .int()
       .min(1)

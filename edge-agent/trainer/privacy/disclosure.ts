@@ -50,7 +50,7 @@ export function discloseTraining(result: TrainJobResult, { guarantee }: Protecti
   const { digest, size, state } = result
   // Under Rows the steps follow from the settings alone.
   if (guarantee?.type === 'Rows')
-    return { digest, size, state, samples: guarantee.minRows, steps: result.steps, loss: 0 }
+    return { digest, size, state, samples: guarantee.minRows ?? 1, steps: result.steps, loss: 0 }
   return { digest, size, state, samples: guarantee ? 1 : result.samples, steps: 1, loss: 0 }
 }
 

@@ -27,7 +27,7 @@ export function checkManifest(manifest: TrainingManifest, { guarantee }: RowsJob
 }
 
 /** `count` is `Division.countForMinRows`, so that no node fails by chance. */
-export function checkSampleCount(count: number, { guarantee: { minRows } }: RowsJob): void {
+export function checkSampleCount(count: number, { guarantee: { minRows = 0 } }: RowsJob): void {
   if (count >= minRows) return
   throw new TrainingFailure(
     'DatasetTooSmall',

@@ -9,13 +9,14 @@ import {
   MIN_GROUP_MEMBERS,
   Protection,
   type Guarantee,
+  type RowsGuarantee,
   type SecureAggregation,
 } from './settings.ts'
 
 interface GuaranteeSpec extends Target {
   readonly type: Guarantee['type']
   readonly maxMetric?: number | undefined
-  readonly rows?: { readonly maximumNorm: number; readonly minRows: number } | undefined
+  readonly rows?: Pick<RowsGuarantee, 'maximumNorm' | 'minRows' | 'samplingRate' | 'groupBy'> | undefined
 }
 
 /** The fields of a FederatedRound's spec that the settings depend on. */

@@ -44,6 +44,8 @@ export const BOUNDS = {
   }),
   maxRounds: z.int().min(1).max(10000),
   minRows: z.int().min(2).max(1e9),
+  samplingRate: z.number().min(0.0001).max(1),
+  groupBy: z.array(z.string().min(1).max(256)).min(1).max(8),
   minMembers: z.int().min(MIN_GROUP_MEMBERS).max(MAX_GROUP_MEMBERS),
 }
 
@@ -71,16 +73,21 @@ const NodesGuarantee = z.strictObject({
 })
 export type NodesGuarantee = z.infer<typeof NodesGuarantee>
 
-const RowsGuarantee = z.strictObject({
+const RowsSettings = z.strictObject({
   type: z.literal('Rows'),
   ...claim,
   /** Of one DP-SGD step. */
   noiseMultiplier,
   /** Of one evaluation. */
   metricNoiseMultiplier: noiseMultiplier,
-  /** Clipping norm of one sample's gradient. */
+  /** Clipping norm of the gradient of one sample, or of one group. */
   maximumNorm: norm,
-  minRows: BOUNDS.minRows,
+  /** Treats every node like one of this size. */
+  minRows: BOUNDS.minRows.optional(),
+  /** Every node samples at this rate and divides by `batchSize`, so a large node takes larger steps. */
+  samplingRate: BOUNDS.samplingRate.optional(),
+  /** The columns whose values identify the protected unit. Without them, the unit is one row. */
+  groupBy: BOUNDS.groupBy.optional(),
   // The accounting depends on the rest. A pod compares them with what the hub assigns.
   batchSize: z.int().min(1),
   epochs: z.int().min(1),
@@ -90,17 +97,30 @@ const RowsGuarantee = z.strictObject({
   /** No row decides how another is read or split. Absent in campaigns that started under release 0.3.0. */
   independentRows: z.literal(true).optional(),
 })
+
+const RowsGuarantee = RowsSettings.refine(
+  ({ minRows, samplingRate, groupBy, split, independentRows }) =>
+    samplingRate === undefined
+      ? minRows !== undefined && groupBy === undefined
+      : minRows === undefined && split === 'Random' && independentRows === true,
+  'expected either minRows without groupBy, or samplingRate with a Random split and independentRows',
+)
 export type RowsGuarantee = z.infer<typeof RowsGuarantee>
 
 export const Guarantee = z.discriminatedUnion('type', [NodesGuarantee, RowsGuarantee])
 export type Guarantee = z.infer<typeof Guarantee>
 
-/** Every node takes the steps of the smallest allowed node, and samples at its rate or a lower one. */
+/** All nodes take the same steps. With minRows, they sample at the rate of the smallest allowed node or a lower one. */
 export function getSampling({
   batchSize,
   epochs,
-  minRows,
-}: Pick<RowsGuarantee, 'batchSize' | 'epochs' | 'minRows'>): { samplingRate: number; stepsPerRound: number } {
+  minRows = batchSize,
+  samplingRate,
+}: Pick<RowsGuarantee, 'batchSize' | 'epochs' | 'minRows' | 'samplingRate'>): {
+  samplingRate: number
+  stepsPerRound: number
+} {
+  if (samplingRate !== undefined) return { samplingRate, stepsPerRound: Math.round(epochs / samplingRate) }
   return {
     samplingRate: Math.min(1, batchSize / minRows),
     stepsPerRound: Math.ceil((epochs * minRows) / batchSize),
@@ -139,7 +159,7 @@ export function readProtection(json: string): Protection {
 
 /** Stands in for a node's number of held-out samples, which is not released: that of a node with minRows. */
 export function getNominalHeldOut({
-  minRows,
+  minRows = 0,
   holdoutFraction,
   split,
   independentRows,

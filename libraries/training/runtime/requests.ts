@@ -16,6 +16,8 @@ export interface Progress {
 /** The randomness of one DP-SGD run. All of it must be secret, and new for each run. */
 export interface PrivateSteps {
   readonly steps: number
+  /** Each step samples this share of the samples, or of their groups. Without it, a step samples `batchSize` on average. */
+  readonly samplingRate?: number | undefined
   /** Only for simulations: the result then has `gradientNorms`, which no guarantee covers. */
   readonly measuresNorms?: boolean | undefined
   /** Returns the next batch: each index below `count`, independently, with probability `rate`. */

@@ -19,6 +19,8 @@ export interface SampleSource {
   readonly labels?: Labels | undefined
   /** One positive weight per sample. Default: 1. */
   readonly weights?: Float32Array | undefined
+  /** Set if a guarantee protects whole groups: a number for each sample, which only the samples of its group share. */
+  readonly protectedGroups?: Uint32Array | undefined
   /**
    * Writes the inputs and labels of `indices`, which may repeat, into the first rows of `into`. Inputs are finite, or
    * NaN if missing. `draws` has one random number per index, which determines its augmentation; evaluation has none.

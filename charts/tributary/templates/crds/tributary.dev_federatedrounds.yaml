@@ -1159,7 +1159,7 @@ spec:
                           fieldPath: .type
                     epochs:
                       default: 1
-                      description: "Passes over a node's training samples per round. With a Rows guarantee, a pass is minRows samples. Default: 1."
+                      description: "Passes over a node's training samples per round. With a Rows guarantee, a pass is 1 / samplingRate steps, or minRows samples. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 1000
@@ -1296,7 +1296,7 @@ spec:
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                     batchSize:
                       default: 32
-                      description: "Samples per optimizer step. Default: 32."
+                      description: "Samples per optimizer step. With a guarantee's rows.samplingRate, it is the divisor of each step: use the batch of a node of average size. Default: 32."
                       type: integer
                       minimum: 1
                       maximum: 65536
@@ -1828,7 +1828,7 @@ spec:
                           enum:
                             - Nodes
                             - Rows
-                          description: "Nodes: protects all data of one node; the hub adds the noise and is trusted; for about 100 nodes or more. Rows: protects one sample, also from the hub; each node trains with DP-SGD."
+                          description: "Nodes: protects all data of one node; the hub adds the noise and is trusted; for about 100 nodes or more. Rows: protects one sample or group, also from the hub; each node trains with DP-SGD."
                         epsilon:
                           type: number
                           minimum: 0
@@ -1861,18 +1861,37 @@ spec:
                           properties:
                             maximumNorm:
                               default: 1
-                              description: "L2 norm that each sample's gradient is scaled down to. Default: 1."
+                              description: "L2 norm that the gradient of each sample or group is scaled down to. Default: 1."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1000000000
+                            samplingRate:
+                              description: Share of a node's samples or groups in each step. A round has training.epochs / samplingRate steps. Every node divides by training.batchSize, so a larger node moves the model further, and no node is too small.
+                              type: number
+                              minimum: 0.0001
+                              maximum: 1
+                            groupBy:
+                              description: Protects all rows of a group at a node, such as a patient, instead of one row. It must equal the data set's groupBy, and needs samplingRate.
+                              minItems: 1
+                              maxItems: 8
+                              type: array
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 256
+                              x-kubernetes-list-type: atomic
                             minRows:
+                              description: In place of samplingRate, treats every node like one with this many training samples, after the holdout. A node with fewer fails with DatasetTooSmall. A higher value needs less noise.
                               type: integer
                               minimum: 2
                               maximum: 1000000000
-                              description: Fewest training samples, after the holdout, that a node may have. A node with fewer fails with DatasetTooSmall. A higher value needs less noise.
-                          required:
-                            - minRows
+                          x-kubernetes-validations:
+                            - rule: has(self.samplingRate) != has(self.minRows)
+                              message: set either samplingRate, such as 0.15, or minRows
+                            - rule: "!has(self.groupBy) || has(self.samplingRate)"
+                              message: groupBy needs samplingRate in place of minRows
+                              fieldPath: .groupBy
                           description: Parameters of type Rows.
                       required:
                         - type
@@ -2880,7 +2899,7 @@ spec:
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (!has(self.personalization) || self.personalization.type != 'Ditto')"
                   message: "Ditto reports the metrics of a model trained without noise, which guarantee type Rows does not cover: use LocalParameters"
                   fieldPath: .personalization.type
-                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (!has(self.privacy.guarantee.rows) || !has(self.training) || self.privacy.guarantee.rows.minRows >= 2 * self.training.batchSize)"
+                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (!has(self.privacy.guarantee.rows) || !has(self.privacy.guarantee.rows.minRows) || !has(self.training) || self.privacy.guarantee.rows.minRows >= 2 * self.training.batchSize)"
                   message: "minRows must be at least twice training.batchSize, so that batches are samples of the rows: raise it, or lower batchSize"
                   fieldPath: .privacy.guarantee.rows.minRows
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (self.evaluation.split != 'Stratified')"
@@ -2889,6 +2908,12 @@ spec:
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (self.evaluation.split != 'Groups')"
                   message: "with Groups, one row can move a whole group between training and evaluation, which guarantee type Rows does not cover: use Random or Tail"
                   fieldPath: .evaluation.split
+                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (!(has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) && has(self.privacy.guarantee.rows.samplingRate)) || self.evaluation.split != 'Tail')"
+                  message: "with Tail, the number of rows decides which are held out, which rows.samplingRate does not cover: use Random"
+                  fieldPath: .evaluation.split
+                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (!(has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) && has(self.privacy.guarantee.rows.samplingRate)) || !has(self.aggregation.maxSamples))"
+                  message: "with rows.samplingRate all updates weigh the same: remove aggregation.maxSamples"
+                  fieldPath: .aggregation.maxSamples
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (!has(self.training) || !has(self.training.device) || self.training.device == 'CPU')"
                   message: "guarantee type Rows trains only on the CPU: remove training.device"
                   messageExpression: "'\"' + self.training.device + '\": guarantee type Rows trains only on the CPU: remove training.device'"
@@ -2914,7 +2939,7 @@ spec:
                 - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || (self.completion.minUpdates >= self.privacy.secureAggregation.minMembers)"
                   message: completion.minUpdates must be at least privacy.secureAggregation.minMembers (default 5), or a round could start without enough nodes for a group
                   fieldPath: .completion.minUpdates
-                - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || (has(self.aggregation.maxSamples) || (has(self.privacy.guarantee) && self.privacy.guarantee.type == 'Nodes'))"
+                - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || (has(self.aggregation.maxSamples) || (has(self.privacy.guarantee) && self.privacy.guarantee.type == 'Nodes') || (has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) && has(self.privacy.guarantee.rows.samplingRate)))"
                   message: "secureAggregation encodes weights as a share of aggregation.maxSamples: set it to the samples of your largest node, or use guarantee type Nodes"
                   fieldPath: .aggregation.maxSamples
                 - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || (!has(self.aggregation.maxSamples) || self.aggregation.maxSamples <= 1000000)"
