@@ -17,12 +17,21 @@ export interface Commented<Fields> {
   readonly comments: Readonly<Record<string, string>>
 }
 
+export interface FixedScale {
+  readonly center: number
+  readonly width: number
+}
+
 export interface Proposal {
   readonly task: Task
   /** The name of the layout of images or recordings. */
   readonly layout?: string
   /** The number of samples of each node, by its name. It is an estimate until the nodes' readers have counted them. */
   readonly rows: ReadonlyMap<string, number>
+  /** The number of groups of each node, if a table has `groupBy`. In a large table, only the first rows count. */
+  readonly groups?: ReadonlyMap<string, number> | undefined
+  /** The rounded mean and deviation of a table's numeric inputs and label, by name. `withFixedScales` applies them. */
+  readonly scales?: ReadonlyMap<string, FixedScale>
   readonly dataset: Commented<DatasetFields>
   readonly model: Commented<ModelFields>
   /** The renderer adds the references and the quorum. */

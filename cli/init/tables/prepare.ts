@@ -13,6 +13,7 @@ import { getTableExtension, type Location, locateTables } from './locate.ts'
 import { readSignature } from './match-model.ts'
 import type { Tables } from './propose.ts'
 import { readTable } from './read-table.ts'
+import { countGroups } from './scales.ts'
 import { formatCsv, splitByColumn, splitEvenly } from './split.ts'
 import type { ColumnTable } from './table.ts'
 import { withoutUnits } from './units.ts'
@@ -168,7 +169,8 @@ function splitRows(
   const proposal = propose(data)
   const nodes = splitEvenly(whole, count, proposal)
   const rows = new Map([...nodes].map(([node, table]) => [node, table.rows]))
-  return { nodes, proposal: { ...proposal, rows } }
+  const groups = countGroups(nodes, proposal.dataset.fields.groupBy)
+  return { nodes, proposal: { ...proposal, rows, groups } }
 }
 
 export function buildTableModel({ task, rows, model }: Proposal, choice: ModelChoice): Uint8Array {

@@ -19,6 +19,7 @@ import {
   RARE_ROWS,
   REASONS,
 } from './profile.ts'
+import { countGroups, measureScales, STANDARD_REASON } from './scales.ts'
 import type { ColumnTable } from './table.ts'
 import { chooseTarget, findColumn, proposeScoring, type Target, type TargetFlags } from './target.ts'
 import { declareUnits } from './units.ts'
@@ -61,6 +62,8 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
   const proposal = {
     task: target.task,
     rows: new Map([...data.nodes].map(([name, { rows }]) => [name, rows])),
+    groups: countGroups(data.nodes, order.fields.groupBy),
+    scales: measureScales(compared),
     dataset: {
       fields: {
         ...data.location,
@@ -269,10 +272,7 @@ function describeModel(
   const rows = sumBy(tables, (table) => table.rows)
   const isPartial = tables.some((table) => table.isPartial)
   const comments: Record<string, string> = {
-    inputs: [
-      'Standard scales a number by its mean and deviation over all nodes.',
-      ...dropped.map((text) => `L${text.slice(1)}.`),
-    ].join('\n'),
+    inputs: [STANDARD_REASON, ...dropped.map((text) => `L${text.slice(1)}.`)].join('\n'),
     outputs: target.reason,
   }
   for (const [at, { columns, window }] of inputs.entries()) {
