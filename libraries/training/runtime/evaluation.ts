@@ -60,7 +60,7 @@ export async function evaluateSamples(
     for (const { data } of uniforms) random.fillUniform(data)
     const outputs = await engine.evaluate(feeds, onBatch ? [] : [PREDICTIONS, SCORES])
     addTotals(totals, outputs)
-    if (request.onMetrics) reportMetrics(outputs, manifest, request.onMetrics)
+    if (request.onMetrics) reportMetrics(outputs, manifest, (metrics) => request.onMetrics?.(metrics, first))
     const observed = onBatch && readBatch(manifest, outputs, batch, rows)
     if (observed)
       onBatch({ first, rows, weights: samples.weights?.subarray(first, first + rows), ...observed })

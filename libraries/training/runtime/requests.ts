@@ -67,8 +67,8 @@ export interface EvaluateRequest {
   samples: SampleSource | Samples
   /** Receives every sample once, in order. Never called if an older hub compiled the graph. */
   onBatch?: (batch: EvaluatedBatch) => void
-  /** Receives the metrics of each batch in which a label counts. With DP-SGD, a batch is one sample. */
-  onMetrics?: (metrics: EvaluateResult['metrics']) => void
+  /** Receives the metrics and the first sample of each batch in which a label counts. With DP-SGD, a batch is one sample. */
+  onMetrics?: (metrics: EvaluateResult['metrics'], first: number) => void
   /** For a model that samples. Callers that evaluate in parts set it, or all parts would get the same draws. */
   samplingSeed?: number | undefined
   signal?: AbortSignal
