@@ -18,7 +18,7 @@ import { TrainingDiverged } from '../errors.ts'
 import { readDivergenceNote } from '../onnx/divergence-note.ts'
 import { Random } from '../random.ts'
 import type { EvaluateRequest, EvaluateResult, TrainRequest, TrainResult } from './requests.ts'
-import { type SampleSource, toCheckedSource } from './sample-source.ts'
+import { type SampleSource, toCheckedSource, toSource } from './sample-source.ts'
 import { allIgnoredError, listCountingSamples } from './sample-weights.ts'
 import type { Run } from './run.ts'
 
@@ -67,7 +67,9 @@ export class LocalTrainer {
 
   async trainEpochs(request: TrainRequest): Promise<TrainResult> {
     checkTrainRequest(request, this.manifest)
-    const samples = this.toEngineSource(request)
+    // With a sampling rate, a failure would reveal that there are no samples, so the steps take only the noise.
+    const isOnlyNoise = request.samples.count === 0 && request.privacy?.samplingRate !== undefined
+    const samples = isOnlyNoise ? toSource(request.samples) : this.toEngineSource(request)
     if (request.privacy ?? this.manifest.privacy) return await this.trainPrivately(request, samples)
     const initialLoss = request.measureInitialLoss ? (await this.evaluate(request)).metrics.loss : undefined
     const run = this.engine.begin(request)

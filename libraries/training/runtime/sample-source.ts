@@ -76,11 +76,12 @@ export function toCheckedSource(samples: Samples | SampleSource, manifest: Train
 
 /** Returns a view whose sample `i` is sample `indices[i]` of the source. Copies at most the labels. */
 export function selectSource(source: SampleSource, indices: Uint32Array): SampleSource {
-  const { count, labels, weights, content, resident } = source
+  const { count, labels, weights, protectedGroups, content, resident } = source
   return {
     count: indices.length,
     labels: labels && selectRows(labels, count, indices),
     weights: weights && selectRows(weights, count, indices),
+    ...(protectedGroups && { protectedGroups: mapIndices(indices, protectedGroups) }),
     fill: async (own, into, draws) => await source.fill(mapIndices(own, indices), into, draws),
     content: content && selectContent(content, indices),
     resident: resident && { samples: resident.samples, rows: mapIndices(indices, resident.rows) },
@@ -94,8 +95,8 @@ export function withWeights(
 ): Samples | SampleSource {
   if (!samples.weights && !weights) return samples
   if (!('fill' in samples)) return { ...samples, weights }
-  const { count, labels, content, fill } = samples
-  return { count, labels, content, fill, weights }
+  const { count, labels, protectedGroups, content, fill } = samples
+  return { count, labels, protectedGroups, content, fill, weights }
 }
 
 function selectContent(content: SampleContent, indices: Uint32Array): SampleContent {

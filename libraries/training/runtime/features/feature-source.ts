@@ -35,6 +35,7 @@ export class FeatureSource implements SampleSource {
   readonly count: number
   readonly labels: Labels | undefined
   readonly weights: Float32Array | undefined
+  readonly protectedGroups: Uint32Array | undefined
   readonly #source: SampleSource
   readonly #options: FeatureOptions
   readonly #cached: CachedFeatures | undefined
@@ -47,6 +48,7 @@ export class FeatureSource implements SampleSource {
     this.count = source.count
     this.labels = labels
     this.weights = source.weights
+    this.protectedGroups = source.protectedGroups
     this.#source = source
     this.#options = options
     this.#cached = cache?.select(backbone.id, content)

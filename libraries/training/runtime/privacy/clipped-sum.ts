@@ -1,4 +1,10 @@
-/* Sums the clipped gradients of a batch of any size, in as many graph calls as it needs. */
+/*
+ * Sums the clipped gradients of a batch of any size, in as many graph calls as it needs. The graph clips single samples.
+ * A larger group gets calls of its own, and the host clips their finished result in float64, so no rounding error in
+ * a group's gradient can exceed the norm. The graph counts a sample whose gradient is not finite as zero.
+ */
+import { GRAM_LANES, sumLanes } from '#kernels/kernels.ts'
+
 import { elementCount, type TrainingManifest } from '../../manifest.ts'
 import { parameterTensors, sampleTensors, tensor, type Tensors } from '../feeds.ts'
 import { freeOutputCopies } from '../free-copies.ts'
@@ -8,6 +14,8 @@ import type { PrivateSteps } from '../requests.ts'
 import type { SampleSource } from '../sample-source.ts'
 import { getTrainingWeight, pickWeights } from '../sample-weights.ts'
 import { type Batch, checkLabels, newBatch } from '../samples.ts'
+import type { Host } from '../training-state.ts'
+import type { Units } from './units.ts'
 
 interface Vectors {
   readonly parameters: Float32Array
@@ -17,6 +25,8 @@ interface Vectors {
 
 interface Data {
   readonly samples: SampleSource
+  readonly units: Units
+  readonly kernels: Host['kernels']
   readonly privacy: Pick<PrivateSteps, 'fillRandom'>
   readonly constants?: Constants
   readonly signal?: AbortSignal
@@ -24,6 +34,9 @@ interface Data {
 
 /** The graph weighs a gradient before it clips it, so with this weight it clips only beyond 2²⁰ clipping norms. */
 const PROBE_WEIGHT = 2 ** -20
+/** The smallest normal float32. A weight that underflows to 0 would leave a gap among the rows of a call. */
+const MIN_WEIGHT = 2 ** -126
+const ONCE = Float64Array.of(1)
 
 export class ClippedSum {
   readonly #manifest: TrainingManifest
@@ -36,6 +49,8 @@ export class ClippedSum {
   readonly #fetches: Tensors
   readonly #outputs: Float32Array
   readonly #sum: Float64Array
+  /** Only for groups that need several calls. */
+  #groupSum: Float64Array | undefined
 
   constructor(manifest: TrainingManifest, graph: LoadedGraph, { parameters, outputs }: Vectors, data: Data) {
     const count = manifest.privacy?.rowsPerCall ?? manifest.batchSize
@@ -62,36 +77,90 @@ export class ClippedSum {
     }
   }
 
-  /** The result is valid until the next call. An empty batch gives zeros. */
-  async compute(indices: Uint32Array): Promise<Float64Array> {
-    const sum = this.#sum.fill(0)
-    const outputs = this.#outputs
-    const size = this.#rows.length
-    for (let first = 0; first < indices.length; first += size) {
-      this.#data.signal?.throwIfAborted()
-      if ((await this.#load(indices.subarray(first, first + size))) === 0) continue
-      freeOutputCopies(await this.#graph.run(this.#feeds, this.#fetches), this.#fetches)
-      for (let i = 0; i < sum.length; i++) sum[i] = (sum[i] as number) + (outputs[i] as number)
-    }
-    return sum
+  /** `batch` lists units. The result is valid until the next call. An empty batch gives zeros. */
+  async compute(batch: Uint32Array): Promise<Float64Array> {
+    this.#sum.fill(0)
+    const singles = this.#data.samples.protectedGroups ? await this.#addGroups(batch) : batch
+    await this.#addCalls(this.#sum, singles, 1)
+    return this.#sum
   }
 
-  /** Returns the norm of each sample's gradient before clipping. These norms have no noise. */
-  async measureNorms(indices: Uint32Array): Promise<number[]> {
-    const { weight } = this.#batch
+  /** Returns the norm of each unit's gradient before clipping. These norms have no noise. */
+  async measureNorms(batch: Uint32Array): Promise<number[]> {
     const norms = [] as number[]
-    for (const index of indices) {
-      this.#data.signal?.throwIfAborted()
-      if ((await this.#load(Uint32Array.of(index))) === 0) continue
-      weight[0] = (weight[0] as number) * PROBE_WEIGHT
-      freeOutputCopies(await this.#graph.run(this.#feeds, this.#fetches), this.#fetches)
-      norms.push(Math.sqrt(this.#outputs.reduce((sum, value) => sum + value ** 2, 0)) / PROBE_WEIGHT)
+    for (const unit of batch) {
+      const mean = await this.#computeMean(this.#data.units.getSamples(unit))
+      if (mean) norms.push(mean.norm)
     }
     return norms
   }
 
+  /** Adds the groups of several samples. Returns the samples of the others, which can share calls. */
+  async #addGroups(batch: Uint32Array): Promise<Uint32Array> {
+    const { units, kernels } = this.#data
+    const { clippingNorm = 0 } = this.#manifest.privacy ?? {}
+    const singles: number[] = []
+    for (const unit of batch) {
+      const samples = units.getSamples(unit)
+      if (samples.length === 1) {
+        singles.push(samples[0] as number)
+        continue
+      }
+      const mean = await this.#computeMean(samples)
+      if (!mean) continue
+      const factor = mean.factor * Math.min(1, clippingNorm / mean.norm)
+      kernels.accumulate(this.#sum, [this.#outputs], Float64Array.of(factor))
+    }
+    return Uint32Array.from(singles)
+  }
+
+  /**
+   * Computes the mean of the weighted gradients of the samples whose label counts, which is `factor` times the outputs.
+   * Returns undefined if there is no finite mean.
+   */
+  async #computeMean(samples: Uint32Array): Promise<{ factor: number; norm: number } | undefined> {
+    const outputs = this.#outputs
+    let count
+    if (samples.length <= this.#rows.length) count = await this.#call(samples, PROBE_WEIGHT)
+    else {
+      this.#groupSum ??= new Float64Array(outputs.length)
+      count = await this.#addCalls(this.#groupSum.fill(0), samples, PROBE_WEIGHT)
+      outputs.set(this.#groupSum)
+    }
+    if (count === 0) return undefined
+    const lanes = new Float64Array(GRAM_LANES)
+    this.#data.kernels.addSquares(
+      lanes,
+      new Uint8Array(outputs.buffer, outputs.byteOffset, outputs.byteLength),
+      0,
+    )
+    const factor = 1 / (PROBE_WEIGHT * count)
+    const norm = factor * Math.sqrt(sumLanes(lanes))
+    return Number.isFinite(norm) ? { factor, norm } : undefined
+  }
+
+  /** Returns the number of samples whose label counts. */
+  async #addCalls(sum: Float64Array, samples: Uint32Array, scale: number): Promise<number> {
+    const size = this.#rows.length
+    let total = 0
+    for (let first = 0; first < samples.length; first += size) {
+      const count = await this.#call(samples.subarray(first, first + size), scale)
+      if (count > 0) this.#data.kernels.accumulate(sum, [this.#outputs], ONCE)
+      total += count
+    }
+    return total
+  }
+
+  /** Returns the number of samples whose label counts. If it is 0, the outputs stay as they were. */
+  async #call(samples: Uint32Array, scale: number): Promise<number> {
+    this.#data.signal?.throwIfAborted()
+    const count = await this.#load(samples, scale)
+    if (count > 0) freeOutputCopies(await this.#graph.run(this.#feeds, this.#fetches), this.#fetches)
+    return count
+  }
+
   /** Returns the number of rows whose label counts. They come first, because the graph stops after them. */
-  async #load(indices: Uint32Array): Promise<number> {
+  async #load(indices: Uint32Array, scale: number): Promise<number> {
     const { samples, privacy } = this.#data
     const { y, weight } = this.#batch
     const manifest = this.#manifest
@@ -108,7 +177,7 @@ export class ClippedSum {
       const own = getTrainingWeight(weighted, row, manifest)
       if (own === 0) continue
       this.#rows[count] = row
-      weight[count++] = own
+      weight[count++] = Math.max(scale * own, MIN_WEIGHT)
     }
     weight.fill(0, count)
     for (const numbers of this.#uniforms) fillUniform(numbers, privacy)

@@ -1,8 +1,8 @@
 /*
- * DP-SGD (Abadi et al., 2016, algorithm 1). Each step samples a batch, sums its clipped gradients in the graph, adds
- * noise and divides by the batch size. Everything after the noise is post-processing: the objective's term, gradient
- * clipping and the optimizer see no data. Nothing else that depends on the data is returned, not even the loss,
- * unless a simulation asks for gradient norms.
+ * DP-SGD (Abadi et al., 2016, algorithm 1). Each step samples a batch of samples or of whole groups, sums their clipped
+ * gradients, adds noise and divides by the batch size. Everything after the noise is post-processing: the objective's
+ * term, gradient clipping and the optimizer see no data. Nothing else that depends on the data is returned, not even the
+ * loss, unless a simulation asks for gradient norms.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
@@ -16,10 +16,12 @@ import type { Host } from '../training-state.ts'
 import type { LoadedGraph } from '../loaded-graph.ts'
 import { ClippedSum } from './clipped-sum.ts'
 import { addObjectiveTerm, clipGradient } from './post-processing.ts'
+import { listUnits, shuffleSecretly } from './units.ts'
 
 /**
- * One sample changes the exact sum by at most the clipping norm. The graph works in float32: adding up to 64 gradients
- * errs by at most 2⁻¹² norms between two neighbors, and the rest of this margin is for the rounding of factors and products.
+ * One unit changes the exact sum by at most the clipping norm. The graph works in float32: adding up to 64 gradients
+ * errs by at most 2⁻¹² norms between two neighbors, in each of the two calls that differ (see `shuffleSecretly`). The rest
+ * of this margin is for the rounding of factors, of products and of the host's float64 sum.
  */
 const ROUNDING_MARGIN = 1 + 2 ** -10
 
@@ -40,6 +42,10 @@ export async function trainPrivately(
   const { batchSize, trainableCount, privacy: settings } = manifest
   const { samples, privacy, epochs, constants = {}, memory = new BufferPool() } = request
   if (!settings) throw new RangeError('privacy was given, but the model was compiled without it')
+  const { steps, samplingRate } = privacy
+  if (samples.protectedGroups && samplingRate === undefined)
+    throw new RangeError('samples.protectedGroups is set, but privacy.samplingRate is missing')
+  const units = listUnits(samples)
   memory.begin()
   const parameters = memory.take(trainableCount)
   const gradient = memory.take(trainableCount)
@@ -47,17 +53,21 @@ export async function trainPrivately(
   const { program, state, scalars } = buildHostStep(manifest.optimizer)
   const vectors = [parameters, gradient, ...state.map((initial) => memory.take(trainableCount).fill(initial))]
   // The graph's outputs are not needed any more when the step's gradient overwrites them.
-  const clipped = new ClippedSum(manifest, graph, { parameters, outputs: gradient }, request)
+  const clipped = new ClippedSum(
+    manifest,
+    graph,
+    { parameters, outputs: gradient },
+    { ...request, units, kernels },
+  )
   const scale = {
     sensitivity: settings.clippingNorm * ROUNDING_MARGIN,
     noiseMultiplier: settings.noiseMultiplier,
   }
-  const { steps } = privacy
   for (let step = 1; step <= steps; step++) {
     request.signal?.throwIfAborted()
-    const sum = await clipped.compute(
-      privacy.sampleBatch(samples.count, Math.min(1, batchSize / samples.count)),
-    )
+    const batch = privacy.sampleBatch(units.count, samplingRate ?? Math.min(1, batchSize / units.count))
+    if (samplingRate !== undefined) shuffleSecretly(batch, privacy)
+    const sum = await clipped.compute(batch)
     privacy.addNoise(sum, scale)
     // Not the number of sampled rows, which is secret.
     for (let i = 0; i < sum.length; i++) gradient[i] = (sum[i] as number) / batchSize
@@ -71,6 +81,6 @@ export async function trainPrivately(
   const result = { parameters, loss: 0, epochLosses: [], samples: samples.count, steps }
   if (!privacy.measuresNorms) return result
   // After the last step, so that the draws do not change the training.
-  const rate = Math.min(MAX_MEASURED_SAMPLES, steps, batchSize) / samples.count
-  return { ...result, gradientNorms: await clipped.measureNorms(privacy.sampleBatch(samples.count, rate)) }
+  const rate = Math.min(1, Math.min(MAX_MEASURED_SAMPLES, steps, batchSize) / units.count)
+  return { ...result, gradientNorms: await clipped.measureNorms(privacy.sampleBatch(units.count, rate)) }
 }
