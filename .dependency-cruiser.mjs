@@ -286,7 +286,7 @@ const rules = [
     'formats/',
     'windows/',
     TOP_LEVEL_FILE,
-    '(folders|frames)/',
+    '(cells|folders|frames)/',
   ]),
   ...KINDS.map((kind) =>
     rule(

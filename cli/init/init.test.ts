@@ -18,7 +18,7 @@ import { planWithoutManifests } from '../data/without-manifests.ts'
 import { init } from './init.ts'
 import { buildModel } from './model/build-model.ts'
 import { nameSources } from './sources.ts'
-import { readTable } from './tables/read-table.ts'
+import { readTable } from '#data-readers/cells/read-table.ts'
 
 let dir: string
 let folder: string

@@ -1,16 +1,13 @@
 // Turns the paths of `--data` into nodes, and links them into the campaign folder.
 import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
-import { getErrorMessage } from '#util/errors.ts'
+import type { Source } from '#data-readers/cells/source.ts'
 import { withFileErrors } from '#util/files/bounded.ts'
 import { formatList } from '#util/text/shorten.ts'
 import type { InitFlags } from './flags.ts'
 import { Question } from './question.ts'
 
-export interface Source {
-  readonly path: string
-  readonly isDirectory: boolean
-}
+export { type Source, withPath } from '#data-readers/cells/source.ts'
 
 /** Leaves room for the suffixes of a ConfigMap or a duplicate within the 63 characters of a label. */
 const MAX_NAME_LENGTH = 50
@@ -66,11 +63,4 @@ export function checkSplit(
   const [how, flag] = what === 'table' ? [', or by which column,', '--split-by COLUMN, '] : ['', '']
   const question = `There is one ${what}. Into how many nodes${how} should it be split?`
   throw new Question(question, 'nodes', `--nodes COUNT, ${flag}or one ${what} per node`)
-}
-
-/** A reader's errors do not name the file. */
-export async function withPath<Result>(path: string, work: Promise<Result>): Promise<Result> {
-  return await work.catch((error: unknown) => {
-    throw new Error(`${path}: ${getErrorMessage(error)}`, { cause: error })
-  })
 }

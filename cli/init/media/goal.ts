@@ -8,7 +8,7 @@ import {
   profileColumns,
   toNumber,
 } from '../tables/profile.ts'
-import { toCells } from '../tables/table.ts'
+import { toCells } from '#data-readers/cells/table.ts'
 import { findColumn, type Target, type TargetFlags, toNumbers } from '../tables/target.ts'
 import { guessLabel } from './layouts/label-table.ts'
 import type { Layout } from './layouts/layout.ts'

@@ -19,7 +19,7 @@ import { inspectFiles } from '../../data/media/inspect-files.ts'
 import { planInspection } from '../../data/plan.ts'
 import type { InitFlags } from '../flags.ts'
 import { init } from '../init.ts'
-import { toCells } from '../tables/table.ts'
+import { toCells } from '#data-readers/cells/table.ts'
 import { chooseGoal } from './goal.ts'
 
 type Job = Pick<typeof IMAGES, 'model' | 'makeFiles'>

@@ -2,7 +2,7 @@
 import { sum, sumBy } from '#util/sum.ts'
 import type { Proposal } from '../proposal.ts'
 import { toNumber } from '../tables/profile.ts'
-import type { ColumnTable } from '../tables/table.ts'
+import type { ColumnTable } from '#data-readers/cells/table.ts'
 
 export function describeBuiltIn(proposal: Proposal, tables: Iterable<ColumnTable>): Proposal {
   const { fields, comments } = proposal.model

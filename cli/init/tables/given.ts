@@ -5,7 +5,7 @@ import { DeclaredMissing } from '#data-readers/table/missing.ts'
 import { createMatcher } from '#data-readers/table/row-filter.ts'
 import type { Settings } from '../settings.ts'
 import { toNumber } from './profile.ts'
-import { type Cells, countValue, type ColumnTable } from './table.ts'
+import { type Cells, countValue, type ColumnTable } from '#data-readers/cells/table.ts'
 import { findColumn } from './target.ts'
 
 /** Returns whether each of the first rows is kept, or undefined if there is no filter. */

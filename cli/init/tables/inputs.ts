@@ -1,6 +1,6 @@
 // Describes columns as the entries of an EdgeModel's `inputs`.
 import { sum, sumBy } from '#util/sum.ts'
-import type { ModelFields } from '../proposal.ts'
+import type { DatasetFields, ModelFields } from '../proposal.ts'
 import type { Profile } from './profile.ts'
 
 type InputFields = NonNullable<ModelFields['inputs']>[number]
@@ -50,4 +50,9 @@ export function explainColumn(column: Profile, rows: number): string | undefined
   return column.isNumeric && hasCategories(column)
     ? 'These numbers look like codes, not quantities.'
     : undefined
+}
+
+export function declareUnits(used: readonly Profile[]): DatasetFields {
+  const columns = used.flatMap(({ name, unit }) => (unit === undefined ? [] : { name, unit }))
+  return columns.length > 0 ? { columns } : {}
 }

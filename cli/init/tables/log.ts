@@ -5,8 +5,8 @@ import { VALUE_COLUMNS } from '#data-readers/windows/infer-settings.ts'
 import type { DatasetFields } from '../proposal.ts'
 import { markKept } from './given.ts'
 import { describeOrder, findClock, findSeries, getQuantile, type Order, type OrderRequest } from './order.ts'
-import { listSteps, type Profile } from './profile.ts'
-import { type ColumnTable, toCells } from './table.ts'
+import { type Profile } from './profile.ts'
+import { type ColumnTable, listSteps, toCells } from '#data-readers/cells/table.ts'
 import { findColumn } from './target.ts'
 
 export interface LogColumns {

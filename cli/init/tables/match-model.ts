@@ -12,7 +12,7 @@ import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
 import { extendCampaign, type Proposal } from '../proposal.ts'
 import { countValues, type Encoding, hasCategories, type Input } from './inputs.ts'
 import { formatNames, listNames, type Profile } from './profile.ts'
-import { ELEMENT } from './table.ts'
+import { ELEMENT } from '#data-readers/cells/table.ts'
 import type { Target } from './target.ts'
 
 /** A model's input or output, without the batch axis. An axis of unknown size is NaN. */

@@ -1,20 +1,14 @@
 // Finds the columns that order rows in time and divide them into groups, and the window of a forecast.
+import { hasIdName, isNamedLikeSubject } from '#data-readers/cells/names.ts'
+import { listSteps } from '#data-readers/cells/table.ts'
 import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
 import { sumBy } from '#util/sum.ts'
 import { NO_GROUP } from '../flags.ts'
 import type { Commented, DatasetFields } from '../proposal.ts'
 import type { Settings } from '../settings.ts'
 import { chooseGroup, type Grouping, type GroupRequest } from './groups.ts'
-import {
-  createParser,
-  hasIdName,
-  listNames,
-  listNotations,
-  listSteps,
-  type Profile,
-  toNumber,
-} from './profile.ts'
-import { findSubjects, isNamedLikeSubject, mayIdentify } from './subjects.ts'
+import { createParser, listNames, listNotations, type Profile, toNumber } from './profile.ts'
+import { findSubjects, mayIdentify } from './subjects.ts'
 import { findColumn } from './target.ts'
 
 export interface Order extends Commented<Pick<DatasetFields, 'time' | 'groupBy'>>, Omit<Grouping, 'group'> {

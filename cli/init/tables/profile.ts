@@ -7,7 +7,8 @@ import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { parseTimeOfDay, TimeParser, type TimeSettings } from '#data-readers/time/parse-time.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
-import type { Cells, ColumnTable } from './table.ts'
+import { hasIdName } from '#data-readers/cells/names.ts'
+import { type Cells, type ColumnTable, listSteps } from '#data-readers/cells/table.ts'
 
 /** The kinds of columns, each with the reason to leave such a column out. */
 export const REASONS = {
@@ -60,8 +61,6 @@ const SENTINEL = /^-9{3,}$/
 /** Such as the postal code 01234. */
 const CODE = /^0\d+$/
 const WEIGHT_NAME = /^(?:sample|sampling|case|instance|row)[\W_]?weights?$/i
-const ID_NAME = /(?:^|[\W_])(?:id|uuid|guid)$|^id[\W_]|^(?:index|row[\W_]?(?:number|names?)?|unnamed: \d+)$/i
-const CAMEL_ID_NAME = /[a-z]I[Dd]$/
 /** A column with more than `values` values is free text if over one row in `rowsPerRare` has a rare one. */
 const SCATTERED = { values: 10, rowsPerRare: 5 }
 /** In its first `rows`, a counter has `share` of its steps within one part in `jitterParts` of the expected one. */
@@ -72,7 +71,6 @@ const TIME_NAME = /time|date|^(?:ts|t|epoch|step)$/i
 
 const hasDigit = (text: string): boolean => /\d/.test(text)
 const isPadded = (text: string): boolean => /^0\d/.test(text)
-export const hasIdName = (name: string): boolean => ID_NAME.test(name) || CAMEL_ID_NAME.test(name)
 export const listNames = (columns: readonly { name: string }[]): string[] => columns.map(({ name }) => name)
 export const formatNames = (columns: readonly Profile[]): string => formatCells(listNames(columns))
 export const formatCells = (texts: readonly string[]): string => formatList(texts.map(quote), 10)
@@ -201,10 +199,6 @@ function countsRows({ name, cells, isInteger }: Omit<Profile, 'kind'>): boolean 
   const expected = isTime ? (steps[0] ?? 0) : 1
   const regular = steps.filter((step) => Math.abs(step - expected) < expected / COUNTER.jitterParts)
   return regular.length > steps.length * COUNTER.share
-}
-
-export function listSteps(values: readonly number[]): number[] {
-  return values.slice(1).map((value, at) => value - (values[at] ?? NaN))
 }
 
 export interface Notation {

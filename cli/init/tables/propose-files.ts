@@ -9,8 +9,8 @@ import type { Signature } from './match-model.ts'
 import { listNames, type Profile, profileColumns } from './profile.ts'
 import { proposeForTables, type Tables } from './propose.ts'
 import { proposeQuality, QUALITY_NAME } from './quality.ts'
-import type { ColumnTable } from './table.ts'
-import { withoutUnits } from './units.ts'
+import type { ColumnTable } from '#data-readers/cells/table.ts'
+import { withoutUnits } from '#data-readers/cells/units.ts'
 
 const profile = ({ nodes, test }: Tables): Profile[] => profileColumns([...nodes.values()], test)
 

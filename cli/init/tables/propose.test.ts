@@ -4,7 +4,7 @@ import { COMPILED_OPSET, writeModel } from '#training/onnx/write.ts'
 import { Random } from '#training/random.ts'
 import { readSignature, type Signature } from './match-model.ts'
 import { proposeForTables } from './propose.ts'
-import { type ColumnTable, toCells } from './table.ts'
+import { type ColumnTable, toCells } from '#data-readers/cells/table.ts'
 import type { TargetFlags } from './target.ts'
 
 type Make = (row: number) => string | number

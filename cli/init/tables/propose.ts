@@ -3,7 +3,14 @@ import { isMissing } from '#data-readers/table/missing.ts'
 import { sumBy } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { type Commented, type DatasetFields, type ModelFields, type Proposal } from '../proposal.ts'
-import { countValues, describeColumn, explainColumn, hasCategories, type Input } from './inputs.ts'
+import {
+  countValues,
+  declareUnits,
+  describeColumn,
+  explainColumn,
+  hasCategories,
+  type Input,
+} from './inputs.ts'
 import { warnOfDisagreement, warnOfDistantTest } from './agreement.ts'
 import { warnOfCopies } from './copies.ts'
 import type { Location } from './locate.ts'
@@ -20,9 +27,8 @@ import {
   REASONS,
 } from './profile.ts'
 import { countGroups, measureScales, STANDARD_REASON } from './scales.ts'
-import type { ColumnTable } from './table.ts'
+import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { chooseTarget, findColumn, proposeScoring, type Target, type TargetFlags } from './target.ts'
-import { declareUnits } from './units.ts'
 
 export interface Tables {
   readonly nodes: ReadonlyMap<string, ColumnTable>

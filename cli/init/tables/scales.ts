@@ -5,7 +5,7 @@ import { EMPTY, getDeviation, measure, type Moments, pool } from '#federation/co
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import type { FixedScale, ModelFields, Proposal } from '../proposal.ts'
 import { type Profile, toNumber } from './profile.ts'
-import type { ColumnTable } from './table.ts'
+import type { ColumnTable } from '#data-readers/cells/table.ts'
 
 /** For each node. That is enough for one digit. */
 const MAX_CELLS = 2000

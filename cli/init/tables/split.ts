@@ -5,7 +5,7 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 import type { DatasetFields, Proposal } from '../proposal.ts'
 import { toNodeNames } from '../sources.ts'
 import { createParser } from './profile.ts'
-import { selectRows, shuffle, type ColumnTable } from './table.ts'
+import { selectRows, shuffle, type ColumnTable } from '#data-readers/cells/table.ts'
 import { findColumn } from './target.ts'
 
 const MAX_NODES = 100

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { Random } from '#training/random.ts'
 import { proposeForTables } from './propose.ts'
-import { toCells } from './table.ts'
+import { toCells } from '#data-readers/cells/table.ts'
 import type { TargetFlags } from './target.ts'
 
 type Make = (row: number, node: number) => string | number

@@ -1,6 +1,7 @@
 // Finds the columns that number patients, users or engines, by their values as well as their names.
+import { isNamedLikeSubject, NUMBER, PERSON, THING, toPlain } from '#data-readers/cells/names.ts'
 import { sum, sumBy } from '#util/sum.ts'
-import { hasIdName, type Profile, toNumber } from './profile.ts'
+import { type Profile, toNumber } from './profile.ts'
 
 export interface Subject {
   readonly column: Profile
@@ -20,12 +21,6 @@ interface Layout {
   readonly runs: number
 }
 
-const NUMBER = String.raw`(?:id|no|nr|nbr|num|number|code|key|name)`
-const toPattern = (words: string): RegExp => new RegExp(`^(?:${words})${NUMBER}?$`)
-const PERSON = toPattern(
-  'patient|subject|subj|participant|proband|person|user|customer|student|speaker|animal',
-)
-const THING = toPattern('session|device|machine|sensor|unit|station')
 /** These also name quantities, such as an engine's size. */
 const HINT = new RegExp(
   `engine|vehicle|asset|battery|serial|trial|run|case|driver|player|client|pat|${NUMBER}$`,
@@ -42,10 +37,6 @@ const MIN_VALUES_PER_MISSING = 50
 const MIN_REPEATS = { person: 1.1, other: 1.5 }
 const MAX_RUNS_PER_VALUE = 1.5
 const MIN_UNSHARED = 0.9
-
-const toPlain = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\d]/gu, '')
-export const isNamedLikeSubject = (name: string): boolean =>
-  hasIdName(name) || [PERSON, THING].some((words) => words.test(toPlain(name)))
 
 /** Whether the column's values may be names of something, and nearly every row has one. */
 export function mayIdentify({ kind, isInteger, missing, values, size }: Profile): boolean {

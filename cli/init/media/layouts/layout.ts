@@ -4,7 +4,7 @@ import { removeMediaExtension } from '#data-readers/folders/file-names.ts'
 import type { Files } from '#data-readers/folders/labels/labeled-files.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import type { Settings } from '../../settings.ts'
-import type { ColumnTable } from '../../tables/table.ts'
+import type { ColumnTable } from '#data-readers/cells/table.ts'
 
 /** The names are paths below the directory, with `/` as the separator. */
 export interface Listing {

@@ -66,3 +66,7 @@ export function selectRows(table: ColumnTable, rows: readonly number[]): ColumnT
 export function shuffle<Item>(items: readonly Item[]): Item[] {
   return new Random(0).toShuffled(items)
 }
+
+export function listSteps(values: readonly number[]): number[] {
+  return values.slice(1).map((value, at) => value - (values[at] ?? NaN))
+}

@@ -1,9 +1,7 @@
 // Finds a unit that follows every number of a column, as in the exports of Grafana.
-import { removeUnit } from '#data-readers/table/column-rules.ts'
-import { isMissing } from '#data-readers/table/missing.ts'
+import { removeUnit } from '../table/column-rules.ts'
+import { isMissing } from '../table/missing.ts'
 import { type Cells, countValue, type ColumnTable } from './table.ts'
-import type { Profile } from './profile.ts'
-import type { DatasetFields } from '../proposal.ts'
 
 const WITH_UNIT = /^[-+]?\d[\d.,]*\s?([^\d\s.,]{1,16})$/
 /** Fewer values, such as 4G and 5G, are more likely categories. */
@@ -21,9 +19,4 @@ function withoutUnit(cells: Cells): Cells {
   const counts = new Map<string, number>()
   for (const [text, count] of cells.counts) countValue(counts, strip(text), count)
   return { ...cells, unit, counts, first: cells.first.map(strip) }
-}
-
-export function declareUnits(used: readonly Profile[]): DatasetFields {
-  const columns = used.flatMap(({ name, unit }) => (unit === undefined ? [] : { name, unit }))
-  return columns.length > 0 ? { columns } : {}
 }

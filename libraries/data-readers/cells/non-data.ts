@@ -1,8 +1,8 @@
 // Finds repeated headers, separators, lines of units and notes. The readers find them only if they know which columns hold numbers.
-import { MAX_UNIT_LINES } from '#data-readers/formats/csv/bad-lines.ts'
-import { looksLikeNote } from '#data-readers/formats/csv/non-data-lines.ts'
-import { isMissing } from '#data-readers/table/missing.ts'
-import { isNumber } from '#data-readers/table/parse-cell.ts'
+import { MAX_UNIT_LINES } from '../formats/csv/bad-lines.ts'
+import { looksLikeNote } from '../formats/csv/non-data-lines.ts'
+import { isMissing } from '../table/missing.ts'
+import { isNumber } from '../table/parse-cell.ts'
 import { countSkipped, type Skipped, type SkipReason } from '#federation/wire/reports/skipped.ts'
 import { type Cells, countValue } from './table.ts'
 

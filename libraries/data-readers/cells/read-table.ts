@@ -1,25 +1,28 @@
 // Reads the cells of a file or directory with the nodes' own readers, within a budget of cells.
 import { join } from 'node:path'
-import { listFiles } from '#data-readers/files/list-files.ts'
-import { readRows } from '#data-readers/formats/read.ts'
-import { MismatchError, NoRowsError } from '#data-readers/table/errors.ts'
-import { KeyColumn } from '#data-readers/table/key-column.ts'
-import { renameColumns } from '#data-readers/table/match-columns.ts'
-import type { TableSettings } from '#data-readers/table/settings.ts'
-import { quote } from '#data-readers/table/diagnosis.ts'
+import { listFiles } from '../files/list-files.ts'
+import { readRows } from '../formats/read.ts'
+import { MismatchError, NoRowsError } from '../table/errors.ts'
+import { KeyColumn } from '../table/key-column.ts'
+import { renameColumns } from '../table/match-columns.ts'
+import type { TableSettings } from '../table/settings.ts'
+import { quote } from '../table/diagnosis.ts'
 import { SKIP_REASONS, type Skipped, type SkipReason, sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { sum } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
-import { getNoteTexts } from '#data-readers/table/notes.ts'
-import type { Rows } from '#data-readers/table/table.ts'
-import { type Source, withPath } from '../sources.ts'
+import { getNoteTexts } from '../table/notes.ts'
+import type { Rows } from '../table/table.ts'
+import { type Source, withPath } from './source.ts'
 import { restoreClocks } from './clocks.ts'
 import { dropNonData } from './non-data.ts'
-import type { Location } from './locate.ts'
 import { type Cells, countValue, ELEMENT, MAX_VALUES, type ColumnTable } from './table.ts'
 
-export interface ReadOptions
-  extends Pick<Location, 'files' | 'sqlite' | 'sheet'>, Pick<TableSettings, 'toRows' | 'csv' | 'rename'> {
+export interface ReadOptions extends Pick<
+  TableSettings,
+  'sqlite' | 'sheet' | 'toRows' | 'csv' | 'rename' | 'onlyFiles'
+> {
+  /** The pattern of a directory's files. */
+  readonly files?: string | undefined
   /** Whether a column is not worth reading. */
   readonly omits?: (name: string) => boolean
   /** Tells the header from a title above it. */
@@ -96,7 +99,9 @@ class Tap extends KeyColumn {
 
 /** A directory's table has the columns that all its files have, and those of its key=value directories. */
 export async function readTable({ path, isDirectory }: Source, options: ReadOptions): Promise<ColumnTable> {
-  const listed = isDirectory ? await withPath(path, listFiles(join(path, options.files ?? '*'))) : undefined
+  const listed = isDirectory
+    ? await withPath(path, listFiles(join(path, options.files ?? '*'), options.onlyFiles))
+    : undefined
   const parts: FileReport[] = []
   let { kept, counted } = options.budget
   let whole: ColumnTable | undefined

@@ -1,7 +1,6 @@
 // Finds a workbook's times of day. Excel stores 24:00 as a date or a duration, and a reader needs to be told what it is.
-import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
-import { listSteps } from './profile.ts'
-import { type Cells, toCells } from './table.ts'
+import { parseTimeOfDay } from '../time/parse-time.ts'
+import { type Cells, listSteps, toCells } from './table.ts'
 
 const DAY_SECONDS = 86_400
 /** Fewer values may be intervals, such as 6 or 12 hours. */
