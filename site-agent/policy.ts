@@ -2,6 +2,8 @@
 import { isAbsolute } from 'node:path'
 import { parse } from 'yaml'
 import * as z from 'zod'
+import { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { ALL_COLUMNS } from '#data-readers/table/column-rules.ts'
 import { SettingsError } from '#edge-agent/settings-error.ts'
 import { BOUNDS } from '#federation/privacy/settings.ts'
 import { isDigest } from '#util/digest.ts'
@@ -29,6 +31,24 @@ const relativePath = z
 
 const Name = z.string().min(1).max(256)
 
+const reader = DatasetConfiguration.shape
+
+const isUnique = (names: readonly string[]): boolean => new Set(names).size === names.length
+
+/** The part of a data set's `columns` that describes the file. How rows are combined is the center's choice. */
+const Conversions = z
+  .array(
+    reader.columns
+      .unwrap()
+      .element.pick({ name: true, unit: true, values: true, scale: true, offset: true, validRange: true }),
+  )
+  .min(1)
+  .max(256)
+  .refine(
+    (all) => isUnique([ALL_COLUMNS, ...all.map(({ name }) => name)]),
+    'expected one entry for each column, and none named *',
+  )
+
 const DatasetPolicy = z.strictObject({
   path: z.string().refine(isAbsolute, 'expected an absolute path').optional(),
   files: relativePath.optional(),
@@ -39,12 +59,22 @@ const DatasetPolicy = z.strictObject({
   sheet: Name.optional(),
   /** With this, `columns` lists tags. The two columns need not be listed, so no other setting can read them. */
   longForm: z.strictObject({ tagColumn: Name, valueColumn: Name }).optional(),
+  /** `columns`, `convert` and `require.groupBy` use the new names. */
+  rename: reader.rename.refine(
+    (names = {}) => isUnique(Object.values(names)),
+    'expected a different new name for each column',
+  ),
+  convert: Conversions.optional(),
+  missing: reader.missing,
+  csv: reader.csv,
   /** Nobody approves a preflight, and the histograms of trees reveal more than other updates, so both must be listed. */
   allow: z.array(Activity).default(['Training', 'Survey', 'Statistics', 'Evaluation']),
   require: z
     .strictObject({
       guarantee: z.enum(['Any', 'Rows']),
       maxEpsilon: z.number().gt(0),
+      /** The unit of `guarantee`, `maxEpsilon` and `budget`. Default: one row. */
+      groupBy: BOUNDS.groupBy,
       minMembers: BOUNDS.minMembers,
       minCount: z.int().min(1),
     })
@@ -61,6 +91,18 @@ export function getFixedSettings({
   longForm,
 }: DatasetPolicy): Record<string, string | object> {
   return { ...(sqlite && { sqlite }), ...(sheet && { sheet }), ...(longForm && { longForm }) }
+}
+
+type ReaderSettings = Pick<
+  DatasetConfiguration,
+  'sqlite' | 'sheet' | 'longForm' | 'rename' | 'columns' | 'missing' | 'csv'
+>
+
+/** All that the policy tells the readers. With these settings, they give the data as the center sees it. */
+export function getReaderSettings(policy: DatasetPolicy): ReaderSettings {
+  const { rename, convert: columns, missing, csv } = policy
+  const own = Object.entries({ rename, columns, missing, csv }).filter(([, value]) => value !== undefined)
+  return { ...getFixedSettings(policy), ...Object.fromEntries(own) }
 }
 
 const RegisteredTrainer = z.strictObject({
@@ -118,6 +160,7 @@ export function toPolicy(value: unknown, paths: Readonly<Record<string, string>>
       const [path, other] = new Set([rules.path ?? [], paths[name] ?? []].flat())
       if (path === undefined || other !== undefined)
         throw new Error(`datasets.${name}: give its path either here or with --dataset ${name}=PATH`)
+      checkNewNames(name, rules)
       return [name, { ...rules, path }]
     }),
   )
@@ -127,6 +170,20 @@ export function toPolicy(value: unknown, paths: Readonly<Record<string, string>>
       throw new Error(`trainers.${name}.datasets: the site has no data set ${unknown}`)
   }
   return { ...policy, datasets, trainers: new Map(Object.entries(policy.trainers)) }
+}
+
+/** A conversion under the file's name would never apply. */
+function checkNewNames(
+  dataset: string,
+  { rename = {}, convert = [], require }: z.infer<typeof DatasetPolicy>,
+): void {
+  const old = [...convert.map(({ name }) => name), ...(require.groupBy ?? [])].find(
+    (name) => Object.hasOwn(rename, name) && !Object.values(rename).includes(name),
+  )
+  if (old !== undefined)
+    throw new Error(
+      `datasets.${dataset}: ${old} is renamed, so write ${rename[old]} in convert and require.groupBy`,
+    )
 }
 
 export function describeIssues({ issues }: z.ZodError): string {

@@ -1,18 +1,20 @@
 // The site's own account of its privacy loss. A campaign's rounds are reserved before its process starts, and the unused
 // ones are returned after it has stopped. Campaigns count even without a budget, so that a later one knows them.
+// Each unit, such as the row or the patient, has its own total.
 import * as z from 'zod'
 import { compose, epsilonOf } from '#federation/privacy/accountant.ts'
 import { Guarantee } from '#federation/privacy/settings.ts'
 import { campaignCurve } from '#federation/privacy/mechanism.ts'
 import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import { digestValue } from '#federation/sites/documents.ts'
-import { formatVersion } from '#util/files/format-version.ts'
+import { describeNewerFormat } from '#util/files/format-version.ts'
 import { readRecord, writeRecord, listDirectory } from '#util/files/records.ts'
 import { memoize } from '#util/memoize.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import type { DatasetPolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
-import type { Proposal } from './proposal.ts'
+import { getUnit } from './own-settings.ts'
+import { type Proposal, isSameUnit } from './proposal.ts'
 import { EPSILON_TOLERANCE, roundEpsilon } from './rules.ts'
 import type { SitePaths } from '../state.ts'
 import { AnsweredRounds } from '../work/rounds.ts'
@@ -23,17 +25,37 @@ const Entry = z.object({
   /** Digest of the settings that decide which rows are held out. */
   data: z.string(),
   guarantee: Guarantee,
+  /** See `getUnit`. Absent for rows. */
+  unit: z.array(z.string()).readonly().optional(),
   rounds: z.int().min(0),
   isSettled: z.boolean(),
 })
 type Entry = z.infer<typeof Entry>
+/** Version 2 has sampling rates and units. It is written only if an entry needs it, so that a site can go back. */
+const NEWEST_FORMAT = 2
+const formatVersion = z
+  .int()
+  .min(1)
+  .max(NEWEST_FORMAT, { error: ({ input }) => describeNewerFormat(Number(input), NEWEST_FORMAT) })
+  .optional()
 const AccountRecord = z.object({ formatVersion, entries: z.array(Entry) })
 
 const getCurve = memoize(({ guarantee, rounds }: Entry) => campaignCurve(toMechanism(guarantee), rounds))
 const toEntry = memoize(
-  ({ plan: { uid }, dataset, data, rows, rounds }: Proposal): Entry | undefined =>
-    rows && { uid, dataset, data: digestValue(data), guarantee: rows, rounds, isSettled: false },
+  ({ plan: { uid }, dataset, data, rows, rounds, unit = [] }: Proposal): Entry | undefined =>
+    rows && {
+      uid,
+      dataset,
+      data: digestValue(data),
+      guarantee: rows,
+      ...(unit.length > 0 && { unit }),
+      rounds,
+      isSettled: false,
+    },
 )
+
+const describeUnit = (unit: readonly string[] = []): string =>
+  unit.length > 0 ? `each ${unit.join(' and ')}` : 'each row'
 
 export class SiteAccount {
   readonly #paths: SitePaths
@@ -60,25 +82,37 @@ export class SiteAccount {
   }
 
   /** The loss of all reserved and spent rounds, and of those of `added`. */
-  getEpsilon(dataset: string, delta: number, added?: Proposal): number {
-    const entries = (added ? this.#with(added) : this.#entries).filter((entry) => entry.dataset === dataset)
+  getEpsilon(dataset: string, delta: number, added?: Proposal, unit = added?.unit): number {
+    const entries = (added ? this.#with(added) : this.#entries).filter(
+      (entry) => entry.dataset === dataset && isSameUnit(entry.unit, unit),
+    )
     if (this.#damage) return Infinity
     return entries.length === 0 ? 0 : epsilonOf(compose(entries.map(getCurve)), delta)
   }
 
   /** States the data set's total, and what the campaign `added` would make of it. */
-  describe(name: string, { budget }: DatasetPolicy, added?: Proposal): string {
+  describe(name: string, policy: DatasetPolicy, added?: Proposal): string {
+    const { budget, require } = policy
     if (this.#damage) return 'what it has spent is unknown, because the account is damaged'
-    const deltas = [
-      ...this.#entries.filter(({ dataset }) => dataset === name),
-      added && toEntry(added),
-    ].flatMap((entry) => entry?.guarantee.delta ?? [])
+    const entries = this.#entries.filter(({ dataset }) => dataset === name)
+    const deltas = [...entries, added && toEntry(added)].flatMap((entry) => entry?.guarantee.delta ?? [])
     const delta = budget?.delta ?? deltas.reduce((largest, each) => Math.max(largest, each), 0)
-    const getTotal = (proposal?: Proposal): number => roundEpsilon(this.getEpsilon(name, delta, proposal))
+    const unit = added?.rows ? added.unit : getUnit(policy, require.groupBy)
+    const getTotal = (proposal?: Proposal, of = unit): number =>
+      roundEpsilon(this.getEpsilon(name, delta, proposal, of))
+    const others = new Map(entries.map(({ unit: other = [] }) => [JSON.stringify(other), other]))
+    others.delete(JSON.stringify(unit ?? []))
     return [
       `epsilon ${getTotal()}${budget ? ` of ${budget.epsilon}` : ''} is spent or reserved by campaigns with Rows`,
+      unit?.length || others.size > 0 ? ` for ${describeUnit(unit)}` : '',
       added?.rows ? `, and ${getTotal(added)} with this one` : '',
       delta > 0 ? `, at delta ${delta}` : '',
+      ...others
+        .values()
+        .map(
+          (other) =>
+            `; this does not include epsilon ${getTotal(undefined, other)} for ${describeUnit(other)}, which is another unit`,
+        ),
       '; other campaigns are not counted',
     ].join('')
   }
@@ -124,7 +158,9 @@ export class SiteAccount {
   }
 
   async #save(entries: readonly Entry[]): Promise<void> {
-    if (entries !== this.#entries) await writeRecord(this.#paths.account, { formatVersion: 1, entries })
+    if (entries === this.#entries) return
+    const isNew = entries.some(({ guarantee }) => guarantee.type === 'Rows' && guarantee.samplingRate)
+    await writeRecord(this.#paths.account, { formatVersion: isNew ? NEWEST_FORMAT : 1, entries })
     this.#entries = entries
   }
 }

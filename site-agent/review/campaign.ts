@@ -20,6 +20,7 @@ import { getDecisionId, readDecision, getDenialMark } from './decisions.ts'
 import { describeCampaign } from './describe.ts'
 import type { ReviewFacts } from './facts.ts'
 import { type ReviewContext, type ReviewedModel, reviewModel } from './model.ts'
+import { getUnit } from './own-settings.ts'
 import { type Proposal, readProposal } from './proposal.ts'
 import { checkRules } from './rules.ts'
 import type { LocalStatus } from '../state.ts'
@@ -96,9 +97,11 @@ export class CampaignJudge {
     policy: SitePolicy,
   ): Promise<SiteVerdict> {
     const { account } = this.#context
-    const proposal = getProposal(assignment)
-    const { dataset, trainer } = checkRules(policy, proposal)
-    const files = await locateDataset(dataset, proposal)
+    const asked = getProposal(assignment)
+    const { dataset, trainer } = checkRules(policy, asked)
+    const files = await locateDataset(dataset, asked)
+    const unit = getUnit(dataset, asked.rows?.groupBy)
+    const proposal = { ...asked, data: { ...asked.data, ...files.own }, unit }
     account.check(proposal, dataset)
     const { needsModel } = getPlanType(proposal.plan)
     const model = needsModel ? this.#getModel(proposal, offer) : undefined

@@ -59,6 +59,7 @@ const USES: Uses = {
   otherCategory: none,
   padding: none,
   path: none,
+  protectedUnit: none,
   reread: none,
   scaledLabels: none,
   sheet: none,
@@ -91,6 +92,12 @@ export function checkColumns(
   }
 }
 
+export function listColumnUses(settings: DatasetConfiguration): { setting: keyof Uses; name: string }[] {
+  return (Object.keys(USES) as (keyof Uses)[]).flatMap((setting) =>
+    listUses(setting, settings).map((name) => ({ setting, name })),
+  )
+}
+
 function listUses(setting: keyof Uses, settings: DatasetConfiguration): string[] {
   const value = settings[setting]
   return value === undefined
@@ -99,7 +106,7 @@ function listUses(setting: keyof Uses, settings: DatasetConfiguration): string[]
 }
 
 /** Without names, the readers take all columns, or look for usual ones. */
-function findUnnamedColumns(settings: DatasetConfiguration): string | undefined {
+export function findUnnamedColumns(settings: DatasetConfiguration): string | undefined {
   const { labels, featureColumns, labelColumns, unlabeled, inputs } = settings
   if (!featureColumns && (!labels || inputs)) return "the EdgeModel's inputs must name their columns"
   if (!labels || !LABEL_TABLES.has(labels.type)) return undefined
@@ -113,11 +120,7 @@ function findDisguise(settings: DatasetConfiguration): string | undefined {
   if (header ?? skipLines)
     return "csv.header and csv.skipLines are not allowed, because they can replace the file's column names"
   if (comment !== '#') return 'csv.comment must be #, because another one can select rows by their first cell'
-  const read = new Set(
-    (Object.keys(USES) as (keyof Uses)[]).flatMap((setting) =>
-      setting === 'rename' ? [] : listUses(setting, settings),
-    ),
-  )
+  const read = new Set(listColumnUses({ ...settings, rename: undefined }).map(({ name }) => name))
   // The reader would then take a column whose name differs only in case or spaces.
   const moved = Object.keys(rename).find((name) => read.has(name) && rename[name] !== name)
   return moved && `rename must not change ${JSON.stringify(moved)}, which is also read under that name`

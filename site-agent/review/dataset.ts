@@ -1,19 +1,24 @@
 // Combines the center's settings for reading a data set with the site's own paths and limits.
 import * as z from 'zod'
 import { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
+import { UNCOVERED, maySkipRows } from '#federation/privacy/uncovered.ts'
 import { type Terms, digestValue } from '#federation/sites/documents.ts'
-import { type DatasetPolicy, getFixedSettings } from '../policy.ts'
+import { type DatasetPolicy, getFixedSettings, getReaderSettings } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 import { checkColumns } from './columns.ts'
 import { type LocalFiles, locateFiles } from './files.ts'
-import { parseSettings } from './proposal.ts'
+import { addOwnSettings, checkOwnSettings, omitOwnSettings } from './own-settings.ts'
+import { type Proposal, parseSettings } from './proposal.ts'
 
 export interface LocalDataset extends LocalFiles {
   /** The JSON that a training pod gets. */
   readonly configuration: string
+  /** The center's settings that the policy's `rename`, `convert`, `missing` and `csv` have changed. */
+  readonly own?: Terms['data']
 }
 
-type Reading = Pick<Terms, 'dataset' | 'data' | 'trainer'>
+type Reading = Pick<Terms, 'dataset' | 'data' | 'trainer'> & Partial<Pick<Proposal, 'rows'>>
 
 const PATH_FIELDS = ['path', 'files', 'onlyFiles', 'labelsFrom', 'collected', 'frames']
 const Labels = z
@@ -31,10 +36,8 @@ const LABEL_PATHS = new Map([
   ['Masks', 'directory'],
 ])
 
-export async function locateDataset(
-  policy: DatasetPolicy,
-  { dataset, data, trainer }: Reading,
-): Promise<LocalDataset> {
+export async function locateDataset(policy: DatasetPolicy, reading: Reading): Promise<LocalDataset> {
+  const { dataset, data, trainer } = reading
   const labels = parseSettings(Labels, data['labels'])
   const given =
     PATH_FIELDS.find((field) => field in data) ??
@@ -58,10 +61,20 @@ export async function locateDataset(
     ...limitReading(policy, { dataset, data, trainer }),
   }
   // A registered trainer reads the files in its own way.
-  const settings = trainer === undefined ? parseSettings(DatasetConfiguration, configuration) : undefined
-  if (settings && policy.columns)
-    checkColumns(dataset, policy.columns, policy.longForm ? { ...settings, longForm: undefined } : settings)
-  return { ...found, configuration: JSON.stringify(configuration) }
+  if (trainer !== undefined) return { ...found, configuration: JSON.stringify(configuration) }
+  const own = applyPolicy(policy, reading, parseSettings(DatasetConfiguration, configuration))
+  // Together, the two lists of columns or markers may be too long.
+  parseSettings(DatasetConfiguration, { ...configuration, ...own })
+  return { ...found, own, configuration: JSON.stringify({ ...configuration, ...own }) }
+}
+
+function applyPolicy(policy: DatasetPolicy, { dataset, rows }: Reading, settings: DatasetConfiguration) {
+  const center = omitOwnSettings(policy, settings)
+  if (policy.columns)
+    checkColumns(dataset, policy.columns, policy.longForm ? { ...center, longForm: undefined } : center)
+  checkOwnSettings(dataset, policy, center, rows?.groupBy)
+  if (rows && maySkipRows(policy.csv)) throw new Refusal(`in the site's policy, ${UNCOVERED.skipLines}`)
+  return addOwnSettings(policy, center)
 }
 
 async function openFiles(policy: DatasetPolicy, { dataset, trainer }: Reading): Promise<LocalFiles> {
@@ -76,11 +89,11 @@ async function openFiles(policy: DatasetPolicy, { dataset, trainer }: Reading): 
 
 /** Returns the settings that the policy adds to the center's. */
 function limitReading(policy: DatasetPolicy, { dataset, data, trainer }: Reading): object {
-  const { columns } = policy
+  const { columns, convert } = policy
   const fixed = Object.entries(getFixedSettings(policy))
-  if (trainer !== undefined && (columns ?? fixed.length > 0))
+  if (trainer !== undefined && (columns ?? Object.keys(getReaderSettings(policy)).length > 0))
     throw new Refusal(
-      `the site's policy limits the columns, table or sheet of data set ${dataset}, so no trainer may read its files`,
+      `the site's policy limits or changes the columns, table or sheet of data set ${dataset}, so no trainer may read its files`,
     )
   const settings = fixed.map(([field, own]) => {
     const given = data[field] ?? own
@@ -91,9 +104,12 @@ function limitReading(policy: DatasetPolicy, { dataset, data, trainer }: Reading
       `the site's policy sets ${field} of data set ${dataset} to another value; omit it in the site's DeviceProfile`,
     )
   })
+  // An inferred column is read without its conversion.
+  const converted = new Set(convert?.map(({ name }) => toLooseName(name)))
+  const inferable = (columns ?? []).filter((name) => !converted.has(toLooseName(name)))
   return {
     ...Object.fromEntries(settings),
-    ...(columns && { inferableColumns: columns }),
+    ...((columns ?? convert) && { inferableColumns: inferable }),
     ...('where' in data && { minFilteredRows: policy.require.minCount }),
   }
 }

@@ -5,7 +5,7 @@ import { type SiteAssignment, type Terms, digestValue } from '#federation/sites/
 import { digestHex } from '#util/digest.ts'
 import { formatVersion } from '#util/files/format-version.ts'
 import { readRecord, writeRecord } from '#util/files/records.ts'
-import { type DatasetPolicy, type SitePolicy, getFixedSettings } from '../policy.ts'
+import { type DatasetPolicy, type SitePolicy, getReaderSettings } from '../policy.ts'
 import type { SitePaths } from '../state.ts'
 
 const SiteDecision = z.object({
@@ -30,8 +30,8 @@ export function getDecisionId(
 ): string {
   const { bytesPerSecond: _up, downloadBytesPerSecond: _down, ...covered } = terms as Terms
   const { path, files, labels } = local.dataset
-  // Without fixed settings, the ID must stay that of release 0.4.0.
-  const place = [path, files, labels, ...Object.entries(getFixedSettings(local.dataset))]
+  // Without such settings, the ID must stay that of release 0.4.0.
+  const place = [path, files, labels, ...Object.entries(getReaderSettings(local.dataset))]
   const scope = approval === 'EachCampaign' ? uid : ''
   return digestHex(digestValue([namespace, scope, covered, local.model, ...place])).slice(0, 32)
 }

@@ -18,6 +18,8 @@ export interface Proposal extends Omit<Terms, 'plan'> {
   readonly protection: Protection
   /** Set if the site itself adds enough noise for this guarantee. */
   readonly rows: RowsGuarantee | undefined
+  /** The file's columns that identify the protected group. The judge sets it, because it depends on the policy. */
+  readonly unit?: readonly string[]
   /** Of all rounds. It is computed from the noise, because the center could claim any value. */
   readonly epsilon: number | undefined
   /** The digest of the column names has no noise, and CSV settings can turn a row into the header. */
@@ -76,7 +78,12 @@ function listActivities(plan: CheckedCampaignPlan, { maskedSums }: Protection): 
 export const growsTrees = ({ activities }: Pick<Proposal, 'activities'>): boolean =>
   activities.includes('Trees')
 
+/** No columns mean one row. */
+export const isSameUnit = (one: readonly string[] = [], other: readonly string[] = []): boolean =>
+  JSON.stringify(one.toSorted()) === JSON.stringify(other.toSorted())
+
 const RowSettings = z.object({
+  groupBy: z.array(z.string()).optional(),
   window: z.object({ everySeconds: z.number().optional() }).optional(),
   csv: z
     .object({ skipLines: z.array(z.number()).max(1024), header: z.unknown() })
@@ -85,7 +92,10 @@ const RowSettings = z.object({
 })
 
 function checkRows(guarantee: RowsGuarantee, { data }: Terms, { allows }: CampaignType): RowsGuarantee {
-  const { window, csv } = parseSettings(RowSettings, data)
+  const { window, csv, groupBy } = parseSettings(RowSettings, data)
+  // A further column, such as the visit, would divide each group.
+  if (guarantee.groupBy && !isSameUnit(guarantee.groupBy, groupBy))
+    throw new Refusal("privacy.guarantee.rows.groupBy must equal the data set's groupBy")
   if (window?.everySeconds) throw new Refusal(UNCOVERED.everySeconds)
   if (maySkipRows(csv)) throw new Refusal(UNCOVERED.skipLines)
   if (guarantee.independentRows && allows.rowsGuarantee) return guarantee

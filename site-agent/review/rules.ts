@@ -6,7 +6,7 @@ import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'
 import type { Activity, DatasetPolicy, RegisteredTrainer, SitePolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
-import { type Proposal, growsTrees } from './proposal.ts'
+import { type Proposal, growsTrees, isSameUnit } from './proposal.ts'
 
 /** The noise is calibrated numerically, so an epsilon may exceed its target in the last digits. */
 export const EPSILON_TOLERANCE = 1e-9
@@ -37,7 +37,8 @@ export function checkRules(
     throw new Refusal(`the site has no trainer ${proposal.trainer} for data set ${proposal.dataset}`)
   const missing = growsTrees(proposal)
     ? findMissingForTrees(dataset, proposal)
-    : (findMissingGuarantee(dataset, proposal) ??
+    : (findMissingUnit(dataset, proposal) ??
+      findMissingGuarantee(dataset, proposal) ??
       findMissingGroup(dataset, proposal) ??
       findMissingCount(dataset, proposal))
   if (missing) throw new Refusal(`the site's policy for data set ${proposal.dataset} requires ${missing}`)
@@ -46,15 +47,29 @@ export function checkRules(
 
 /** Of the limits, only the size of a group can be met by changing the campaign. */
 function findMissingForTrees(
-  { require: { guarantee, maxEpsilon, minCount, minMembers = 0 }, budget }: DatasetPolicy,
+  { require: { guarantee, maxEpsilon, groupBy, minCount, minMembers = 0 }, budget }: DatasetPolicy,
   { protection }: Proposal,
 ): string | undefined {
   if (budget) return 'a guarantee (budget), which trees cannot give'
+  if (groupBy) return 'a guarantee (require.groupBy), which trees cannot give'
   if (guarantee ?? maxEpsilon)
     return `a guarantee (require.${guarantee ? 'guarantee' : 'maxEpsilon'}), which trees cannot give`
   if (minCount) return 'a minimum count (require.minCount), but a bin of a histogram can hold a single row'
   if ((protection.maskedSums?.minMembers ?? 0) >= minMembers) return undefined
   return `trainer.trees.histograms Masked, with trainer.trees.minMembers of at least ${minMembers}`
+}
+
+/** The epsilon of one unit says nothing about another. */
+function findMissingUnit(
+  { require: { guarantee, maxEpsilon, groupBy }, budget }: DatasetPolicy,
+  { rows }: Proposal,
+): string | undefined {
+  if (groupBy) {
+    if (rows ? isSameUnit(rows.groupBy, groupBy) : guarantee === 'Any') return undefined
+    return `privacy.guarantee of type Rows, with rows.groupBy ${JSON.stringify(groupBy)}`
+  }
+  if (!rows?.groupBy || !(budget ?? maxEpsilon ?? guarantee === 'Rows')) return undefined
+  return `a guarantee for single rows, but the campaign protects groups; the site's owner can set require.groupBy to ${JSON.stringify(rows.groupBy)}`
 }
 
 function findMissingGuarantee(
