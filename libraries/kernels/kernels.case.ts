@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { testElementwise } from './elementwise.case.ts'
 import { GRAM_BLOCK, type Kernels } from './kernels.ts'
+import { testNoise } from './noise.case.ts'
 import { testSorted } from './sorted.case.ts'
 import { arbitraryUpdates, f32, f64, sameBits, type Updates, value } from './testing/values.ts'
 
@@ -15,6 +16,7 @@ export function testKernels(name: string, kernels: Kernels): void {
     testSquares(kernels)
     testElementwise(kernels)
     testMean(kernels)
+    testNoise(kernels)
   })
 }
 

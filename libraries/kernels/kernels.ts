@@ -1,7 +1,8 @@
-// Numeric kernels for aggregation. All implementations are bit-identical: each function specifies its summation order,
+// Numeric kernels for aggregation and training. All implementations are bit-identical: each function specifies its summation order,
 // sums are float64, products are rounded before they are added, and no sum starts at −0. Every implementation must pass
 // the conformance tests in kernels.case.ts. All inputs are finite.
 import type { ElementwiseProgram } from './elementwise.ts'
+import type { NoiseGrid, OpenSum } from './noise.ts'
 
 /** Block size of `addGram`. Slices must start at a block boundary, so that slicing does not change the result. */
 export const GRAM_BLOCK = 1024
@@ -46,6 +47,12 @@ export interface Kernels {
   ): void
   /** `out[i] = base[i] + sums[i] / divisor` in float64, rounded to float32. Inputs are at least as long as `out`. */
   addMean(out: Float32Array, base: Float32Array, mean: WeightedMean): void
+  /**
+   * `values[i] = (sums[i] + values[i] + noise) / divisor`, and `sums[i] = 0`. The sum and the Gaussian noise are each
+   * rounded to the grid before they are added (noise.ts). `random` has BYTES_PER_PAIR bytes for each pair of values,
+   * also for a last single one. Returns false if a sum is not finite or exceeds 2⁵² steps: the values are then unusable.
+   */
+  takeNoisyMean(sum: OpenSum, random: Uint8Array, grid: NoiseGrid): boolean
   /**
    * Like `accumulate`, but native code reads the float32 values from open files, starting at byte `offset`. `buffer` is
    * scratch space at least as long as `sums`. A larger buffer fits several files per batch. Rejects if a file is too

@@ -83,6 +83,14 @@ describe('native argument validation', () => {
       call: () => kernels.addGram(new Float64Array(3), [row, row]),
       said: 'each pair',
     },
+    ...[
+      { name: 'sums of another length than the values', sums: 2, bytes: 32, said: 'same length' },
+      { name: 'too few random bytes for a last single value', sums: 3, bytes: 31, said: '16 random bytes' },
+    ].map(({ sums, bytes, ...rest }) => {
+      const sum = { sums: new Float64Array(sums), values: new Float32Array(3) }
+      const grid = { spacing: 1, deviation: 1, divisor: 1 }
+      return { ...rest, call: () => kernels.takeNoisyMean(sum, new Uint8Array(bytes), grid) }
+    }),
     {
       name: 'an empty range',
       call: () => kernels.sortedMean(new Float32Array(2), [row], { lo: 1, hi: 1 }),

@@ -9,6 +9,7 @@ import {
   type SortedRange,
   type WeightedMean,
 } from './kernels.ts'
+import { takeNoisyMean } from './noise.ts'
 
 export const referenceKernels: Kernels = {
   accumulate,
@@ -18,6 +19,7 @@ export const referenceKernels: Kernels = {
   addSquares,
   runElementwise,
   addMean,
+  takeNoisyMean,
 }
 
 function accumulate(sums: Float64Array, updates: readonly Float32Array[], weights: Float64Array): void {

@@ -1,10 +1,19 @@
 import { describe, expect, it } from 'vitest'
 
+import { referenceKernels } from '#kernels/reference-kernels.ts'
+import type { PrivateSteps } from '#training/index.ts'
+
 import { createSecretSteps } from './secret-steps.ts'
 
 const create = (byte: number) => createSecretSteps(new Uint8Array(32).fill(byte), 1)
 const mean = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / values.length
+
+function drawNoise(source: PrivateSteps, length: number): Float32Array {
+  const sum = { sums: new Float64Array(length), values: new Float32Array(length) }
+  source.takeNoisyMean(sum, { sensitivity: 0.5, noiseMultiplier: 12, divisor: 3 }, referenceKernels)
+  return sum.values
+}
 
 describe('batches', () => {
   const count = 20
@@ -38,9 +47,8 @@ describe('batches', () => {
 
 it('adds new noise of the requested size in each step', () => {
   const source = create(2)
-  const first = new Float64Array(20_000)
-  const second = new Float64Array(20_000)
-  for (const sum of [first, second]) source.addNoise(sum, { sensitivity: 0.5, noiseMultiplier: 4 })
+  const first = drawNoise(source, 20_000)
+  const second = drawNoise(source, 20_000)
   expect(Math.sqrt(mean([...first].map((value) => value ** 2)))).toBeCloseTo(2, 1)
   expect(Math.abs(mean([...first].map((value, i) => value * second[i]!)))).toBeLessThan(0.12)
 })
@@ -48,9 +56,8 @@ it('adds new noise of the requested size in each step', () => {
 it('derives batches, noise and other random numbers from the secret alone', () => {
   const draw = (byte: number) => {
     const source = create(byte)
-    const noise = new Float64Array(4)
+    const noise = drawNoise(source, 4)
     const words = new Uint32Array(4)
-    source.addNoise(noise, { sensitivity: 1, noiseMultiplier: 1 })
     source.fillRandom(words)
     return [source.sampleBatch(1000, 0.1), noise, words]
   }

@@ -2,7 +2,7 @@
 // predict the batches, so the campaign's seed, which the hub knows, has no part in it.
 import { createCipheriv, createHmac } from 'node:crypto'
 
-import { addNoise } from '#federation/privacy/noise.ts'
+import { takeNoisyMean } from '#federation/privacy/noise.ts'
 import type { PrivateSteps } from '#training/index.ts'
 
 const BUFFERED_WORDS = 256
@@ -19,9 +19,10 @@ export function createSecretSteps(secret: Uint8Array, steps: number): PrivateSte
       for (let row = nextGap(); row < count; row += 1 + nextGap()) rows.push(row)
       return Uint32Array.from(rows)
     },
-    addNoise(sum, scale) {
+    takeNoisyMean(sum, scale, kernels) {
       step += 1
-      addNoise(sum, { ...scale, key: secret, purpose: `step ${step}`, dimension: sum.length })
+      const options = { ...scale, key: secret, purpose: `step ${step}`, dimension: sum.values.length }
+      takeNoisyMean(sum, options, kernels)
     },
     fillRandom: openStream(secret, 'augmentation'),
   }

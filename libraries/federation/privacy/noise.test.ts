@@ -1,6 +1,10 @@
 import { describe, expect, it } from 'vitest'
+import { ensureAddon } from '#kernels/native/build.ts'
+import { loadKernels } from '#kernels/native-kernels.ts'
 import { computeDigest } from '#util/digest.ts'
-import { addNoise, newNoiseKey, noiseDeviation, type NoiseOptions } from './noise.ts'
+import { addNoise, newNoiseKey, noiseDeviation, type NoiseOptions, takeNoisyMean } from './noise.ts'
+
+await ensureAddon()
 
 const OPTIONS: NoiseOptions = {
   key: new Uint8Array(32).fill(7),
@@ -83,5 +87,50 @@ describe('noise', () => {
     [{}, 1e30, 'was not clipped'],
   ])('rejects invalid input (%#)', (changes, input, message) => {
     expect(() => draw(4, changes, input)).toThrow(message)
+  })
+})
+
+describe('the noise of a DP-SGD step', () => {
+  const { kernels } = loadKernels()
+  const drawMean = (length: number, input = 0): Float32Array => {
+    const sum = { sums: new Float64Array(length).fill(input), values: new Float32Array(length).fill(input) }
+    takeNoisyMean(sum, { ...OPTIONS, dimension: length, divisor: 3 }, kernels)
+    return sum.values
+  }
+  const standard = Float64Array.from(drawMean(2_000_000)).map((value) => value / 0.25)
+
+  it('has the stream and the grid of addNoise, across chunks', () => {
+    const want = draw(20_001, { dimension: 20_001 }, 0.25).map((value) => Math.fround(value / 3))
+    const errors = drawMean(20_001, 0.125).map((value, i) => Math.abs(value - want[i]!))
+    expect(Math.max(...errors)).toBeLessThan(1e-7)
+    expect(errors.filter((error) => error > 0).length).toBeLessThan(5)
+  })
+
+  it.each([
+    { power: 1, moment: 0, variance: 1 },
+    { power: 2, moment: 1, variance: 2 },
+    { power: 4, moment: 3, variance: 96 },
+  ])('has a Gaussian’s moment $power', ({ power, moment, variance }) => {
+    const found = mean(standard.map((value) => value ** power))
+    expect(Math.abs(found - moment)).toBeLessThan(4 * Math.sqrt(variance / standard.length))
+  })
+
+  it.each([
+    [0, 0.5],
+    [0.5, 0.3085375],
+    [1, 0.1586553],
+    [2, 0.0227501],
+    [3, 0.0013499],
+    [4, 0.0000317],
+  ])('is beyond %d deviations on each side as often as a Gaussian', (bound, expected) => {
+    const error = Math.sqrt((expected * (1 - expected)) / standard.length)
+    for (const sign of [1, -1]) {
+      const count = standard.reduce((sum, value) => sum + Number(sign * value > bound), 0)
+      expect(Math.abs(count / standard.length - expected)).toBeLessThan(4 * error)
+    }
+  })
+
+  it.each([NaN, 1e30])('rejects the value %d', (input) => {
+    expect(() => drawMean(4, input)).toThrow('is not finite or was not clipped')
   })
 })

@@ -5,6 +5,9 @@
 // exact integers, which equals rounding (rounded input + real noise): post-processing, which costs no privacy.
 import { createCipheriv, createHmac, randomBytes } from 'node:crypto'
 
+import type { Kernels } from '#kernels/kernels.ts'
+import type { OpenSum } from '#kernels/noise.ts'
+
 export const NOISE_KEY_BYTES = 32
 
 /** The grid's spacing, relative to the sensitivity. */
@@ -56,6 +59,29 @@ export function addNoise(values: Float64Array, options: NoiseOptions, start = 0)
       }
       values[done] = (rounded + Math.round(deviation * (normals[i] as number))) * spacing
     }
+  }
+}
+
+/**
+ * Adds the noise to a whole release and divides it, in one pass of a kernel. The result replaces `values`, and `sums`
+ * become 0. The stream and the grid are those of `addNoise`, but a value can differ by a step of the grid, so a release
+ * must never be repeated with the other function.
+ */
+export function takeNoisyMean(
+  { sums, values }: OpenSum,
+  options: NoiseOptions & { readonly divisor: number },
+  kernels: Pick<Kernels, 'takeNoisyMean'>,
+): void {
+  validate(options, 0, values.length)
+  const spacing = options.sensitivity * GRID
+  const grid = { spacing, deviation: noiseDeviation(options) / spacing, divisor: options.divisor }
+  const stream = openStream(options, 0)
+  const size = (2 * ZEROS.length) / BLOCK_BYTES
+  for (let first = 0; first < values.length; first += size) {
+    const part = { sums: sums.subarray(first, first + size), values: values.subarray(first, first + size) }
+    const random = stream.update(ZEROS.subarray(0, Math.ceil(part.values.length / 2) * BLOCK_BYTES))
+    if (!kernels.takeNoisyMean(part, random, grid))
+      throw new RangeError(`a value of ${options.purpose} is not finite or was not clipped`)
   }
 }
 

@@ -174,6 +174,37 @@ static napi_value add_mean(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
+static bool get_number(napi_env env, napi_value object, const char *name, double *number) {
+  napi_value value;
+  return napi_get_named_property(env, object, name, &value) == napi_ok && napi_get_value_double(env, value, number) == napi_ok;
+}
+
+// takeNoisyMean({ sums, values }, random, { spacing, deviation, divisor })
+static napi_value take_noisy_mean(napi_env env, napi_callback_info info) {
+  napi_value arguments[3], sums_value, values_value, result;
+  void *sums, *values, *random;
+  size_t length, sum_count, byte_count;
+  noise_grid grid;
+  const kernel_table *kernels = get_arguments(env, info, 3, arguments);
+  if (!kernels) return NULL;
+  if (napi_get_named_property(env, arguments[0], "sums", &sums_value) != napi_ok ||
+      napi_get_named_property(env, arguments[0], "values", &values_value) != napi_ok ||
+      !get_number(env, arguments[2], "spacing", &grid.spacing) || !get_number(env, arguments[2], "deviation", &grid.deviation) ||
+      !get_number(env, arguments[2], "divisor", &grid.divisor)) {
+    napi_throw_type_error(env, NULL, "the sum must have sums and values, and the grid spacing, deviation and divisor");
+    return NULL;
+  }
+  if (!get_array(env, sums_value, napi_float64_array, &sums, &sum_count) ||
+      !get_array(env, values_value, napi_float32_array, &values, &length) ||
+      !get_array(env, arguments[1], napi_uint8_array, &random, &byte_count)) {
+    return NULL;
+  }
+  if (sum_count != length) return throw_range(env, "the sums and the values must have the same length");
+  if (byte_count / 16 < (length + 1) / 2) return throw_range(env, "each pair of values needs 16 random bytes");
+  napi_get_boolean(env, kernels->take_noisy_mean(values, sums, random, grid, length), &result);
+  return result;
+}
+
 static void add_function(napi_env env, napi_value object, const char *name, napi_callback callback, const kernel_table *kernels) {
   napi_value function;
   napi_create_function(env, name, NAPI_AUTO_LENGTH, callback, (void *)kernels, &function);
@@ -192,6 +223,7 @@ static napi_value kernels_object(napi_env env, const kernel_table *kernels) {
   add_function(env, object, "addSquares", add_squares, kernels);
   add_function(env, object, "runElementwise", run_elementwise, kernels);
   add_function(env, object, "addMean", add_mean, kernels);
+  add_function(env, object, "takeNoisyMean", take_noisy_mean, kernels);
   add_function(env, object, "accumulateFiles", accumulate_files, kernels);
   add_function(env, object, "readFiles", read_into_rows, kernels);
   add_function(env, object, "decodeValues", decode_values, kernels);

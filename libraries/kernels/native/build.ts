@@ -41,7 +41,7 @@ const common = [
   'programs',
 ]
 /** Sources that are compiled once per instruction set. */
-const arithmetic = ['kernels', 'elementwise', 'decoding']
+const arithmetic = ['kernels', 'elementwise', 'decoding', 'noise']
 
 interface Variant {
   readonly name: string

@@ -140,6 +140,7 @@ static void add_squares(double *lanes, const unsigned char *values, size_t lengt
 }
 
 int ELEMENTWISE(VARIANT)(const elementwise_job *job, size_t start, size_t end);
+int NOISY_MEAN(VARIANT)(float *values, double *sums, const unsigned char *random, noise_grid grid, size_t length);
 int DECODE_VALUES(VARIANT)(const coded_blocks *blocks, const quant_params *params, size_t start, float *into, size_t length);
 int DECODE_INTEGERS(VARIANT)(const coded_blocks *blocks, uint8_t class, int32_t *into, size_t length);
 
@@ -156,6 +157,7 @@ const kernel_table VARIANT = {
     .add_squares = add_squares,
     .run_elementwise = ELEMENTWISE(VARIANT),
     .add_mean = add_mean,
+    .take_noisy_mean = NOISY_MEAN(VARIANT),
     .decode_values = DECODE_VALUES(VARIANT),
     .decode_integers = DECODE_INTEGERS(VARIANT),
 };

@@ -25,6 +25,11 @@ typedef struct {
   float **vectors;
 } elementwise_job;
 
+// See NoiseGrid in ../noise.ts.
+typedef struct {
+  double spacing, deviation, divisor;
+} noise_grid;
+
 typedef struct {
   const char *name;
   // sums[i] += weights[k] * updates[k][i], k ascending.
@@ -41,6 +46,8 @@ typedef struct {
   int (*run_elementwise)(const elementwise_job *job, size_t start, size_t end);
   // out[i] = base[i] + sums[i] / divisor, in double, rounded to float.
   void (*add_mean)(float *out, const float *base, const double *sums, double divisor, size_t length);
+  // values[i] = (sums[i] + values[i] + noise) / divisor, and sums[i] = 0. Returns 0 if a sum does not fit the grid.
+  int (*take_noisy_mean)(float *values, double *sums, const unsigned char *random, noise_grid grid, size_t length);
   // Decodes values from `start`, which must be at a block boundary. Returns DECODED or an error code.
   int (*decode_values)(const coded_blocks *blocks, const quant_params *params, size_t start, float *into, size_t length);
   // Decodes one block of integers that share a magnitude class. Returns DECODED or an error code.
@@ -51,6 +58,8 @@ typedef struct {
 #define JOINED(a, b) JOIN(a, b)
 // Per-variant symbol name of the function in elementwise.c.
 #define ELEMENTWISE(variant) JOINED(variant, _elementwise)
+// Per-variant symbol name of the function in noise.c.
+#define NOISY_MEAN(variant) JOINED(variant, _take_noisy_mean)
 // Per-variant symbol names of the functions in decoding.c.
 #define DECODE_VALUES(variant) JOINED(variant, _decode_values)
 #define DECODE_INTEGERS(variant) JOINED(variant, _decode_integers)

@@ -1,3 +1,6 @@
+import type { Kernels } from '#kernels/kernels.ts'
+import type { OpenSum } from '#kernels/noise.ts'
+
 import type { Constants } from './objective-constants.ts'
 import type { Metric } from '../manifest.ts'
 import type { BufferPool } from './buffer-pool.ts'
@@ -22,9 +25,16 @@ export interface PrivateSteps {
   readonly measuresNorms?: boolean | undefined
   /** Returns the next batch: each index below `count`, independently, with probability `rate`. */
   sampleBatch: (count: number, rate: number) => Uint32Array
-  /** Adds new Gaussian noise with a standard deviation of sensitivity · noiseMultiplier to each value. */
-  addNoise: (sum: Float64Array, scale: { sensitivity: number; noiseMultiplier: number }) => void
-  /** Writes random bits, for augmentation and Dropout. */
+  /**
+   * Adds `sums` and new Gaussian noise to `values`, and divides them. The noise has a standard deviation of
+   * sensitivity · noiseMultiplier. `sums` become 0 for the next step.
+   */
+  takeNoisyMean: (
+    sum: OpenSum,
+    scale: { sensitivity: number; noiseMultiplier: number; divisor: number },
+    kernels: Pick<Kernels, 'takeNoisyMean'>,
+  ) => void
+  /** Writes random bits, for augmentation, Dropout and the order of a batch. */
   fillRandom: (words: Uint32Array) => void
 }
 

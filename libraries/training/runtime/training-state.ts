@@ -31,7 +31,7 @@ export interface StateOptions {
 
 /** Resources for host-side optimizer steps. */
 export interface Host {
-  kernels: Pick<Kernels, 'runElementwise' | 'addSquares' | 'accumulate'>
+  kernels: Pick<Kernels, 'runElementwise' | 'addSquares' | 'accumulate' | 'takeNoisyMean'>
   threads: number
 }
 

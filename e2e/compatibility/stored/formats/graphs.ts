@@ -9,6 +9,7 @@ import type * as Lockstep from '#training/compiler/lockstep/format.ts'
 import type * as Training from '#training/index.ts'
 import type * as Onnx from '#training/onnx/read.ts'
 import type * as Frozen from '#training/runtime/features/frozen-file.ts'
+import { scriptSteps } from '#training/testing/scripted-steps.ts'
 
 import { encodeModel, floats, node, value, weight } from '../../behaviour/corpus/onnx.ts'
 import type { Formats, Load } from '../format.ts'
@@ -18,12 +19,15 @@ type Settings = Partial<Training.TrainingConfigurationInput>
 /** The last bits of trained parameters depend on the CPU. */
 export const TOLERANCE = 1e-5
 const ROWS = 4
-const PRIVATE_STEPS: Training.PrivateSteps = {
+const addNoise = (sum: Float64Array, scale: { sensitivity: number; noiseMultiplier: number }): void =>
+  sum.set(sum.map((each) => each + scale.sensitivity * scale.noiseMultiplier))
+const PRIVATE_STEPS = {
+  ...scriptSteps([], { addNoise }),
   steps: 1,
-  sampleBatch: (count) => Uint32Array.from({ length: count }, (_, index) => index),
-  addNoise: (sum, { sensitivity, noiseMultiplier }) =>
-    sum.set(sum.map((each) => each + sensitivity * noiseMultiplier)),
-  fillRandom: (words) => words.fill(1),
+  sampleBatch: (count: number) => Uint32Array.from({ length: count }, (_, index) => index),
+  // Releases up to 0.4.0 call this in place of takeNoisyMean.
+  addNoise,
+  fillRandom: (words: Uint32Array) => words.fill(1),
 }
 
 function buildModel(

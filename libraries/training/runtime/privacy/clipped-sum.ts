@@ -4,6 +4,7 @@
  * a group's gradient can exceed the norm. The graph counts a sample whose gradient is not finite as zero.
  */
 import { GRAM_LANES, sumLanes } from '#kernels/kernels.ts'
+import type { OpenSum } from '#kernels/noise.ts'
 
 import { elementCount, type TrainingManifest } from '../../manifest.ts'
 import { parameterTensors, sampleTensors, tensor, type Tensors } from '../feeds.ts'
@@ -77,12 +78,17 @@ export class ClippedSum {
     }
   }
 
-  /** `batch` lists units. The result is valid until the next call. An empty batch gives zeros. */
-  async compute(batch: Uint32Array): Promise<Float64Array> {
-    this.#sum.fill(0)
+  /**
+   * `batch` lists units, and may be empty. The last call's outputs are left for the pass that adds the noise, which must
+   * also clear `sums` before the next batch.
+   */
+  async compute(batch: Uint32Array): Promise<OpenSum> {
     const singles = this.#data.samples.protectedGroups ? await this.#addGroups(batch) : batch
-    await this.#addCalls(this.#sum, singles, 1)
-    return this.#sum
+    const size = this.#rows.length
+    const last = size * Math.max(0, Math.ceil(singles.length / size) - 1)
+    await this.#addCalls(this.#sum, singles.subarray(0, last), 1)
+    if (singles.length === 0 || (await this.#call(singles.subarray(last), 1)) === 0) this.#outputs.fill(0)
+    return { sums: this.#sum, values: this.#outputs }
   }
 
   /** Returns the norm of each unit's gradient before clipping. These norms have no noise. */

@@ -52,7 +52,7 @@ export async function trainPrivately(
   parameters.set(request.parameters)
   const { program, state, scalars } = buildHostStep(manifest.optimizer)
   const vectors = [parameters, gradient, ...state.map((initial) => memory.take(trainableCount).fill(initial))]
-  // The graph's outputs are not needed any more when the step's gradient overwrites them.
+  // The step's gradient replaces the outputs of its last graph call.
   const clipped = new ClippedSum(
     manifest,
     graph,
@@ -62,15 +62,14 @@ export async function trainPrivately(
   const scale = {
     sensitivity: settings.clippingNorm * ROUNDING_MARGIN,
     noiseMultiplier: settings.noiseMultiplier,
+    // Not the number of sampled rows, which is secret.
+    divisor: batchSize,
   }
   for (let step = 1; step <= steps; step++) {
     request.signal?.throwIfAborted()
     const batch = privacy.sampleBatch(units.count, samplingRate ?? Math.min(1, batchSize / units.count))
     if (samplingRate !== undefined) shuffleSecretly(batch, privacy)
-    const sum = await clipped.compute(batch)
-    privacy.addNoise(sum, scale)
-    // Not the number of sampled rows, which is secret.
-    for (let i = 0; i < sum.length; i++) gradient[i] = (sum[i] as number) / batchSize
+    privacy.takeNoisyMean(await clipped.compute(batch), scale, kernels)
     addObjectiveTerm(gradient, parameters, manifest.objective, constants)
     if (settings.gradientClipping) clipGradient(gradient, settings.gradientClipping)
     kernels.runElementwise(program, scalars(request.learningRate, step), vectors, threads)
