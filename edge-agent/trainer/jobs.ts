@@ -6,7 +6,7 @@ import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { RowsGuarantee } from '#federation/privacy/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import type { UpdateMetrics } from '#federation/trainer/report.ts'
-import type { FormEvaluation, HoldoutSplit, Statistics } from '#federation/wire/generated/tributary.ts'
+import type { FormEvaluation, Ratio, HoldoutSplit, Statistics } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
@@ -164,6 +164,8 @@ export interface TrainJobResult {
 export interface EvaluateJobResult {
   readonly samples: number
   readonly metrics: Record<string, number>
+  /** Replaces `metrics` under a Rows guarantee with a sampling rate. */
+  readonly noisedMetric?: Ratio
   readonly statistics?: Statistics
   readonly form?: FormEvaluation
   /** Digest of the names of the feature columns, in their order. */

@@ -49,6 +49,7 @@ const evaluation = fields<wire.EvaluationResult>({
   parametersDigest: under('protocol', plain),
   samples: under(['metrics', 'cells'], plain),
   metrics: under('metrics', plain),
+  noisedMetric: under('metrics', fields<wire.Ratio>({ sum: plain, count: plain })),
   statistics: under(['sums', 'cells'], statistics),
   initial: under('initial', fields<wire.InitialEvaluation>({ samples: plain, metrics: plain, statistics })),
   trainer: under(

@@ -95,7 +95,7 @@ function discloseEvaluation(
   result: EvaluationResult & Pick<EvaluateJobResult, 'isReread'>,
   protection: Protection,
 ): EvaluationResult {
-  const { round, parametersDigest, columns, device, trainer } = result
+  const { round, parametersDigest, columns, device, trainer, noisedMetric } = result
   // Whether the samples have changed depends on the data and has no noise. Whether they can change is a setting.
   const heldOutChanged = protection.guarantee ? result.isReread : result.heldOutChanged
   const only = protection.guarantee?.metric.name
@@ -110,6 +110,7 @@ function discloseEvaluation(
     parametersDigest,
     samples: metrics.length === 0 ? 0 : getWeight(protection),
     metrics: Object.fromEntries(metrics),
+    ...(noisedMetric && { samples: 1, noisedMetric: { sum: noisedMetric.sum, count: noisedMetric.count } }),
     ...(columns !== undefined && { columns }),
     ...(heldOutChanged && { heldOutChanged }),
     ...(device && { device: { device: device.device, reason: device.reason, message: '' } }),
@@ -131,7 +132,7 @@ function discloseText(
 ): string {
   if (PUBLIC_MESSAGES.has(reason)) return message
   const withheld = `spec.privacy withholds the details; read ${LOCAL_LOG} in the campaign's directory on the node`
-  if (reason !== 'DatasetTooSmall' || guarantee?.type !== 'Rows') return withheld
+  if (reason !== 'DatasetTooSmall' || guarantee?.type !== 'Rows' || !guarantee.minRows) return withheld
   return `the node has fewer than ${guarantee.minRows} training samples (minRows). ${withheld}`
 }
 

@@ -91,8 +91,11 @@ export class PodPrivacy {
       evaluate: async (job, signal) => {
         const result = await trainer.evaluate({ ...job, ...this.#newRowsJob() }, signal)
         await this.#pinSizes(result.sizes)
-        const { samples, metrics, device, data } = result
-        this.localLog.info({ samples, metrics, device, notes: data?.notes }, 'evaluation finished')
+        const { samples, metrics, noisedMetric, device, data } = result
+        this.localLog.info(
+          { samples, metrics, noisedMetric, device, notes: data?.notes },
+          'evaluation finished',
+        )
         return result
       },
       survey: reject,
@@ -136,8 +139,8 @@ async function executeOnce(
   if (earlier) return { kind: { $case: 'evaluation', value: earlier } }
   const { kind } = (await execute(work, key, signal)) ?? {}
   if (kind?.$case !== 'evaluation') throw new Error('unreachable: an evaluation has no result')
-  const { parametersDigest, samples, metrics, columns } = kind.value
-  const value = { round, parametersDigest, samples, metrics, columns }
+  const { parametersDigest, samples, metrics, columns, noisedMetric } = kind.value
+  const value = { round, parametersDigest, samples, metrics, columns, ...(noisedMetric && { noisedMetric }) }
   await releases.recordEvaluation(value)
   return { kind: { $case: 'evaluation', value } }
 }

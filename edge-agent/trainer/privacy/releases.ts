@@ -19,6 +19,7 @@ const Evaluation = z.strictObject({
   samples: z.int().min(0),
   metrics: z.record(z.string(), z.number()),
   columns: z.string().optional(),
+  noisedMetric: z.strictObject({ sum: z.number(), count: z.number() }).optional(),
 })
 type Evaluation = z.infer<typeof Evaluation>
 

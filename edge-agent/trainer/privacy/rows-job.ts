@@ -3,17 +3,13 @@
 import { addNoise } from '#federation/privacy/noise.ts'
 import { getNominalHeldOut, getSampling } from '#federation/privacy/settings.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import type {
-  EvaluateRequest,
-  LocalTrainer,
-  PrivateSteps,
-  SampleSource,
-  TrainingManifest,
-} from '#training/index.ts'
+import type { SplitSources } from '#data-readers/sample-set.ts'
+import type { PrivateSteps, TrainingManifest } from '#training/index.ts'
 import { withWeights } from '#training/runtime/sample-source.ts'
 
-import type { RowsJob } from '../jobs.ts'
+import type { EvaluateJobResult, RowsJob } from '../jobs.ts'
 import { requireSetting } from './check-work.ts'
+import { clampValue, measureNoisedRatio, type RowsEvaluator, type RowsRequest } from './noised-ratio.ts'
 import { createSecretSteps } from './secret-steps.ts'
 
 export function checkManifest(manifest: TrainingManifest, { guarantee }: RowsJob): void {
@@ -26,7 +22,17 @@ export function checkManifest(manifest: TrainingManifest, { guarantee }: RowsJob
   requireSetting("the graphs' device", manifest.gpu?.device ?? 'CPU', 'CPU')
 }
 
-/** `count` is `Division.countForMinRows`, so that no node fails by chance. */
+/** Without its groups, a sample would be clipped on its own, and the guarantee would not hold for the group. */
+export function checkGroups({ training, heldOut }: SplitSources, { guarantee }: RowsJob): void {
+  if (!guarantee.groupBy) return
+  if ([training, heldOut].every(({ count, protectedGroups = [] }) => protectedGroups.length === count)) return
+  throw new TrainingFailure(
+    'DatasetNotProtected',
+    'privacy.guarantee.rows.groupBy is set, but the samples have no groups; give the data set the same groupBy',
+  )
+}
+
+/** `count` is `Division.countForMinRows`, so that no node fails by chance. With a sampling rate, any count will do. */
 export function checkSampleCount(count: number, { guarantee: { minRows = 0 } }: RowsJob): void {
   if (count >= minRows) return
   throw new TrainingFailure(
@@ -37,7 +43,7 @@ export function checkSampleCount(count: number, { guarantee: { minRows = 0 } }: 
 }
 
 /**
- * Every node takes the same number of steps, so a larger one only samples at a lower rate, which costs less. A node
+ * Every node takes the same number of steps. With minRows, a larger one samples at a lower rate, which costs less. A node
  * that has drawn fewer than minRows training samples must not exceed the rate that the accounting assumes.
  */
 export function createSteps({ guarantee, secret, measuresNorms }: RowsJob): PrivateSteps {
@@ -46,33 +52,36 @@ export function createSteps({ guarantee, secret, measuresNorms }: RowsJob): Priv
   return {
     ...steps,
     measuresNorms,
+    samplingRate: guarantee.samplingRate,
     sampleBatch: (count, rate) => steps.sampleBatch(count, Math.min(rate, samplingRate)),
   }
 }
 
 /**
- * Each held-out sample adds a value in 0…maximum to a sum, which is scaled down to the nominal number of samples, and
+ * With minRows, each held-out sample adds a value in 0…maximum to a sum, which is scaled down to the nominal number of samples, and
  * never up, so its sensitivity is at most the maximum. Dividing by the true number after the noise would reveal that
  * number through the noise's grid. The result is not clamped, which would bias the hub's mean. It is empty if the model
  * has no such metric or the campaign has no holdout.
  */
 export async function evaluateWithNoise(
-  trainer: Pick<LocalTrainer, 'manifest' | 'evaluate'>,
-  request: EvaluateRequest & { readonly samples: SampleSource },
-  { guarantee, secret }: RowsJob,
-): Promise<{ samples: number; metrics: Record<string, number> }> {
+  trainer: RowsEvaluator,
+  request: RowsRequest,
+  job: RowsJob,
+): Promise<Pick<EvaluateJobResult, 'samples' | 'metrics' | 'noisedMetric'>> {
+  const { guarantee, secret } = job
   const { maximum } = guarantee.metric
   const { count } = request.samples
   const name = trainer.manifest.metrics.find((each) => each === guarantee.metric.name)
   if (name === undefined || guarantee.holdoutFraction === 0) return { samples: 0, metrics: {} }
-  const worst = name === 'accuracy' ? 0 : maximum
+  if (guarantee.samplingRate !== undefined)
+    return { samples: count, metrics: {}, noisedMetric: await measureNoisedRatio(trainer, request, job) }
   let total = 0
   if (count > 0)
     await trainer.evaluate({
       ...request,
       samples: withWeights(request.samples, undefined),
       onMetrics: ({ [name]: value = 0 }) => {
-        total += Number.isNaN(value) ? worst : Math.max(0, Math.min(maximum, value))
+        total += clampValue(value, guarantee)
       },
     })
   const nominal = getNominalHeldOut(guarantee)

@@ -1,5 +1,5 @@
 // A round's metrics in a campaign with privacy settings. A guarantee releases one metric per round, with its noise's
-// standard deviation. That deviation depends only on public numbers.
+// standard deviation. That deviation depends only on public or noised numbers.
 import { clamp } from '#federation/aggregation/clipping.ts'
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
@@ -19,9 +19,12 @@ import { addCoverage, isCovered } from './coverage.ts'
 import { explainMissingMetrics } from './no-metrics.ts'
 
 type Plan = Campaign['plan']
-type Release = Pick<SummaryRecord, 'metrics' | 'metricError'>
+type Release = Pick<SummaryRecord, 'metrics' | 'metricError'> & Pick<ResultsRecord, 'noMetrics'>
 
 const NOTHING: Release = { metrics: {} }
+
+/** Noise alone reaches this many standard deviations once in 700 rounds. A ratio with a lower count can be anything. */
+const MIN_COUNT_DEVIATIONS = 3
 
 /**
  * The noise is new on every call, so the result may be shown only once it is durable in closed.json. A result that a
@@ -34,12 +37,13 @@ export function summarizePrivately(
 ): Pick<ResultsRecord, 'summary' | 'noMetrics'> {
   const evaluations = [...round.evaluations.values()].sort((a, b) => (a.participant < b.participant ? -1 : 1))
   const obstacle = explainUnmeasurable(plan)
-  const release = obstacle === undefined ? combine(plan, evaluations, createKey) : NOTHING
+  const { noMetrics = obstacle, ...release } =
+    obstacle === undefined ? combine(plan, evaluations, createKey) : NOTHING
   // Under a guarantee, a node's samples are a constant, so this count reveals only who responded.
-  const covered = evaluations.filter((evaluation) => isCovered(evaluation)).length
+  const covered = evaluations.filter((each) => each.noisedMetric ?? isCovered(each)).length
   const summary = addCoverage({ evaluations: evaluations.length, ...release }, covered, round.attempt)
   if (Object.keys(summary.metrics).length > 0) return { summary }
-  return { summary, noMetrics: obstacle ?? explainMissingMetrics(round, getPlanType(plan)) }
+  return { summary, noMetrics: noMetrics ?? explainMissingMetrics(round, getPlanType(plan)) }
 }
 
 function combine(plan: Plan, evaluations: readonly EvaluationRecord[], createKey: () => Uint8Array): Release {
@@ -47,7 +51,7 @@ function combine(plan: Plan, evaluations: readonly EvaluationRecord[], createKey
   if (evaluations.length === 0) return NOTHING
   if (!guarantee) return { metrics: summarizeEvaluations(evaluations, undefined).metrics }
   if (guarantee.type === 'Nodes') return releaseForNodes(guarantee, evaluations, createKey())
-  return combineNoised(guarantee, evaluations)
+  return (guarantee.samplingRate === undefined ? combineNoised : divideNoised)(guarantee, evaluations)
 }
 
 /** Each node adds a value from 0 to `maximum`, and nothing is 0: the sensitivity of the sum is `maximum`. */
@@ -79,6 +83,27 @@ function combineNoised(guarantee: RowsGuarantee, evaluations: readonly Evaluatio
   return {
     metrics: { [name]: clamp(sum / measured.length, 0, maximum) },
     metricError: errorOfNode / Math.sqrt(measured.length),
+  }
+}
+
+/** Each node has noised the sums of v and of 1 - v independently. The error is the first-order one of their ratio. */
+function divideNoised(guarantee: RowsGuarantee, evaluations: readonly EvaluationRecord[]): Release {
+  const { name, maximum } = guarantee.metric
+  const ratios = evaluations.flatMap(({ noisedMetric }) => noisedMetric ?? [])
+  if (ratios.length === 0) return NOTHING
+  const deviation = guarantee.metricNoiseMultiplier * Math.sqrt(ratios.length)
+  const count = sumBy(ratios, (ratio) => ratio.count)
+  const needed = Math.ceil(MIN_COUNT_DEVIATIONS * Math.SQRT2 * deviation)
+  if (count < needed) {
+    const noMetrics =
+      `the noise hides ${name}: the nodes together must hold out more than ${needed} ${guarantee.groupBy ? 'groups' : 'rows'}. ` +
+      'Create a campaign with a higher evaluation.holdoutFraction or epsilon, or a lower maxRounds'
+    return { ...NOTHING, noMetrics }
+  }
+  const share = clamp(sumBy(ratios, ({ sum }) => sum) / maximum / count, 0, 1)
+  return {
+    metrics: { [name]: share * maximum },
+    metricError: (maximum * deviation * Math.hypot(share, 1 - share)) / count,
   }
 }
 

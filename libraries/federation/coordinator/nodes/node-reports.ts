@@ -103,7 +103,7 @@ async function saveEvaluation(
   sender: Pick<EvaluationRecord, 'participant' | 'zone'>,
   result: EvaluationResult,
 ): Promise<void> {
-  const { samples, metrics, columns, heldOutChanged, statistics, initial, form } = result
+  const { samples, metrics, noisedMetric, columns, heldOutChanged, statistics, initial, form } = result
   // A newer release may send unknown values. Drop the affected status details, but keep the evaluation.
   const { data: device } = AcceleratorUse.safeParse(result.device)
   const { data } = DataReport.safeParse(result.data)
@@ -113,7 +113,7 @@ async function saveEvaluation(
   const ratios = statistics?.ratios && { ratios: statistics.ratios.values }
   const isBelowFloor = statistics?.withheld === 'TooFewSamples' || undefined
   const details = { columns, heldOutChanged, isBelowFloor, device, data, trainer, stored }
-  await round.addEvaluation({ ...sender, samples, metrics, ...ratios, ...details })
+  await round.addEvaluation({ ...sender, samples, metrics, noisedMetric, ...ratios, ...details })
 }
 
 /** An invalid initial evaluation must not cost the node its evaluation. It is counted as withheld instead. */

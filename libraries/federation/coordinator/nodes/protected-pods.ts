@@ -24,7 +24,8 @@ export function confirmProtection(plan: ProtectedPlan): Pick<Assignment, 'protec
 /** Keeps only what a guarantee covers, so that nothing else is stored, forwarded or quoted in an error. */
 export function reduceEvaluation(plan: ProtectedPlan, result: EvaluationResult): EvaluationResult {
   const guarantee = getGuarantee(plan)
-  if (!guarantee) return result
+  const { noisedMetric, ...plain } = result
+  if (!guarantee) return plain
   const { round, parametersDigest, columns, device, heldOutChanged, samples, trainer } = result
   const { name, maximum } = guarantee.metric
   const value = Object.hasOwn(result.metrics, name) ? result.metrics[name] : undefined
@@ -36,6 +37,8 @@ export function reduceEvaluation(plan: ProtectedPlan, result: EvaluationResult):
     heldOutChanged,
     ...(trainer && { trainer: keepWarnings(trainer) }),
   }
+  if (guarantee.type === 'Rows' && guarantee.samplingRate !== undefined)
+    return { ...kept, samples: noisedMetric ? 1 : 0, metrics: {}, noisedMetric }
   if (guarantee.type === 'Rows')
     return { ...kept, samples, metrics: value === undefined ? {} : { [name]: value } }
   // Rejecting a value would tell something about it. A node without one contributes nothing.

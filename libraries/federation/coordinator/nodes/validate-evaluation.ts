@@ -7,7 +7,7 @@ import { isDigest } from '#util/digest.ts'
 import type { EvaluationResult, FormEvaluation } from '../../wire/generated/tributary.ts'
 import { MAX_METRIC, MAX_SAMPLES } from '../updates/bounds.ts'
 
-type Evaluation = Pick<EvaluationResult, 'samples' | 'metrics' | 'columns' | 'statistics'>
+type Evaluation = Pick<EvaluationResult, 'samples' | 'metrics' | 'columns' | 'statistics' | 'noisedMetric'>
 
 const MAX_QUOTED_LENGTH = 64
 const MAX_FAILURE_LENGTH = 200
@@ -23,6 +23,7 @@ export function validateEvaluation(
     validateSamples(evaluation) ??
     validateMetrics(Object.entries(metrics), names) ??
     validateRatios(evaluation, trainer ? names : []) ??
+    validateMetrics(Object.entries(evaluation.noisedMetric ?? {}), ['sum', 'count']) ??
     (statistics && validateStatistics(statistics))
   )
 }

@@ -9,13 +9,16 @@ import { formatVersion } from '#util/files/format-version.ts'
 import { FormResults } from '#training/tflite/quantized/verdict.ts'
 
 const Metrics = z.record(z.string(), z.number())
+const Ratio = z.object({ sum: z.number(), count: z.number() })
 
 export const EvaluationRecord = z.object({
   participant: z.string(),
   samples: z.number(),
   metrics: Metrics,
   /** The metrics that a container trainer reported as ratios. Its statistics file has them too. */
-  ratios: z.record(z.string(), z.object({ sum: z.number(), count: z.number() })).optional(),
+  ratios: z.record(z.string(), Ratio).optional(),
+  /** See EvaluationResult in the proto. */
+  noisedMetric: Ratio.optional(),
   /** Digest of the node's feature column names. */
   columns: z.string().optional(),
   heldOutChanged: z.boolean().optional(),

@@ -264,7 +264,14 @@ export interface EvaluationResult {
     | boolean
     | undefined;
   /** only with graphs.quantized_form; absent from pods of 0.3.0 and older */
-  form?: FormEvaluation | undefined;
+  form?:
+    | FormEvaluation
+    | undefined;
+  /**
+   * Replaces `metrics` under a Rows guarantee with a sampling rate, and `samples` is then 1. The count is that of the
+   * protected rows or groups. Both numbers have noise, so they can be negative.
+   */
+  noisedMetric?: Ratio | undefined;
 }
 
 export interface EvaluationResult_MetricsEntry {
@@ -329,7 +336,7 @@ export interface Ratios_ValuesEntry {
 
 export interface Ratio {
   sum: number;
-  /** 0 or more */
+  /** 0 or more, unless it has noise */
   count: number;
 }
 
@@ -3728,6 +3735,7 @@ function createBaseEvaluationResult(): EvaluationResult {
     trainer: undefined,
     heldOutChanged: undefined,
     form: undefined,
+    noisedMetric: undefined,
   };
 }
 
@@ -3768,6 +3776,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
     }
     if (message.form !== undefined) {
       FormEvaluation.encode(message.form, writer.uint32(90).fork()).join();
+    }
+    if (message.noisedMetric !== undefined) {
+      Ratio.encode(message.noisedMetric, writer.uint32(98).fork()).join();
     }
     return writer;
   },
@@ -3884,6 +3895,14 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
             message.form = FormEvaluation.decode(reader, reader.uint32());
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.noisedMetric = Ratio.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3932,6 +3951,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
     message.heldOutChanged = object.heldOutChanged ?? undefined;
     message.form = (object.form !== undefined && object.form !== null)
       ? FormEvaluation.fromPartial(object.form)
+      : undefined;
+    message.noisedMetric = (object.noisedMetric !== undefined && object.noisedMetric !== null)
+      ? Ratio.fromPartial(object.noisedMetric)
       : undefined;
     return message;
   },
