@@ -1,10 +1,6 @@
-// Shows the proposal the cells as nodes will read them under `where`, `missing` and the conversions in `columns`.
-import { findReplacement, removeUnit } from '#data-readers/table/column-rules.ts'
-import { toLooseName } from '#data-readers/table/match-columns.ts'
-import { DeclaredMissing } from '#data-readers/table/missing.ts'
+// Shows the proposal the cells as nodes will read them under `where`.
 import { createMatcher } from '#data-readers/table/row-filter.ts'
 import type { Settings } from '../settings.ts'
-import { toNumber } from './profile.ts'
 import { type Cells, countValue, type ColumnTable } from '#data-readers/cells/table.ts'
 import { findColumn } from './target.ts'
 
@@ -45,30 +41,4 @@ export function filterRows(table: ColumnTable, settings: Settings): ColumnTable 
     rows,
     columns: new Map([...table.columns].map(([name, cells]) => [name, filter(cells)])),
   }
-}
-
-export function convertCells(table: ColumnTable, { columns = [], missing }: Settings): ColumnTable {
-  const declared = new DeclaredMissing(missing)
-  const converted = [...table.columns].map(([name, cells]) => {
-    const rules = columns.find((entry) => toLooseName(entry.name) === toLooseName(name))
-    if (!rules && !missing) return [name, cells] as const
-    const {
-      scale = 1,
-      offset = 0,
-      unit = '',
-      validRange: { minimum = -Infinity, maximum = Infinity } = {},
-    } = rules ?? {}
-    const convert = (cell: string): string => {
-      const text = findReplacement(cell, rules ?? {}) ?? cell
-      const value = toNumber(removeUnit(text, unit || undefined))
-      if (declared.has(text) || value < minimum || value > maximum) return ''
-      return Number.isNaN(value) || (scale === 1 && offset === 0 && unit === '')
-        ? text
-        : String(value * scale + offset)
-    }
-    const counts = new Map<string, number>()
-    for (const [text, count] of cells.counts) countValue(counts, convert(text), count)
-    return [name, { ...cells, counts, first: cells.first.map(convert) }] as const
-  })
-  return { ...table, columns: new Map(converted) }
 }

@@ -1,9 +1,10 @@
 // Brings the files' cells into the form that the model gets, by filters, conversions and tags, and proposes manifests for that.
+import { convertCells } from '#data-readers/cells/convert.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { describeBuiltIn } from '../model/describe-built-in.ts'
 import type { Proposal } from '../proposal.ts'
 import { type Request, type Settings, withSettings } from '../settings.ts'
-import { convertCells, filterRows, markKept } from './given.ts'
+import { filterRows, markKept } from './given.ts'
 import { describeLog, findLogColumns, type LogColumns, sortByTag } from './log.ts'
 import type { Signature } from './match-model.ts'
 import { listNames, type Profile, profileColumns } from './profile.ts'
