@@ -41,15 +41,21 @@ export async function prepareState({ root, decisions, exits }: SitePaths): Promi
   await chmod(root, 0o700)
 }
 
-const SiteIdentity = z.object({ formatVersion, name: z.string(), secret: z.string().length(43) })
+export const SiteIdentity = z.object({ formatVersion, name: z.string(), secret: z.string().length(43) })
 export type SiteIdentity = z.infer<typeof SiteIdentity>
+
+export const SITE_NAME = /^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/
+
+export function checkSiteName(name: string): void {
+  if (!SITE_NAME.test(name))
+    throw new SettingsError(`--name ${name}: expected at most 63 lower-case letters, digits, - and .`)
+}
 
 /** The name stays until the owner gives another one, because a host name can change. */
 export async function ensureIdentity(paths: SitePaths, wanted: string | undefined): Promise<SiteIdentity> {
   const stored = await readRecord(paths.identity, SiteIdentity)
   const name = wanted ?? stored?.name ?? hostname().toLowerCase()
-  if (!/^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/.test(name))
-    throw new SettingsError(`--name ${name}: expected at most 63 lower-case letters, digits, - and .`)
+  checkSiteName(name)
   const identity = { formatVersion: 1, name, secret: stored?.secret ?? generateSecret() }
   if (name !== stored?.name) await writeRecord(paths.identity, identity)
   await chmod(paths.identity, 0o600)

@@ -2,7 +2,7 @@
 import { Command } from 'commander'
 import type { Dependencies } from '#edge-agent/actions/context.ts'
 import { getErrorMessage } from '#util/errors.ts'
-import type { JoinFlags, SiteFlags } from './flags.ts'
+import type { DescribeFlags, JoinFlags, SiteFlags } from './flags.ts'
 
 const STATE_FOLDER = [
   '--state-folder <path>',
@@ -76,6 +76,20 @@ export function createSiteCommand(dependencies: Dependencies): Command {
   addDecision('deny', false)
     .description('refuse a campaign, or stop one that was approved')
     .option('--reason <text>', 'what the center is told')
+  site
+    .command('describe')
+    .description('print the columns, common values and rounded quantiles of the data sets; nothing is sent')
+    .option(
+      '--group <column...>',
+      'columns that name the patient of each row; the floor then counts patients',
+    )
+    .option('--dataset <name=path>', 'as for join; repeatable (default: those of the last join)', append)
+    .option('--policy <file>', "the site's policy (default: that of the last join)")
+    .option('--name <name>', "the site's name (default: that of the last join)")
+    .option(...STATE_FOLDER)
+    .action(async (flags: DescribeFlags) =>
+      reportErrors((await import('../description/command.ts')).printDescription(flags, dependencies)),
+    )
   return site
 }
 

@@ -1,5 +1,4 @@
 // `tributary join` prints the site's manifest, and runs the site until a signal arrives.
-import { resolve } from 'node:path'
 import { readFile } from 'node:fs/promises'
 import { stringify } from 'yaml'
 import type { Dependencies } from '#edge-agent/actions/context.ts'
@@ -15,7 +14,8 @@ import { isDigest } from '#util/digest.ts'
 import { ignoreMissing } from '#util/files/disk-errors.ts'
 import { writeFileDurably } from '#util/files/records.ts'
 import { SerialQueue } from '#util/serial-queue.ts'
-import type { JoinFlags } from './flags.ts'
+import { type JoinFlags, parseDatasets, parsePairs } from './flags.ts'
+import { saveSources } from '../description/sources.ts'
 import { CenterDocuments } from '../link/documents.ts'
 import { createSiteEndpoint } from '../link/endpoint.ts'
 import { HubLink } from '../link/link.ts'
@@ -29,16 +29,6 @@ import { SiteProcesses } from '../work/processes.ts'
 
 const STEP_MS = 500
 
-function parsePairs(flag: string, example: string, values: readonly string[] = []): [string, string][] {
-  const pairs = values.map((value): [string, string] => {
-    const [, key, rest] = /^([^=]+)=(.+)$/s.exec(value) ?? []
-    if (!key || !rest) throw new SettingsError(`${flag} ${value}: expected a pair such as ${example}`)
-    return [key, rest]
-  })
-  if (new Map(pairs).size < pairs.length) throw new SettingsError(`${flag}: each name may be given only once`)
-  return pairs
-}
-
 export async function joinFederation(
   hub: string,
   flags: JoinFlags,
@@ -49,9 +39,7 @@ export async function joinFederation(
     throw new SettingsError(
       `--trust ${flags.trust}: expected sha256: and 64 digits, which the center gets from: tributary keys fingerprint`,
     )
-  const datasets = Object.fromEntries(
-    parsePairs('--dataset', 'scans=/srv/scans', flags.dataset).map(([name, path]) => [name, resolve(path)]),
-  )
+  const datasets = parseDatasets(flags.dataset)
   const { tlsFolder, tokensFolder } = flags
   const serving = {
     host: readHost(flags.host) ?? '',
@@ -64,6 +52,7 @@ export async function joinFederation(
   await prepareState(paths)
   const lock = await lockState(paths, dependencies)
   const identity = await ensureIdentity(paths, flags.name)
+  await saveSources(paths, flags.policy, datasets)
   const documents = new CenterDocuments(paths, flags.trust, identity)
   await documents.load()
   const account = await SiteAccount.open(paths)
