@@ -4,6 +4,7 @@ import { BYTES_PER_VALUE } from '#data-readers/table/memory.ts'
 import { formatMemoryLimit, formatMemoryNeed } from '#util/memory-quantity.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { locate } from '#local/folder/finding.ts'
+import { checkMaskingRange } from '#operator/federated-round/masking-range.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { type Sign, Signs } from '#simulation/signs/signs.ts'
 import { MEMORY_LIMIT_LOW, type Round, type StartFinding, toAdvice, toBlocker } from './finding.ts'
@@ -21,6 +22,7 @@ export class DataJudge {
   readonly #signs: Signs
   readonly #onJudged: (judgment: Judgment) => void
   readonly #samples = new Map<string, number>()
+  readonly #units: number[] = []
   /** The memory for the rows of each node whose pod is too small. */
   readonly #tooLarge = new Map<string, number>()
 
@@ -35,7 +37,8 @@ export class DataJudge {
     this.#signs = new Signs(nodes)
   }
 
-  add({ node, dataset }: Candidate, { data, rows }: NodeData): void {
+  add({ node, dataset }: Candidate, { data, rows, units }: NodeData): void {
+    if (units !== undefined) this.#units.push(units)
     if (!data) return
     this.#samples.set(node.name, 'divide' in data ? data.getReport().samples : data.rows)
     if ('divide' in data || !rows) return
@@ -51,7 +54,13 @@ export class DataJudge {
     const signs = this.#signs.list()
     const advice = signs.map(({ message }) => toAdvice(locate(this.#round, 'spec.dataset', message)))
     this.#onJudged({ samples: this.#samples, signs })
-    return [...this.#judgeMemory(), ...advice]
+    return [...this.#judgeMemory(), ...this.#judgeMaskingRange(), ...advice]
+  }
+
+  #judgeMaskingRange(): StartFinding[] {
+    const largest = this.#units.length === 0 ? undefined : this.#units.reduce((a, b) => Math.max(a, b))
+    const message = checkMaskingRange(this.#round.spec, largest)
+    return message ? [toAdvice(locate(this.#round, 'spec.privacy.secureAggregation', message))] : []
   }
 
   #judgeMemory(): StartFinding[] {

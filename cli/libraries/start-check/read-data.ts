@@ -19,6 +19,7 @@ import type { Summary } from '#federation/survey/summary.ts'
 import { sum } from '#util/sum.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { TrainingManifest } from '#training/index.ts'
+import { listUnits } from '#training/runtime/privacy/units.ts'
 import { toConfiguration } from '#simulation/fleet/tables.ts'
 
 export interface DataJob {
@@ -34,6 +35,8 @@ export interface NodeData {
   readonly data?: Dataset | SampleSet
   /** A table's rows, before they became samples. */
   readonly rows?: Rows
+  /** The training samples, or their groups if a guarantee protects those. Absent without a manifest. */
+  readonly units?: number
 }
 
 /** Throws the TrainingFailure that the pod would report. */
@@ -46,18 +49,18 @@ export async function readAsPod(path: string, dataset: NodeDataset, job: DataJob
   const onRows = (rows: Rows): void => void (seen.rows = rows)
   const read: ReadData = async (device, extent, signal, ofJob) =>
     (seen.data = await reader(device, extent, signal, { ...ofJob, onRows }))
-  const summary = await prepareSamples(read, job)
-  return { ...seen, summary }
+  const prepared = await prepareSamples(read, job)
+  return { ...seen, ...prepared }
 }
 
 async function prepareSamples(
   read: ReadData,
   { plan, guarantee, manifest }: DataJob,
-): Promise<Summary | undefined> {
+): Promise<Pick<NodeData, 'summary' | 'units'>> {
   if (!getPlanType(plan).needsModel) {
     const data = await read(undefined)
     if (!('divide' in data)) computeStatistics(data, getStatisticsRequest(plan))
-    return undefined
+    return {}
   }
   const { local, survey } = plan.training
   const samples = new CampaignSamples(read)
@@ -65,10 +68,15 @@ async function prepareSamples(
   const summary = survey && (await samples.survey({ kind: 'survey', ...split, ...survey }))
   const rows = guarantee?.type === 'Rows' ? { guarantee, secret: new Uint8Array() } : undefined
   if (manifest) {
-    const { countForMinRows } = await samples.load({ ...split, rows, graphs: { manifest: '' } }, manifest)
+    const { countForMinRows, training } = await samples.load(
+      { ...split, rows, graphs: { manifest: '' } },
+      manifest,
+    )
     if (rows) checkSampleCount(countForMinRows, rows)
-  } else if (!survey) await read(undefined)
-  return summary
+    return { summary, units: listUnits(training).count }
+  }
+  if (!survey) await read(undefined)
+  return { summary }
 }
 
 /** A table that cannot be listed counts as empty, so that the reader explains it. */
