@@ -113,6 +113,8 @@ const Fields = z.strictObject({
   splitsGroups: z.literal(true).optional(),
   /** No line decides how another one is read. A pod takes this from its Rows guarantee. */
   independentRows: z.literal(true).optional(),
+  /** See RowKeySettings. A pod takes this from a Rows guarantee with a sampling rate. */
+  protectedUnit: z.strictObject({ groupBy: z.array(ColumnName).readonly().optional() }).optional(),
   /** Builds each sample from several rows. Default: one row per sample. */
   window: z
     .strictObject({

@@ -6,7 +6,7 @@ import { mismatchError } from './dataset-failure.ts'
 import { type SampleTable, type TableOptions, readTable } from './read.ts'
 import { type DatasetConfiguration, NO_LABEL_COLUMN } from './configuration.ts'
 import { noteLabelScale, noteUnusedWeights } from './label-notes.ts'
-import { mayShareRows } from './row-protection.ts'
+import { assertUnitProtectable, mayShareRows } from './row-protection.ts'
 import { type LocalReport, toReportedNotes } from './table/notes.ts'
 import { listIndices, selectSamples } from './windows/select.ts'
 import { arrangeInputs, type FeatureTable, type InputView } from './named-inputs.ts'
@@ -20,6 +20,7 @@ import { dropPandasIndex } from './table/pandas-index.ts'
 import { createRuleFinder } from './table/column-rules.ts'
 
 type IntegerRanges = TrainingManifest['input']['integers']
+type IntegerRange = NonNullable<IntegerRanges>[number]
 
 export interface Dataset extends SampleTable {
   /** Whether rows may be appended before the next round. */
@@ -46,6 +47,7 @@ export async function readDataset(
 ): Promise<Dataset> {
   const { reread, path, labelColumns, minCellCount, stratified, ...options } = configuration
   const grows = reread === 'EachRound'
+  assertUnitProtectable({ ...configuration, grows })
   const source = JSON.stringify([path, options.time])
   const known = previous?.source === source ? previous.ends : undefined
   const { ends, ...table } = await readTable(path, labelColumns, { ...options, grows, ends: known })
@@ -72,7 +74,8 @@ function averagesLabels(configuration: DatasetConfiguration): boolean {
 
 /** Drops an unexpected pandas index column. Also drops sensor samples whose labels are invalid, and adds notes. */
 export function fitToModel(data: Dataset, manifest: TrainingManifest): Dataset {
-  const fitted = dropInvalidLabels(dropUnusedValues(data, manifest), manifest)
+  const used = dropUnusedValues(data, manifest)
+  const fitted = data.protectedUnit ? dropUnfit(used, manifest) : dropInvalidLabels(used, manifest)
   const { views } = arrangeInputs(fitted, manifest.input)
   const shapes = [...views.map(findFeatureProblem), findLabelProblem(fitted, manifest)]
   const warnings = shapes.flatMap((problem) => (problem?.isFatal === false ? problem.message : []))
@@ -108,6 +111,20 @@ export function dropInvalidLabels(data: Dataset, manifest: TrainingManifest): Da
   return withReport(selectSamples(data, kept), { skipped: { unknownLabel: rows - kept.length } })
 }
 
+/** Drops each sample whose label or tokens the model cannot take, so that it does not fail the node. */
+function dropUnfit(data: Dataset, manifest: TrainingManifest): Dataset {
+  const { input } = manifest
+  const readLabels = createLabelReader(data)
+  const readInputs = createInputReader(arrangeInputs(data, input).table)
+  const labeled = listIndices(data.rows, (row) => areLabels(readLabels(row), manifest))
+  const kept = input.integers
+    ? labeled.filter((row) => areInRanges(readInputs(row), input.integers))
+    : labeled
+  if (kept.length === data.rows) return data
+  const skipped = { unknownLabel: data.rows - labeled.length, missingValue: labeled.length - kept.length }
+  return withReport(selectSamples(data, kept), { skipped })
+}
+
 /** Returns the table with the values that the model takes, in its order. Throws if they do not fit. */
 export function fitFeatures<Features extends FeatureTable>(
   read: Features,
@@ -138,7 +155,8 @@ export function toTableSource(
   checkWidth({ path, columns }, 'label', manifest.label.shape, suggestLabelRemedy(table, manifest))
   const problem = findLabelProblem(table, manifest)
   if (problem?.isFatal) throw mismatchError(table, problem.message)
-  if (table.rows === 0) throw mismatchError(table, 'it has no rows; expected at least one')
+  if (table.rows === 0 && !table.protectedUnit)
+    throw mismatchError(table, 'it has no rows; expected at least one')
   checkLabels(table, manifest)
   const reader = { values: table.labels, read: createLabelReader(table) }
   checkIntegers(table, { ...reader, kind: 'label' }, manifest.label.integers, manifest.label.ignores)
@@ -244,6 +262,21 @@ export function isLabel(
   return loss.type !== 'BinaryCrossEntropy' || (label >= 0 && label <= 1)
 }
 
+export function areLabels(labels: Float32Array, manifest: TrainingManifest): boolean {
+  const { integers, ignores } = manifest.label
+  return labels.every((label) => isLabel(label, manifest)) && areInRanges(labels, integers, ignores)
+}
+
+function areInRanges(values: Float32Array, ranges: IntegerRanges = [], ignores = false): boolean {
+  return !ranges.some((range) =>
+    values.subarray(range.first, range.first + range.count).some((value) => isOutside(value, range, ignores)),
+  )
+}
+
+function isOutside(value: number, { minimum, maximum }: IntegerRange, ignores: boolean): boolean {
+  return Number.isInteger(value) ? value < minimum || value > maximum : !(ignores && Number.isNaN(value))
+}
+
 export function describeValidLabel({ label: { type, classes } }: TrainingManifest): string {
   return type === 'int32' ? `an integer class from 0 to ${(classes ?? 2 ** 24) - 1}` : 'a number from 0 to 1'
 }
@@ -255,8 +288,7 @@ function checkIntegers(
   ranges: IntegerRanges = [],
   ignores = false,
 ): void {
-  const isWrong = (value: number, { minimum, maximum }: { minimum: number; maximum: number }) =>
-    Number.isInteger(value) ? value < minimum || value > maximum : !(ignores && Number.isNaN(value))
+  const isWrong = (value: number, range: IntegerRange) => isOutside(value, range, ignores)
   // Checking all values once is much faster than checking each of the windows that share them.
   const extremes = ranges.length > 0 ? findExtremes(values, ignores) : []
   const doubtful = ranges.filter((range) => extremes.some((value) => isWrong(value, range)))

@@ -44,6 +44,16 @@ export function splitFilesIndependently(
   return splitOffLast(sortByValue(contents), tailSize)
 }
 
+/** A group's side depends only on its id and the seed. `protectedGroups` numbers the groups from 0. */
+export function splitGroupsIndependently(
+  ids: Float64Array,
+  split: SplitOptions,
+): SplitIndices & { readonly protectedGroups: Uint32Array } {
+  const numbers = new Map<number, number>()
+  for (const id of ids) if (!numbers.has(id)) numbers.set(id, numbers.size)
+  return { ...splitByDraw(ids, split), protectedGroups: Uint32Array.from(ids, (id) => numbers.get(id) ?? 0) }
+}
+
 function hashSamples(table: SampleTable): Float64Array {
   const { rows, labels, featureColumns, weights } = table
   const width = labels.length / rows

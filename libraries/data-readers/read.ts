@@ -4,6 +4,7 @@
 // number. They quote only names from the manifests, never file contents.
 import { DatasetFailure } from './dataset-failure.ts'
 import { type LocatedInput, locateInputs, type NamedInputs } from './locate-inputs.ts'
+import { assertUnitProtectable } from './row-protection.ts'
 import { expandArrays, inferArrayShape } from './table/arrays.ts'
 import { quote } from './table/diagnosis.ts'
 import type { Rows } from './table/table.ts'
@@ -12,7 +13,7 @@ import type { Limits, ModelColumns } from './table/settings.ts'
 import { type LabelsFrom, readDelayedLabels } from './read-delayed-labels.ts'
 import { getPlaces, MismatchError, describeError } from './table/errors.ts'
 import { withReport } from './table/report.ts'
-import { GroupNumbers } from './table/row-keys.ts'
+import { GroupNumbers, type ProtectedUnit } from './table/row-keys.ts'
 import { takeWeights, withWeightColumn } from './table/weights.ts'
 import { type SampleRows, type SampleSettings, buildSamples } from './windows/samples.ts'
 import { readSeries } from './windows/series.ts'
@@ -61,6 +62,8 @@ export interface SampleTable extends SampleRows {
   readonly inputs?: readonly LocatedInput[]
   /** Whether a random split holds out whole groups. */
   readonly splitsGroups?: true
+  /** The unit for which the rows were read. */
+  readonly protectedUnit?: ProtectedUnit
   /** Number of declared classes; 0 for numeric labels. */
   readonly classes: number
 }
@@ -71,8 +74,10 @@ export async function readTable(
   labelColumns: readonly string[],
   given: TableOptions,
 ): Promise<SampleTable> {
+  assertUnitProtectable(given)
   // Thinned rows depend on each other anyway, and thinning needs their groups and corrected times.
-  const options = given.window?.everySeconds ? { ...given, independentRows: undefined } : given
+  const isThinned = given.window?.everySeconds !== undefined && !given.protectedUnit
+  const options = isThinned ? { ...given, independentRows: undefined } : given
   if (!options.unlabeled) return await readSamples(path, labelColumns, options)
   const noLabels = { labelsFrom: undefined, ahead: undefined, steps: undefined }
   return await readSamples(path, [], { ...options, ...noLabels, unusedColumns: labelColumns })
@@ -115,6 +120,7 @@ async function readSamples(
       ...describeLabels(expandArrays(labelColumns, rows.arrays), model),
       ...measureFeatures(rows, model),
       ...(model.splitsGroups && { splitsGroups: true }),
+      ...(model.protectedUnit && { protectedUnit: model.protectedUnit }),
       ends: { rows: rows.lastRow ?? rows.rows, ...(delayed && { labels: delayed.lastRow }) },
       ...buildSamples(delayed ? withReport(rows, delayed.report) : rows, forSamples, delayed?.labels),
     }

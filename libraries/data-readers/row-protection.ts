@@ -1,6 +1,14 @@
 // What a Rows guarantee needs of a data set: each row is part of at most one sample, and each sample stays on its side
-// of the split, and the model does not choose which rows count.
+// of the split, and the model does not choose which rows count. With a sampling rate, no count of rows is assumed, so
+// each row may be skipped on its own, and samples may share the rows of a protected group.
+import { isDeepStrictEqual } from 'node:util'
+
 import { getNominalHeldOut, type RowsGuarantee } from '#federation/privacy/settings.ts'
+import {
+  findUnitConflict,
+  type ProtectedUnit,
+  type UnitSettings,
+} from '#federation/privacy/unit-conflicts.ts'
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
@@ -8,9 +16,23 @@ import type { DatasetConfiguration } from './configuration.ts'
 import type { SplitOptions } from './sample-set.ts'
 import { combinesRows } from './table/column-rules.ts'
 
+export type RowsSettings = Pick<DatasetConfiguration, 'independentRows' | 'protectedUnit'>
+
+/** What a guarantee adds to the data set's configuration. */
+export function getRowsSettings({
+  independentRows,
+  samplingRate,
+  groupBy,
+}: Pick<RowsGuarantee, 'independentRows' | 'samplingRate' | 'groupBy'>): RowsSettings {
+  if (samplingRate === undefined) return independentRows ? { independentRows } : {}
+  return { independentRows: true, protectedUnit: groupBy ? { groupBy } : {} }
+}
+
 export function getRowsOptions(
   guarantee: RowsGuarantee | undefined,
-): Pick<SplitOptions, 'protectsRows' | 'independent'> {
+): Pick<SplitOptions, 'protectsRows' | 'independent' | 'protectedUnit'> {
+  const { protectedUnit } = guarantee ? getRowsSettings(guarantee) : {}
+  if (protectedUnit) return { protectsRows: true, independent: { tailSize: 0 }, protectedUnit }
   if (!guarantee?.independentRows) return { protectsRows: guarantee !== undefined }
   return { protectsRows: true, independent: { tailSize: getNominalHeldOut(guarantee) } }
 }
@@ -33,6 +55,25 @@ interface Traits {
 
 function reject(problem: string): never {
   throw new TrainingFailure('DatasetNotProtected', `a Rows guarantee cannot cover ${problem}`)
+}
+
+/** For a guarantee with a sampling rate. Call it before reading, so that a rejection reveals nothing about the data. */
+export function assertUnitProtectable(
+  settings: UnitSettings & Traits & { readonly protectedUnit?: ProtectedUnit | undefined },
+): void {
+  if (!settings.protectedUnit) return
+  const { grows, stratified, splitsGroups } = settings
+  assertRowsProtectable({ grows, stratified, splitsGroups })
+  const conflict = findUnitConflict(settings.protectedUnit, settings)
+  if (conflict !== undefined) throw new TrainingFailure('DatasetNotProtected', `the data set ${conflict}`)
+}
+
+/** Data that was read without the guarantee's settings has not been checked, and may lack its groups. */
+export function assertReadFor(
+  unit: ProtectedUnit,
+  read: { readonly protectedUnit?: ProtectedUnit | undefined },
+): void {
+  if (!isDeepStrictEqual(unit, read.protectedUnit)) reject('data that was read for another unit')
 }
 
 /** Reads only settings, so a rejection reveals nothing about the data. */

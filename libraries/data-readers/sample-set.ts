@@ -7,6 +7,7 @@ import { type SampleSource, selectRows, selectSource } from '#training/runtime/s
 
 import type { LastRows } from './read.ts'
 import type { LocalReport } from './table/notes.ts'
+import type { ProtectedUnit } from './table/row-keys.ts'
 import { pickRows } from './windows/select.ts'
 
 /** Identifies a data set and how far it was read, so that the same samples can be read again. */
@@ -28,6 +29,8 @@ export interface SplitOptions {
   readonly protectsRows?: boolean | undefined
   /** Selects the split of independent-split.ts. `tailSize` is the number of samples that Tail holds out. */
   readonly independent?: { readonly tailSize: number } | undefined
+  /** Set under a Rows guarantee with a sampling rate. The data must have been read for this unit. */
+  readonly protectedUnit?: ProtectedUnit | undefined
 }
 
 /** Two disjoint lists of sample indices. */

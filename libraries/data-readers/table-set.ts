@@ -9,10 +9,10 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 import { DatasetFailure } from './dataset-failure.ts'
 import { type Dataset, fitToModel, toDataReport, toTableSource } from './dataset.ts'
 import { noteDividedGroups } from './groups.ts'
-import { splitTableIndependently } from './independent-split.ts'
+import { splitGroupsIndependently, splitTableIndependently } from './independent-split.ts'
 import { hasClassLabels, noteUnevenSplit } from './label-notes.ts'
 import type { SampleTable } from './read.ts'
-import { assertNoRowsChosen, assertRowsProtectable } from './row-protection.ts'
+import { assertNoRowsChosen, assertReadFor, assertRowsProtectable } from './row-protection.ts'
 import { hashSamples } from './sample-hashes.ts'
 import type { Division, LabeledSource, SampleSet, SplitIndices, SplitOptions } from './sample-set.ts'
 import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from './split.ts'
@@ -56,20 +56,17 @@ export function divideTable(
   options: SplitOptions,
 ): Division & { readonly notes: readonly string[] } {
   const { grows, spans } = data
-  if (options.protectsRows) {
-    assertRowsProtectable(data)
-    assertNoRowsChosen({ ...data.skipped, ...(data.skipsMissing && { missingValue: 0, noLabel: 0 }) })
-  }
+  checkProtection(data, options)
   const split = toSplit(data, options)
   if (split.fraction < 1) checkSplit(data, manifest, split.kind)
   checkAggregate(data, manifest)
   const source = toTableSource(data, manifest)
-  const indices = splitTable(data, source, split)
+  const { protectedGroups, ...indices } = splitTable(data, source, split)
   let hashes: Float64Array | undefined
   const couldStratify = !grows && !(spans && areWindows(spans)) && hasClassLabels(manifest)
   const notes = couldStratify && !isShuffled(split.kind) ? noteUnevenSplit(source, indices) : []
   return {
-    source,
+    source: protectedGroups ? { ...source, protectedGroups } : source,
     ...indices,
     columns: columnsDigest(data),
     identity: {
@@ -80,6 +77,14 @@ export function divideTable(
       isDrawn: isShuffled(split.kind) || split.groups !== undefined,
     },
     notes: [...notes, ...noteGroups(data, split, indices), ...noteHeldLabels(data, split, indices)],
+  }
+}
+
+function checkProtection(data: Dataset, { protectsRows, protectedUnit }: SplitOptions): void {
+  if (protectedUnit) assertReadFor(protectedUnit, data)
+  else if (protectsRows) {
+    assertRowsProtectable(data)
+    assertNoRowsChosen({ ...data.skipped, ...(data.skipsMissing && { missingValue: 0, noLabel: 0 }) })
   }
 }
 
@@ -113,8 +118,9 @@ function splitTable(
   data: Dataset,
   source: LabeledSource,
   split: Split,
-): Omit<Division, 'source' | 'columns'> {
+): Omit<Division, 'source' | 'columns'> & Pick<LabeledSource, 'protectedGroups'> {
   if (!split.independent) return splitIndices(source, split, data.path)
+  if (split.groups) return splitGroupsIndependently(split.groups, split)
   const countForMinRows = data.rows - countHeldOut(data.rows, split.fraction)
   return { ...splitTableIndependently(data, split, split.independent.tailSize), countForMinRows }
 }
@@ -122,7 +128,8 @@ function splitTable(
 function toSplit(data: Dataset, options: SplitOptions): Split {
   const { stratified, spans, labelRows, splitsGroups, groups } = data
   // Without groupBy there are no groups, which the split reports.
-  if (splitsGroups) return { ...options, groups: groups ?? new Float64Array() }
+  if (splitsGroups ?? options.protectedUnit?.groupBy)
+    return { ...options, groups: groups ?? new Float64Array() }
   const isStratified = options.kind === HoldoutSplit.RANDOM && stratified === true
   return { ...options, spans, labelRows, kind: isStratified ? HoldoutSplit.STRATIFIED : options.kind }
 }

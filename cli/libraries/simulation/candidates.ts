@@ -1,6 +1,7 @@
 // Uses the operator's selection logic to find a campaign's eligible devices, data paths and bandwidth limits.
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { getRowsSettings } from '#data-readers/row-protection.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { getCampaignDataConfig } from '#local/folder/dataset.ts'
 import { type Finding, locate } from '#local/folder/finding.ts'
@@ -61,13 +62,16 @@ export function getCandidates(
   round: Manifest<FederatedRoundSpec>,
 ): ReadonlyMap<string, Candidate> {
   const profiles = folder.profiles.filter(({ metadata }) => metadata.namespace === round.metadata.namespace)
-  const hasRows = round.spec.privacy?.guarantee?.type === 'Rows'
+  const rows = round.spec.privacy?.guarantee?.rows
   const found = findCandidates(
     toObserved<FederatedRoundSpec, FederatedRoundStatus>(round),
     profiles.map((profile) => toDataProfile(profile)),
     folder.nodes.map(toNodeView),
-    // A pod takes this setting from its guarantee.
-    { ...getCampaignDataConfig(folder, round), ...(hasRows && { independentRows: true as const }) },
+    // A pod takes these settings from its guarantee.
+    {
+      ...getCampaignDataConfig(folder, round),
+      ...(rows && getRowsSettings({ ...rows, independentRows: true })),
+    },
   )
   return new Map(found.map((candidate) => [candidate.node.name, candidate]))
 }

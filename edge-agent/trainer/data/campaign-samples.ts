@@ -5,10 +5,9 @@ import type { Summary } from '#federation/survey/summary.ts'
 import { type DataReport, MAX_NOTES } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
-import type { DatasetConfiguration } from '#data-readers/configuration.ts'
 import type { Dataset } from '#data-readers/dataset.ts'
 import type { TableOptions } from '#data-readers/read.ts'
-import { getRowsOptions } from '#data-readers/row-protection.ts'
+import { getRowsOptions, getRowsSettings, type RowsSettings } from '#data-readers/row-protection.ts'
 import { applySplit, type SampleSet, type SplitOptions, type SplitSources } from '#data-readers/sample-set.ts'
 import { toSampleSet } from '#data-readers/table-set.ts'
 import type { DataJob, GraphJob, SurveyJob } from '../jobs.ts'
@@ -38,7 +37,7 @@ export type ReadData = (
   device: string | undefined,
   extentToRead?: Extent,
   signal?: AbortSignal,
-  settings?: Pick<DatasetConfiguration, 'independentRows'> & Pick<TableOptions, 'onRows'>,
+  settings?: RowsSettings & Pick<TableOptions, 'onRows'>,
 ) => Promise<Dataset | SampleSet>
 
 export class CampaignSamples {
@@ -149,8 +148,9 @@ export class CampaignSamples {
     extentToRead: Extent | undefined,
     signal?: AbortSignal,
   ): Promise<SampleSet> {
-    if (this.#surveyed?.device !== device || extentToRead?.ends) await this.#takeSurveyed()?.data.close?.()
-    const settings = rows?.guarantee.independentRows && { independentRows: true as const }
+    const settings = rows && getRowsSettings(rows.guarantee)
+    if (this.#surveyed?.device !== device || extentToRead?.ends || settings?.protectedUnit)
+      await this.#takeSurveyed()?.data.close?.()
     return (
       this.#takeSurveyed()?.data ?? toSampleSet(await this.#readData(device, extentToRead, signal, settings))
     )

@@ -26,6 +26,8 @@ type Read = (attempt: Attempt) => Promise<Rows>
 
 export async function readText(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
   const read: Read = async (attempt) => await readOnce(path, settings, limits, attempt)
+  // The other attempts let one line decide how all are read.
+  if (settings.protectedUnit) return await read({})
   let start = ''
   let first: Rows
   try {

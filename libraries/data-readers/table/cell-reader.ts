@@ -36,6 +36,9 @@ const MAYBE_CLASS: Diagnosis = {
   remedies: ["if it is a class, add it to the EdgeModel's classes; if not, to the data set's missing"],
 }
 
+/** An unknown category in a column whose missing values the model fills in. */
+const UNKNOWN_CATEGORY: ParsedCell = { value: NaN, use: 0 }
+
 interface CheckResult {
   readonly notes?: readonly Note[]
   readonly skipped?: Skipped
@@ -57,12 +60,19 @@ export class CellReader {
   /** Number of rows that are filtered, or whose label is declared as missing. They do not count toward the bad-row limit. */
   #exempt = 0
   #classNote: Note | undefined
+  /** Set if a unit is protected: no cell may then make the file invalid. */
+  readonly #neverFails: boolean
+  #unknownCategories = 0
 
-  constructor({ csv, missing, featureColumns, time, keepsBadRows }: TableSettings, unit: Unit) {
+  constructor(
+    { csv, missing, featureColumns, time, keepsBadRows, protectedUnit }: TableSettings,
+    unit: Unit,
+  ) {
     this.badRows = keepsBadRows ? new BadRows() : undefined
     this.#timeColumns = [time?.column, time?.timeOfDayColumn]
     this.form = { decimal: csv?.decimal, missing: new DeclaredMissing(missing) }
-    this.#problems = new Problems(unit)
+    this.#problems = new Problems(unit, !protectedUnit)
+    this.#neverFails = protectedUnit !== undefined
     this.#unit = unit
     this.#areFeaturesNamed = featureColumns !== undefined
   }
@@ -72,7 +82,15 @@ export class CellReader {
   }
 
   read(cell: string, role: ColumnRole): ParsedCell | undefined {
-    return readCell(cell, role, this.form)
+    const isFilled = this.#neverFails && role.classes && role.isOptional && !role.isLabel
+    return readCell(cell, role, this.form) ?? (isFilled ? UNKNOWN_CATEGORY : undefined)
+  }
+
+  /** Call it once for each cell that is stored. */
+  record(parsed: ParsedCell | undefined, place: number, { column }: ColumnRole): void {
+    if (parsed === UNKNOWN_CATEGORY) this.#unknownCategories += 1
+    if (parsed?.mark) this.marks.record(parsed.mark, parsed.use, place, column)
+    else this.marks.recordInteger(parsed?.value ?? NaN, column)
   }
 
   /** Records a fatal problem with a cell. `place` is the line or row number. */
@@ -103,7 +121,7 @@ export class CellReader {
 
   /** Skips the row if this invalid cell justifies that. After a true result, report nothing else for the row. */
   skipRow(cell: string, role: ColumnRole, place: number, diagnosis?: Diagnosis): boolean {
-    const reason = this.skipReason(cell, role)
+    const reason = this.skipReason(cell, role) ?? this.#findLastReason(role)
     if (!reason) return false
     countSkipped(this.#skipped, reason)
     if (reason === 'filtered' || (reason === 'missingLabel' && this.form.missing.has(cell))) this.#exempt += 1
@@ -133,17 +151,34 @@ export class CellReader {
       .findLosses()
       .map(({ role, place }) => this.#formatWarning(LOST_IN_FLOAT32, place, role))
     if (this.#classNote) notes.push(this.#classNote)
-    const ambiguous = this.form.decimal ? undefined : this.marks.findAmbiguity(point !== 'unknown')
-    if (ambiguous && point === 'decimal' && !this.marks.hasCommas) {
-      const what = `${ambiguous.what}, and is read with a decimal point`
-      notes.push(this.#formatWarning({ what, remedies: [remedy] }, ambiguous.line))
-    } else if (ambiguous) this.addError({ what: ambiguous.what, remedies: [remedy] }, ambiguous.line)
-    this.#problems.check(rows, this.#exempt, this.#skipped)
+    if (this.#unknownCategories > 0)
+      notes.push(
+        `${this.#unknownCategories} values are not among their column's categories, and are read as missing`,
+      )
+    notes.push(...this.#checkMarks(point, remedy))
+    notes.unshift(...this.#problems.check(rows, this.#exempt, this.#skipped))
     return {
       ...toNotesField(notes),
       ...(this.badRows && { badRows: this.badRows }),
       ...(this.hasSkipped && { skipped: this.#skipped, skippedAt: this.#problems.describe() }),
     }
+  }
+
+  #findLastReason({ isLabel, isWeight }: ColumnRole): SkipReason | undefined {
+    if (!this.#neverFails) return undefined
+    return isLabel && !isWeight ? 'unknownLabel' : 'missingValue'
+  }
+
+  #checkMarks(point: PointMeaning, remedy: string): Note[] {
+    const ambiguous = this.form.decimal ? undefined : this.marks.findAmbiguity(point !== 'unknown')
+    if (!ambiguous) return []
+    const isPoint = point === 'decimal' && !this.marks.hasCommas
+    if (isPoint || this.#neverFails) {
+      const what = `${ambiguous.what}, and is read ${isPoint ? 'with a decimal point' : 'as 1.234'}`
+      return [this.#formatWarning({ what, remedies: [remedy] }, ambiguous.line)]
+    }
+    this.addError({ what: ambiguous.what, remedies: [remedy] }, ambiguous.line)
+    return []
   }
 
   #tolerate(diagnosis: Diagnosis, place: number, role?: ColumnRole): void {

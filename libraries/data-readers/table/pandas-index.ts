@@ -4,6 +4,7 @@ interface Features {
   readonly featureColumns: readonly string[]
   readonly features: Float32Array
   readonly rows: number
+  readonly protectedUnit?: object | undefined
 }
 
 /** The reader does not know the model's input size, so the note describes both outcomes. */
@@ -17,8 +18,8 @@ export function notePandasIndex(featureColumns: readonly string[]): string[] {
 export function dropPandasIndex<Table extends Features>(table: Table, modelFeatures: number): Table {
   const { featureColumns, features, rows } = table
   const width = featureColumns.length
-  if (width !== modelFeatures + 1 || featureColumns[0] !== '' || !hasIntegerIndex(features, width))
-    return table
+  if (width !== modelFeatures + 1 || featureColumns[0] !== '') return table
+  if (!table.protectedUnit && !hasIntegerIndex(features, width)) return table
   const others = new Float32Array(rows * modelFeatures)
   for (let row = 0; row < rows; row++)
     others.set(features.subarray(row * width + 1, (row + 1) * width), row * modelFeatures)

@@ -40,8 +40,11 @@ export class Problems {
   #lines = 0
   #tolerated = 0
   #isFatal = false
+  readonly #hasLimit: boolean
 
-  constructor(unit: Unit) {
+  /** @param hasLimit whether too many skipped rows make the file invalid */
+  constructor(unit: Unit, hasLimit = true) {
+    this.#hasLimit = hasLimit
     this.#unit = unit
   }
 
@@ -60,18 +63,19 @@ export class Problems {
   /** Call it after each line with problems. Throws early once the file is certain to be rejected. */
   endLine(line: number): void {
     this.#lines += 1
-    if (this.#isFatal ? this.#lines >= MAX_PROBLEM_LINES : this.#tolerated > MAX_TOLERATED)
+    if (this.#isFatal ? this.#lines >= MAX_PROBLEM_LINES : this.#hasLimit && this.#tolerated > MAX_TOLERATED)
       throw new UnreadableError(`${this.#formatMessage()} (read up to ${this.#unit} ${line})`, [
         ...this.#listPlaces(),
         this.#unit === 'line' ? { line } : {},
       ])
   }
 
-  /** `rows` is the number of rows read; `exempt` is the number of skipped rows exempt from the limit. */
-  check(rows: number, exempt: number, skipped: Skipped): void {
+  /** `rows` is the number of rows read; `exempt` is the number of skipped rows exempt from the limit. Returns notes. */
+  check(rows: number, exempt: number, skipped: Skipped): string[] {
     if (this.#isFatal) throw new UnreadableError(this.#formatMessage(), this.#listPlaces())
     const all = rows + exempt + this.#tolerated
-    if (this.#tolerated <= getBadRowLimit(all, rows)) return
+    if (this.#tolerated <= getBadRowLimit(all, rows)) return []
+    if (!this.#hasLimit) return [`${this.#tolerated} of ${all} rows are skipped: ${this.#formatMessage()}`]
     const share = `${this.#tolerated} of ${all} rows cannot be used, and at most ${TOLERATED_PERCENT} % may be skipped`
     const message = `${this.#formatMessage()}; ${rows === 0 ? 'no usable row is left' : share}`
     const places = this.#listPlaces()

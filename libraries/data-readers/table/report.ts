@@ -3,6 +3,7 @@ import { type Skipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { DetectedFormat } from './detected-format.ts'
 import { type Gap, type Note, noteGap, toNotesField } from './notes.ts'
+import type { RowKeySettings } from './row-keys.ts'
 
 export interface ReadReport {
   readonly skipped?: Skipped | undefined
@@ -10,13 +11,14 @@ export interface ReadReport {
   readonly detected?: readonly DetectedFormat[] | undefined
 }
 
-/** Under a Rows guarantee, adds the warning that some lines have decided how others are read. */
+/** Under a Rows guarantee, adds the warning that some lines have decided how others are read. With a
+ * protected unit, only lines of the same group can do so. */
 export function warnUncovered<T extends ReadReport>(
   table: T,
   gap: Gap,
-  { independentRows }: { readonly independentRows?: boolean | undefined },
+  { independentRows, protectedUnit }: Pick<RowKeySettings, 'independentRows' | 'protectedUnit'>,
 ): T {
-  return independentRows ? withReport(table, { notes: [noteGap(gap)] }) : table
+  return independentRows && !protectedUnit ? withReport(table, { notes: [noteGap(gap)] }) : table
 }
 
 export function noteCutLists<T extends ReadReport & { readonly cutLists?: number }>(table: T): T {

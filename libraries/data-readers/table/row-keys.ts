@@ -1,10 +1,12 @@
 // Reads each row's timestamp and group number. Keeps both out of the matrix, as float32 is too imprecise.
+import type { ProtectedUnit } from '#federation/privacy/unit-conflicts.ts'
+
 import { KeyColumn } from './key-column.ts'
 import { RowFilter, type Where } from './row-filter.ts'
 import { TimeColumns, type TimeKeys } from './time-columns.ts'
 import type { TimeSettings } from '../time/parse-time.ts'
 
-export type { KeyColumn }
+export type { KeyColumn, ProtectedUnit }
 
 export interface RowKeySettings {
   readonly time?: TimeSettings | undefined
@@ -16,6 +18,8 @@ export interface RowKeySettings {
    * lines can only make the read fail, unless the table has a note from `UNCOVERED`.
    */
   readonly independentRows?: boolean | undefined
+  /** Comes with `independentRows`. No unit then makes the read fail or decides about another, and there may be none. */
+  readonly protectedUnit?: ProtectedUnit | undefined
   /** Shared by all files of a data set, so that a group has the same number in each. */
   readonly groupNumbers?: GroupNumbers | undefined
   /** Additional key columns to fill. The caller collects their values after the file is read. */
@@ -26,6 +30,11 @@ export interface RowKeySettings {
 
 export interface RowKeys extends Partial<TimeKeys> {
   readonly groups?: Uint32Array
+}
+
+/** Whether not even the rows of one group may be compared with each other. */
+export function keepsRowsApart({ independentRows, protectedUnit }: RowKeySettings): boolean {
+  return independentRows === true && !protectedUnit?.groupBy
 }
 
 export function listKeyColumns({

@@ -48,6 +48,8 @@ export function takeWeights(
   return { ...table, featureColumns, [part]: others, weights }
 }
 
+export const isUsableWeight = (weight: number): boolean => weight > 0 && weight <= WEIGHT.max
+
 /** The message leaves the node, so it quotes no weight. */
 export function checkWeights(weights: Float32Array | undefined, weightColumn = ''): void {
   if (!weights || weights.length === 0) return

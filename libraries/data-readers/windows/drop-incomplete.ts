@@ -12,12 +12,13 @@ interface Columns {
   /** Absent if the names come from the file, so that no message may quote them. */
   readonly featureColumns?: readonly string[] | undefined
   readonly optionalColumns?: readonly string[] | undefined
+  readonly protectedUnit?: object | undefined
 }
 
 export function dropIncomplete(
   cut: WindowSet,
   table: Rows,
-  { featureColumns: named, optionalColumns: optional = [] }: Columns,
+  { featureColumns: named, optionalColumns: optional = [], protectedUnit }: Columns,
 ): WindowSet {
   const { features, featureColumns } = table
   if (!features.includes(NaN)) return cut
@@ -31,7 +32,7 @@ export function dropIncomplete(
   for (const [index, row] of order.rows.entries())
     before[index + 1] = (before[index] as number) + (needed.some((column) => lacks(row, column)) ? 1 : 0)
   const whole = begins.filter((begin) => before[begin] === before[begin + form.rows])
-  if (whole.length > 0) return { ...cut, begins: whole }
+  if (whole.length > 0 || protectedUnit) return { ...cut, begins: whole }
   const counts = needed.flatMap((column) => {
     const rows = order.rows.filter((row) => lacks(row, column)).length
     const title = named ? `column ${quote(featureColumns[column] ?? '')}` : `input ${column + 1}`
@@ -46,13 +47,15 @@ export function dropIncomplete(
 export function dropUnlabeled(
   cut: WindowSet,
   labels: Float32Array,
+  { protectedUnit }: Columns,
 ): { cut: WindowSet; labels: Float32Array } {
   if (!labels.includes(NaN)) return { cut, labels }
   const count = cut.begins.length
   const width = labels.length / count
   const getLabels = (sample: number): Float32Array => labels.subarray(sample * width, (sample + 1) * width)
   const kept = cut.begins.map((_, sample) => sample).filter((sample) => !getLabels(sample).includes(NaN))
-  if (kept.length === 0) throw new MismatchError(`none of its ${count} samples has a label yet`)
+  if (kept.length === 0 && !protectedUnit)
+    throw new MismatchError(`none of its ${count} samples has a label yet`)
   const found = new Float32Array(kept.length * width)
   for (const [index, sample] of kept.entries()) found.set(getLabels(sample), index * width)
   return { cut: { ...cut, begins: kept.map((sample) => cut.begins[sample] as number) }, labels: found }

@@ -26,7 +26,10 @@ export function encodeLabels(
 }
 
 /** Drops samples whose labels are all ignored. They teach nothing, but would add to the node's weight. */
-export function dropIgnored<Table extends PerSample & ReadReport>(table: Table): Table {
+export function dropIgnored<Table extends PerSample & ReadReport>(
+  table: Table,
+  { protectedUnit }: { readonly protectedUnit?: object | undefined },
+): Table {
   const { labels, rows } = table
   if (labels.length === 0) return table
   const width = labels.length / rows
@@ -35,7 +38,7 @@ export function dropIgnored<Table extends PerSample & ReadReport>(table: Table):
     (sample) => !labels.subarray(sample * width, (sample + 1) * width).every(Number.isNaN),
   )
   if (kept.length === rows) return table
-  if (kept.length === 0)
+  if (kept.length === 0 && !protectedUnit)
     throw new MismatchError(
       `all labels of its ${rows} samples are listed in ignore of the EdgeModel's outputs`,
     )

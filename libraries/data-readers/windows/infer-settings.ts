@@ -43,6 +43,7 @@ export async function readWithGuesses(
   settings: SourceSettings,
   needsOrder: boolean,
 ): Promise<RawTable> {
+  if (settings.protectedUnit) return noteCompact(await source.read(settings), needsOrder)
   try {
     return await readWithTimes(source, settings, needsOrder || settings.longForm !== undefined)
   } catch (error) {
@@ -51,6 +52,15 @@ export async function readWithGuesses(
     if (!long) throw error
     return long
   }
+}
+
+/** One unit could change any guess, so under a protected unit the data set must have the setting. */
+function noteCompact(raw: RawTable, needsOrder: boolean): RawTable {
+  if (!needsOrder || raw.settings.time?.format !== 'Auto' || !looksCompact(raw)) return raw
+  return addNote(
+    raw,
+    'the times look like yyyymmddhh, but are read as Unix time; set time.format to Compact or Seconds',
+  )
 }
 
 async function readWithTimes(

@@ -11,8 +11,9 @@ import { TIME_REMEDIES } from './duplicates.ts'
 import { type DelayedLabels, findLatest } from './delayed-labels.ts'
 import { noteSpannedGaps } from './gap-note.ts'
 import { checkMemory } from '../table/memory.ts'
+import { keepsRowsApart, type ProtectedUnit } from '../table/row-keys.ts'
 import { withReport } from '../table/report.ts'
-import { checkWeights } from '../table/weights.ts'
+import { checkWeights, isUsableWeight } from '../table/weights.ts'
 import { type RowOrder, sortRows } from './row-order.ts'
 import { checkSize } from './size-limit.ts'
 import { dropIncomplete, dropUnlabeled } from './drop-incomplete.ts'
@@ -41,6 +42,7 @@ export interface SampleSettings extends LabelEncoding {
   readonly optionalColumns?: readonly string[] | undefined
   readonly weightColumn?: string | undefined
   readonly independentRows?: boolean | undefined
+  readonly protectedUnit?: ProtectedUnit | undefined
   /** Whether a random split holds out whole groups. */
   readonly splitsGroups?: boolean | undefined
   /** An id for each group number. With them, the samples get `groups`. */
@@ -81,16 +83,19 @@ export function buildSamples(
     labels: encodeLabels(samples.labels, settings),
     ...(lastKnown && { lastKnown: encodeLabels(lastKnown, settings) }),
   }
-  return dropWeightless(settings.ignoredLabels ? dropIgnored(encoded) : encoded, settings)
+  return dropWeightless(settings.ignoredLabels ? dropIgnored(encoded, settings) : encoded, settings)
 }
 
 /** A sample of weight 0 must not count toward the minimum number of samples that a statistic covers. */
-function dropWeightless(samples: SampleRows, { weightColumn }: SampleSettings): SampleRows {
+function dropWeightless(samples: SampleRows, { weightColumn, protectedUnit }: SampleSettings): SampleRows {
   const { weights, rows } = samples
-  checkWeights(weights, weightColumn)
-  if (!weights?.includes(0)) return samples
-  const kept = listIndices(rows, (sample) => weights[sample] !== 0)
-  return withReport(selectSamples(samples, kept), { skipped: { zeroWeight: rows - kept.length } })
+  if (!protectedUnit) checkWeights(weights, weightColumn)
+  if (!weights || weights.every(isUsableWeight)) return samples
+  const kept = listIndices(rows, (sample) => isUsableWeight(weights[sample] as number))
+  const zeroWeight = weights.filter((weight) => weight === 0).length
+  return withReport(selectSamples(samples, kept), {
+    skipped: { zeroWeight, missingValue: rows - kept.length - zeroWeight },
+  })
 }
 
 function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: DelayedLabels): SampleRows {
@@ -106,9 +111,10 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
   if (areSamples(table, settings)) return content
   const breaks = createBreaks()
   const all = cutTable(orderRows(table, settings), toWindowSpec(settings), breaks)
+  const none = checkFound(all, breaks, settings)
   const whole = settings.mayLackValues ? dropIncomplete(all, table, settings) : all
   const { labels: found, labelRows } = gatherLabels(whole, table, delayedLabels, settings)
-  const { cut, labels } = dropUnlabeled(whole, found)
+  const { cut, labels } = dropUnlabeled(whole, found, settings)
   const skipped = {
     gap: breaks.lostWindows,
     missingValue: all.begins.length - whole.begins.length,
@@ -117,7 +123,7 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
   if (window) checkWindow(table, window, settings)
   const spans = computeSpans(cut)
   return {
-    ...withReport(content, { skipped, notes: [...noteShortGroups(all), ...noteSpannedGaps(cut)] }),
+    ...withReport(content, { skipped, notes: [...none, ...noteShortGroups(all), ...noteSpannedGaps(cut)] }),
     ...(window ? viewWindows(table, cut, window) : gatherRows(table, cut)),
     rows: cut.begins.length,
     labels,
@@ -133,14 +139,18 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
 /** Whether each row already is a sample, in file order. */
 function areSamples(
   { rows, times, groups }: Rows,
-  { window, ahead, mayLackValues }: SampleSettings,
+  { window, ahead, mayLackValues, protectedUnit }: SampleSettings,
 ): boolean {
-  return rows === 0 || ![times, groups, window, ahead, mayLackValues].some(Boolean)
+  return (rows === 0 && !protectedUnit) || ![times, groups, window, ahead, mayLackValues].some(Boolean)
 }
 
 /** Without times, groups are interleaved by row number, so one row would shift all later rows of its group. */
-function orderRows({ rows, times, groups }: Rows, { independentRows }: SampleSettings): RowOrder {
-  return sortRows(rows, { ...(times && { times }), ...(groups && !independentRows && { groups }) })
+function orderRows(
+  { rows, times, groups }: Rows,
+  { independentRows, protectedUnit }: SampleSettings,
+): RowOrder {
+  const usesGroups = groups && !keepsRowsApart({ independentRows, protectedUnit })
+  return sortRows(rows, { ...(times && { times }), ...(usesGroups && { groups }) })
 }
 
 function noteShortGroups({ order: { ends }, form: { rows, ahead } }: WindowSet): string[] {
@@ -187,11 +197,21 @@ function cutTable(order: RowOrder, form: WindowSpec, breaks: Breaks): WindowSet 
     for (const row of cutWindows(times.subarray(start, end), form, breaks)) begins[count++] = start + row
     start = end
   }
-  if (count === 0) throw new MismatchError(explainNoSamples(order, form, breaks))
   const found = begins.subarray(0, count)
   const at = (index: number): number => times[index] as number
   if (ends.length > 1) found.sort((one, other) => at(one) - at(other) || one - other)
   return { order, begins: found, form }
+}
+
+/** Throws if there is no sample, unless a unit is protected. It then returns the explanation as a note. */
+function checkFound(
+  { order, begins, form }: WindowSet,
+  breaks: Breaks,
+  { protectedUnit }: SampleSettings,
+): string[] {
+  if (begins.length > 0) return []
+  if (protectedUnit) return [explainNoSamples(order, form, breaks)]
+  throw new MismatchError(explainNoSamples(order, form, breaks))
 }
 
 function explainNoSamples({ ends }: RowOrder, { rows, ahead }: WindowSpec, breaks: Breaks): string {

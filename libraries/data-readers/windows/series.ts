@@ -2,6 +2,7 @@
 import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
 import { checkFiltered, minimumError } from '../table/row-filter.ts'
+import { keepsRowsApart } from '../table/row-keys.ts'
 import { warnUncovered } from '../table/report.ts'
 import { resolveClockChanges } from './clock-changes.ts'
 import { dropRows } from './drop-rows.ts'
@@ -35,13 +36,12 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
   const raw = await readWithGuesses(source, settings, isSeries).catch((error: unknown) => {
     throw settings.minFilteredRows === undefined ? error : minimumError(settings.minFilteredRows)
   })
-  if (settings.where) checkFiltered(countKept(raw), raw.table.skipped, settings.minFilteredRows)
+  checkKept(raw, settings)
   if (raw.settings.longForm) checkLongTable(raw)
-  const { longForm, groupBy, groupNumbers } = raw.settings
-  const needsIds = settings.splitsGroups ?? !hasWindows
-  const groupIds = groupBy && needsIds ? hashGroupIds(groupNumbers.listGroupCells(groupBy)) : undefined
+  const { longForm } = raw.settings
+  const groupIds = identifyGroups(raw, settings, hasWindows)
   // In wide form, the keys only order the samples. In long form, they decide which lines form a sample.
-  const timed = settings.independentRows && !longForm ? raw.table : reconcileKeys(raw, settings, isSeries)
+  const timed = keepsRowsApart(settings) && !longForm ? raw.table : reconcileKeys(raw, settings, isSeries)
   if (!longForm) return { ...cleanWide(timed, settings, hasWindows), groupIds }
   const unused = new Uint8Array(timed.rows).map((_, row) => Number(getTag(timed, row) === UNUSED))
   return {
@@ -49,6 +49,21 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
     mayLackValues: true,
     groupIds,
   }
+}
+
+function identifyGroups(
+  { settings: { groupBy, groupNumbers } }: RawTable,
+  settings: SeriesSettings,
+  hasWindows: boolean,
+): Series['groupIds'] {
+  const needsIds = settings.protectedUnit?.groupBy ?? settings.splitsGroups ?? !hasWindows
+  return groupBy && needsIds ? hashGroupIds(groupNumbers.listGroupCells(groupBy)) : undefined
+}
+
+/** Under a protected unit, only the floor that a site's owner has set can fail the node. */
+function checkKept(raw: RawTable, { where, protectedUnit, minFilteredRows }: SeriesSettings): void {
+  if (where && (!protectedUnit || minFilteredRows))
+    checkFiltered(countKept(raw), raw.table.skipped, minFilteredRows)
 }
 
 function countKept({ table, settings }: RawTable): number {

@@ -59,7 +59,8 @@ export interface ModelDataConfig extends MediaSettings {
   /** Selects the Groups split. Older pods reject it. */
   splitsGroups?: true
   /** Set only by commands that read the data themselves, for a campaign with a Rows guarantee. */
-  independentRows?: true
+  independentRows?: true | undefined
+  protectedUnit?: { readonly groupBy?: readonly string[] | undefined } | undefined
   /** The label arrives later, in another data set for the same device. */
   later?: NonNullable<Output['later']>
   /** Combines several rows into a sample. If absent, each row is a sample. */

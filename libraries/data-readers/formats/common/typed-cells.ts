@@ -44,6 +44,7 @@ export class TypedCells {
   readonly #pending: InvalidCell[] = []
   /** Sensor readings may have missing values; sample building handles them later. */
   readonly #isCollected: boolean
+  readonly #neverFails: boolean
   /** Number of collected labels that are present but match no class. */
   #unknownLabels = 0
   /** Pads the lists of labels. */
@@ -61,6 +62,7 @@ export class TypedCells {
     const [ignored] = settings.ignoredLabels ?? []
     this.#ignoredLabel = ignored !== undefined && settings.labelClasses ? IGNORED_CLASS : ignored
     this.#isCollected = settings.collected === true
+    this.#neverFails = settings.protectedUnit !== undefined
     this.#cells = new CellReader(settings, unit)
   }
 
@@ -88,8 +90,7 @@ export class TypedCells {
     const text = toText(cell)
     const reading = text === undefined ? undefined : this.#cells.read(text, role)
     if (!reading) this.#reject(cell, role, place)
-    else if (reading.mark) this.#cells.marks.record(reading.mark, reading.use, place, role.column)
-    else this.#cells.marks.recordInteger(reading.value, role.column)
+    else this.#cells.record(reading, place, role)
     return reading?.value ?? NaN
   }
 
@@ -169,8 +170,9 @@ export class TypedCells {
   }
 
   #skipOrFail(cell: unknown, role: ColumnRole, place: number): void {
-    const text = toText(cell)
-    const diagnosis = cell === PAST_END ? SHORT_LIST : undefined
+    const scalar = toText(cell)
+    const text = scalar ?? (this.#neverFails ? '[…]' : undefined)
+    const diagnosis = cell === PAST_END ? SHORT_LIST : scalar === undefined ? NOT_ONE_VALUE : undefined
     if (text !== undefined && this.#cells.skipRow(text, role, place, diagnosis)) this.#skipped.add(place)
     else if (this.#pending.push({ cell, role, place }) === MAX_PENDING) this.reportInvalidCells()
   }

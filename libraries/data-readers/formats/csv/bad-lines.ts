@@ -78,8 +78,16 @@ export class BadLines {
         ),
       )
     if (reason) countSkipped(this.#skipped, reason)
-    else if (names && names !== 'same') this.#reject(OTHER_HEADERS[names], line.line)
+    else if (names && names !== 'same') this.#handleOtherHeader(names, line.line)
     else this.#handleDamaged(line, layout)
+  }
+
+  /** A row whose category is spelled like a column can pass for a renamed header, but not for a complete one. */
+  #handleOtherHeader(kind: keyof typeof OTHER_HEADERS, line: number): void {
+    if (kind === 'reordered' || !this.#settings.protectedUnit) return this.#reject(OTHER_HEADERS[kind], line)
+    this.#cells.skipBrokenLine(OTHER_HEADERS.renamed, line)
+    if (this.notes.length === 0)
+      this.notes.push(noteAtLine(line, `may be a header with different columns; if so, ${SPLIT_FILE}`))
   }
 
   #findHarmlessReason(line: SplitLine, layout: Layout, hasSameNames: boolean): SkipReason | undefined {

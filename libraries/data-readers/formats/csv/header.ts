@@ -141,7 +141,8 @@ export class HeaderSearch {
   /** If `csv.header` is set, the delimiter comes from the first line that splits into one cell per declared name. */
   #matchDeclared(names: readonly string[], line: Line): HeaderMatch | undefined {
     this.#lines.push(line)
-    const delimiter = this.#delimiters[this.#cellCounts(line).indexOf(names.length)]
+    const declared = this.#settings.protectedUnit && this.#settings.csv?.delimiter
+    const delimiter = declared ?? this.#delimiters[this.#cellCounts(line).indexOf(names.length)]
     if (delimiter === undefined) return this.#lines.length > MAX_LINES ? this.end() : undefined
     const header = this.#candidate(names, delimiter, line.line)
     if (this.#hasAllNames(header)) return { header, above: 0, below: this.#lines }

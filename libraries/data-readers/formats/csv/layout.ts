@@ -43,7 +43,7 @@ export function createLayout(
 ): Layout {
   const { positions, delimiter } = header
   // If the model does not name its features, a wrong number of columns makes the read fail.
-  const ignoresUnnamed = settings.independentRows && settings.featureColumns
+  const ignoresUnnamed = settings.independentRows && (settings.protectedUnit ?? settings.featureColumns)
   const columns = trimEmptyColumns(header, ignoresUnnamed ? [] : firstRow)
   const width = (ignoresUnnamed ? header.columns : columns).length
   const roles = assignRoles(columns, { places: positions, keyColumns }, settings)

@@ -276,10 +276,9 @@ export class CsvRowReader {
     if (!target) throw new UnreadableError(`it has more than ${this.#context.maximumRows} rows`)
     const wasUndecided = this.#cells.marks.isUndecided
     const read = (role: ColumnRole): number => {
-      const { value = NaN, mark: used, use = 0 } = this.#read(cells, role) ?? {}
-      if (used) this.#cells.marks.record(used, use, line, role.column)
-      else this.#cells.marks.recordInteger(value, role.column)
-      return value
+      const parsed = this.#read(cells, role)
+      this.#cells.record(parsed, line, role)
+      return parsed?.value ?? NaN
     }
     const { values, firstLabel, row } = target
     values.set(features.map(read), row * features.length)
