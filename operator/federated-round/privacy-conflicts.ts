@@ -9,6 +9,7 @@ import {
   isProtected,
   resolveProtection,
 } from '#federation/privacy/settings-from-spec.ts'
+import { findUnitConflict, PROTECT_GROUPS, type ProtectedUnit } from '#federation/privacy/unit-conflicts.ts'
 import { getRevision } from './hub-support.ts'
 import type { ModelView, Observation } from './types.ts'
 
@@ -19,14 +20,17 @@ export function findModelConflict(
 ): string | undefined {
   if (!spec.privacy || !getCampaignType(spec).usesReaders) return undefined
   const problem =
-    checkSurvey(survey) ??
-    checkAnomalies(data) ??
-    (hasRows(spec) ? (checkSharedRows(data) ?? checkIgnored(data)) : undefined)
+    checkSurvey(survey) ?? checkAnomalies(data) ?? (hasRows(spec) ? checkRows(spec, data) : undefined)
   return problem && `EdgeModel ${spec.modelRef?.name ?? ''} ${problem}`
 }
 
 export function findDatasetConflict(spec: FederatedRoundSpec, dataset: FileDataset): string | undefined {
-  if (!hasRows(spec) || dataset.reread !== 'EachRound') return undefined
+  if (!hasRows(spec)) return undefined
+  if (dataset.reread !== 'EachRound') {
+    const unit = getSampledUnit(spec)
+    const conflict = unit && findUnitConflict(unit, dataset)
+    return conflict && `data set ${dataset.name} ${conflict}`
+  }
   const remedy = dataset.collected ? 'export the readings to a file' : 'remove reread'
   return `data set ${dataset.name} changes between rounds, so a row could be both trained on and evaluated, which guarantee type Rows does not cover: ${remedy}, or use type Nodes`
 }
@@ -45,6 +49,23 @@ export function findSettingsConflict({ campaign: { spec }, hub }: Observation): 
 }
 
 const hasRows = ({ privacy }: FederatedRoundSpec): boolean => privacy?.guarantee?.type === 'Rows'
+
+function getSampledUnit({ privacy }: FederatedRoundSpec): ProtectedUnit | undefined {
+  const rows = privacy?.guarantee?.rows
+  return rows?.samplingRate === undefined ? undefined : rows
+}
+
+/** With a sampling rate, no number of rows is assumed, so the model may ignore some. */
+function checkRows(spec: FederatedRoundSpec, data: NonNullable<ModelView['data']>): string | undefined {
+  const unit = getSampledUnit(spec)
+  if (!unit) return checkSharedRows(data) ?? checkIgnored(data)
+  if (data.later)
+    return 'has outputs[0].later, which guarantee type Rows does not cover: store each label with its sample, or use type Nodes'
+  if (unit.groupBy) return undefined
+  if (data.window?.everySeconds)
+    return `has inputs[].window.everySeconds, with which one row decides whether the next is used: ${PROTECT_GROUPS}, or create an EdgeModel without window`
+  return checkSharedRows(data, `${PROTECT_GROUPS}, `)
+}
 
 function checkSurvey(survey: ModelView['survey']): string | undefined {
   const reason = "which needs a survey of the nodes' data that privacy withholds"
@@ -68,12 +89,10 @@ function checkIgnored({ ignoredLabels }: NonNullable<ModelView['data']>): string
   )
 }
 
-function checkSharedRows({
-  window,
-  inputs,
-  ahead,
-  later,
-}: NonNullable<ModelView['data']>): string | undefined {
+function checkSharedRows(
+  { window, inputs, ahead, later }: NonNullable<ModelView['data']>,
+  firstRemedy = '',
+): string | undefined {
   const longest = inputs?.findIndex((input) => input.window?.rows === window?.rows) ?? 0
   const fields = {
     [`inputs[${longest}].window`]: (window?.rows ?? 1) > 1,
@@ -83,6 +102,6 @@ function checkSharedRows({
   const [field] = Object.entries(fields).find(([, value]) => value) ?? []
   return (
     field &&
-    `has ${field}, so a row can be part of several samples, but guarantee type Rows protects one sample: store each sample as one row, or use type Nodes`
+    `has ${field}, so a row can be part of several samples, but guarantee type Rows protects one sample: ${firstRemedy}store each sample as one row, or use type Nodes`
   )
 }

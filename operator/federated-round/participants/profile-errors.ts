@@ -2,6 +2,7 @@
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import type { DataProfile } from '#operator/runtime/types.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { findDatasetConflict } from '../privacy-conflicts.ts'
 import type { Observation } from '../types.ts'
 import { findDataMismatch } from './data-mismatch.ts'
@@ -31,14 +32,24 @@ function findTrainerError(observed: Observation): ProfileError {
   return message === undefined ? undefined : { reason: 'TrainerNotAllowed', message }
 }
 
+const MAX_PROFILES = 20
+
 function findPrivacyError({ campaign, profiles }: Observation): ProfileError {
-  for (const { name, spec } of profiles) {
+  const found = profiles.flatMap(({ name, spec }) => {
     const dataset = spec.datasets.find((entry) => entry.name === campaign.spec.dataset)
     const conflict = dataset && findDatasetConflict(campaign.spec, dataset)
-    if (conflict !== undefined)
-      return { reason: 'PrivacyConflict', message: `DeviceProfile ${name}: ${conflict}` }
-  }
-  return undefined
+    return conflict === undefined ? [] : { name, conflict }
+  })
+  const [first, ...others] = found
+  if (!first) return undefined
+  const more =
+    others.length > 0
+      ? `. These have a conflict too: ${formatList(
+          others.map(({ name }) => name),
+          MAX_PROFILES,
+        )}`
+      : ''
+  return { reason: 'PrivacyConflict', message: `DeviceProfile ${first.name}: ${first.conflict}${more}` }
 }
 
 function findReaderError({ campaign, model, profiles }: Observation): ProfileError {

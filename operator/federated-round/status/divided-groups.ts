@@ -12,14 +12,16 @@ export function checkPrivateGroups({
   const { split } = spec.evaluation
   const { window, ahead } = model?.data ?? {}
   const hasWindows = (window?.rows ?? 1) > 1 || ahead !== undefined
-  if (!spec.privacy || split === 'Groups' || hasWindows || !getCampaignType(spec).usesReaders)
-    return undefined
+  const keepsGroups = split === 'Groups' || spec.privacy?.guarantee?.rows?.groupBy !== undefined
+  if (!spec.privacy || keepsGroups || hasWindows || !getCampaignType(spec).usesReaders) return undefined
   const mayDivide = profiles
     .flatMap((profile) => profile.spec.datasets)
     .some(({ name, groupBy, time }) => name === spec.dataset && groupBy && !(time && split === 'Tail'))
   if (!mayDivide) return undefined
   const remedy =
-    spec.privacy.guarantee?.type === 'Rows' ? 'keep one row per group' : 'set evaluation.split to Groups'
+    spec.privacy.guarantee?.type === 'Rows'
+      ? 'protect whole groups with privacy.guarantee.rows.groupBy and samplingRate, or keep one row per group'
+      : 'set evaluation.split to Groups'
   return {
     reason: 'GroupsDivided',
     message: `data set ${spec.dataset} has groupBy, and the ${split} split can put rows of one group on both sides, so the metrics may be too good for new groups; ${remedy}`,
