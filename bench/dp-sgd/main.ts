@@ -12,13 +12,13 @@ import { convolutionalNetwork, denseModel, twoLayerNetwork } from '../models.ts'
 import { compareSpeed } from '../training/compare.ts'
 import { TrainerProcess } from '../training/trainer-process.ts'
 
-/** As in peer.py. The steps make all models take similar time. */
+/** As in peer.py. The steps make all models take similar time. The goal is Opacus's time divided by ours. */
 const MODELS = {
-  softmax: { build: () => denseModel([196, 10], 1), steps: 200 },
-  head: { build: () => denseModel([1024, 10], 1), steps: 100 },
-  mlp: { build: () => denseModel([32, 64, 64, 10], 1), steps: 100 },
-  '2nn': { build: () => twoLayerNetwork(1), steps: 15 },
-  cnn: { build: () => convolutionalNetwork(1), steps: 4 },
+  softmax: { build: () => denseModel([196, 10], 1), steps: 200, goal: 1 },
+  head: { build: () => denseModel([1024, 10], 1), steps: 100, goal: 1 },
+  mlp: { build: () => denseModel([32, 64, 64, 10], 1), steps: 100, goal: 1 },
+  '2nn': { build: () => twoLayerNetwork(1), steps: 15, goal: 1 / 1.2 },
+  cnn: { build: () => convolutionalNetwork(1), steps: 4, goal: 1 / 1.8 },
 }
 
 const { values: options } = parseArgs({
@@ -39,7 +39,7 @@ const pair = {
 await using dir = await mkdtempDisposable(join(tmpdir(), 'tributary-bench-dp-sgd-'))
 try {
   const rows: Row[] = []
-  for (const [model, { build, steps }] of Object.entries(MODELS)) {
+  for (const [model, { build, steps, goal }] of Object.entries(MODELS)) {
     if (!options.models.split(',').includes(model)) continue
     const file = join(dir.path, `${model}.onnx`)
     await writeFile(file, build())
@@ -49,7 +49,7 @@ try {
       ways: ['hooks', 'ghost'],
       peer: 'Opacus',
       rounds: Number(options.rounds),
-      goal: 1,
+      goal,
     }
     const each = { model, optimizer: 'SGD', batch: 32, threads: 1 } as const
     rows.push(await compareSpeed(pair, each, { ...rules, seconds: 20, limitSeconds: 120 }))

@@ -82,6 +82,8 @@ export function takeNoisyMean(
     const random = stream.update(ZEROS.subarray(0, Math.ceil(part.values.length / 2) * BLOCK_BYTES))
     if (!kernels.takeNoisyMean(part, random, grid))
       throw new RangeError(`a value of ${options.purpose} is not finite or was not clipped`)
+    // Waiting for garbage collection causes page faults, which take more than half as long as the cipher.
+    if (random.byteLength === random.buffer.byteLength) (random.buffer as ArrayBuffer).transfer(0)
   }
 }
 

@@ -1,5 +1,10 @@
 // See ../noise.ts, which this file follows operation by operation. Compiled once per instruction set. The loops have no
 // branches, comparisons or calls into the math library, so that the compiler vectorizes them for every set.
+#if defined(__AVX512F__) && !defined(__clang__)
+// Arithmetic limits these loops, not memory, so the full registers are a quarter faster.
+#pragma GCC target("prefer-vector-width=512")
+#endif
+
 #include "kernels.h"
 #include "vectors.h"
 
@@ -62,10 +67,17 @@ INLINE double logarithm(double value) {
   return (from_integer(biased) - 1023) * 0.6931471805599453 + 2 * ratio * evaluate(LOGARITHM, ratio * ratio);
 }
 
+// Short loops let the processor overlap the long chains of several iterations.
 static void fill_normals(double *restrict normals, const unsigned char *restrict random, size_t pairs) {
+  double radii[BLOCK / 2], turns[BLOCK / 2];
   for (size_t i = 0; i < pairs; i++) {
-    double radius = sqrt(-2 * logarithm(read_uniform(random + 16 * i)));
-    double halves = 2 * read_uniform(random + 16 * i + 8);
+    radii[i] = read_uniform(random + 16 * i);
+    turns[i] = read_uniform(random + 16 * i + 8);
+  }
+  for (size_t i = 0; i < pairs; i++) radii[i] = -2 * logarithm(radii[i]);
+  for (size_t i = 0; i < pairs; i++) {
+    double radius = sqrt(radii[i]);
+    double halves = 2 * turns[i];
     double whole = (halves + 0x1p52) - 0x1p52;
     double angle = (halves - whole) * 3.141592653589793;
     double signed_radius = radius * (1 - 2 * whole * (2 - whole));

@@ -42,7 +42,8 @@ async function load(clippingNorm: number) {
   }
 }
 
-const [clipping, loose] = [await load(NORM), await load(1e9)]
+const clipping = await load(NORM)
+const loose = await load(1e9)
 afterAll(async () => await Promise.all([clipping.trainer.close(), loose.trainer.close()]))
 
 function createSource(weight: (row: number) => number, firstValue = 1): SampleSource {
