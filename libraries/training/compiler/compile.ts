@@ -31,7 +31,7 @@ import { memoryLimitError, type MemoryPlan, listMemoryPlans, UNLIMITED } from '.
 import type { Model } from '../onnx/read.ts'
 import { getFrameworkNames, type ModelParameter } from './frontend/parameters.ts'
 import type { PreparedModel } from './frontend/prepare.ts'
-import { countPrivateElements, toGraphSettings, withHostPrivacy } from './privacy.ts'
+import { countPrivateElements, removeSeeds, toGraphSettings, withHostPrivacy } from './privacy.ts'
 import { type CompileReport, buildReport } from './report.ts'
 import { analyzeModel, type AnalyzedModel } from './analyze.ts'
 import { usesLargeImageForms } from './step/forward.ts'
@@ -66,7 +66,7 @@ export async function compileTraining(
   // Other models must keep the bits and the memory use of earlier releases.
   const plainForms = !(settings.fasterForms ?? hasMediaInput(model))
   const analyzed = {
-    ...(await analyzeModel({ ...head, plainForms }, settings)),
+    ...(await analyzeModel({ ...head, nodes: removeSeeds(head.nodes, settings), plainForms }, settings)),
     backboneBytes: backbone?.memoryBytes,
   }
   const hints = [

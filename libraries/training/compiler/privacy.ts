@@ -1,9 +1,10 @@
 /* What DP-SGD changes in a compilation, and what it rejects. runtime/privacy/run.ts takes the steps. */
 import type { TrainingConfiguration } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
-import { quote } from '../graph/graph.ts'
+import { type Node, quote } from '../graph/graph.ts'
 import { MAX_PRIVATE_ROWS, type TrainingManifest } from '../manifest.ts'
 import { summarizeNames } from '../onnx/framework-names.ts'
+import { isRandom } from '../operators/random.ts'
 
 /** A call takes fewer examples if their gradients together would have more values. */
 export const MAX_STACKED_VALUES = 2 ** 20
@@ -41,6 +42,15 @@ function requireValue<Value extends string | number>(field: string, value: Value
   throw new ModelError(
     `${field} is ${value}, but DP-SGD (guarantee Rows) needs ${needed}; leave ${field} out`,
   )
+}
+
+/** In evaluation, a random operator with a seed would tie each sample's numbers to how many samples came before it. */
+export function removeSeeds(nodes: Node[], { privacy }: TrainingConfiguration): Node[] {
+  if (!privacy) return nodes
+  return nodes.map((node) => {
+    const { seed, ...attributes } = node.attributes
+    return seed && isRandom(node) ? { ...node, attributes } : node
+  })
 }
 
 /** Adds what the host needs for its part of a step. `manifest` describes the graphs of `toGraphSettings`. */

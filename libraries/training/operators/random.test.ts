@@ -112,4 +112,20 @@ describe('random operators', () => {
     expect(again.published).toEqual(first.published)
     expect(other.published).not.toEqual(first.published)
   })
+
+  it.each([
+    { privacy: undefined, want: [['scale', 'seed']] },
+    { privacy: { clippingNorm: 1, noiseMultiplier: 1 }, want: [['scale']] },
+  ])('keeps a seed in evaluation only without DP-SGD: $want', async ({ privacy, want }) => {
+    const seeded = node('RandomNormalLike', ['code'], 'noise', { scale: float(0.1), seed: float(3) })
+    const bytes = modelBytes({ ...AUTOENCODER, nodes: AUTOENCODER.nodes.with(1, seeded) })
+    const { evaluation } = await compileTraining(readModel(bytes), {
+      loss: { type: 'MeanSquaredError' },
+      optimizer: { type: 'SGD' },
+      batchSize: 4,
+      privacy,
+    })
+    const found = decodeModel(evaluation).graph?.node.filter(({ opType }) => opType === 'RandomNormalLike')
+    expect(found?.map(({ attribute }) => attribute.map(({ name }) => name))).toEqual(want)
+  })
 })

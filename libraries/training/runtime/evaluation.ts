@@ -1,5 +1,6 @@
 /* Runs the evaluation graph over a set of samples. The same inputs give the same results on one processor. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { crc32 } from 'node:zlib'
 
 import {
   COUNTED,
@@ -51,13 +52,13 @@ export async function evaluateSamples(
     ...parameterTensors(manifest, request.parameters, 'name'),
     ...Object.fromEntries(uniforms.map(({ name, data, shape }) => [name, tensor(data, shape)])),
   }
-  const random = new Random(request.samplingSeed ?? SAMPLING_SEED)
+  const drawUniforms = createDrawing(manifest, uniforms, request.samplingSeed ?? SAMPLING_SEED)
   const totals = new Map<string, number>()
   const order = sequentialIndices(samples.count)
   for (let first = 0; first < order.length; first += batchSize) {
     request.signal?.throwIfAborted()
     const rows = await loadBatch(batch, samples, order.subarray(first, first + batchSize), manifest)
-    for (const { data } of uniforms) random.fillUniform(data)
+    drawUniforms(batch)
     const outputs = await engine.evaluate(feeds, onBatch ? [] : [PREDICTIONS, SCORES])
     addTotals(totals, outputs)
     if (request.onMetrics) reportMetrics(outputs, manifest, (metrics) => request.onMetrics?.(metrics, first))
@@ -68,6 +69,23 @@ export async function evaluateSamples(
   }
   const sums = toSums(totals, manifest)
   return { samples: samples.count, sums, metrics: computeMetrics(sums) }
+}
+
+/**
+ * With DP-SGD, a sample's random numbers follow from its own values. With one stream for all, one more sample would
+ * change the metrics of all later ones, and the noise covers only its own.
+ */
+function createDrawing(
+  { privacy }: TrainingManifest,
+  uniforms: readonly { data: Float32Array }[],
+  seed: number,
+): (batch: Batch) => void {
+  const shared = new Random(seed)
+  return ({ x }) => {
+    if (uniforms.length === 0) return
+    const random = privacy ? new Random(seed, crc32(x)) : shared
+    for (const { data } of uniforms) random.fillUniform(data)
+  }
 }
 
 /** Returns the number of rows without padding. */

@@ -6,6 +6,8 @@ import { withNamedLossDetached } from '../../onnx/transforms/detached-loss.ts'
 import { floatTensor, int, ints } from '../../graph/graph.ts'
 import { getScoring } from '../../manifest.ts'
 import { readModel } from '../../onnx/read.ts'
+import { LocalTrainer } from '../../runtime/local-trainer.ts'
+import { selectSource, toSource } from '../../runtime/sample-source.ts'
 import { MLP, modelBytes, node, weight, x } from '../../testdata/models.ts'
 import {
   admit,
@@ -118,6 +120,24 @@ describe('loss Model', () => {
     expect((await train(2)).losses).not.toEqual(losses)
     expect(losses[2]).toBeLessThan(0.8 * (each.losses[0] ?? NaN))
     expect(readModel(published).nodes.map(({ op }) => op)).not.toContain('RandomNormalLike')
+  })
+
+  it('gives a sample under DP-SGD the same random numbers, whichever samples come before it', async () => {
+    const each = getCase('VAE')
+    const compiled = await compile(each.model, { loss, privacy: { clippingNorm: 1, noiseMultiplier: 1 } })
+    const trainer = await LocalTrainer.load(compiled)
+    const listLosses = async (...rows: number[]): Promise<unknown[]> => {
+      const losses: unknown[] = []
+      await trainer.evaluate({
+        parameters: new Float32Array(compiled.initialParameters.buffer),
+        samples: selectSource(toSource(toSamples(each, compiled.manifest)), Uint32Array.from(rows)),
+        onMetrics: (metrics) => losses.push(metrics.loss),
+      })
+      return losses
+    }
+    const all = await listLosses(0, 1, 2)
+    expect(await listLosses(1, 2)).toEqual([all[1], all[2]])
+    await trainer.close()
   })
 
   it.each([
