@@ -58,7 +58,7 @@ const NamedInput = z.strictObject({
 
 const Cell = z.union([z.string().max(256), z.number()])
 
-/** Pods and sites of 0.4.0 reject `values`, `scale` and `offset`. */
+/** Pods and sites of 0.4.0 reject `values`, `scale`, `offset` and `whenUnknown`. */
 const ColumnRules = ReadingRules.extend({
   unit: z.string().min(1).optional(),
   values: z
@@ -67,6 +67,7 @@ const ColumnRules = ReadingRules.extend({
     .optional(),
   scale: z.number().optional(),
   offset: z.number().optional(),
+  whenUnknown: z.enum(['Refuse', 'Missing']).optional(),
 })
 
 const Fields = z.strictObject({

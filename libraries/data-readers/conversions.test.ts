@@ -41,6 +41,23 @@ describe('conversions', () => {
     expect(read).toMatchObject({ x: [0, 90, 0.25], y: [1, 0, 1], skipped: { missingValue: 1 } })
   })
 
+  it.each(FILES)('read an unknown category or class as missing in %s', async (_, write) => {
+    const read = (whenUnknown: string) =>
+      readSamples((path) => write(path, { a: [1, 2, 7, 2], b: [5, 7, 5, 6], y: [0, 1, 1, 7] }), {
+        columns: [{ name: '*', whenUnknown }],
+        featureColumns: ['a', 'b'],
+        featureCategories: { a: ['1', '2'], b: ['5', '6'] },
+        optionalColumns: ['b'],
+        labelClasses: ['0', '1'],
+      })
+    expect(await read('Missing')).toMatchObject({
+      x: [0, 0, 1, NaN],
+      y: [0, 1],
+      skipped: { missingValue: 1, missingLabel: 1 },
+    })
+    await expect(read('Refuse')).rejects.toThrow('column "b"')
+  })
+
   it('replace a cell only once, so that two values can be swapped', async () => {
     const values = [
       { text: 'no', value: 'yes' },

@@ -262,7 +262,7 @@ export function isLabel(
   return loss.type !== 'BinaryCrossEntropy' || (label >= 0 && label <= 1)
 }
 
-export function areLabels(labels: Float32Array, manifest: TrainingManifest): boolean {
+function areLabels(labels: Float32Array, manifest: TrainingManifest): boolean {
   const { integers, ignores } = manifest.label
   return labels.every((label) => isLabel(label, manifest)) && areInRanges(labels, integers, ignores)
 }

@@ -15,6 +15,7 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { DatasetConfiguration } from './configuration.ts'
 import type { SplitOptions } from './sample-set.ts'
 import { combinesRows } from './table/column-rules.ts'
+import { getNoteTexts, listUncovered, type Note } from './table/notes.ts'
 
 export type RowsSettings = Pick<DatasetConfiguration, 'independentRows' | 'protectedUnit'>
 
@@ -68,12 +69,17 @@ export function assertUnitProtectable(
   if (conflict !== undefined) throw new TrainingFailure('DatasetNotProtected', `the data set ${conflict}`)
 }
 
-/** Data that was read without the guarantee's settings has not been checked, and may lack its groups. */
+/**
+ * Data that was read without the guarantee's settings has not been checked, and may lack its groups. The readers note
+ * the few gaps that no setting shows and no skipping closes, such as files whose headers disagree.
+ */
 export function assertReadFor(
   unit: ProtectedUnit,
-  read: { readonly protectedUnit?: ProtectedUnit | undefined },
+  read: { readonly protectedUnit?: ProtectedUnit | undefined; readonly notes?: readonly Note[] | undefined },
 ): void {
   if (!isDeepStrictEqual(unit, read.protectedUnit)) reject('data that was read for another unit')
+  const [gap] = getNoteTexts(listUncovered(read.notes ?? []))
+  if (gap !== undefined) throw new TrainingFailure('DatasetNotProtected', gap)
 }
 
 /** Reads only settings, so a rejection reveals nothing about the data. */

@@ -37,8 +37,9 @@ export class FileFailures {
   }
 
   /** @param rows number of rows in the readable files */
-  check(rows: number): void {
-    const excess = this.#empty.length > getBadRowLimit(rows + this.#empty.length, rows) ? this.#empty : []
+  check(rows: number, limitsEmpty = true): void {
+    const excess =
+      limitsEmpty && this.#empty.length > getBadRowLimit(rows + this.#empty.length, rows) ? this.#empty : []
     const all = [
       ...this.#fatal,
       ...excess.map(({ title, error }) => ({ title, error, problem: error.message })),

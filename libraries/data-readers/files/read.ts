@@ -14,7 +14,7 @@ import { renameColumns } from '../table/match-columns.ts'
 import { getBadRowLimit } from '../table/problems.ts'
 import type { ReadFile, Rows } from '../table/table.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
-import { MismatchError, UnreadableError } from '../table/errors.ts'
+import { MismatchError, NoRowsError, UnreadableError } from '../table/errors.ts'
 
 interface Part {
   readonly file: DataFile
@@ -43,15 +43,15 @@ export async function readFiles(
       const first = parts[0]?.table ?? table
       checkArrays(first, table)
       const aligned = alignColumns(first, table)
-      // Without its only row, the first file would be skipped, and the next file would set the order of the features.
-      if (settings.independentRows && first.rows === 1 && aligned !== table) gaps = [noteGap('columnOrder')]
+      if (aligned !== table) gaps = noteOrder(first, settings)
       parts.push({ file, table: aligned })
     } catch (error) {
       failures.add(file, error)
     }
   }
-  failures.check(limits.maximumRows - maximumRows)
-  checkMissingValues(parts)
+  failures.check(limits.maximumRows - maximumRows, !settings.protectedUnit)
+  if (!settings.protectedUnit) checkMissingValues(parts)
+  else if (parts.length === 0) throw new NoRowsError('all its files are empty')
   const tables = parts.map(({ table }) => table)
   return limitRows(
     {
@@ -63,6 +63,12 @@ export async function readFiles(
     },
     settings,
   )
+}
+
+/** Without its only row or group, the first file would be gone, and the next would set the order of the features. */
+function noteOrder(first: Rows, { independentRows, protectedUnit }: TableSettings): Note[] {
+  if (protectedUnit) return [noteGap('fileOrder')]
+  return independentRows && first.rows === 1 ? [noteGap('columnOrder')] : []
 }
 
 function getPartitionValues(

@@ -21,7 +21,7 @@ import type {
   SplitOptions,
   SurveyRequest,
 } from '../sample-set.ts'
-import { assertNoRowsChosen, assertRowsProtectable, mayShareRows } from '../row-protection.ts'
+import { assertNoRowsChosen, assertReadFor, assertRowsProtectable, mayShareRows } from '../row-protection.ts'
 import { summarizeTable } from '../survey.ts'
 import { type LocalReport, toReportedNotes } from '../table/notes.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
@@ -36,6 +36,7 @@ import {
   describeInput,
   describeMasks,
   dropInvalidFrames,
+  dropInvalidLabels,
   fitColumns,
   noteRawMasks,
   toModelLabels,
@@ -137,17 +138,7 @@ export class FileSet implements SampleSet {
   }
 
   async divide(manifest: TrainingManifest, split: SplitOptions): Promise<Division> {
-    if (split.protectsRows)
-      assertRowsProtectable({
-        ...this.#configuration,
-        grows: this.grows,
-        sharesRows: mayShareRows(this.#configuration),
-        ignoresLabels: this.#configuration.ignoredLabels !== undefined,
-      })
-    if (!this.#prepared) await this.prepare({ manifest })
-    if (split.protectsRows) assertNoRowsChosen(this.getReport().skipped)
-    const { records, samples, labels, source } = this.#getPrepared()
-    if (samples.length === 0) throw this.#noSamplesError()
+    const { records, samples, labels, source } = await this.#prepareFor(manifest, split)
     const { files, index } = records
     const pick = (values?: Float64Array) => values && pickRows(values, files.count, samples)
     const hashed = {
@@ -159,7 +150,7 @@ export class FileSet implements SampleSet {
       labelRows: pick(files.labelRows),
       groups: pick(files.groups),
     }
-    const indices = await this.#split(hashed, split)
+    const { protectedGroups, ...indices } = await this.#split(hashed, split)
     if (!hashed.times && !split.independent && indices.training.length > 0)
       await this.#store.saveTrained(addTrained(await this.#store.loadTrained(), hashed, indices.training))
     this.#splitNotes = [
@@ -169,6 +160,7 @@ export class FileSet implements SampleSet {
     this.#splitReport = indices.report
     await this.#store.pinIndex(this.#round)
     source.setHeldOut(indices.heldOut)
+    source.protectedGroups = protectedGroups
     const identity = identifyFiles(this.#withSplitGroups(hashed), split)
     // All nodes take the input's layout from the model, so there is nothing to compare.
     return { ...indices, source, identity, columns: computeDigest(Buffer.from('media')) }
@@ -219,6 +211,28 @@ export class FileSet implements SampleSet {
     }
   }
 
+  /** Throws if the files cannot be split as asked. */
+  async #prepareFor(
+    manifest: TrainingManifest,
+    { protectsRows, protectedUnit }: SplitOptions,
+  ): Promise<Prepared> {
+    const configuration = this.#configuration
+    const countsRows = protectsRows && !protectedUnit
+    if (protectedUnit) assertReadFor(protectedUnit, { ...configuration, notes: this.#files.notes })
+    if (countsRows)
+      assertRowsProtectable({
+        ...configuration,
+        grows: this.grows,
+        sharesRows: mayShareRows(configuration),
+        ignoresLabels: configuration.ignoredLabels !== undefined,
+      })
+    if (!this.#prepared) await this.prepare({ manifest })
+    if (countsRows) assertNoRowsChosen(this.getReport().skipped)
+    const prepared = this.#getPrepared()
+    if (prepared.samples.length === 0 && !protectedUnit) throw this.#noSamplesError()
+    return prepared
+  }
+
   #selectSamples(scan: Scan, manifest: TrainingManifest | undefined): Prepared {
     const { records } = scan
     const { files, codec } = records
@@ -242,8 +256,9 @@ export class FileSet implements SampleSet {
       const labels = manifest ? new Float32Array() : pickRows(files.labels, files.count, usable)
       return { samples: usable, labels, typed: labels }
     }
-    const { frames, scaledLabels } = this.#configuration
-    const samples = frames ? dropInvalidFrames(files, usable, manifest, this.#log) : usable
+    const { frames, scaledLabels, protectedUnit } = this.#configuration
+    const drop = protectedUnit ? dropInvalidLabels : frames && dropInvalidFrames
+    const samples = drop ? drop(files, usable, manifest, this.#log) : usable
     const labels = pickRows(files.labels, files.count, samples)
     this.#log.notes.push(
       ...noteLabelScale({ labels, rows: samples.length, ...(scaledLabels && { scaledLabels }) }, manifest),
@@ -261,7 +276,8 @@ export class FileSet implements SampleSet {
   }
 
   #withSplitGroups(files: SplitFiles): SplitFiles {
-    return this.#configuration.splitsGroups ? files : { ...files, groups: undefined }
+    const { splitsGroups, protectedUnit } = this.#configuration
+    return (splitsGroups ?? protectedUnit?.groupBy) ? files : { ...files, groups: undefined }
   }
 
   #isStratified({ kind }: SplitOptions): boolean {

@@ -31,6 +31,8 @@ export class FileSource implements SampleSource {
   readonly labels: Labels | undefined
   readonly weights: Float32Array | undefined
   readonly content: SampleContent
+  /** Set by the split. */
+  protectedGroups: Uint32Array | undefined
   readonly #records: Records
   /** Each sample's file. */
   readonly #files: Uint32Array

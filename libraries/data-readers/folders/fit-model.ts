@@ -109,8 +109,19 @@ export function dropInvalidFrames(
   manifest: TrainingManifest,
   log: SkipLog,
 ): Uint32Array {
-  const isValid = (file: number): boolean => isLabel(files.labels[file] ?? NaN, manifest)
-  if (!samples.some(isValid)) return samples
+  const hasValid = samples.some((file) => isLabel(files.labels[file] ?? NaN, manifest))
+  return hasValid ? dropInvalidLabels(files, samples, manifest, log) : samples
+}
+
+export function dropInvalidLabels(
+  files: EncodedFiles,
+  samples: Uint32Array,
+  manifest: TrainingManifest,
+  log: SkipLog,
+): Uint32Array {
+  const width = files.labelColumns.length
+  const isValid = (file: number): boolean =>
+    files.labels.subarray(file * width, (file + 1) * width).every((label) => isLabel(label, manifest))
   for (const file of samples) if (!isValid(file)) log.add(files.getName(file), 'unknownLabel')
   return samples.filter(isValid)
 }

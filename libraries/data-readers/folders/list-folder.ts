@@ -5,6 +5,7 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { DatasetConfiguration } from '../configuration.ts'
 import { DatasetFailure } from '../dataset-failure.ts'
 import { splitPath } from '../files/split-path.ts'
+import { assertUnitProtectable } from '../row-protection.ts'
 import { MismatchError, UnreadableError, describeError } from '../table/errors.ts'
 import { getNoteTexts } from '../table/notes.ts'
 import { encodeLabels } from '../windows/encode-labels.ts'
@@ -58,6 +59,7 @@ export async function listFolder(
   configuration: DatasetConfiguration,
   { signal, onSkip, onEmpty }: ListOptions = {},
 ): Promise<EncodedFiles> {
+  assertUnitProtectable({ ...configuration, grows: configuration.reread === 'EachRound' })
   const log = new SkipLog(onSkip)
   try {
     const place = { ...splitPath(configuration), configuration, log, signal }
@@ -117,7 +119,8 @@ function encode({ configuration, files, log }: Folder, labeled: LabeledFiles): L
     if (isIgnored) log.add(files.getName(indices[sample] as number), 'ignoredLabel')
     return !isIgnored
   })
-  if (kept.length === 0) throw new MismatchError('no file has a label that the model can use')
+  if (kept.length === 0 && !configuration.protectedUnit)
+    throw new MismatchError('no file has a label that the model can use')
   return {
     labelColumns,
     indices: kept.map((sample) => indices[sample] as number),

@@ -2,8 +2,8 @@
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { includesSorted } from '#util/binary-search.ts'
 
-import { splitFilesIndependently } from '../independent-split.ts'
-import type { Division, SampleIdentity, SplitIndices, SplitOptions } from '../sample-set.ts'
+import { splitFilesIndependently, splitGroupsIndependently } from '../independent-split.ts'
+import type { Division, LabeledSource, SampleIdentity, SplitIndices, SplitOptions } from '../sample-set.ts'
 import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from '../split.ts'
 import { isOneClassEach } from '../stratified.ts'
 import { listIndices } from '../windows/select.ts'
@@ -23,19 +23,27 @@ export interface SplitFiles extends Omit<HashedFiles, 'classes'> {
   readonly groups?: Float64Array | undefined
 }
 
-export type FileSplit = SplitIndices & Pick<Division, 'countForMinRows'>
+export type FileSplit = SplitIndices &
+  Pick<Division, 'countForMinRows'> &
+  Pick<LabeledSource, 'protectedGroups'>
 
 const DAY_SECONDS = 86_400
 
 export function splitFiles(files: SplitFiles, split: SplitOptions, trained: Float64Array): FileSplit {
   const { path, names, times } = files
   const count = names.length
+  if (split.protectedUnit) return splitUnits(files, split)
   if (split.fraction >= 1) return { training: new Uint32Array(), heldOut: listIndices(count, () => true) }
   if (split.fraction > 0 && count === 1)
     throw mismatchError(files, 'holding out its only file leaves none to train on')
   if (times) return splitByTime(path, times, { ...split, day: DAY_SECONDS, labelRows: files.labelRows })
   if (files.groups) return splitGroups({ ...files, groups: files.groups }, split, trained)
   return splitSingleFiles(files, split, trained)
+}
+
+/** Copies in two groups may be on both sides, because neither group may move the other. */
+function splitUnits({ groups, contents }: SplitFiles, split: SplitOptions): FileSplit {
+  return groups ? splitGroupsIndependently(groups, split) : splitFilesIndependently(contents, split, 0)
 }
 
 function splitSingleFiles(files: SplitFiles, split: SplitOptions, trained: Float64Array): FileSplit {

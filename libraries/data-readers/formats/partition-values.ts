@@ -75,7 +75,7 @@ function parseValues(values: Values, settings: TableSettings) {
     if (!reading) {
       const skipReason =
         isMissing(text) || isFilter(role) || role.isLabel ? cells.skipReason(text, role) : undefined
-      if (skipReason) return { numbers, skipReason }
+      if (skipReason ?? settings.protectedUnit) return { numbers, skipReason: skipReason ?? 'missingValue' }
       const { what, remedies } = diagnoseValue(text, role)
       throw new UnreadableError(
         [`the partition value of ${role.title} ${what}`, ...remedies.slice(0, 1)].join('; '),

@@ -37,7 +37,7 @@ const MAYBE_CLASS: Diagnosis = {
 }
 
 /** An unknown category in a column whose missing values the model fills in. */
-const UNKNOWN_CATEGORY: ParsedCell = { value: NaN, use: 0 }
+const REPLACED: ParsedCell = { value: NaN, use: 0 }
 
 interface CheckResult {
   readonly notes?: readonly Note[]
@@ -62,10 +62,11 @@ export class CellReader {
   #classNote: Note | undefined
   /** Set if a unit is protected: no cell may then make the file invalid. */
   readonly #neverFails: boolean
-  #unknownCategories = 0
+  readonly #keepsInvalid: boolean
+  #replaced = 0
 
   constructor(
-    { csv, missing, featureColumns, time, keepsBadRows, protectedUnit }: TableSettings,
+    { csv, missing, featureColumns, time, keepsBadRows, protectedUnit, keepsInvalidCells }: TableSettings,
     unit: Unit,
   ) {
     this.badRows = keepsBadRows ? new BadRows() : undefined
@@ -73,6 +74,7 @@ export class CellReader {
     this.form = { decimal: csv?.decimal, missing: new DeclaredMissing(missing) }
     this.#problems = new Problems(unit, !protectedUnit)
     this.#neverFails = protectedUnit !== undefined
+    this.#keepsInvalid = keepsInvalidCells === true
     this.#unit = unit
     this.#areFeaturesNamed = featureColumns !== undefined
   }
@@ -82,13 +84,14 @@ export class CellReader {
   }
 
   read(cell: string, role: ColumnRole): ParsedCell | undefined {
-    const isFilled = this.#neverFails && role.classes && role.isOptional && !role.isLabel
-    return readCell(cell, role, this.form) ?? (isFilled ? UNKNOWN_CATEGORY : undefined)
+    const parsed = readCell(cell, role, this.form)
+    if (parsed || !this.#neverFails || !role.isOptional || role.isLabel) return parsed
+    return role.classes || this.#keepsInvalid ? REPLACED : undefined
   }
 
   /** Call it once for each cell that is stored. */
   record(parsed: ParsedCell | undefined, place: number, { column }: ColumnRole): void {
-    if (parsed === UNKNOWN_CATEGORY) this.#unknownCategories += 1
+    if (parsed === REPLACED) this.#replaced += 1
     if (parsed?.mark) this.marks.record(parsed.mark, parsed.use, place, column)
     else this.marks.recordInteger(parsed?.value ?? NaN, column)
   }
@@ -151,10 +154,8 @@ export class CellReader {
       .findLosses()
       .map(({ role, place }) => this.#formatWarning(LOST_IN_FLOAT32, place, role))
     if (this.#classNote) notes.push(this.#classNote)
-    if (this.#unknownCategories > 0)
-      notes.push(
-        `${this.#unknownCategories} values are not among their column's categories, and are read as missing`,
-      )
+    if (this.#replaced > 0)
+      notes.push(`${this.#replaced} unknown categories or invalid values are read as missing`)
     notes.push(...this.#checkMarks(point, remedy))
     notes.unshift(...this.#problems.check(rows, this.#exempt, this.#skipped))
     return {

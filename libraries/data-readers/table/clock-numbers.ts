@@ -15,19 +15,23 @@ export function encodeClockNumber(digits: string): number | undefined {
   return -1 - number - (digits.length > 2 ? LONG : 0)
 }
 
-/** Replaces the codes with milliseconds since midnight. Returns whether other cells turned a possible hour into minutes. */
-export function decodeClockNumbers(values: Float64Array): boolean {
+/**
+ * Replaces the codes with milliseconds since midnight. Returns whether other cells suggest that a possible hour means
+ * minutes. @param isAlone whether each cell is read without regard to the others
+ */
+export function decodeClockNumbers(values: Float64Array, isAlone = false): boolean {
   const count = (least: number): number => values.reduce((sum, value) => sum + Number(-1 - value >= least), 0)
   const isHhmm = count(25) > 0
   const hasGuessedMinutes = isHhmm && count(1) > count(25)
-  if (isHhmm && count(LONG) < count(0) * MIN_LONG_SHARE)
+  if (!isAlone && isHhmm && count(LONG) < count(0) * MIN_LONG_SHARE)
     throw new UnreadableError(
       'the numbers in time.timeOfDayColumn may be hours or hhmm; write them as in 23:59',
     )
   for (const [row, value] of values.entries()) {
     if (value >= 0) continue
     const number = (-1 - value) % LONG
-    values[row] = (isHhmm ? Math.floor(number / 100) * 60 + (number % 100) : number * 60) * MINUTE_MS
+    const hasMinutes = isAlone ? -1 - value >= 25 : isHhmm
+    values[row] = (hasMinutes ? Math.floor(number / 100) * 60 + (number % 100) : number * 60) * MINUTE_MS
   }
   return hasGuessedMinutes
 }

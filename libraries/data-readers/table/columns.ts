@@ -67,7 +67,11 @@ function readText(cell: string, role: ColumnRole, { decimal, missing }: CellForm
   const text = rules ? toPlainReading(cell, rules, missing) : cell
   if (missing.has(text) || (isOptional && lacksValue(text, role)))
     return withoutMark(toMissingValue(cell, role))
-  return classes ? withoutMark(role.other) : parseNumber(text, decimal)
+  return classes ? withoutMark(toUnknownValue(role)) : parseNumber(text, decimal)
+}
+
+function toUnknownValue({ other, rules }: ColumnRole): number | undefined {
+  return other ?? (rules?.whenUnknown === 'Missing' ? BAD_READING : undefined)
 }
 
 export function lacksValue(cell: string, { classes }: Pick<ColumnRole, 'classes'>): boolean {

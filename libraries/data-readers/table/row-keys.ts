@@ -8,6 +8,9 @@ import type { TimeSettings } from '../time/parse-time.ts'
 
 export type { KeyColumn, ProtectedUnit }
 
+/** Unlike the markers of missing values, these leave ids such as #12 alone. */
+const NO_ID = /^(?:#?n\/?a|nan|null|none|[-?.]+)$/i
+
 export interface RowKeySettings {
   readonly time?: TimeSettings | undefined
   /** Columns that identify a row's group, such as a device id. */
@@ -83,6 +86,7 @@ export class RowKeyReader {
   readonly #groups: readonly KeyColumn[]
   readonly #extra: readonly KeyColumn[]
   readonly #numbers: GroupNumbers
+  readonly #isProtected: boolean
   readonly #partitionValues: RowKeySettings['partitionValues']
 
   constructor({
@@ -92,13 +96,15 @@ export class RowKeyReader {
     groupNumbers = new GroupNumbers(),
     extraKeys = [],
     partitionValues,
+    protectedUnit,
   }: RowKeySettings) {
+    this.#isProtected = protectedUnit !== undefined
     this.#partitionValues = partitionValues
     this.#extra = extraKeys
     this.#filters = Object.entries(where).map(([name, values]) => new RowFilter(name, values))
     this.#numbers = groupNumbers
     this.#time = time && new TimeColumns(time)
-    this.#groups = groupBy.map((name) => createGroupColumn(name, groupNumbers))
+    this.#groups = groupBy.map((name) => createGroupColumn(name, groupNumbers, protectedUnit))
   }
 
   /** The key columns that come from the file, not from partitions. */
@@ -116,17 +122,22 @@ export class RowKeyReader {
       if (cell !== undefined) column.values(rows).fill(column.read(cell) ?? 0)
     }
     return {
-      ...this.#time?.keys(rows),
+      ...this.#time?.keys(rows, this.#isProtected),
       ...(this.#groups.length > 0 && { groups: combineGroups(this.#groups, rows, this.#numbers) }),
     }
   }
 }
 
-function createGroupColumn(name: string, numbers: GroupNumbers): KeyColumn {
+/** A row with an id such as NULL may belong to any group, so it cannot be protected with its own. */
+export function lacksGroup(text: string, unit: ProtectedUnit | undefined): boolean {
+  return text === '' || (unit?.groupBy !== undefined && NO_ID.test(text))
+}
+
+function createGroupColumn(name: string, numbers: GroupNumbers, unit: ProtectedUnit | undefined): KeyColumn {
   const parse = (text: string): number | undefined =>
-    text === '' ? undefined : numbers.getOrAssign(name, text)
+    lacksGroup(text, unit) ? undefined : numbers.getOrAssign(name, text)
   return new KeyColumn(name, parse, () => ({
-    what: 'is empty, so the row has no group',
+    what: `${unit?.groupBy ? 'has no id' : 'is empty'}, so the row has no group`,
     remedies: [],
   }))
 }

@@ -20,6 +20,8 @@ export interface ColumnRules extends ReadingRules {
   readonly values?: readonly { readonly text: string; readonly value: string | number }[] | undefined
   readonly scale?: number | undefined
   readonly offset?: number | undefined
+  /** Whether a value that is not among the column's categories or classes is invalid, or a bad reading. */
+  readonly whenUnknown?: 'Refuse' | 'Missing' | undefined
 }
 
 /** How the rows of files are prepared like a sensor's readings. */
@@ -50,6 +52,8 @@ export interface ModelColumns extends RowKeySettings, Preparation {
   readonly ignoredLabels?: readonly number[] | undefined
   /** Reads a value that is not among its column's categories as the index after the last category. */
   readonly otherCategory?: boolean | undefined
+  /** Reads any invalid cell of an optional feature as missing, so that its row keeps its place. */
+  readonly keepsInvalidCells?: boolean | undefined
   /** Columns or arrays that are not default features. The file need not have them. */
   readonly unusedColumns?: readonly string[] | undefined
   /** Maps column names in the file to names in the manifests. */

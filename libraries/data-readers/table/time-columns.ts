@@ -56,10 +56,10 @@ export class TimeColumns {
   }
 
   /** Call it only once: it converts the stored values in place. */
-  keys(rows: number): TimeKeys {
+  keys(rows: number, isAlone = false): TimeKeys {
     const times = this.#time.values(rows)
     const timesOfDay = this.#timeOfDay?.values(rows)
-    const hasGuessedMinutes = timesOfDay && decodeClockNumbers(timesOfDay)
+    const hasGuessedMinutes = timesOfDay && decodeClockNumbers(timesOfDay, isAlone)
     const clockChanges: ClockChange[] = []
     for (let row = 0; row < rows; row++) {
       const value = times[row] as number

@@ -3,10 +3,10 @@ import { readRows } from '../formats/read.ts'
 import type { ReadFile, Rows } from '../table/table.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
 import { readFiles } from '../files/read.ts'
-import { MismatchError, UnreadableError } from '../table/errors.ts'
+import { MismatchError, NoRowsError, UnreadableError } from '../table/errors.ts'
 import { KeyColumn } from '../table/key-column.ts'
 import { LongCells, type LongForm } from './long-form.ts'
-import { noteCutLists, warnUncovered } from '../table/report.ts'
+import { noteCutLists, warnUncovered, withReport } from '../table/report.ts'
 import { GroupNumbers } from '../table/row-keys.ts'
 import type { ClockChange } from '../table/time-columns.ts'
 
@@ -31,6 +31,9 @@ export interface RawTable {
   readonly files: readonly FilePart[]
   readonly clockChanges: readonly ClockChange[]
 }
+
+const SHORT_TIMES =
+  'times of day such as 15 are read as hours, although others are hhmm; write 00:15 for minutes'
 
 export class DataSource {
   readonly #path: string
@@ -59,13 +62,16 @@ export class DataSource {
       const start = files.at(-1)?.end ?? 0
       files.push({ start, end: start + rows.rows, timeFormat: rows.timeFormat })
       for (const { row, shift } of changes) clockChanges.push({ row: start + row, shift })
-      return hasGuessedMinutes ? warnUncovered(rows, 'shortTimes', settings) : rows
+      if (!hasGuessedMinutes) return rows
+      return settings.protectedUnit
+        ? withReport(rows, { notes: [SHORT_TIMES] })
+        : warnUncovered(rows, 'shortTimes', settings)
     }
     const table = await readFiles(this.#path, settings, {
       limits: this.#limits,
       read,
       reasonOf: this.#describeError,
-    })
+    }).catch((error: unknown) => toEmptyTable(error, settings))
     const timeFormat = [...new Set(files.map((file) => file.timeFormat))].filter(Boolean).join(', ')
     return {
       table: { ...noteCutLists(table), ...(timeFormat && { timeFormat }) },
@@ -115,6 +121,13 @@ export class DataSource {
     const keys = { ...settings, ...NO_COLUMNS, labelColumns: own, extraKeys: cells.columns }
     return cells.interpret(await readRows(path, keys, limits))
   }
+}
+
+/** Under a protected unit, a file without even a header has no rows, if the model names the columns. */
+function toEmptyTable(error: unknown, { protectedUnit, featureColumns }: SourceSettings): Rows {
+  if (!(error instanceof NoRowsError && protectedUnit && featureColumns)) throw error
+  const none = { rows: 0, features: new Float32Array(), labels: new Float32Array() }
+  return { ...none, featureColumns, skipped: { emptyFile: 1 } }
 }
 
 const NO_COLUMNS = { featureColumns: [], labelColumns: [], where: undefined }

@@ -184,6 +184,7 @@ export class LongCells {
   #decode(cell: string | number, role: ColumnRole, row: number): number {
     const value = typeof cell === 'string' ? readCell(cell, role, this.#form)?.value : checkNumber(cell, role)
     if (value !== undefined) return value
+    if (this.#settings.protectedUnit) return BAD_READING
     const { what, remedies } =
       role.classes && !Number.isNaN(cell)
         ? diagnoseUnknownClass(role.classes)
@@ -200,8 +201,7 @@ export class LongCells {
   /** Tags are matched like column names. */
   #matchTags(): { indices: Int32Array; notes: Note[] } {
     const names = listTags(this.#settings)
-    const written = renameColumns([...this.#tags.keys()], this.#settings.rename)
-    const { positions } = matchColumns(names, written)
+    const { written, positions } = this.#locateTags(names)
     const byText = new Map<string | undefined, number>()
     const notes: Note[] = []
     for (const [index, name] of names.entries()) {
@@ -217,6 +217,22 @@ export class LongCells {
         `a tag that differs from ${quote(name)} only in case, spaces, - or _ is not used; if it is the same, add it to the data set's rename`,
       )
     return { indices: Int32Array.from(written, (text) => byText.get(text) ?? UNUSED), notes }
+  }
+
+  /** One group's spelling could displace that of the others, so under a protected unit only exact names match. */
+  #locateTags(names: readonly string[]): {
+    written: readonly string[]
+    positions: ReadonlyMap<string, number>
+  } {
+    const { rename = {}, protectedUnit } = this.#settings
+    const tags = [...this.#tags.keys()]
+    if (!protectedUnit) {
+      const written = renameColumns(tags, rename)
+      return { written, positions: matchColumns(names, written).positions }
+    }
+    const renamed = new Map(Object.entries(rename))
+    const written = tags.map((tag) => renamed.get(tag) ?? tag)
+    return { written, positions: new Map(written.map((tag, place) => [tag, place])) }
   }
 
   #checkPrecision(table: Rows, codes: Float64Array): string[] {
@@ -241,6 +257,7 @@ export class LongCells {
     if (!ambiguous) return []
     const what = `column ${quote(this.#value.name)} ${ambiguous.what}`
     const remedy = "name the decimal mark in the data set's csv.decimal"
+    if (this.#settings.protectedUnit) return [`${what}, and is read as 1.234; ${remedy}`]
     if (this.#marks.hasCommas || hasSemicolons) throw new UnreadableError(`${what}; ${remedy}`)
     return detected?.[0]?.format === 'CSV' ? [`${what}, and is read with a decimal point; ${remedy}`] : []
   }

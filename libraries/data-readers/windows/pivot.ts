@@ -26,7 +26,7 @@ const GROUP = 'name the device id column in groupBy'
 /** `long` must have no unused tags. Its `labels` are set only if the labels are separate columns. */
 export function pivot(long: Rows, settings: PivotSettings): Rows {
   const { featureColumns = [], labelColumns, maximumBytes } = settings
-  checkTags(long, settings)
+  const noted = withReport(long, { notes: checkTags(long, settings) })
   const placement = planPlacement(long, getStepSeconds(settings))
   const rows = placement.times.length
   const width = featureColumns.length + labelColumns.length
@@ -37,7 +37,7 @@ export function pivot(long: Rows, settings: PivotSettings): Rows {
   )
   const columns = new ReadingColumns(featureColumns, labelColumns, settings)
   const wide = combineRows(
-    { ...long, featureColumns },
+    { ...noted, featureColumns },
     { placement, columns, readings: listReadings(long, settings) },
     settings,
   )
@@ -45,7 +45,8 @@ export function pivot(long: Rows, settings: PivotSettings): Rows {
   if (combinesRows(settings)) return withReport(wide, { notes: checkAlignment(wide, settings) })
   const { replaced, conflicts } = countReplaced(long, placement, width)
   const conflict = `${conflicts} of its ${long.rows} values conflict with another row that has the same time and tag`
-  if (conflicts > Math.ceil(long.rows * TOLERATED_SHARE)) throw new UnreadableError(`${conflict}; ${GROUP}`)
+  if (conflicts > Math.ceil(long.rows * TOLERATED_SHARE) && !settings.protectedUnit)
+    throw new UnreadableError(`${conflict}; ${GROUP}`)
   const notes = [
     ...(conflicts > 0 ? [`${conflict}, and the last one is used`] : []),
     ...noteOtherLabels(long, placement),
@@ -54,16 +55,17 @@ export function pivot(long: Rows, settings: PivotSettings): Rows {
   return withReport(wide, { skipped: { duplicateTime: replaced }, notes })
 }
 
-function checkTags(long: Rows, settings: PivotSettings): void {
+function checkTags(long: Rows, settings: PivotSettings): string[] {
   const found = new Set<number>()
   for (let row = 0; row < long.rows; row++) found.add(getTag(long, row))
   // A device may lack a sensor whose values the model imputes.
   const optional = new Set(found.size > 0 ? settings.optionalColumns : [])
   const tags = listTags(long.labels.length > 0 ? { ...settings, labelColumns: [] } : settings)
   const absent = tags.filter((name, index) => !found.has(index) && !optional.has(name))
-  if (absent.length === 0) return
+  if (absent.length === 0) return []
   const names = formatList(absent.map(quote), MAX_NAMES)
   const message = `column ${quote(settings.longForm.tagColumn)} has no tag ${names}; use the data set's rename to map tags to the expected names`
+  if (settings.protectedUnit) return [message]
   throw new MismatchError(message)
 }
 
@@ -126,7 +128,7 @@ function countReplaced(
 /** Throws if no row has all required tags, and returns a note if many rows are incomplete. */
 function checkAlignment(
   { rows, features, labels, featureColumns }: Rows,
-  { optionalColumns, ahead }: PivotSettings,
+  { optionalColumns, ahead, protectedUnit }: PivotSettings,
 ): string[] {
   const optional = new Set(optionalColumns)
   const isOptional = featureColumns.map((name) => optional.has(name))
@@ -140,7 +142,7 @@ function checkAlignment(
     if (present > 0 && lacking === 0 && (ahead !== undefined || !Number.isNaN(labels[row * labelWidth])))
       usable += 1
   }
-  if (usable === 0)
+  if (usable === 0 && !protectedUnit)
     throw new MismatchError(
       `none of its ${rows} times has a value of every tag that the model needs; ${ALIGN}`,
     )

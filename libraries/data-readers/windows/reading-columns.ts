@@ -20,6 +20,8 @@ export interface ReadingColumn extends ColumnRules {
   readonly aggregate: AggregateKind
   /** Whether a row without this value gives no sample. */
   readonly isRequired: boolean
+  /** Readers store an unknown category like any other bad reading. */
+  readonly badEvent: Event
   /** Names the column in notes. */
   readonly title: string
   readonly counts: Record<Event, number>
@@ -27,6 +29,7 @@ export interface ReadingColumn extends ColumnRules {
 
 const EVENTS = {
   bad: 'readings that are missing or infinite',
+  unknown: 'values that are missing or not among the categories or classes',
   outOfRange: 'readings outside validRange',
   held: 'values that are held from an earlier reading',
   repeated: 'readings with the time of the previous one, as from overlapping files or a missing groupBy',
@@ -61,7 +64,12 @@ export class ReadingColumns {
       this.#unused.delete(rules.name)
       checkConversion(rules, hasClasses, settings)
       const { aggregate, ...others } = hasClasses ? fitToClasses(rules, settings) : rules
-      return { ...others, aggregate: aggregate ?? (isState || !settings.stepSeconds ? 'Last' : 'Mean') }
+      const badEvent: Event = hasClasses && rules.whenUnknown === 'Missing' ? 'unknown' : 'bad'
+      return {
+        ...others,
+        badEvent,
+        aggregate: aggregate ?? (isState || !settings.stepSeconds ? 'Last' : 'Mean'),
+      }
     }
     const columns = [
       ...inputs.map((name) => ({
@@ -84,7 +92,7 @@ export class ReadingColumns {
       // A column can be both an input and a label, and held values are kept by name.
       name: String(index),
       ...(this.#isStatistics && column.aggregate !== 'Count' && { carryForwardSeconds: undefined }),
-      counts: { bad: 0, outOfRange: 0, held: 0, repeated: 0 },
+      counts: { bad: 0, unknown: 0, outOfRange: 0, held: 0, repeated: 0 },
     }))
   }
 
@@ -98,15 +106,15 @@ export class ReadingColumns {
     const column = this.all[index] as ReadingColumn
     const { counts, scale = 1, offset } = column
     const converted = Math.fround(offset === undefined ? value * scale : value * scale + offset)
-    if (value === BAD_READING || Math.abs(converted) === Infinity) counts.bad += 1
+    if (value === BAD_READING || Math.abs(converted) === Infinity) counts[column.badEvent] += 1
     else if (isOutOfRange(value, column)) counts.outOfRange += 1
     else return converted
     return NaN
   }
 
   listNotes(): string[] {
-    const { columns } = this.#settings
-    if (!columns && !combinesRows(this.#settings)) return []
+    const { columns, protectedUnit } = this.#settings
+    if (!columns && !protectedUnit && !combinesRows(this.#settings)) return []
     const notes = Object.entries(EVENTS).flatMap(([event, text]) => {
       const sums = new Map<string, number>()
       for (const { title, counts } of this.all)

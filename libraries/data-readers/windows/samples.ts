@@ -265,7 +265,7 @@ function gatherLabels(
   if (!delayedLabels) {
     const describe = (size: string): string =>
       `its ${cut.begins.length} labels of ${steps} steps need ${size}; set or raise window.everySeconds in the EdgeModel's inputs`
-    if (steps > 1)
+    if (steps > 1 && table.rows > 0)
       checkSize((cut.begins.length * steps * table.labels.length) / table.rows, maximumBytes, describe)
     return { labels: selectRows(table.labels, table.rows, listLabelRows(cut, steps)) }
   }

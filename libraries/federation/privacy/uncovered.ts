@@ -1,5 +1,6 @@
 // Input in which one row decides about others. Release 0.3.0 accepted it under a Rows guarantee, so it is read as it was
-// then, with one of these warnings. They are fixed texts, because they leave the node in the pod's log.
+// then, with one of these warnings. They are fixed texts, because they leave the node in the pod's log. With a sampling
+// rate, a node fails with these texts if it cannot read such input row by row.
 const START = 'the Rows guarantee does not cover'
 
 export const UNCOVERED = {
@@ -15,6 +16,8 @@ export const UNCOVERED = {
   clockChange: `${START} long form with local times in a clock change, because other lines decide which sample a line belongs to; write times with their UTC offset`,
   groupSpelling: `${START} long form that spells a group's id differently, because one sample can decide whether the groups are merged; use one spelling for each group`,
   sharedMask: `${START} a mask that fits images in several directories, because one image makes the node skip the other; give each image its own mask`,
+  fileOrder: `${START} files that order their columns differently, because the first file decides the order of the features; name the columns in the EdgeModel's inputs`,
+  sharedName: `${START} a label table with a name that fits several files, or with a file in several groups, because one unit then makes the node skip another; list each file once, with its path`,
 } as const
 
 /** Lines before the header and right after it are skipped whatever the rows are. */

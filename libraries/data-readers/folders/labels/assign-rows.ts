@@ -1,12 +1,14 @@
 // Gives each file its row of a label table. Rows without a file and files without a usable row are counted. A file
 // whose rows disagree is skipped.
-import { prefixNote, toDetailed } from '#data-readers/table/notes.ts'
+import { noteGap, prefixNote, toDetailed } from '#data-readers/table/notes.ts'
 import { type SkipReason, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { FeatureTable } from '../../named-inputs.ts'
+import { toArrayNames } from '../../table/arrays.ts'
 import { IGNORED_CLASS } from '../../table/classes.ts'
+import type { ProtectedUnit } from '../../table/row-keys.ts'
 import type { Rows } from '../../table/table.ts'
-import { checkWeights } from '../../table/weights.ts'
+import { checkWeights, isUsableWeight } from '../../table/weights.ts'
 import { listIndices, pickRows } from '../../windows/select.ts'
 import { selectColumns } from '../encoded-files.ts'
 import type { Folder, LabeledFiles } from './labeled-files.ts'
@@ -24,15 +26,19 @@ export interface LabelTable extends Rows {
   /** For each row: its group, or NaN. */
   readonly groupIds?: Float64Array
   /** The columns that the model takes. */
-  readonly columns?: FeatureTable
+  readonly columns?: FeatureTable & Pick<Rows, 'arrays'>
 }
 
 export function labelByRows(folder: Folder, table: LabelTable): LabeledFiles {
   const { files, configuration, log } = folder
   Object.assign(log.skipped, sumSkipped([log.skipped, table.skipped]))
   const rows = assignRows(folder, table)
+  if (configuration.protectedUnit && sharesFiles(table, configuration.protectedUnit))
+    log.notes.unshift(noteGap('sharedName'))
+  const lacksInput = createInputTest(folder, table)
   const labeled = listIndices(files.count, (index) => {
-    const reason = findSkipReason(folder, table, rows[index] as number)
+    const row = rows[index] as number
+    const reason = findSkipReason(folder, table, row) ?? (lacksInput(row) ? 'missingValue' : undefined)
     if (reason) log.addUnlabeled(files.getName(index), reason)
     return !reason
   })
@@ -50,14 +56,36 @@ export function labelByRows(folder: Folder, table: LabelTable): LabeledFiles {
   }
 }
 
+/** Whether one unit's row or file makes the node skip that of another. */
+function sharesFiles({ matches, groupIds }: LabelTable, { groupBy }: ProtectedUnit): boolean {
+  const owners = new Map<number, number | undefined>()
+  return matches.some((file, row) => {
+    if (file < 0 || !groupBy) return file === SEVERAL_FILES
+    if (Number.isNaN(groupIds?.[row])) return false
+    if (!owners.has(file)) owners.set(file, groupIds?.[row])
+    return owners.get(file) !== groupIds?.[row]
+  })
+}
+
+/** Only a read for a protected unit leaves NaN in a required column. */
+function createInputTest({ configuration }: Folder, { columns }: LabelTable): (row: number) => boolean {
+  if (!columns || !configuration.protectedUnit) return () => false
+  const optional = new Set(configuration.optionalColumns)
+  const isRequired = toArrayNames(columns.featureColumns, columns.arrays).map((name) => !optional.has(name))
+  return (row) => getRow(columns, row).some((value, column) => Number.isNaN(value) && isRequired[column])
+}
+
 function dropWeightless(
   { files, log, configuration }: Folder,
   labeled: Uint32Array,
   getWeight: (file: number) => number,
 ): Uint32Array {
-  checkWeights(Float32Array.from(labeled, getWeight), configuration.weightColumn)
-  for (const file of labeled) if (getWeight(file) === 0) log.add(files.getName(file), 'zeroWeight')
-  return labeled.filter((file) => getWeight(file) > 0)
+  if (!configuration.protectedUnit)
+    checkWeights(Float32Array.from(labeled, getWeight), configuration.weightColumn)
+  const isUsable = (file: number): boolean => isUsableWeight(getWeight(file))
+  for (const file of labeled)
+    if (!isUsable(file)) log.add(files.getName(file), getWeight(file) === 0 ? 'zeroWeight' : 'missingValue')
+  return labeled.filter(isUsable)
 }
 
 /** Returns each file's row, NO_ROW or CONFLICT. A row with labels replaces one that lacks some. */

@@ -30,7 +30,7 @@ export function labelByDirectory(folder: Folder): LabeledFiles {
     return label !== undefined
   })
   const hint = indices.length < files.count ? suggestLevel(folder, parse, indices.length) : undefined
-  if (indices.length === 0) throw noClassesError(folder, level, hint)
+  if (indices.length === 0 && !configuration.protectedUnit) throw noClassesError(folder, level, hint)
   log.notes.push(...noteCount(undeclared.size, 'directories skipped because they are not classes', hint))
   return { indices, labelColumns: ['directory'], labels: pickRows(labels, files.count, indices) }
 }

@@ -50,7 +50,7 @@ export async function labelByLabelStudio(folder: Folder): Promise<LabeledFiles> 
     toRows: toAnnotations,
     matcher: { match, matchBaseName: (url) => match(url, true) },
   })
-  if (labeled.indices.length === 0)
+  if (labeled.indices.length === 0 && !configuration.protectedUnit)
     throw new MismatchError(`${title} gives no file a class of the EdgeModel; ${REGIONS}`)
   return labeled
 }

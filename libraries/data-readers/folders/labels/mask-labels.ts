@@ -42,7 +42,7 @@ export async function labelByMasks(folder: Folder): Promise<LabeledFiles> {
       partners[index] === -1 && isNamedAsMask(removeMediaExtension(files.getName(index)), configuration),
   )
   log.notes.push(...noteCount(misnamed.length, 'masks that are not named .png', 'convert them to PNG'))
-  if (indices.length === 0) {
+  if (indices.length === 0 && !configuration.protectedUnit) {
     const example = `${directory ?? 'images'}/a${suffix}.png`
     throw new MismatchError(
       `it has ${formatCount(files.count, 'file')} and ${formatCount(masks.count, 'mask')}, but no pair; the mask of images/a.jpg must be ${example}: check labels.directory and labels.suffix`,

@@ -11,6 +11,7 @@ import { quote } from '../../table/diagnosis.ts'
 import { MismatchError, UnreadableError } from '../../table/errors.ts'
 import { KeyColumn } from '../../table/key-column.ts'
 import { noteCutLists, withReport } from '../../table/report.ts'
+import { lacksGroup, type ProtectedUnit } from '../../table/row-keys.ts'
 import type { Rows } from '../../table/table.ts'
 import { takeWeights, withWeightColumn } from '../../table/weights.ts'
 import { hashGroupIds } from '../../windows/group-spelling.ts'
@@ -85,7 +86,8 @@ async function readLabelTable(folder: Source, matcher: LabelFile['matcher']): Pr
   const { files, log, configuration } = folder
   const columns = await findColumns(folder)
   const table = await readMatches(folder, columns, (cell) => matcher.match(cell))
-  if (table.matches.some((match) => match >= 0)) return table
+  // One row could decide how all others are matched.
+  if (configuration.protectedUnit || table.matches.some((match) => match >= 0)) return table
   const byName = await readMatches(folder, columns, (cell) => matcher.matchBaseName(cell))
   if (byName.matches.some((match) => match >= 0)) {
     log.notes.push('no path in the label table exists, so its rows are matched by file name alone')
@@ -109,6 +111,7 @@ export async function readLabels(
   const categories = labelClasses && [...labelClasses, ...ignoredLabels.map(String)]
   const names = withWeightColumn(labels, weightColumn)
   const rows = await read({
+    ...getUnitSettings(configuration),
     featureColumns: names,
     optionalColumns: names,
     extraKeys,
@@ -118,13 +121,27 @@ export async function readLabels(
   return takeWeights(rows, 'features', weightColumn)
 }
 
+/** All reads of a table must have the same rows, so a bad cell becomes NaN. Its file is skipped later. */
+function getUnitSettings({ protectedUnit, featureColumns }: Folder['configuration']): Partial<TableSettings> {
+  if (!protectedUnit) return {}
+  return { protectedUnit, independentRows: true, keepsInvalidCells: true, optionalColumns: featureColumns }
+}
+
 export async function readInputs(
   { read, configuration }: Source,
   extraKeys?: KeyColumn[],
 ): Promise<Rows & FeatureTable> {
   const { path, featureColumns, optionalColumns, featureCategories, independentRows, padding } = configuration
   const rows = noteCutLists(
-    await read({ featureColumns, optionalColumns, featureCategories, independentRows, padding, extraKeys }),
+    await read({
+      featureColumns,
+      optionalColumns,
+      featureCategories,
+      independentRows,
+      padding,
+      extraKeys,
+      ...getUnitSettings(configuration),
+    }),
   )
   return { ...rows, path, ...measureFeatures(rows, configuration) }
 }
@@ -136,7 +153,8 @@ async function readMatches(
 ): Promise<LabelTable> {
   const createKey = (): KeyColumn => createKeyColumn(file, (cell) => (cell === '' ? NO_NAME : match(cell)))
   const key = createKey()
-  const groupKeys = folder.configuration.groupBy?.map((name) => createKeyColumn(name, toGroupId)) ?? []
+  const { groupBy = [], protectedUnit } = folder.configuration
+  const groupKeys = groupBy.map((name) => createKeyColumn(name, (cell) => toGroupId(cell, protectedUnit)))
   const read = await readLabels(folder, labels, [key, ...groupKeys])
   const rows = { ...read, ...(groupKeys.length > 0 && { groupIds: combineIds(groupKeys, read.rows) }) }
   const hasLabel = (row: number): boolean => !getRow(rows, row).every(Number.isNaN)
@@ -175,7 +193,8 @@ async function readInputColumns(
 }
 
 /** An empty cell skips its file instead of its row, so that all reads of the table have the same rows. */
-const toGroupId = (cell: string): number => (cell === '' ? NaN : (hashGroupIds([[cell]])[0] as number))
+const toGroupId = (cell: string, unit: ProtectedUnit | undefined): number =>
+  lacksGroup(cell, unit) ? NaN : (hashGroupIds([[cell]])[0] as number)
 
 function combineIds(keys: readonly KeyColumn[], rows: number): Float64Array {
   const columns = keys.map((key) => key.values(rows))

@@ -17,6 +17,8 @@ export class Filler {
   }
 }
 
+/** It is no single value, so its row is skipped. */
+const UNFIT: readonly never[] = []
 const MASKED = new Filler(0)
 const UNMASKED = new Filler(1)
 
@@ -90,6 +92,7 @@ export class PaddedLists<Own extends Field> {
     // A column that is both a feature and a label is read twice.
     let checked = 0
     const elements = listElements(path, padding.size, path, (index) => (cell, place) => {
+      if (this.#settings.protectedUnit && !fitsPadding(cell, padding)) return UNFIT
       if (index === 0 && place !== checked) this.#check(cell, name, padding, (checked = place))
       if (!Array.isArray(cell)) return undefined
       return index < cell.length ? (cell[index] as unknown) : filler
@@ -116,6 +119,11 @@ export class PaddedLists<Own extends Field> {
         `has ${cell.length} values, but its padding.size is ${size}; shorten the list, or create an EdgeModel with a larger size or with padding.tooLong: Cut`,
       )
   }
+}
+
+function fitsPadding(cell: unknown, { size, cut }: ListPadding): boolean {
+  if (!Array.isArray(cell)) return cell === null || cell === undefined
+  return !isContainer(cell[0]) && (cut === true || cell.length <= size)
 }
 
 type CreateReader = (index: number) => NonNullable<PaddedField['padded']>['read']

@@ -2,7 +2,8 @@
 // the same decision, or one line could change the values of all others.
 import { type Gap, type Note, noteGap } from '#data-readers/table/notes.ts'
 
-import { renameColumns, toLooseName } from '../../table/match-columns.ts'
+import { locateNames } from '../../table/arrays.ts'
+import { listNamedColumns, renameColumns, toLooseName } from '../../table/match-columns.ts'
 import type { TableSettings } from '../../table/settings.ts'
 import type { TypedRows } from '../common/typed-rows.ts'
 import { JsonFields } from './json-fields.ts'
@@ -29,6 +30,26 @@ export function checkFields(
     if (order.some((column, place) => column < (order[place - 1] ?? -1))) gaps.add('fieldOrder')
   }
   return [...gaps].map(noteGap)
+}
+
+/** Under a protected unit, a named field exists even if no line has it, because one line could be the only one that does. */
+export function withAbsentFields({ fields }: Fields, settings: TableSettings): Fields['fields'] {
+  const { protectedUnit, featureColumns, extraKeys, rename = {} } = settings
+  // A read with extra keys may be probing for a column.
+  if (!protectedUnit || !featureColumns || extraKeys) return fields
+  const names = renameColumns(
+    fields.map(({ name }) => name),
+    rename,
+  )
+  const sources = new Map(Object.entries(rename).map(([from, to]) => [to, from]))
+  const masks = new Set(Object.values(settings.padding ?? {}).map(({ mask }) => mask))
+  const absent = locateNames(listNamedColumns(settings), names, rename).missing.filter(
+    (name) => !masks.has(name),
+  )
+  return [
+    ...fields,
+    ...absent.map((name) => sources.get(name) ?? name).map((name) => ({ name, path: name.split('.') })),
+  ]
 }
 
 function describeFields({ fields }: Fields, rename: TableSettings['rename']) {

@@ -12,7 +12,7 @@ import { NoRowsError, UnreadableError } from '../../table/errors.ts'
 import { NAME_COLUMNS, type Diagnosis } from '../../table/diagnosis.ts'
 import { type Field, isContainer, getAtPath, getCellAtPath } from '../common/nested-fields.ts'
 import { type PaddedField, PaddedLists } from '../common/padded-lists.ts'
-import { checkFields } from './consistent-fields.ts'
+import { checkFields, withAbsentFields } from './consistent-fields.ts'
 import { JsonFields } from './json-fields.ts'
 import { TypedRows } from '../common/typed-rows.ts'
 
@@ -188,7 +188,7 @@ export class JsonLinesReader {
       this.#firstLines.map(({ object }) => object),
       this.#settings,
     )
-    const columns = new PaddedLists(known.fields, this.#settings, this.#unit)
+    const columns = new PaddedLists(withAbsentFields(known, this.#settings), this.#settings, this.#unit)
     for (const path of columns.paths) known.allowAnyLength(path)
     const names = columns.fields.map(({ name }) => name)
     const rows = new TypedRows(names, this.#settings, { ...this.#limits, unit: this.#unit })
@@ -205,7 +205,7 @@ export class JsonLinesReader {
     const message =
       "it has no JSON objects; write an array of them or one per line, as jq -c '.data[]' does for a field data"
     const isCutObject = this.#lineCount === 1 && Buffer.concat(this.#rest).toString().trim().startsWith('{')
-    return isCutObject || this.#unit === 'row'
+    return isCutObject || this.#unit === 'row' || this.#settings.protectedUnit
       ? new NoRowsError(message, this.#skipped)
       : new UnreadableError(message)
   }
