@@ -9,7 +9,14 @@ const time = { column: 'day', format: 'Auto', timeZone: 'UTC' } as const
 
 it.each([
   { spec: Nodes, dataset: { groupBy }, want: 'set evaluation.split to Groups' },
-  { spec: Rows, dataset: { groupBy }, want: 'keep one row per group' },
+  { spec: Rows, dataset: { groupBy }, want: 'privacy.guarantee.rows.groupBy and samplingRate' },
+  {
+    spec: {
+      ...Rows,
+      privacy: { guarantee: { ...Rows.privacy.guarantee, rows: { samplingRate: 0.2, groupBy } } },
+    },
+    dataset: { groupBy },
+  },
   { spec: { ...Nodes, evaluation: { split: 'Random' } }, dataset: { groupBy, time }, want: 'to Groups' },
   { spec: { ...Nodes, evaluation: { split: 'Groups' } }, dataset: { groupBy } },
   { spec: Nodes, dataset: { groupBy, time } },
