@@ -204,7 +204,7 @@ const rules = [
     'The kinds import only schema libraries, pure helpers, the types of the protocol, the privacy accountant and the option tables, which are kept with their implementations.',
     sourcesUnder('crds'),
     {
-      pathNot: `^crds/|^libraries/federation/wire/generated/|${PURE_HELPERS}|${OPTION_TABLES}|^libraries/federation/privacy/(accountant|mechanism)\\.ts$|node_modules/(zod|yaml|@marcbachmann/cel-js)/|^node:|^(fs|url|path)$`,
+      pathNot: `^crds/|^libraries/federation/wire/generated/|${PURE_HELPERS}|${OPTION_TABLES}|^libraries/federation/privacy/(accountant|mechanism|unit)\\.ts$|node_modules/(zod|yaml|@marcbachmann/cel-js)/|^node:|^(fs|url|path)$`,
       dependencyTypesNot: ['core'],
     },
   ),

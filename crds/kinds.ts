@@ -209,11 +209,12 @@ export const KINDS: Kind[] = [
     description: 'Limits the privacy loss of a data set over all campaigns, past and present.',
     rules: accountRules,
     spec: PrivacyBudgetSpec,
+    immutable: { groupBy: '' },
     account: Account,
     status: PrivacyBudgetStatus,
     columns: [
       column('Dataset', '.spec.dataset', 'Name of the data set.'),
-      column('Protects', '.spec.protects', 'Nodes or Rows.'),
+      column('Protects', '.spec.protects', 'Nodes, Rows or Groups.'),
       column('Epsilon', '.status.epsilon', 'Privacy loss of all reserved and spent rounds.'),
       { ...column('Limit', '.spec.epsilon', 'Limit of the privacy loss.'), type: 'number' },
       { ...column('Delta', '.spec.delta', 'Probability that the bound fails.'), type: 'number' },
@@ -221,6 +222,7 @@ export const KINDS: Kind[] = [
       age,
       column('Spent', '.status.spentEpsilon', 'Privacy loss of the spent rounds alone.', 1),
       column('Reason', '.status.conditions[?(@.type=="Ready")].reason', 'Reason of the Ready condition.', 1),
+      column('Group-By', '.spec.groupBy', 'Columns that identify a protected group.', 1),
     ],
   },
   {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Account, Entry } from '#crds/privacy-budget/privacy-budget.ts'
-import { mergeAccounts } from './accounts.ts'
+import { canContinue, mergeAccounts } from './accounts.ts'
 
 const CREATED_AT = '2027-01-01T00:00:00Z'
 const entry = (uid: string, spent: number, reserved = 10): Entry => ({
@@ -49,4 +49,18 @@ it.each<[string, Account | undefined, Entry[], number]>([
   expect(merged).toEqual({ entries, folded: fold(folded) })
   const written = { ...account(live?.budgetUid ?? 'new', (live?.revision ?? 0) + 1, []), ...merged }
   expect(mergeAccounts(written, SAVED, getCost)).toEqual(merged)
+})
+
+const by = (...groupBy: string[]) => ({ protects: 'Groups', groupBy })
+
+it.each([
+  [by('a', 'b'), by('b', 'a'), false, true],
+  [by('a'), { protects: 'Groups' }, true, true],
+  [by('a'), by('a', 'b'), false, false],
+  [by('a'), { protects: 'Rows' }, false, false],
+  [{ protects: 'Rows' }, by('a'), false, false],
+  [{ protects: 'Rows' }, { protects: 'Nodes' }, false, true],
+  [{ protects: 'Rows' }, { protects: 'Nodes' }, true, false],
+])('continues in a budget for %j an account for %j (folded: %s): %s', (live, saved, isFolded, want) => {
+  expect(canContinue(live, saved, (isFolded ? { folded: {} } : {}) as Account)).toBe(want)
 })

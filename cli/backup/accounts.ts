@@ -2,8 +2,18 @@
 // them: if it cannot tell whether both count the same rounds, it counts them twice.
 import type { Account, Entry } from '#crds/privacy-budget/privacy-budget.ts'
 import type { Curve } from '#federation/privacy/accountant.ts'
+import { isSameUnit, type PrivacyUnit } from '#federation/privacy/unit.ts'
 import { sumBy } from '#util/sum.ts'
 import type { Ledger } from '#operator/privacy-budget/types.ts'
+
+/**
+ * Whether a saved account keeps its meaning in the live budget. Entries tell Nodes from Rows, but a folded curve does
+ * not, and neither names a group. If a rollback dropped the columns from one side, they are taken to be the same.
+ */
+export function canContinue(live: PrivacyUnit, saved: PrivacyUnit, { folded }: Account): boolean {
+  if (live.protects === saved.protects) return !live.groupBy || !saved.groupBy || isSameUnit(live, saved)
+  return !folded && ![live.protects, saved.protects].includes('Groups')
+}
 
 /** @param getCost what an entry adds to the folded curve */
 export function mergeAccounts(

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { COPY_OF_LABEL, RESTORED_FROM_ANNOTATION } from '#crds/common/names.ts'
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import { entryCurve } from '#crds/privacy-budget/account.ts'
+import { describeUnit } from '#federation/privacy/unit.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ApiError, isConflict } from '#operator/kube/errors.ts'
 import { configMaps, namespaces } from '#operator/kube/resources.ts'
@@ -14,7 +15,7 @@ import * as kinds from '#operator/runtime/custom-resources.ts'
 import { hasEnded } from '#operator/runtime/views.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { retryIf } from '#util/retry.ts'
-import { mergeAccounts } from './accounts.ts'
+import { canContinue, mergeAccounts } from './accounts.ts'
 
 const { privacyBudgets, edgeModels, federatedRounds } = kinds
 const OTHER_KINDS = [kinds.sites, privacyBudgets, kinds.deviceProfiles, edgeModels, kinds.campaignRecords]
@@ -179,6 +180,10 @@ export async function raiseAccounts(client: KubeClient, saved: readonly KubeObje
       if (live.spec.dataset !== budget.spec.dataset)
         throw new Error(
           `${describeObject(live)} limits the data set ${live.spec.dataset}, but ${budget.spec.dataset} in the backup; give it another name, and repeat the restore`,
+        )
+      if (!canContinue(live.spec, budget.spec, budget.account))
+        throw new Error(
+          `${describeObject(live)} protects ${describeUnit(live.spec)}, but ${describeUnit(budget.spec)} in the backup; give it another name, and repeat the restore`,
         )
       // The ledger has what a rollback dropped from an account.
       const present = toBudget(live, [])

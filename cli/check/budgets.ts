@@ -1,9 +1,16 @@
 // Warns about campaigns that a checked PrivacyBudget would stop, even with an empty account.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getRounds } from '#crds/federated-round/spec-access.ts'
-import { entryCurve, formatEpsilon, isAdmitted } from '#crds/privacy-budget/account.ts'
+import {
+  describeAdmitted,
+  entryCurve,
+  findUnitConflict,
+  formatEpsilon,
+  isAdmitted,
+} from '#crds/privacy-budget/account.ts'
 import type { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import { epsilonOf } from '#federation/privacy/accountant.ts'
+import { getUnit } from '#federation/privacy/unit.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { getGuaranteeMechanism } from '#operator/privacy-budget/mechanism.ts'
 
@@ -11,21 +18,23 @@ export function listBudgetConflicts(
   { metadata: { namespace = 'default' }, spec }: Manifest<FederatedRoundSpec>,
   budgets: readonly Manifest<PrivacyBudgetSpec>[],
 ): string[] {
-  return budgets
+  const applying = budgets
     .filter(
       (each) => (each.metadata.namespace ?? 'default') === namespace && each.spec.dataset === spec.dataset,
     )
-    .flatMap((each) => {
-      const conflict = findConflict(spec, each.spec)
-      return conflict === undefined ? [] : `PrivacyBudget ${each.metadata.name} ${conflict}`
-    })
+    .map((each) => ({ name: each.metadata.name, spec: each.spec }))
+  const units = findUnitConflict(applying)
+  if (units !== undefined) return [`PrivacyBudget ${units}`]
+  return applying.flatMap((each) => {
+    const conflict = findConflict(spec, each.spec)
+    return conflict === undefined ? [] : `PrivacyBudget ${each.name} ${conflict}`
+  })
 }
 
 function findConflict(spec: FederatedRoundSpec, budget: PrivacyBudgetSpec): string | undefined {
   const { protects, epsilon: limit, delta } = budget
-  const type = spec.privacy?.guarantee?.type
-  if (type === undefined || !isAdmitted(type, protects))
-    return `admits only training with privacy.guarantee.type ${protects === 'Rows' ? 'Rows or Nodes' : 'Nodes'}`
+  const unit = spec.privacy?.guarantee && getUnit(spec.privacy.guarantee)
+  if (!unit || !isAdmitted(unit, budget)) return `admits only training with ${describeAdmitted(budget, unit)}`
   const mechanism = getGuaranteeMechanism(spec)
   if (!mechanism) return undefined
   const epsilon = epsilonOf(entryCurve({ mechanism }, getRounds(spec), protects), delta)

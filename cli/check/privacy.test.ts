@@ -38,6 +38,7 @@ it.each([
     { epsilon: 0.01 },
     'PrivacyBudget limit allows epsilon 0.01, and the rounds cost',
   ],
+  ['another unit', PROTECTIONS.Rows, { protects: 'Groups', groupBy: ['id'] }, 'rows.groupBy ["id"]'],
   ['a cost that fits', PROTECTIONS.Rows, {}, undefined],
   ['another data set', {}, { dataset: 'other' }, undefined],
 ])('compares a campaign with a budget: %s', (_title, campaign, changes, want) => {

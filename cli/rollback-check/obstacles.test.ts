@@ -41,6 +41,12 @@ it.each([
   ['DeviceProfile', '0.4.0', ['spec.datasets[].where'], { spec: { datasets: [{}, { where: {} }] } }],
   ['PrivacyBudget', '0.3.0', [], { account: { formatVersion: 1 } }],
   ['PrivacyBudget', '0.3.0', ['account.formatVersion: 2'], { account: { formatVersion: 2 } }],
+  [
+    'PrivacyBudget',
+    '0.4.0',
+    ['spec.protects: Groups', 'spec.groupBy'],
+    { spec: { protects: 'Groups', groupBy: ['id'] } },
+  ],
   ['Site', '0.3.0', ['the whole kind'], {}],
 ])('finds in a %s that %s does not understand %j', (kind, release, fields, object) => {
   expect(list(kind, object, release).map(({ field }) => field)).toEqual(fields)

@@ -20,6 +20,8 @@ export interface Obstacle {
 const DELETE_CAMPAIGN = 'Delete the campaign, even if it has finished. Its published versions stay.'
 const KEEP_BUDGET =
   'Do not delete the budget. Its data set cannot be trained on until the next upgrade. The older CRD drops exchangesRows, so every Rows campaign is then charged as if it had a Tail split. To avoid that, save the account and put it back with a higher revision.'
+const KEEP_GROUPS =
+  'Do not delete the budget. Its data set cannot be trained on until the next upgrade. The older CRD drops groupBy, so apply the manifest again after that upgrade.'
 const KEEP_MANIFEST =
   'Recreate the EdgeModel without this. Or keep its manifest and apply it after the next upgrade; the older release cannot manage the model until then.'
 
@@ -161,7 +163,7 @@ function describeAddition({ path, value, optional, maxItems }: Addition): string
 function chooseRemedy(kind: string, addition: Addition): string {
   const { path, optional } = addition
   if (path === '') return KIND_REMEDIES[kind] ?? 'The older release ignores it.'
-  if (path.startsWith('account')) return KEEP_BUDGET
+  if (kind === 'PrivacyBudget') return path.endsWith('.exchangesRows') ? KEEP_BUDGET : KEEP_GROUPS
   const [, field = ''] = path.match(/\w+/g) ?? []
   if (field in (KINDS.find((each) => each.kind === kind)?.immutable ?? {}))
     return kind === 'EdgeModel' ? KEEP_MANIFEST : DELETE_CAMPAIGN

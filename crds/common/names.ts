@@ -25,6 +25,9 @@ export const REASON_ANNOTATION = `${GROUP}/reason`
 /** With the value "true", nodes use the split of a retraining. Copies that 0.4.0 created lack it and keep their split. */
 export const RETRAINS_ANNOTATION = `${GROUP}/retrains`
 
+/** On a FederatedRound: why the center runs it, for the owners of sites. */
+export const PURPOSE_ANNOTATION = `${GROUP}/purpose`
+
 /** On a Namespace, with the value "true": the chart's admission policies give host access only to Tributary's own pods. */
 export const SHARED_NODES_LABEL = `${GROUP}/shared-nodes`
 

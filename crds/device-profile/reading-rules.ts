@@ -66,6 +66,12 @@ const Column = z
       ),
     offset: z.number().optional().describe('Added after scaling. Default: 0.'),
     ...BAD_READING_FIELDS,
+    whenUnknown: z
+      .enum(['Refuse', 'Missing'])
+      .optional()
+      .describe(
+        "For a value that is not among the EdgeModel's categories or classes. Refuse: the node does not train. Missing: the value is missing, so NoCategory fills it or its sample is skipped. Default: Refuse.",
+      ),
     carryForwardSeconds: seconds(1, 31_536_000)
       .optional()
       .describe(

@@ -1,4 +1,5 @@
 // Words a version's guarantee for conditions, commands and the dashboard, whose pages must not load a schema.
+import { describeUnit } from '#federation/privacy/unit.ts'
 import type { PrivacyStatus } from './privacy.ts'
 
 /** Rounds up, so that a displayed guarantee is never stronger than the real one. */
@@ -8,15 +9,16 @@ function formatEpsilon(epsilon: number): string {
 
 export function describeGuarantee({
   dataset,
-  protects,
   epsilon,
   delta,
+  ...unit
 }: PrivacyStatus['guarantees'][number]): string {
-  return `${dataset}: ${protects}, epsilon ${formatEpsilon(epsilon)}, delta ${delta.toExponential()}`
+  return `${dataset}: ${describeUnit(unit)}, epsilon ${formatEpsilon(epsilon)}, delta ${delta.toExponential()}`
 }
 
 const CAUSES = new Map([
   ['Trained', 'was trained without a guarantee'],
+  ['OtherUnit', 'protects another unit than earlier training on its data set'],
   ['Imported', 'is an imported file that may derive from earlier versions'],
 ])
 

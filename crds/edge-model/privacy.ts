@@ -1,12 +1,16 @@
 // The guarantee of a version in an EdgeModel's status.
 import * as z from 'zod'
+import { ProtectedColumns } from '../common/protected-columns.ts'
 
 const Guarantee = z.object({
   dataset: z.string().max(253).describe('Name of the data set.'),
   protects: z
     .string()
     .max(32)
-    .describe('Nodes or Rows. It is Rows if campaigns of both types trained on the data set.'),
+    .describe(
+      'Nodes, Rows or Groups. Rounds under Nodes count for the rows or groups that other campaigns protected.',
+    ),
+  groupBy: ProtectedColumns,
   epsilon: z.number().min(0).describe('Privacy loss of all these rounds together.'),
   delta: z.number().min(0).describe('The smallest delta of those campaigns.'),
   rounds: z
@@ -22,7 +26,7 @@ const Ancestor = z.object({
     .string()
     .max(32)
     .describe(
-      'Trained: by a campaign without a guarantee. Imported: a file that may derive from earlier trained versions. Unknown: the hub has no record of its training.',
+      'Trained: by a campaign without a guarantee. Imported: a file that may derive from earlier trained versions. OtherUnit: for another unit than an ancestor on the same data set. Unknown: the hub has no record of its training.',
     ),
 })
 
@@ -31,7 +35,7 @@ export const PrivacyStatus = z
     guarantees: z
       .array(Guarantee)
       .max(32)
-      .describe('For each data set, composed over the version and its ancestors.'),
+      .describe('For each data set and unit, composed over the version and its ancestors.'),
     unprotected: z
       .array(Ancestor)
       .max(8)

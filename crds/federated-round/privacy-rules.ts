@@ -143,18 +143,19 @@ const ROWS: readonly Requirement[] = [
   ],
   [
     'evaluation.split',
-    "self.evaluation.split != 'Stratified'",
+    `${HAS_RATE} || self.evaluation.split != 'Stratified'`,
     "with Stratified, one row's label moves other rows between training and evaluation, which guarantee type Rows does not cover: use Random or Tail",
   ],
   [
     'evaluation.split',
-    "self.evaluation.split != 'Groups'",
+    `${HAS_RATE} || self.evaluation.split != 'Groups'`,
     'with Groups, one row can move a whole group between training and evaluation, which guarantee type Rows does not cover: use Random or Tail',
   ],
   [
     'evaluation.split',
-    `!${HAS_RATE} || self.evaluation.split != 'Tail'`,
-    'with Tail, the number of rows decides which are held out, which rows.samplingRate does not cover: use Random',
+    `!${HAS_RATE} || self.evaluation.split == 'Random'`,
+    'with this split, one row can decide whether others are held out, which rows.samplingRate does not cover: use Random; with rows.groupBy it keeps groups whole',
+    'self.evaluation.split',
   ],
   [
     'aggregation.maxSamples',

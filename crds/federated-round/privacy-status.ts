@@ -1,5 +1,7 @@
 // status.privacy of a FederatedRound, the effect of clipping on a round, and how noised values are shown.
 import * as z from 'zod'
+import { describeUnit } from '#federation/privacy/unit.ts'
+import { ProtectedColumns } from '../common/protected-columns.ts'
 import { formatWithError } from '../common/with-error.ts'
 
 const count = (description: string): z.ZodInt => z.int().min(0).describe(description)
@@ -12,7 +14,8 @@ export const MetricError = z
 
 export const GuaranteeStatus = z
   .object({
-    type: z.string().max(32).describe('Nodes or Rows.'),
+    type: z.string().max(32).describe('The protected unit: Nodes, Rows, or Groups with rows.groupBy.'),
+    groupBy: ProtectedColumns,
     spentEpsilon: z.number().min(0).describe('Epsilon of the rounds in spentRounds, rounded up.'),
     spentRounds: count('Rounds that have been merged (Nodes) or assigned to nodes (Rows).'),
     epsilon: z.number().describe('Epsilon after maxRounds rounds, from the spec.'),
@@ -71,6 +74,6 @@ export const formatMetricValue = (value: number, error: number | undefined): str
 
 /** Such as "guarantee Nodes: epsilon 3.1 of 8 spent (delta 0.000001, noise multiplier 3.1)". */
 export function describeGuarantee(guarantee: GuaranteeStatus): string {
-  const { type, spentEpsilon, epsilon, delta, noiseMultiplier } = guarantee
-  return `guarantee ${type}: epsilon ${spentEpsilon} of ${epsilon} spent (delta ${delta}, noise multiplier ${Number(noiseMultiplier.toPrecision(3))})`
+  const { type, groupBy, spentEpsilon, epsilon, delta, noiseMultiplier } = guarantee
+  return `guarantee ${describeUnit({ protects: type, groupBy })}: epsilon ${spentEpsilon} of ${epsilon} spent (delta ${delta}, noise multiplier ${Number(noiseMultiplier.toPrecision(3))})`
 }

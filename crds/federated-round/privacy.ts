@@ -18,7 +18,7 @@ const Rows = z
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .optional()
       .describe(
-        "Protects all rows of a group at a node, such as a patient, instead of one row. It must equal the data set's groupBy, and needs samplingRate.",
+        "Protects all rows of a group at a node, such as a patient, instead of one row. It must equal the data set's groupBy, and needs samplingRate. The released metric is then a mean over groups.",
       ),
     minRows: BOUNDS.minRows
       .optional()

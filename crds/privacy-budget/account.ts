@@ -5,13 +5,35 @@
 // advance. Like other accountants, this one converts at the best order of the sum.
 import { compose, epsilonOf, ORDERS, type Curve } from '#federation/privacy/accountant.ts'
 import { campaignCurve, type Mechanism } from '#federation/privacy/mechanism.ts'
+import { boundsUnit, describeUnit, isSameUnit, type PrivacyUnit } from '#federation/privacy/unit.ts'
 import type { Account, Entry, PrivacyBudgetSpec } from './privacy-budget.ts'
 
 type Protects = PrivacyBudgetSpec['protects']
 
-/** A guarantee for rows says nothing about a whole node. */
-export const isAdmitted = (type: Protects, protects: Protects): boolean =>
-  type === 'Nodes' || protects === 'Rows'
+/** A budget for groups admits no Nodes guarantee, although it can count one. */
+export const isAdmitted = (unit: PrivacyUnit, budget: PrivacyUnit): boolean =>
+  budget.protects === 'Groups' ? isSameUnit(unit, budget) : boundsUnit(unit, budget)
+
+/** Completes "a campaign with …", for the author of a campaign that the budget refuses. */
+export function describeAdmitted({ protects, groupBy }: PrivacyBudgetSpec, refused?: PrivacyUnit): string {
+  if (protects === 'Groups')
+    return `privacy.guarantee.type Rows, rows.samplingRate and rows.groupBy ${JSON.stringify(groupBy)}`
+  const types = `privacy.guarantee.type ${protects === 'Rows' ? 'Rows or Nodes' : 'Nodes'}`
+  if (!refused?.groupBy) return types
+  return `${types} and no rows.groupBy, or ask the data's owner for a budget with protects: Groups in its place`
+}
+
+/** Returns a problem if a budget for groups shares its campaigns with one for another unit. */
+export function findUnitConflict(
+  budgets: readonly { name: string; spec: PrivacyUnit }[],
+): string | undefined {
+  const grouped = budgets.find(({ spec }) => spec.protects === 'Groups')
+  const other = grouped && budgets.find(({ spec }) => !isSameUnit(spec, grouped.spec))
+  return (
+    other &&
+    `${grouped.name} protects ${describeUnit(grouped.spec)} and ${other.name} protects ${describeUnit(other.spec)}, so no campaign fits both: ask the data's owner to keep one unit`
+  )
+}
 
 /** Undefined if an edit by hand has left the entry incomplete. */
 function readMechanism({ mechanism }: Pick<Entry, 'mechanism'>): Mechanism | undefined {
@@ -28,13 +50,16 @@ const MAX_CACHED_CURVES = 1024
 /** The curve of one round, by mechanism. With sampling it takes a millisecond, and every reconcile needs all. */
 const roundCurves = new Map<string, Curve>()
 
-/** The cost of some rounds of a campaign. It is linear in the rounds. An unusable entry bounds nothing. */
+/**
+ * The cost of some rounds of a campaign. It is linear in the rounds. An unusable entry bounds nothing. In a budget for
+ * groups, an entry of type Rows is about these groups, and a group costs what a row does elsewhere.
+ */
 export function entryCurve(entry: Pick<Entry, 'mechanism'>, rounds: number, protects: Protects): Curve {
   const mechanism = readMechanism(entry)
-  if (!mechanism || !isAdmitted(mechanism.type, protects)) return UNBOUNDED
+  if (!mechanism || (mechanism.type === 'Rows' && protects === 'Nodes')) return UNBOUNDED
   const key = JSON.stringify([mechanism, protects])
   if (roundCurves.size >= MAX_CACHED_CURVES) roundCurves.clear()
-  const curve = roundCurves.get(key) ?? campaignCurve(mechanism, 1, protects)
+  const curve = roundCurves.get(key) ?? campaignCurve(mechanism, 1, protects === 'Nodes' ? 'Nodes' : 'Rows')
   roundCurves.set(key, curve)
   return curve.map((value) => value * rounds)
 }

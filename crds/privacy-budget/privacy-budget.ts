@@ -4,26 +4,46 @@ import * as z from 'zod'
 import { ORDERS } from '#federation/privacy/accountant.ts'
 import { BOUNDS } from '#federation/privacy/settings.ts'
 import { Conditions, ObjectName, ObservedGeneration } from '../common/kubernetes.ts'
-import { immutable, rule, validations } from '../common/rules.ts'
+import { immutable, required, rule, validations } from '../common/rules.ts'
 
 /** The newest format that this release can read. */
-export const ACCOUNT_FORMAT = 2
+export const ACCOUNT_FORMAT = 3
+/** That of every budget for groups, and of no other. Release 0.4.0 starts no round against it. */
+export const GROUPS_FORMAT = 3
 export const MAX_ENTRIES = 256
+
+const GroupBy = BOUNDS.groupBy.meta({ 'x-kubernetes-list-type': 'set' }).optional()
 
 export const PrivacyBudgetSpec = z
   .object({
     dataset: ObjectName.describe("Name of the data set in this namespace's DeviceProfiles. Immutable."),
     protects: z
-      .enum(['Nodes', 'Rows'])
+      .enum(['Nodes', 'Rows', 'Groups'])
       .describe(
-        'Nodes: all data of one node; admits only guarantees of type Nodes. Rows: one sample; admits both types. Immutable.',
+        'Nodes: all data of one node; admits only guarantees of type Nodes. Rows: one sample; admits both types, without rows.groupBy. Groups: all rows of one group at a node; admits only the same groupBy. Immutable.',
       ),
+    groupBy: GroupBy.describe(
+      "With Groups, the columns that identify a group, such as a patient's ID. Immutable.",
+    ),
     epsilon: z.number().gt(0).max(1000).describe('Limit of the privacy loss of all campaigns together.'),
     delta: BOUNDS.delta.describe(
       'Probability that the bound fails. The epsilon of the account is computed for this delta.',
     ),
   })
-  .meta(validations(immutable('PrivacyBudget', 'dataset'), immutable('PrivacyBudget', 'protects')))
+  .meta(
+    validations(
+      immutable('PrivacyBudget', 'dataset'),
+      immutable('PrivacyBudget', 'protects'),
+      required(
+        'groupBy',
+        "self.protects != 'Groups'",
+        'protects: Groups needs the columns that identify a group',
+      ),
+      rule("!has(self.groupBy) || self.protects == 'Groups'", 'groupBy needs protects: Groups', {
+        fieldPath: '.groupBy',
+      }),
+    ),
+  )
   .describe("The limit, written by the data's owner.")
 export type PrivacyBudgetSpec = z.output<typeof PrivacyBudgetSpec>
 
@@ -82,7 +102,7 @@ export const Account = z
       .int()
       .min(1)
       .describe(
-        'Version of this format: 2 if an entry has exchangesRows, otherwise 1. The operator starts no round against a newer one.',
+        'Version of this format: 3 for Groups, 2 if an entry has exchangesRows, otherwise 1. The operator starts no round against a newer one.',
       ),
     revision: z.int().min(1).describe('Must increase with every change.'),
     budgetUid: z
@@ -90,6 +110,7 @@ export const Account = z
       .max(64)
       .optional()
       .describe('UID of the PrivacyBudget when the operator last wrote this.'),
+    groupBy: GroupBy.describe('The groups that the account is about.'),
     entries: z.array(Entry).max(MAX_ENTRIES).describe('One entry for each campaign, oldest first.'),
     folded: Folded.optional(),
   })
@@ -108,6 +129,12 @@ export const accountRules = [
   rule(
     '!has(oldSelf.account) || !has(self.account) || self.account.revision > oldSelf.account.revision || self.account == oldSelf.account',
     'account cannot be replaced by an older copy: leave it out of the manifest, or raise account.revision to correct it on purpose',
+    { fieldPath: '.account' },
+  ),
+  // This also stops an operator of 0.4.0 during an upgrade, which would charge a budget for groups like one for nodes.
+  rule(
+    `!has(self.account) || self.account.formatVersion > ${GROUPS_FORMAT} || ((self.account.formatVersion == ${GROUPS_FORMAT}) == (self.spec.protects == 'Groups') && (!has(self.account.groupBy) || (has(self.spec.groupBy) && self.account.groupBy == self.spec.groupBy)))`,
+    'account is about another unit than spec.protects and spec.groupBy: leave it out of the manifest',
     { fieldPath: '.account' },
   ),
 ]

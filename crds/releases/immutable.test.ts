@@ -17,7 +17,9 @@ function nest([step, ...rest]: readonly string[], value: unknown): unknown {
 describe.each(KINDS.filter(({ immutable }) => immutable))('a $kind', ({ kind, spec, immutable = {} }) => {
   const schema = { 'x-kubernetes-validations': buildImmutableRules(kind, openApiSchema(spec), immutable) }
   const droppable = listAdditions(kind)
-    .filter((addition) => isNewField(addition) && (addition.path.match(/\w+/g)?.[1] ?? '') in immutable)
+    .filter(
+      (addition) => isNewField(addition) && (/^spec\.(\w+)/.exec(addition.path)?.[1] ?? '') in immutable,
+    )
     .map(({ path }) => path)
 
   it.each(droppable)('may regain %s, and lose it only while the hub rejects it', (path) => {
@@ -30,7 +32,7 @@ describe.each(KINDS.filter(({ immutable }) => immutable))('a $kind', ({ kind, sp
     }
     const isList = ['spec.inputs', 'spec.outputs'].includes(path)
     const [one, other] = ['a', 'b'].map((type) =>
-      withValue(isList ? [{ column: type, window: type }] : { type, epochs: type }),
+      withValue(isList ? [{ column: type, window: type }] : { type, epochs: type, secureAggregation: type }),
     )
     const isAccepted = (before: unknown, after: unknown, reason: string): boolean =>
       validateRules(schema, after, { ...(before as object), status: { conditions: [{ reason }] } }).next()

@@ -35,6 +35,13 @@ export const PROTECTIONS = {
 }
 const { Nodes, Rows, masked } = PROTECTIONS
 
+const rate = (fields: Spec = {}) => ({ type: 'Rows', rows: { samplingRate: 0.15, ...fields } })
+export const withSamplingRate = (fields: Spec = {}): Spec => ({
+  evaluation: { split: 'Random' },
+  ...guarantee(rate(fields)),
+})
+const sampled = withSamplingRate()
+
 const withMasks = (fields?: Spec): Spec => ({
   completion: masked.completion,
   privacy: { guarantee: { type: 'Nodes', ...claim, ...fields }, secureAggregation: {} },
@@ -48,6 +55,8 @@ export const PROTECTED_ROUNDS: Manifest[] = [
     { ...Nodes, hierarchy: { type: 'Zones' }, evaluation: { metrics: ['accuracy'] } },
     'nodes-zones',
   ),
+  minimalRound({ ...sampled, ...withMasks(rate({ groupBy: ['patient'] })) }, 'masked-groups'),
+  minimalRound({ ...sampled, hierarchy: { type: 'Zones' } }, 'sampled-zones'),
   containerRound(Nodes, {}, 'nodes-trainer'),
   containerRound(masked, {}, 'masked-trainer'),
 ]
@@ -114,6 +123,25 @@ const CASES: Record<string, readonly (readonly [Spec, string, string])[]> = {
     [{ evaluation: { split: 'Stratified' } }, 'evaluation.split', 'use Random or Tail'],
     [training({ device: 'Auto' }), 'training.device', 'only on the CPU'],
   ],
+  sampled: [
+    [guarantee(rate({ minRows: 2000 })), 'privacy.guarantee.rows', 'set either samplingRate'],
+    [guarantee({ type: 'Rows', rows: {} }), 'privacy.guarantee.rows', 'set either samplingRate'],
+    [
+      guarantee(rate({ samplingRate: 1.5 })),
+      'privacy.guarantee.rows.samplingRate',
+      'less than or equal to 1',
+    ],
+    [guarantee(rate({ groupBy: [] })), 'privacy.guarantee.rows.groupBy', 'at least 1'],
+    [
+      guarantee({ type: 'Rows', rows: { minRows: 2000, groupBy: ['patient'] } }),
+      'privacy.guarantee.rows.groupBy',
+      'needs samplingRate',
+    ],
+    [{ evaluation: { split: 'Tail' } }, 'evaluation.split', 'use Random'],
+    [{ evaluation: { split: 'Groups' } }, 'evaluation.split', 'with rows.groupBy it keeps groups whole'],
+    [{ evaluation: { split: 'Stratified' } }, 'evaluation.split', 'use Random'],
+    [{ aggregation: { maxSamples: 9 } }, 'aggregation.maxSamples', 'weigh the same'],
+  ],
   masked: [
     [
       { aggregation: { ...median, maxSamples: 9 } },
@@ -147,7 +175,7 @@ const CASES: Record<string, readonly (readonly [Spec, string, string])[]> = {
 }
 
 export const privacy: InvalidManifest[] = [
-  ...Object.entries(PROTECTIONS).flatMap(([base, spec]) =>
+  ...Object.entries({ ...PROTECTIONS, sampled }).flatMap(([base, spec]) =>
     (CASES[base] ?? []).map(([fields, field, words]) => ({
       name: `${base} with ${JSON.stringify(fields)}`,
       manifest: minimalRound({ ...spec, ...fields }),

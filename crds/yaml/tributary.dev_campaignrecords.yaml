@@ -393,7 +393,14 @@ spec:
                     type:
                       type: string
                       maxLength: 32
-                      description: Nodes or Rows.
+                      description: "The protected unit: Nodes, Rows, or Groups with rows.groupBy."
+                    groupBy:
+                      description: With Groups, the columns that identify a protected group.
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 256
                     spentEpsilon:
                       type: number
                       minimum: 0

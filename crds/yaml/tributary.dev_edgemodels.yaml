@@ -354,7 +354,8 @@ spec:
                               x-kubernetes-list-type: atomic
                               description: Allowed values of a categorical column. The model takes either a one-hot encoding in this order,
                                 or a single input with the 0-based index in this list, as for embeddings. Rows
-                                with other values are rejected on the node.
+                                with other values are rejected on the node, unless the data set's columns set
+                                whenUnknown.
                             scale:
                               type: object
                               properties:
@@ -1649,7 +1650,15 @@ spec:
                                 protects:
                                   type: string
                                   maxLength: 32
-                                  description: Nodes or Rows. It is Rows if campaigns of both types trained on the data set.
+                                  description: Nodes, Rows or Groups. Rounds under Nodes count for the rows or groups that other campaigns
+                                    protected.
+                                groupBy:
+                                  description: With Groups, the columns that identify a protected group.
+                                  maxItems: 8
+                                  type: array
+                                  items:
+                                    type: string
+                                    maxLength: 256
                                 epsilon:
                                   type: number
                                   minimum: 0
@@ -1668,7 +1677,7 @@ spec:
                                 - epsilon
                                 - delta
                                 - rounds
-                            description: For each data set, composed over the version and its ancestors.
+                            description: For each data set and unit, composed over the version and its ancestors.
                           unprotected:
                             description: The newest of the version and its ancestors whose training the guarantees do not cover.
                             maxItems: 8
@@ -1688,7 +1697,8 @@ spec:
                                   type: string
                                   maxLength: 32
                                   description: "Trained: by a campaign without a guarantee. Imported: a file that may derive from earlier
-                                    trained versions. Unknown: the hub has no record of its training."
+                                    trained versions. OtherUnit: for another unit than an ancestor on the same
+                                    data set. Unknown: the hub has no record of its training."
                               required:
                                 - model
                                 - version

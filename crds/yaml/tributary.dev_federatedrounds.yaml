@@ -108,6 +108,16 @@ spec:
                 !has(oldSelf.spec.aggregation.maxSamples)
               message: "aggregation.maxSamples cannot be removed: create another FederatedRound"
               fieldPath: .spec.aggregation.maxSamples
+            - rule: (has(self.spec.privacy) && has(oldSelf.spec.privacy) && self.spec.privacy == oldSelf.spec.privacy) ||
+                !(has(self.spec.privacy) && has(self.spec.privacy.guarantee) &&
+                has(self.spec.privacy.guarantee.rows) && has(oldSelf.spec.privacy) &&
+                has(oldSelf.spec.privacy.guarantee) && has(oldSelf.spec.privacy.guarantee.rows)) ||
+                !has(oldSelf.spec.privacy.guarantee.rows.samplingRate) ||
+                has(self.spec.privacy.guarantee.rows.groupBy) ==
+                has(oldSelf.spec.privacy.guarantee.rows.groupBy)
+              message: "groupBy cannot be added or removed, because that changes the protected unit: create another
+                FederatedRound"
+              fieldPath: .spec.privacy.guarantee.rows.groupBy
             - rule: (has(self.spec.modelRef) && has(oldSelf.spec.modelRef) && self.spec.modelRef == oldSelf.spec.modelRef)
                 || ((has(self.spec.modelRef) == has(oldSelf.spec.modelRef)) && (!has(self.spec.modelRef) ||
                 !has(oldSelf.spec.modelRef) || self.spec.modelRef == oldSelf.spec.modelRef))
@@ -259,7 +269,93 @@ spec:
                 ((has(self.spec.privacy) || !has(oldSelf.spec.privacy) || (has(oldSelf.status) &&
                 has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
                 'HubRejected'))) && (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) ||
-                self.spec.privacy == oldSelf.spec.privacy))
+                has(self.spec.privacy.guarantee) == has(oldSelf.spec.privacy.guarantee)) &&
+                (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || has(self.spec.privacy.guarantee.type) ==
+                has(oldSelf.spec.privacy.guarantee.type)) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.type) ||
+                !has(oldSelf.spec.privacy.guarantee.type) || self.spec.privacy.guarantee.type ==
+                oldSelf.spec.privacy.guarantee.type) && (!has(self.spec.privacy) || !has(oldSelf.spec.privacy)
+                || !has(self.spec.privacy.guarantee) || !has(oldSelf.spec.privacy.guarantee) ||
+                has(self.spec.privacy.guarantee.epsilon) == has(oldSelf.spec.privacy.guarantee.epsilon)) &&
+                (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.epsilon) ||
+                !has(oldSelf.spec.privacy.guarantee.epsilon) || self.spec.privacy.guarantee.epsilon ==
+                oldSelf.spec.privacy.guarantee.epsilon) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || has(self.spec.privacy.guarantee.delta) ==
+                has(oldSelf.spec.privacy.guarantee.delta)) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.delta) ||
+                !has(oldSelf.spec.privacy.guarantee.delta) || self.spec.privacy.guarantee.delta ==
+                oldSelf.spec.privacy.guarantee.delta) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || has(self.spec.privacy.guarantee.maxRounds) ==
+                has(oldSelf.spec.privacy.guarantee.maxRounds)) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.maxRounds) ||
+                !has(oldSelf.spec.privacy.guarantee.maxRounds) || self.spec.privacy.guarantee.maxRounds ==
+                oldSelf.spec.privacy.guarantee.maxRounds) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || has(self.spec.privacy.guarantee.maxMetric) ==
+                has(oldSelf.spec.privacy.guarantee.maxMetric)) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.maxMetric) ||
+                !has(oldSelf.spec.privacy.guarantee.maxMetric) || self.spec.privacy.guarantee.maxMetric ==
+                oldSelf.spec.privacy.guarantee.maxMetric) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || has(self.spec.privacy.guarantee.rows) ==
+                has(oldSelf.spec.privacy.guarantee.rows)) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
+                !has(oldSelf.spec.privacy.guarantee.rows) || has(self.spec.privacy.guarantee.rows.maximumNorm)
+                == has(oldSelf.spec.privacy.guarantee.rows.maximumNorm)) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
+                !has(oldSelf.spec.privacy.guarantee.rows) ||
+                !has(self.spec.privacy.guarantee.rows.maximumNorm) ||
+                !has(oldSelf.spec.privacy.guarantee.rows.maximumNorm) ||
+                self.spec.privacy.guarantee.rows.maximumNorm ==
+                oldSelf.spec.privacy.guarantee.rows.maximumNorm) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
+                !has(oldSelf.spec.privacy.guarantee.rows) ||
+                has(self.spec.privacy.guarantee.rows.samplingRate) ||
+                !has(oldSelf.spec.privacy.guarantee.rows.samplingRate) || (has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected'))) && (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) ||
+                !has(self.spec.privacy.guarantee) || !has(oldSelf.spec.privacy.guarantee) ||
+                !has(self.spec.privacy.guarantee.rows) || !has(oldSelf.spec.privacy.guarantee.rows) ||
+                !has(self.spec.privacy.guarantee.rows.samplingRate) ||
+                !has(oldSelf.spec.privacy.guarantee.rows.samplingRate) ||
+                self.spec.privacy.guarantee.rows.samplingRate ==
+                oldSelf.spec.privacy.guarantee.rows.samplingRate) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
+                !has(oldSelf.spec.privacy.guarantee.rows) || has(self.spec.privacy.guarantee.rows.groupBy) ||
+                !has(oldSelf.spec.privacy.guarantee.rows.groupBy) || (has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected'))) && (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) ||
+                !has(self.spec.privacy.guarantee) || !has(oldSelf.spec.privacy.guarantee) ||
+                !has(self.spec.privacy.guarantee.rows) || !has(oldSelf.spec.privacy.guarantee.rows) ||
+                !has(self.spec.privacy.guarantee.rows.groupBy) ||
+                !has(oldSelf.spec.privacy.guarantee.rows.groupBy) || self.spec.privacy.guarantee.rows.groupBy
+                == oldSelf.spec.privacy.guarantee.rows.groupBy) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
+                !has(oldSelf.spec.privacy.guarantee.rows) || has(self.spec.privacy.guarantee.rows.minRows) ==
+                has(oldSelf.spec.privacy.guarantee.rows.minRows)) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
+                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
+                !has(oldSelf.spec.privacy.guarantee.rows) || !has(self.spec.privacy.guarantee.rows.minRows) ||
+                !has(oldSelf.spec.privacy.guarantee.rows.minRows) || self.spec.privacy.guarantee.rows.minRows
+                == oldSelf.spec.privacy.guarantee.rows.minRows) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || has(self.spec.privacy.secureAggregation) ==
+                has(oldSelf.spec.privacy.secureAggregation)) && (!has(self.spec.privacy) ||
+                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.secureAggregation) ||
+                !has(oldSelf.spec.privacy.secureAggregation) || self.spec.privacy.secureAggregation ==
+                oldSelf.spec.privacy.secureAggregation))
               message: "privacy cannot be changed: create another FederatedRound"
               fieldPath: .spec.privacy
             - rule: (has(self.spec.transfer) && has(oldSelf.spec.transfer) && self.spec.transfer == oldSelf.spec.transfer)
@@ -2198,7 +2294,8 @@ spec:
                               maximum: 1
                             groupBy:
                               description: Protects all rows of a group at a node, such as a patient, instead of one row. It must equal the
-                                data set's groupBy, and needs samplingRate.
+                                data set's groupBy, and needs samplingRate. The released metric is then a mean
+                                over groups.
                               minItems: 1
                               maxItems: 8
                               type: array
@@ -3497,20 +3594,25 @@ spec:
                     it, or lower batchSize"
                   fieldPath: .privacy.guarantee.rows.minRows
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' ||
-                    (self.evaluation.split != 'Stratified')"
+                    ((has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) &&
+                    has(self.privacy.guarantee.rows.samplingRate)) || self.evaluation.split != 'Stratified')"
                   message: "with Stratified, one row's label moves other rows between training and evaluation, which guarantee
                     type Rows does not cover: use Random or Tail"
                   fieldPath: .evaluation.split
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' ||
-                    (self.evaluation.split != 'Groups')"
+                    ((has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) &&
+                    has(self.privacy.guarantee.rows.samplingRate)) || self.evaluation.split != 'Groups')"
                   message: "with Groups, one row can move a whole group between training and evaluation, which guarantee type
                     Rows does not cover: use Random or Tail"
                   fieldPath: .evaluation.split
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' ||
                     (!(has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) &&
-                    has(self.privacy.guarantee.rows.samplingRate)) || self.evaluation.split != 'Tail')"
-                  message: "with Tail, the number of rows decides which are held out, which rows.samplingRate does not cover:
-                    use Random"
+                    has(self.privacy.guarantee.rows.samplingRate)) || self.evaluation.split == 'Random')"
+                  message: "with this split, one row can decide whether others are held out, which rows.samplingRate does not
+                    cover: use Random; with rows.groupBy it keeps groups whole"
+                  messageExpression: "'\"' + self.evaluation.split + '\": with this split, one row can decide whether others are
+                    held out, which rows.samplingRate does not cover: use Random; with rows.groupBy it keeps
+                    groups whole'"
                   fieldPath: .evaluation.split
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' ||
                     (!(has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) &&
@@ -3816,7 +3918,14 @@ spec:
                         type:
                           type: string
                           maxLength: 32
-                          description: Nodes or Rows.
+                          description: "The protected unit: Nodes, Rows, or Groups with rows.groupBy."
+                        groupBy:
+                          description: With Groups, the columns that identify a protected group.
+                          maxItems: 8
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 256
                         spentEpsilon:
                           type: number
                           minimum: 0

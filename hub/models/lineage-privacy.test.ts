@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { MAX_DATASETS, MAX_UNPROTECTED, VersionPrivacy } from '#federation/artifact/privacy.ts'
+import {
+  MAX_DATASETS,
+  MAX_UNPROTECTED,
+  type PrivacySummary,
+  summarizePrivacy,
+  VersionPrivacy,
+} from '#federation/artifact/privacy.ts'
+import { describeUnit } from '#federation/privacy/unit.ts'
 import { composePrivacy, findPrivacyOfFile, type Lineage, type Spending } from './lineage-privacy.ts'
 
 type Version = Lineage['lineage'][number]
@@ -43,7 +50,7 @@ class History implements Lineage {
   }
 }
 
-const listMarks = (privacy: VersionPrivacy | undefined): string[] | undefined =>
+const listMarks = (privacy: PrivacySummary | undefined): string[] | undefined =>
   privacy?.unprotected?.map(({ version, reason }) => `${version} ${reason}`)
 
 // The epsilons are those of dp-accounting 0.6.0 at the same orders.
@@ -150,5 +157,37 @@ describe('unprotected ancestors', () => {
     )
     const last = VersionPrivacy.parse(all.at(-1))
     expect(last.unprotected?.map(({ reason }) => reason)).toEqual(new Array(MAX_UNPROTECTED).fill('Unknown'))
+  })
+})
+
+describe('groups', () => {
+  const by = (...groupBy: string[]): Spending => ({ ...rows, groupBy })
+
+  function trainAll(spendings: (Spending | undefined)[]): PrivacySummary {
+    const history = new History()
+    return summarizePrivacy(VersionPrivacy.parse(spendings.map((each) => history.train(each)).at(-1)))
+  }
+
+  it.each<[string, (Spending | undefined)[], string[], string[]?]>([
+    ['one campaign', [by('id')], ['Groups by id: 25']],
+    ['the same columns', [by('id', 'ward'), by('ward', 'id')], ['Groups by id and ward: 50']],
+    ['nodes', [nodes(4, 1), by('id'), nodes(4, 2)], ['Groups by id: 28']],
+    ['rows of another data set', [{ ...rows, dataset: 'b' }, by('id')], ['Rows: 25', 'Groups by id: 25']],
+    ['rows before', [rows, by('id'), by('id')], ['Rows: 25', 'Groups by id: 50'], ['3 OtherUnit']],
+    ['rows after', [by('id'), rows, nodes(4, 1)], ['Rows: 26', 'Groups by id: 26'], ['3 OtherUnit']],
+    ['another column', [by('id'), by('visit')], ['Groups by id: 25', 'Groups by visit: 25'], ['3 OtherUnit']],
+    ['no guarantee', [by('id'), undefined], ['Groups by id: 25'], ['3 Trained']],
+  ])('add up only what covers the unit, with %s', (_, spendings, guarantees, marks) => {
+    const summary = trainAll(spendings)
+    const listed = summary.guarantees.map((each) => `${describeUnit(each)}: ${each.rounds}`)
+    expect(listed).toEqual(guarantees)
+    expect(listMarks(summary)?.slice(-1)).toEqual(marks)
+  })
+
+  it('pay for rounds under Nodes what a row pays', () => {
+    const [ofGroups, ofRows] = [by('id'), rows].map(
+      (spending) => trainAll([nodes(4, 3), spending, nodes(5, 2)]).guarantees[0]?.epsilon,
+    )
+    expect(ofGroups).toBe(ofRows)
   })
 })

@@ -5,18 +5,23 @@
 import {
   MAX_DATASETS,
   MAX_UNPROTECTED,
+  packPrivacy,
+  unpackPrivacy,
   type UnprotectedAncestor,
   type VersionPrivacy,
 } from '#federation/artifact/privacy.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { compose, epsilonOf } from '#federation/privacy/accountant.ts'
 import { campaignCurve, type Mechanism } from '#federation/privacy/mechanism.ts'
+import { boundsUnit, getUnit, isSameUnit } from '#federation/privacy/unit.ts'
 import { hasFile } from './imports/lineage.ts'
 
 /** What a campaign with a guarantee has released by the time that it publishes. */
 export interface Spending {
   readonly dataset: string
   readonly mechanism: Mechanism
+  /** Set if the mechanism samples and clips whole groups. */
+  readonly groupBy?: string[] | undefined
   readonly delta: number
   readonly rounds: number
   /** Of the published round's metric. */
@@ -60,16 +65,17 @@ export function composePrivacy(
   const mark = (reason: UnprotectedAncestor['reason']) => ({ model: model.key, version, reason })
   const marks = [
     ...(spending ? [] : [mark('Trained')]),
+    ...(spending && changesUnit(guarantees, spending) ? [mark('OtherUnit')] : []),
     // A forgotten data set would start from zero if it were trained on again.
     ...(all.length > MAX_DATASETS ? [mark('Unknown')] : []),
     ...unprotected,
   ]
-  return {
-    formatVersion: 1,
+  const statement = {
     guarantees: all.slice(-MAX_DATASETS),
     ...(marks.length > 0 && { unprotected: marks.slice(0, MAX_UNPROTECTED) }),
     ...(spending?.metricError !== undefined && { metricError: spending.metricError }),
   }
+  return packPrivacy(statement, { model: model.key, version })
 }
 
 /** A file that is imported again, such as a pulled version with `push --force`, keeps the guarantee that it had. */
@@ -86,7 +92,10 @@ function traceAncestry({ key, lineage }: Lineage, base: Training['base']): Ances
   for (const each of lineage.toReversed()) {
     if (each.version > base.version || each.digest !== wanted) continue
     const { version, privacy } = each
-    if (privacy) return { ...privacy, unprotected: [...marks, ...(privacy.unprotected ?? [])] }
+    if (privacy) {
+      const { unprotected = [], ...stated } = unpackPrivacy(privacy)
+      return { ...stated, unprotected: [...marks, ...unprotected] }
+    }
     if (isTrained(each)) mark(version, 'Trained')
     else if (mayFollowTraining(lineage, version)) mark(version, 'Imported')
     // The parent of a promoted version belongs to another model.
@@ -107,20 +116,40 @@ function mayFollowTraining(lineage: readonly Version[], version: number): boolea
   return earlier.length < version - 1 || earlier.some(isTrained)
 }
 
-/** A row has twice the sensitivity of a node (see `campaignCurve`), and a Gaussian's curve grows with its square. */
+/** A row or group has twice the sensitivity of a node (see `campaignCurve`), and a Gaussian's curve grows with its square. */
 const toRowsCurve = (ofNodes: readonly number[]): number[] => ofNodes.map((value) => 4 * value)
 
-/** Nodes implies a weaker guarantee for each row, but not the reverse: a data set with both protects only rows. */
+const getSpentUnit = ({ mechanism: { type }, groupBy }: Spending) => getUnit({ type, groupBy })
+
+/** Rows and groups do not bound each other, so each keeps a guarantee for its own rounds, and neither covers all. */
+function changesUnit(guarantees: readonly Guarantee[], spending: Spending): boolean {
+  const unit = getSpentUnit(spending)
+  return guarantees.some(
+    (each) => each.dataset === spending.dataset && !boundsUnit(each, unit) && !boundsUnit(unit, each),
+  )
+}
+
+/** Nodes implies a weaker guarantee for each row or group, but not the reverse: a data set with both protects only those. */
 function addSpending(guarantees: readonly Guarantee[], spending: Spending): Guarantee[] {
+  const unit = getSpentUnit(spending)
+  const continued = guarantees.filter(
+    (each) => each.dataset === spending.dataset && (boundsUnit(each, unit) || boundsUnit(unit, each)),
+  )
+  const extended = continued.map((earlier) => extend(spending, earlier))
+  return [
+    ...guarantees.filter((each) => !continued.includes(each)),
+    ...(extended.length > 0 ? extended : [extend(spending)]),
+  ]
+}
+
+function extend(spending: Spending, earlier?: Guarantee): Guarantee {
   const { dataset, mechanism, rounds } = spending
-  const earlier = guarantees.find((each) => each.dataset === dataset)
-  const protects = earlier?.protects === 'Rows' ? 'Rows' : mechanism.type
-  const inherited = earlier && (earlier.protects === protects ? earlier.curve : toRowsCurve(earlier.curve))
-  const curve = [...compose([campaignCurve(mechanism, rounds, protects), ...(inherited ? [inherited] : [])])]
+  const unit = earlier && earlier.protects !== 'Nodes' ? earlier : getSpentUnit(spending)
+  const { protects, groupBy } = unit
+  const inherited = earlier && (isSameUnit(earlier, unit) ? earlier.curve : toRowsCurve(earlier.curve))
+  const own = campaignCurve(mechanism, rounds, protects === 'Nodes' ? 'Nodes' : 'Rows')
+  const curve = [...compose([own, ...(inherited ? [inherited] : [])])]
   const delta = Math.min(spending.delta, earlier?.delta ?? 1)
   const total = { rounds: rounds + (earlier?.rounds ?? 0), curve }
-  return [
-    ...guarantees.filter((each) => each !== earlier),
-    { dataset, protects, epsilon: epsilonOf(curve, delta), delta, ...total },
-  ]
+  return { dataset, protects, ...(groupBy && { groupBy }), epsilon: epsilonOf(curve, delta), delta, ...total }
 }

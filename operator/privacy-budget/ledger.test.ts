@@ -43,6 +43,6 @@ it.each([
   },
 )
 
-it('reads formats up to 2', () => {
-  expect([1, 2, 3].map((version) => isTooNew(aBudget(version)))).toEqual([false, false, true])
+it('reads formats up to 3', () => {
+  expect([1, 2, 3, 4].map((version) => isTooNew(aBudget(version)))).toEqual([false, false, false, true])
 })

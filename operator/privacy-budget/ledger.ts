@@ -1,8 +1,9 @@
 // Changes to an account. Pure. No function here lowers what an entry has spent.
-import { accountCurve, entryCurve, isAdmitted } from '#crds/privacy-budget/account.ts'
-import { ACCOUNT_FORMAT, MAX_ENTRIES } from '#crds/privacy-budget/privacy-budget.ts'
+import { accountCurve, entryCurve } from '#crds/privacy-budget/account.ts'
+import { ACCOUNT_FORMAT, GROUPS_FORMAT, MAX_ENTRIES } from '#crds/privacy-budget/privacy-budget.ts'
 import type { Entry, PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import { findCondition } from '#crds/common/find-condition.ts'
+import { boundsUnit, getUnit } from '#federation/privacy/unit.ts'
 import { formatTimestamp, isConditionTrue } from '../runtime/conditions.ts'
 import type { PrivacyBudgetResource } from '../runtime/custom-resources.ts'
 import type { FederatedRound } from '../runtime/types.ts'
@@ -91,11 +92,18 @@ function adopt(ledger: Ledger, campaign: Reader, spec: PrivacyBudgetSpec): Ledge
   if (![campaign.spec.dataset, campaign.labelDataset].includes(spec.dataset) || round === 0) return ledger
   // A restored status describes the rounds of the earlier UID.
   const known = findEntry(ledger, observedUid)
-  const entry = known ?? createEntry({ ...campaign, uid: observedUid }, inferRevision(campaign))
-  if (!entry || entry.closed || !isAdmitted(entry.mechanism.type, spec.protects)) return ledger
+  const entry = known ?? createAdopted({ ...campaign, uid: observedUid }, spec)
+  if (!entry || entry.closed) return ledger
   if (known || !isOver(campaign)) return withEntry(ledger, catchUp(entry, getReleasedRound(campaign, entry)))
   if (mayBeCounted(ledger, campaign)) return ledger
   return withEntry(ledger, closeEntry(catchUp(entry, round), 'Settled'))
+}
+
+function createAdopted(campaign: Reader, spec: PrivacyBudgetSpec): Entry | undefined {
+  const guarantee = campaign.spec.privacy?.guarantee
+  return guarantee && boundsUnit(getUnit(guarantee), spec)
+    ? createEntry(campaign, inferRevision(campaign))
+    : undefined
 }
 
 export const isOver = ({ deleting, status }: FederatedRound): boolean =>
@@ -122,15 +130,26 @@ export function planAccountWrite(budget: Budget, ledger: Ledger): AccountWrite[]
   const stored = { entries: account?.entries ?? [], folded: account?.folded }
   // The write takes the field over from the tool that restored it, whose next apply would try to remove it.
   const isRestored = account !== undefined && account.budgetUid !== uid
-  if (isTooNew(budget) || (!isRestored && toSortedJson(next) === toSortedJson(stored))) return []
+  const isUnchanged = !isRestored && !lacksUnit(budget) && toSortedJson(next) === toSortedJson(stored)
+  if (isTooNew(budget) || isUnchanged) return []
+  const format =
+    spec.protects === 'Groups'
+      ? { formatVersion: GROUPS_FORMAT, ...(spec.groupBy && { groupBy: spec.groupBy }) }
+      : { formatVersion: getFormatVersion(next) }
   const revision = (account?.revision ?? 0) + 1
   return [
     {
       kind: 'writeAccount',
       budget: { namespace, name, uid, resourceVersion },
-      account: { formatVersion: getFormatVersion(next), revision, budgetUid: uid, ...next },
+      account: { ...format, revision, budgetUid: uid, ...next },
     },
   ]
+}
+
+/** A budget for groups gets an account at once, because only its format stops release 0.4.0 after a rollback. */
+function lacksUnit({ spec, account }: Budget): boolean {
+  if (spec.protects !== 'Groups') return false
+  return account?.formatVersion !== GROUPS_FORMAT || (spec.groupBy !== undefined && !account.groupBy)
 }
 
 /** Release 0.3.0 would ignore `exchangesRows` and charge too little. It reads all else, including a folded curve. */

@@ -50,3 +50,21 @@ it.each([
       : `version 3 of EdgeModel lungs states epsilon 5.00 after 20 rounds on data set scans, but the account covers at most ${counted}`,
   )
 })
+
+const PATIENTS = { protects: 'Groups', groupBy: ['patient'] }
+
+it.each([
+  [PATIENTS, PATIENTS, undefined],
+  [PATIENTS, { protects: 'Nodes' }, undefined],
+  [PATIENTS, { protects: 'Rows' }, 'for Rows, which the account for Groups by patient cannot count'],
+  [{ protects: 'Rows' }, PATIENTS, 'for Groups by patient, which the account for Rows cannot count'],
+])('compares an account for %j with a version for %j', (own, stated, gap) => {
+  const guarantees = [own, stated].map((unit) => ({ dataset: 'scans', rounds: 5, epsilon: 1, ...unit }))
+  const models = [
+    { metadata: { name: 'a' }, status: { versions: [{ ...versions[0], privacy: { guarantees } }] } },
+  ]
+  const budget = { spec: { ...SPEC, ...(own as object) }, ledger: { entries: [entry('a', BEFORE, 20)] } }
+  expect(describeUncounted(budget, models as EdgeModelResource[])).toEqual(
+    gap && expect.stringContaining(gap),
+  )
+})

@@ -1,5 +1,6 @@
 // Finds training that published versions state and an account lacks, as after the budget was recreated. Pure.
 import { formatEpsilon } from '#crds/privacy-budget/account.ts'
+import { describeUnit, isSameUnit } from '#federation/privacy/unit.ts'
 import type { EdgeModelResource } from '../runtime/custom-resources.ts'
 import type { Budget } from './types.ts'
 
@@ -21,18 +22,25 @@ export function describeUncounted(
       .map(({ federatedRound, createdAt }) => [federatedRound, createdAt]),
   )
   const uncounted = versions.flatMap(({ model, version, createdAt, privacy }) => {
-    const guarantee = privacy?.guarantees.find(({ dataset }) => dataset === spec.dataset)
-    if (!guarantee) return []
+    const guarantees = privacy?.guarantees.filter(({ dataset }) => dataset === spec.dataset) ?? []
+    if (guarantees.length === 0) return []
     const isNoLater = (time: string): boolean => Date.parse(time) <= Date.parse(createdAt)
     // A restored campaign is younger than its version, but its entry has the UID under which it ran.
     const isRestored = (uid: string): boolean => isNoLater(publishedAt.get(uid) ?? '')
     const counted = ledger.entries
       .filter((entry) => isNoLater(entry.createdAt) || isRestored(entry.uid))
       .reduce((sum, { spent }) => sum + spent, ledger.folded?.rounds ?? 0)
-    return guarantee.rounds > counted ? { ...guarantee, model, version, counted } : []
+    return guarantees.flatMap((guarantee) => {
+      const hasGroups = [guarantee.protects, spec.protects].includes('Groups')
+      const isOtherUnit = hasGroups && guarantee.protects !== 'Nodes' && !isSameUnit(guarantee, spec)
+      const gap = isOtherUnit
+        ? `for ${describeUnit(guarantee)}, which the account for ${describeUnit(spec)} cannot count`
+        : `but the account covers at most ${counted}`
+      return isOtherUnit || guarantee.rounds > counted ? { ...guarantee, model, version, gap } : []
+    })
   })
   const [worst] = uncounted.sort((a, b) => b.epsilon - a.epsilon)
   if (!worst) return undefined
-  const { model, version, epsilon, rounds, counted } = worst
-  return `version ${version} of EdgeModel ${model} states epsilon ${formatEpsilon(epsilon, 2)} after ${rounds} rounds on data set ${spec.dataset}, but the account covers at most ${counted}`
+  const { model, version, epsilon, rounds, gap } = worst
+  return `version ${version} of EdgeModel ${model} states epsilon ${formatEpsilon(epsilon, 2)} after ${rounds} rounds on data set ${spec.dataset}, ${gap}`
 }

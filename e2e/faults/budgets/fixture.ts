@@ -45,7 +45,7 @@ export async function createWorld(): Promise<World> {
 
 export async function createBudget(
   world: World,
-  spec: Pick<PrivacyBudgetSpec, 'protects' | 'epsilon'>,
+  spec: Pick<PrivacyBudgetSpec, 'protects' | 'groupBy' | 'epsilon'>,
   name = DATASET,
 ): Promise<void> {
   await world.create(privacyBudgets, {

@@ -257,7 +257,7 @@ function computeEpsilon(
   if (used.some(({ mechanism }) => !mechanism || (mechanism.type === 'Rows' && protects === 'Nodes')))
     return Infinity
   const curves = used.flatMap(({ mechanism, rounds }) =>
-    mechanism ? [campaignCurve(mechanism, rounds, protects)] : [],
+    mechanism ? [campaignCurve(mechanism, rounds, protects === 'Nodes' ? 'Nodes' : 'Rows')] : [],
   )
   return epsilonOf(compose(curves), delta)
 }

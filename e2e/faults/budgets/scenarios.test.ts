@@ -5,7 +5,12 @@ import { accountEpsilon } from '#crds/privacy-budget/account.ts'
 import type { Account, Entry } from '#crds/privacy-budget/privacy-budget.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import { pods } from '#operator/kube/resources.ts'
-import { edgeModels, federatedRounds, privacyBudgets } from '#operator/runtime/custom-resources.ts'
+import {
+  deviceProfiles,
+  edgeModels,
+  federatedRounds,
+  privacyBudgets,
+} from '#operator/runtime/custom-resources.ts'
 import { createBudget, createCampaign, createWorld, DATASET, toRef } from './fixture.ts'
 import { NO_FAULTS, type World } from './world.ts'
 
@@ -250,7 +255,7 @@ describe('a campaign that does not fit', () => {
   })
 
   it('does not start against an account of a newer release', async () => {
-    await createWith({ formatVersion: 3, entries: [] })
+    await createWith({ formatVersion: 4, entries: [] })
     await createCampaign(world, 'a', { type: 'Nodes' })
     await settle()
     expect([getCondition()?.reason, getBudget().account?.revision, world.list(pods)]).toEqual([
@@ -348,4 +353,100 @@ it('reports a budget whose data set no profile has', async () => {
   })
   await settle()
   expect(findCondition(getBudget(), 'Ready')?.reason).toBe('DatasetUnknown')
+})
+
+describe('groups', () => {
+  const PATIENTS = { protects: 'Groups' as const, groupBy: ['patient', 'ward'], epsilon: 6 }
+  const ROWS = { protects: 'Rows', epsilon: 6 } as const
+  const createSampled = (groupBy?: string[]) => {
+    const rows = { samplingRate: 0.5, ...(groupBy && { groupBy }) }
+    const guarantee = { type: 'Rows', epsilon: 6, delta: 1e-6, maxRounds: 2, rows }
+    return createCampaign(world, 'a', {
+      rounds: 2,
+      spec: { privacy: { guarantee }, evaluation: { split: 'Random' } },
+    })
+  }
+  const getFailure = () => findCondition(getCampaign()!, 'Failed')
+
+  beforeEach(async () => {
+    const datasets = [
+      { name: DATASET, hostPath: '/srv/a.csv', labelColumns: ['label'], groupBy: PATIENTS.groupBy },
+    ]
+    await world.client.mergePatch(deviceProfiles, toRef('gateway'), { spec: { datasets } })
+  })
+
+  it('are charged to a budget with the same columns, and named in the status', async () => {
+    await createBudget(world, PATIENTS)
+    await createSampled(['ward', 'patient'])
+    await run()
+    expect(listEntries()).toEqual(['a 2/2 Settled'])
+    expect(getBudget().account).toMatchObject({ formatVersion: 3, groupBy: PATIENTS.groupBy })
+    expect(Number(getBudget().status?.epsilon)).toBeCloseTo(6, 1)
+    expect(getCampaign()?.status?.privacy?.guarantee).toMatchObject({
+      type: 'Groups',
+      groupBy: ['ward', 'patient'],
+    })
+  })
+
+  it('are adopted only by a new budget of their unit', async () => {
+    await createSampled(PATIENTS.groupBy)
+    await run()
+    await createBudget(world, PATIENTS)
+    await createBudget(world, { ...PATIENTS, groupBy: ['patient'] }, 'other')
+    await createBudget(world, ROWS, 'rows')
+    await settle()
+    expect([DATASET, 'other', 'rows'].map(listEntries)).toEqual([['a 2/2 Settled'], [], []])
+  })
+
+  it.each([
+    ['rows', [PATIENTS], undefined, 'rows.groupBy ["patient","ward"]'],
+    ['other columns', [{ ...PATIENTS, groupBy: ['patient'] }], PATIENTS.groupBy, 'rows.groupBy ["patient"]'],
+    ['groups in a budget for rows', [ROWS], PATIENTS.groupBy, 'Rows or Nodes and no rows.groupBy'],
+    ['budgets of two units', [ROWS, PATIENTS], PATIENTS.groupBy, 'no campaign fits both'],
+  ])('do not mix with other units: %s', async (_, budgets, groupBy, remedy) => {
+    for (const [index, budget] of budgets.entries()) await createBudget(world, budget, `b${index}`)
+    await createSampled(groupBy)
+    await run()
+    expect([getFailure()?.reason, releases]).toEqual(['GuaranteeMissing', []])
+    expect(getFailure()?.message).toContain(remedy)
+  })
+
+  it('count an earlier campaign under Nodes as rows do, but admit no new one', async () => {
+    await createCampaign(world, 'b', { type: 'Nodes', epsilon: 1, maxRounds: 1 })
+    await run()
+    await createBudget(world, PATIENTS)
+    await createBudget(world, ROWS, 'rows')
+    await settle()
+    expect(getBudget().status?.epsilon).toBe(getBudget('rows').status?.epsilon)
+    expect(listEntries()).toEqual(['b 1/1 Settled'])
+    await world.client.delete(privacyBudgets, toRef('rows'))
+    await createCampaign(world, 'a', { type: 'Nodes', epsilon: 1 })
+    await settle()
+    expect(getFailure()?.reason).toBe('GuaranteeMissing')
+  })
+
+  it('wait for a budget whose columns a rollback dropped', async () => {
+    await createBudget(world, { protects: 'Groups', epsilon: 6 })
+    await createSampled(PATIENTS.groupBy)
+    await run()
+    expect([getCondition()?.reason, getFailure()?.status, releases]).toEqual([
+      'BudgetUnreadable',
+      'False',
+      [],
+    ])
+    await world.client.mergePatch(privacyBudgets, toRef(DATASET), { spec: { groupBy: PATIENTS.groupBy } })
+    await run()
+    expect(listEntries()).toEqual(['a 2/2 Settled'])
+  })
+
+  it('fail, and stay charged, if a rollback dropped the sampling rate and the columns', async () => {
+    await createBudget(world, PATIENTS)
+    await createSampled(PATIENTS.groupBy)
+    await runTo(1)
+    await edit({ privacy: { guarantee: { rows: { samplingRate: null, groupBy: null } } } })
+    await createBudget(world, ROWS, 'rows')
+    await settle()
+    expect(getFailure()?.message).toContain('a rollback dropped')
+    expect([listEntries(), listEntries('rows'), world.list(pods)]).toEqual([['a 1/1 Settled'], [], []])
+  })
 })

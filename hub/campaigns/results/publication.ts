@@ -8,6 +8,7 @@ import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import type { FinishedRound } from '#federation/coordinator/store/results.ts'
 import { decodeDetails, findFinishedRound } from '#federation/coordinator/summary/finished-rounds.ts'
 import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
+import { getUnit } from '#federation/privacy/unit.ts'
 import type { Spending } from '../../models/lineage-privacy.ts'
 import type { Publication } from '../../models/version-publisher.ts'
 import { explainNoFormEvaluation } from './form-results.ts'
@@ -57,5 +58,6 @@ function findSpending({ plan, rounds }: Campaign, published: FinishedRound): Spe
   const finished = [...rounds.values()].flatMap(({ number, closed }) => (closed ? number : []))
   const { dataset, delta } = guarantee
   const paid = { mechanism: toMechanism(guarantee), rounds: Math.max(published.round, ...finished) }
-  return { dataset, delta, ...paid, metricError: published.summary.metricError }
+  const { groupBy } = getUnit(guarantee)
+  return { dataset, groupBy, delta, ...paid, metricError: published.summary.metricError }
 }

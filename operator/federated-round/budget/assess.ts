@@ -1,9 +1,17 @@
 // Decides whether a campaign fits into its budgets, and what it reserves in each. Pure.
 import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts'
-import { accountCurve, entryCurve, formatEpsilon, isAdmitted } from '#crds/privacy-budget/account.ts'
+import {
+  accountCurve,
+  describeAdmitted,
+  entryCurve,
+  findUnitConflict,
+  formatEpsilon,
+  isAdmitted,
+} from '#crds/privacy-budget/account.ts'
 import { MAX_ENTRIES, type Entry } from '#crds/privacy-budget/privacy-budget.ts'
 import { campaignProblem } from '#crds/problems/problems.ts'
 import { compose, epsilonOf } from '#federation/privacy/accountant.ts'
+import { getUnit } from '#federation/privacy/unit.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#util/memoize.ts'
 import { createEntry, findEntry, isTooNew } from '#operator/privacy-budget/ledger.ts'
@@ -63,6 +71,12 @@ export const assessBudgets = memoize((observed: Observation): BudgetVerdict | un
       'BudgetUnreadable',
       `a newer release wrote PrivacyBudget ${newer.name}: upgrade the operator`,
     )
+  const dropped = items.find(({ spec }) => spec.protects === 'Groups' && !spec.groupBy)
+  if (dropped)
+    return denied(
+      'BudgetUnreadable',
+      `PrivacyBudget ${dropped.name} has lost spec.groupBy in a rollback: apply its manifest again`,
+    )
   return findMissingGuarantee(campaign, items) ?? reserve(observed, hub.state, items)
 })
 
@@ -74,13 +88,16 @@ function findMissingGuarantee(
   { spec }: FederatedRound,
   budgets: readonly Budget[],
 ): BudgetVerdict | undefined {
-  const type = spec.privacy?.guarantee?.type
-  const budget = budgets.find((each) => type === undefined || !isAdmitted(type, each.spec.protects))
+  const guarantee = spec.privacy?.guarantee
+  const unit = guarantee && getUnit(guarantee)
+  const budget = budgets.find((each) => !unit || !isAdmitted(unit, each.spec))
   if (!budget) return undefined
+  const conflict = findUnitConflict(budgets)
+  if (conflict !== undefined) return denied('GuaranteeMissing', `PrivacyBudget ${conflict}`)
   const { dataset, protects } = budget.spec
   const { task, hasUpdates } = getCampaignType(spec)
   const remedy = hasUpdates
-    ? `create a campaign with privacy.guarantee.type ${protects === 'Rows' ? 'Rows or Nodes' : 'Nodes'}`
+    ? `create a campaign with ${describeAdmitted(budget.spec, unit)}`
     : `a task of type ${task} has no guarantee and cannot run on it`
   return denied(
     'GuaranteeMissing',

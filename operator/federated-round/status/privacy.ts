@@ -5,6 +5,7 @@ import { epsilonOf } from '#federation/privacy/accountant.ts'
 import { campaignCurve } from '#federation/privacy/mechanism.ts'
 import type { Guarantee } from '#federation/privacy/settings.ts'
 import { getSpecMasking, resolveProtection, toMechanism } from '#federation/privacy/settings-from-spec.ts'
+import { getUnit } from '#federation/privacy/unit.ts'
 import type { GroupState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { getRevision } from '../hub-support.ts'
@@ -46,7 +47,9 @@ function buildGuaranteeStatus(guarantee: Guarantee, current: RoundState | undefi
   const spentRounds = (current?.round ?? 0) - Number(isFree)
   const spent = spentRounds === 0 ? 0 : epsilonOf(campaignCurve(toMechanism(guarantee), spentRounds), delta)
   const spentEpsilon = Math.min(Math.ceil(spent * 100) / 100, Math.max(epsilon, spent))
-  return { type, spentEpsilon, spentRounds, epsilon, delta, noiseMultiplier }
+  // Older commands and schemas ignore groupBy, so the type itself must not say Rows.
+  const { protects, ...columns } = getUnit(guarantee)
+  return { type: protects, ...columns, spentEpsilon, spentRounds, epsilon, delta, noiseMultiplier }
 }
 
 /** Before the first merge, assumes that every node that may be asked sends an update. */

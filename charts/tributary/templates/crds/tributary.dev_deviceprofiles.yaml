@@ -598,6 +598,12 @@ spec:
                               enum:
                                 - Skip
                                 - Hold
+                            whenUnknown:
+                              description: "For a value that is not among the EdgeModel's categories or classes. Refuse: the node does not train. Missing: the value is missing, so NoCategory fills it or its sample is skipped. Default: Refuse."
+                              type: string
+                              enum:
+                                - Refuse
+                                - Missing
                             carryForwardSeconds:
                               description: "For values written only on change: a row without the value reuses its group's last one, up to this age. With Count, it limits how long a group's silence is filled with 0. Requires time."
                               type: integer

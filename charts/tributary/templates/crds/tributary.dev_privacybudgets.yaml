@@ -39,7 +39,7 @@ spec:
         - name: Protects
           type: string
           jsonPath: .spec.protects
-          description: Nodes or Rows.
+          description: Nodes, Rows or Groups.
         - name: Epsilon
           type: string
           jsonPath: .status.epsilon
@@ -70,6 +70,11 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
           description: Reason of the Ready condition.
           priority: 1
+        - name: Group-By
+          type: string
+          jsonPath: .spec.groupBy
+          description: Columns that identify a protected group.
+          priority: 1
       schema:
         openAPIV3Schema:
           type: object
@@ -83,6 +88,12 @@ spec:
             - rule: "!has(oldSelf.account) || !has(self.account) || self.account.revision > oldSelf.account.revision || self.account == oldSelf.account"
               message: "account cannot be replaced by an older copy: leave it out of the manifest, or raise account.revision to correct it on purpose"
               fieldPath: .account
+            - rule: "!has(self.account) || self.account.formatVersion > 3 || ((self.account.formatVersion == 3) == (self.spec.protects == 'Groups') && (!has(self.account.groupBy) || (has(self.spec.groupBy) && self.account.groupBy == self.spec.groupBy)))"
+              message: "account is about another unit than spec.protects and spec.groupBy: leave it out of the manifest"
+              fieldPath: .account
+            - rule: (has(self.spec.groupBy) && has(oldSelf.spec.groupBy) && self.spec.groupBy == oldSelf.spec.groupBy) || ((has(self.spec.groupBy) || !has(oldSelf.spec.groupBy) || (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'HubRejected'))) && (!has(self.spec.groupBy) || !has(oldSelf.spec.groupBy) || self.spec.groupBy == oldSelf.spec.groupBy))
+              message: "groupBy cannot be changed: create another PrivacyBudget"
+              fieldPath: .spec.groupBy
           properties:
             apiVersion:
               type: string
@@ -106,7 +117,18 @@ spec:
                   enum:
                     - Nodes
                     - Rows
-                  description: "Nodes: all data of one node; admits only guarantees of type Nodes. Rows: one sample; admits both types. Immutable."
+                    - Groups
+                  description: "Nodes: all data of one node; admits only guarantees of type Nodes. Rows: one sample; admits both types, without rows.groupBy. Groups: all rows of one group at a node; admits only the same groupBy. Immutable."
+                groupBy:
+                  description: With Groups, the columns that identify a group, such as a patient's ID. Immutable.
+                  minItems: 1
+                  maxItems: 8
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 256
+                  x-kubernetes-list-type: set
                 epsilon:
                   type: number
                   minimum: 0
@@ -135,6 +157,13 @@ spec:
                 - rule: self.protects == oldSelf.protects
                   message: "protects cannot be changed: create another PrivacyBudget"
                   fieldPath: .protects
+                - rule: has(self.groupBy) || self.protects != 'Groups'
+                  message: "protects: Groups needs the columns that identify a group"
+                  fieldPath: .groupBy
+                  reason: FieldValueRequired
+                - rule: "!has(self.groupBy) || self.protects == 'Groups'"
+                  message: "groupBy needs protects: Groups"
+                  fieldPath: .groupBy
               description: The limit, written by the data's owner.
             account:
               type: object
@@ -142,7 +171,7 @@ spec:
                 formatVersion:
                   type: integer
                   minimum: 1
-                  description: "Version of this format: 2 if an entry has exchangesRows, otherwise 1. The operator starts no round against a newer one."
+                  description: "Version of this format: 3 for Groups, 2 if an entry has exchangesRows, otherwise 1. The operator starts no round against a newer one."
                 revision:
                   type: integer
                   minimum: 1
@@ -151,6 +180,16 @@ spec:
                   description: UID of the PrivacyBudget when the operator last wrote this.
                   type: string
                   maxLength: 64
+                groupBy:
+                  description: The groups that the account is about.
+                  minItems: 1
+                  maxItems: 8
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 256
+                  x-kubernetes-list-type: set
                 entries:
                   maxItems: 256
                   type: array

@@ -1,4 +1,5 @@
 // Lists PrivacyBudgets without their accounts, which have an entry for each campaign.
+import { describeUnit } from '#federation/privacy/unit.ts'
 import type { PrivacyBudgetResource } from '#operator/runtime/custom-resources.ts'
 import type { BudgetRow, Detail } from '../../api.ts'
 import type { Fleet } from '../source.ts'
@@ -17,7 +18,8 @@ export function listBudgets(
 }
 
 function toBudgetRow({ metadata, spec, status = {} }: PrivacyBudgetResource): BudgetRow {
-  const { dataset, protects, epsilon: limit, delta } = spec
+  const { dataset, epsilon: limit, delta } = spec
+  const protects = describeUnit(spec)
   const { epsilon, spentEpsilon, campaigns, conditions } = status
   const problem = conditions?.find((each) => each.type === 'Ready' && each.status === 'False')?.message
   return { ...toRef(metadata), dataset, protects, limit, delta, epsilon, spentEpsilon, campaigns, problem }

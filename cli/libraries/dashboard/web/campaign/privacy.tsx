@@ -4,6 +4,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import type { GuaranteeStatus, PrivacyStatus } from '#crds/federated-round/privacy-status.ts'
 import type { CampaignPage } from '#dashboard/api.ts'
 import { formatCount, formatNumber, pluralize } from '#dashboard/display/format.ts'
+import { describeUnit, getUnit, type PrivacyUnit } from '#federation/privacy/unit.ts'
 import { Chart } from '../charts/chart.tsx'
 import { Budgets } from '../components/budgets.tsx'
 import { Card, Columns, Meter, Notes, OutOf, Stat, Stats } from '../components/layout.tsx'
@@ -16,6 +17,7 @@ const MIN_MEMBERS = 3
 const PROTECTED = new Map([
   ['Nodes', 'Protects all data of one node; the hub is trusted'],
   ['Rows', 'Protects one sample, also from the hub'],
+  ['Groups', 'Protects all rows of one group at a node, also from the hub'],
 ])
 
 export function Privacy({ page: { campaign, record, budgets } }: { page: CampaignPage }): ReactNode {
@@ -31,7 +33,8 @@ export function Privacy({ page: { campaign, record, budgets } }: { page: Campaig
       {privacy && (
         <Stats>
           {guarantee && (
-            <Stat label="Guarantee" value={guarantee.type} note={PROTECTED.get(guarantee.type)} />
+            // The status still says Groups if a rollback has dropped the columns.
+            <Unit {...getUnit(guarantee)} {...(spent && { protects: spent.type })} />
           )}
           {spent && <Spending {...spent} />}
           {secureAggregation && (
@@ -46,6 +49,10 @@ export function Privacy({ page: { campaign, record, budgets } }: { page: Campaig
       {guarantee && !budgets.data && <Notes notes={[verdict && `The campaign's status says: ${verdict}`]} />}
     </>
   )
+}
+
+function Unit(unit: PrivacyUnit): ReactNode {
+  return <Stat label="Guarantee" value={describeUnit(unit)} note={PROTECTED.get(unit.protects)} />
 }
 
 function Spending({

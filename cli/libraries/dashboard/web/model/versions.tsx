@@ -123,7 +123,7 @@ const GUARANTEE_COLUMN: Column<Version> = {
       <Lines note={describeUnprotected(privacy)}>
         {privacy.unprotected && <State state="Incomplete" tone="warn" />}
         {privacy.guarantees.map((each) => (
-          <div key={each.dataset}>{describeGuarantee(each)}</div>
+          <div key={describeGuarantee(each)}>{describeGuarantee(each)}</div>
         ))}
       </Lines>
     ) : (
