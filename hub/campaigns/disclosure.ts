@@ -59,7 +59,8 @@ const group = apply<GroupState>({
   state: isPublic,
   members: isPublic,
   counted: isPublic,
-  clampedValues: withheld,
+  // Under Rows, a node counts them in an update that has its noise already.
+  clampedValues: onlyWithRows<number | undefined>(undefined),
 })
 const masking = apply<MaskingState>({
   groups: each(group),
@@ -182,6 +183,7 @@ const campaign = apply<CampaignState>({
   supportsProtection: isPublic,
   supportsSampleWeights: isPublic,
   supportsTrees: isPublic,
+  supportsSamplingRate: isPublic,
   membersChangedIn: isPublic,
   maxRounds: isPublic,
 })

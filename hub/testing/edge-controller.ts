@@ -61,6 +61,7 @@ export class TestEdgeController {
       certificate = scenario.test.authority,
       supportsTrainers = true,
       supportsProtection = true,
+      supportsSamplingRate = true,
       revision = undefined as number | undefined,
     } = {},
   ) {
@@ -86,6 +87,7 @@ export class TestEdgeController {
       certificate,
       supportsTrainers,
       supportsProtection,
+      supportsSamplingRate,
       revision,
     }
     this.send({ kind: { $case: 'hello', value: hello } })

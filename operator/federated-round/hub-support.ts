@@ -32,6 +32,10 @@ const FIELDS = {
     privacy: ({ privacy }) => privacy !== undefined,
   },
   independentRows: { 'privacy.guarantee': ({ privacy }) => privacy?.guarantee?.type === 'Rows' },
+  samplingRate: {
+    'privacy.guarantee.rows.samplingRate': ({ privacy }) =>
+      privacy?.guarantee?.rows?.samplingRate !== undefined,
+  },
   sampleWeights: { 'dataset with a weightColumn': usesWeights },
   trainers: { trainer: (spec) => getCampaignType(spec).capability === 'trainers' },
   trees: { 'trainer.type': (spec) => getCampaignType(spec).capability === 'trees' },
@@ -62,7 +66,14 @@ export function listUnsupported(
 /** Such a hub must get no plan. */
 export function isHubTooOld(observed: Observation): boolean {
   return (
-    listUnsupported(observed, 'protection', 'independentRows', 'sampleWeights', 'trainers', 'trees').length >
-    0
+    listUnsupported(
+      observed,
+      'protection',
+      'independentRows',
+      'samplingRate',
+      'sampleWeights',
+      'trainers',
+      'trees',
+    ).length > 0
   )
 }

@@ -128,7 +128,14 @@ function checkProtection(observed: Observation): Situation | undefined {
   const { campaign, model = {} } = observed
   const conflict = findSettingsConflict(observed) ?? findModelConflict(campaign.spec, model)
   if (conflict !== undefined) return toFailed({ reason: 'PrivacyConflict', message: conflict })
-  const fields = listUnsupported(observed, 'protection', 'independentRows', 'sampleWeights', 'trees')
+  const fields = listUnsupported(
+    observed,
+    'protection',
+    'independentRows',
+    'samplingRate',
+    'sampleWeights',
+    'trees',
+  )
   return fields.length === 0 ? undefined : (checkSuspended(observed) ?? toHubOutdated(fields.join(', ')))
 }
 

@@ -36,7 +36,12 @@ export class PermitHub extends ScriptedHub {
   override async getCampaign(uid: string): Promise<CampaignState> {
     const { awaitedPermit, ...state } = await super.getCampaign(uid)
     const isAwaited = awaitedPermit && this.#granted.get(uid) !== awaitedPermit.round
-    const support = { supportsProtection: true, supportsTasks: true, revision: NEWEST_REVISION }
+    const support = {
+      supportsProtection: true,
+      supportsSamplingRate: true,
+      supportsTasks: true,
+      revision: NEWEST_REVISION,
+    }
     return { ...state, ...support, ...(isAwaited && { awaitedPermit }) }
   }
 

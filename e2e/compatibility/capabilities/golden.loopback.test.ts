@@ -14,6 +14,9 @@ import { podToken } from '#hub/testing/fakes.ts'
 import { Scenario, until } from '#hub/testing/scenario.ts'
 
 const ROWS = { guarantee: { ...ROWS_GUARANTEE, independentRows: true as const } }
+const SAMPLED = {
+  guarantee: { ...ROWS.guarantee, minRows: undefined, samplingRate: 0.5, split: 'Random' as const },
+}
 const task = { kind: { $case: 'evaluation', value: { version: 0 } } } as const
 const PLANS: Record<string, Partial<CampaignPlan>> = {
   plain: {},
@@ -26,6 +29,7 @@ const PLANS: Record<string, Partial<CampaignPlan>> = {
   },
   rows: { training: protectedTraining({ guarantee: ROWS_GUARANTEE }) },
   'independent rows': { training: protectedTraining(ROWS) },
+  'sampling rate': { training: protectedTraining(SAMPLED) },
 }
 const PODS = {
   old: { runsTasks: undefined },
@@ -36,6 +40,7 @@ const PODS = {
 const CONTROLLERS = {
   old: { supportsTrainers: false, supportsProtection: false },
   unrevised: {},
+  previous: { revision: 1, supportsSamplingRate: false },
   current: { revision: 1 },
 }
 

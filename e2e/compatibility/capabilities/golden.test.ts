@@ -60,6 +60,12 @@ const CAMPAIGNS: Record<string, object> = {
   clipping: { aggregation: { ...CLIPPING, maxSamples: 9 } },
   'clipping, suspended': { aggregation: CLIPPING, suspend: true },
   rows: PROTECTIONS.Rows,
+  'sampling rate': {
+    evaluation: { split: 'Random' },
+    privacy: {
+      guarantee: { type: 'Rows', epsilon: 3, delta: 1e-6, maxRounds: 3, rows: { samplingRate: 0.5 } },
+    },
+  },
   weights: { dataset: 'weighted' },
   trainer: { trainer: { type: 'Container', container: { image: 'trainer:1' } } },
 }

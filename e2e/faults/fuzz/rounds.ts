@@ -181,6 +181,7 @@ export async function fuzzEdgeController(hub: FuzzedHub, mutator: Mutator): Prom
     certificate: test.authority,
     supportsTrainers: true,
     supportsProtection: true,
+    supportsSamplingRate: true,
   }
   const kinds = listControllerMessages(mutator.pick(EVALUATIONS))
   const chosen = [{ $case: 'hello', value: hello }, ...Array.from({ length: 8 }, () => mutator.pick(kinds))]

@@ -90,6 +90,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
       ofType && 'controller' in ofType && ofType,
       isProtected(plan) && CAPABILITIES.protection,
       guarantee?.type === 'Rows' && guarantee.independentRows && CAPABILITIES.independentRows,
+      guarantee?.type === 'Rows' && guarantee.samplingRate !== undefined && CAPABILITIES.samplingRate,
     ]
     this.#isOutdated = needed.some((row) => row && !row.controller.has(hello))
   }

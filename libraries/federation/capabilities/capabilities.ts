@@ -260,6 +260,14 @@ export const CAPABILITIES = {
         'With masks, it exits with a message that names the key `maskedSums`. Otherwise the node fails with `TreesNotSupported`.',
     },
   },
+  samplingRate: {
+    since: '0.5.0',
+    feature: '`rows.samplingRate`, `rows.groupBy`, `protects: Groups`',
+    operator: 'It logs an error and starts no round. Such a budget stops all campaigns on its data set.',
+    hub: flag('CampaignState', 'supportsSamplingRate', CAMPAIGN_WAITS),
+    controller: flag('AggregatorHello', 'supportsSamplingRate', CANNOT_PROTECT),
+    pod: 'It exits with a message that names the key `samplingRate`, and **the round is spent**. A site refuses the campaign.',
+  },
   shortNames: {
     since: '0.5.0',
     feature: 'The oldest EdgeModel keeps a shared short name',

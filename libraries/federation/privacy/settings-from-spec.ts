@@ -81,9 +81,14 @@ export function resolveProtection(spec: ProtectedSpec, revision = NEWEST_REVISIO
   })
 }
 
-/** The accountant cannot certify an arbitrarily small epsilon, however much noise is added. */
+/**
+ * The accountant cannot certify an arbitrarily small epsilon, however much noise is added. Nor can it certify any once
+ * the schema of 0.4.0 has dropped the sampling rate.
+ */
 export function findUnreachableEpsilon(spec: ProtectedSpec, revision = NEWEST_REVISION): string | undefined {
   const guarantee = spec.privacy?.guarantee
+  if (guarantee?.rows && (guarantee.rows.minRows ?? guarantee.rows.samplingRate) === undefined)
+    return 'a rollback dropped privacy.guarantee.rows.samplingRate and any groupBy: recreate the FederatedRound'
   const calibration = guarantee && calibrate(spec, guarantee, revision)
   return calibration?.reachable === false ? describeUnreachable(guarantee, calibration.minEpsilon) : undefined
 }
@@ -124,6 +129,8 @@ function resolveGuarantee(spec: ProtectedSpec, guarantee: GuaranteeSpec, revisio
   if (mechanism.type === 'Nodes') return claim
   const { batchSize, epochs, seed } = spec.training ?? {}
   const { holdoutFraction, split } = spec.evaluation
+  // No campaign with a sampling rate is older than the correction, even if an old hub reports so.
+  const isIndependent = rows?.samplingRate !== undefined || hasCorrection({ revision }, 'independentRows')
   return {
     ...claim,
     ...rows,
@@ -133,7 +140,7 @@ function resolveGuarantee(spec: ProtectedSpec, guarantee: GuaranteeSpec, revisio
     holdoutFraction,
     split,
     seed,
-    ...(hasCorrection({ revision }, 'independentRows') && { independentRows: true }),
+    ...(isIndependent && { independentRows: true }),
   }
 }
 

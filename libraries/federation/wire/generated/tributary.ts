@@ -798,7 +798,7 @@ export interface GroupState {
   members: number;
   /** members whose updates are in the group's sum */
   counted: number;
-  /** values of those updates that exceeded maxChange; withheld with a guarantee */
+  /** values of those updates that exceeded maxChange; withheld with a Nodes guarantee */
   clampedValues?: number | undefined;
 }
 
@@ -842,7 +842,11 @@ export interface AggregatorHello {
     | number
     | undefined;
   /** absent from controllers of 0.4.0 and older, which would add histograms as floats */
-  supportsTrees?: boolean | undefined;
+  supportsTrees?:
+    | boolean
+    | undefined;
+  /** absent from controllers of 0.4.0 and older, which reject such a guarantee */
+  supportsSamplingRate?: boolean | undefined;
 }
 
 /**
@@ -2567,7 +2571,11 @@ export interface CampaignState {
     | number
     | undefined;
   /** set if the model grows: the last round whose model is certain to fit into a file */
-  maxRounds?: number | undefined;
+  maxRounds?:
+    | number
+    | undefined;
+  /** absent from hubs of 0.4.0 and older, which reject such a guarantee */
+  supportsSamplingRate?: boolean | undefined;
 }
 
 /** Nodes that were asked in several finished rounds, but had no update merged, or sent no result of a task. */
@@ -8844,6 +8852,7 @@ function createBaseAggregatorHello(): AggregatorHello {
     supportsProtection: undefined,
     revision: undefined,
     supportsTrees: undefined,
+    supportsSamplingRate: undefined,
   };
 }
 
@@ -8875,6 +8884,9 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
     }
     if (message.supportsTrees !== undefined) {
       writer.uint32(72).bool(message.supportsTrees);
+    }
+    if (message.supportsSamplingRate !== undefined) {
+      writer.uint32(80).bool(message.supportsSamplingRate);
     }
     return writer;
   },
@@ -8964,6 +8976,14 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
             message.supportsTrees = reader.bool();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.supportsSamplingRate = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8990,6 +9010,7 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
     message.supportsProtection = object.supportsProtection ?? undefined;
     message.revision = object.revision ?? undefined;
     message.supportsTrees = object.supportsTrees ?? undefined;
+    message.supportsSamplingRate = object.supportsSamplingRate ?? undefined;
     return message;
   },
 };
@@ -21655,6 +21676,7 @@ function createBaseCampaignState(): CampaignState {
     supportsTrees: undefined,
     membersChangedIn: undefined,
     maxRounds: undefined,
+    supportsSamplingRate: undefined,
   };
 }
 
@@ -21782,6 +21804,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.maxRounds !== undefined) {
       writer.uint32(520).uint32(message.maxRounds);
+    }
+    if (message.supportsSamplingRate !== undefined) {
+      writer.uint32(528).bool(message.supportsSamplingRate);
     }
     return writer;
   },
@@ -22127,6 +22152,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.maxRounds = reader.uint32();
             continue;
           }
+          case 66: {
+            if (tag !== 528) {
+              break;
+            }
+
+            message.supportsSamplingRate = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22207,6 +22240,7 @@ export const CampaignState: MessageFns<CampaignState> = {
     message.supportsTrees = object.supportsTrees ?? undefined;
     message.membersChangedIn = object.membersChangedIn ?? undefined;
     message.maxRounds = object.maxRounds ?? undefined;
+    message.supportsSamplingRate = object.supportsSamplingRate ?? undefined;
     return message;
   },
 };
