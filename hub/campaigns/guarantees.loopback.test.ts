@@ -10,6 +10,7 @@ import {
   fixedClipping,
   NODES_GUARANTEE,
   protectedTraining,
+  RATE_GUARANTEE,
   ROWS_GUARANTEE,
 } from '#federation/coordinator/testing/protection.ts'
 import { getNominalHeldOut, serializeProtection } from '#federation/privacy/settings.ts'
@@ -195,6 +196,20 @@ it('under Rows, the noised means of the nodes weigh the same, and no count is sh
   expect(current).toMatchObject({ samples: 0, trainingLoss: Number.NaN, details: undefined })
   expect(current?.metrics).toEqual({ loss: 0.5 })
   expect(current?.metricError).toBeCloseTo((3 * 2) / getNominalHeldOut(ROWS_GUARANTEE) / Math.SQRT2, 9)
+})
+
+it('with a sampling rate, the sums and counts of the nodes add up, also across a restart', async () => {
+  const fleet = await start({ training: protectedTraining({ guarantee: RATE_GUARANTEE }), bestBy: 'loss' })
+  await train(fleet)
+  await fleet.evaluate('a', { samples: 999, noisedMetric: { sum: 110, count: 205 } })
+  await until(async () => (await scenario.campaign()).current?.evaluations === 1)
+  await fleet.restart()
+  await fleet.evaluate('b', { noisedMetric: { sum: -10, count: -5 } })
+  await fleet.evaluate('c', { noisedMetric: { sum: 1, count: Number.NaN } })
+  const { current, best, participants } = await scenario.waitForPhase(Phase.DONE)
+  expect([current?.metrics, best?.metrics]).toEqual([{ loss: 0.5 }, { loss: 0.5 }])
+  expect(current?.coverage).toEqual({ nodes: 2, eligible: 3 })
+  expect(participants.map(({ failureReason }) => failureReason)).toEqual(['', '', 'EvaluationRefused'])
 })
 
 describe('two fleets that differ in all data of one node', () => {

@@ -53,7 +53,7 @@ describe('conversions', () => {
     expect(await read('Missing')).toMatchObject({
       x: [0, 0, 1, NaN],
       y: [0, 1],
-      skipped: { missingValue: 1, missingLabel: 1 },
+      skipped: { missingValue: 1, noLabel: 1 },
     })
     await expect(read('Refuse')).rejects.toThrow('column "b"')
   })

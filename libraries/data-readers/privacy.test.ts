@@ -108,6 +108,8 @@ const settings = fc.record(
     sheet: fc.constant('Data'),
     grows: fc.boolean(),
     independentRows: fc.boolean(),
+    protectedUnit: fc.constant({}),
+    keepsInvalidCells: fc.boolean(),
     lastRow: fc.constantFrom(0, 1, 2),
   } satisfies Record<
     keyof Omit<

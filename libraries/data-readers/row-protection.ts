@@ -13,7 +13,6 @@ import type { Skipped } from '#federation/wire/reports/skipped.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 import type { DatasetConfiguration } from './configuration.ts'
-import type { SplitOptions } from './sample-set.ts'
 import { combinesRows } from './table/column-rules.ts'
 import { getNoteTexts, listUncovered, type Note } from './table/notes.ts'
 
@@ -29,9 +28,16 @@ export function getRowsSettings({
   return { independentRows: true, protectedUnit: groupBy ? { groupBy } : {} }
 }
 
-export function getRowsOptions(
-  guarantee: RowsGuarantee | undefined,
-): Pick<SplitOptions, 'protectsRows' | 'independent' | 'protectedUnit'> {
+/** What a Rows guarantee adds to the options of a split. */
+export interface RowsOptions {
+  readonly protectsRows?: boolean | undefined
+  /** Selects the split of independent-split.ts. `tailSize` is the number of samples that Tail holds out. */
+  readonly independent?: { readonly tailSize: number } | undefined
+  /** Set with a sampling rate. The data must have been read for this unit. */
+  readonly protectedUnit?: ProtectedUnit | undefined
+}
+
+export function getRowsOptions(guarantee: RowsGuarantee | undefined): RowsOptions {
   const { protectedUnit } = guarantee ? getRowsSettings(guarantee) : {}
   if (protectedUnit) return { protectsRows: true, independent: { tailSize: 0 }, protectedUnit }
   if (!guarantee?.independentRows) return { protectsRows: guarantee !== undefined }

@@ -6,8 +6,8 @@ import type { TrainingManifest } from '#training/index.ts'
 import { type SampleSource, selectRows, selectSource } from '#training/runtime/sample-source.ts'
 
 import type { LastRows } from './read.ts'
+import type { RowsOptions } from './row-protection.ts'
 import type { LocalReport } from './table/notes.ts'
-import type { ProtectedUnit } from './table/row-keys.ts'
 import { pickRows } from './windows/select.ts'
 
 /** Identifies a data set and how far it was read, so that the same samples can be read again. */
@@ -16,7 +16,7 @@ export interface Extent {
   readonly ends?: LastRows | undefined
 }
 
-export interface SplitOptions {
+export interface SplitOptions extends RowsOptions {
   /** The share of samples to hold out. 1 holds out all of them. */
   readonly fraction: number
   readonly kind: HoldoutSplit
@@ -25,12 +25,6 @@ export interface SplitOptions {
   readonly border?: number | undefined
   /** Makes a Tail split use the blocks of block-split.ts. Never set under a Rows guarantee. */
   readonly retrains?: boolean | undefined
-  /** Set under a Rows guarantee. See row-protection.ts. */
-  readonly protectsRows?: boolean | undefined
-  /** Selects the split of independent-split.ts. `tailSize` is the number of samples that Tail holds out. */
-  readonly independent?: { readonly tailSize: number } | undefined
-  /** Set under a Rows guarantee with a sampling rate. The data must have been read for this unit. */
-  readonly protectedUnit?: ProtectedUnit | undefined
 }
 
 /** Two disjoint lists of sample indices. */

@@ -121,6 +121,7 @@ function splitTable(
 ): Omit<Division, 'source' | 'columns'> & Pick<LabeledSource, 'protectedGroups'> {
   if (!split.independent) return splitIndices(source, split, data.path)
   if (split.groups) return splitGroupsIndependently(split.groups, split)
+  if (data.protectedUnit) return splitTableIndependently(data, split, 0)
   const countForMinRows = data.rows - countHeldOut(data.rows, split.fraction)
   return { ...splitTableIndependently(data, split, split.independent.tailSize), countForMinRows }
 }

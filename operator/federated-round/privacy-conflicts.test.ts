@@ -1,19 +1,14 @@
 import { expect, it } from 'vitest'
-import { PROTECTIONS } from '#crds/testing/invalid-privacy.ts'
+import { withSamplingRate } from '#crds/testing/invalid-privacy.ts'
 import { aCampaign, anObservation, aProfile } from '#operator/testing/builders.ts'
 import { findProfileError } from './participants/profile-errors.ts'
 import { findModelConflict } from './privacy-conflicts.ts'
 import type { ModelDataConfig } from './training-pod/dataset-config.ts'
 
-const { Rows } = PROTECTIONS
 const groupBy = ['patient']
 const window = { rows: 3, order: 'RowsFirst' } as const
 
-const withRate = (unit: object) =>
-  aCampaign({
-    ...Rows,
-    privacy: { guarantee: { ...Rows.privacy.guarantee, rows: { samplingRate: 0.2, ...unit } } },
-  })
+const withRate = (unit: object) => aCampaign(withSamplingRate({ ...unit }))
 
 it.each<{ unit: object; data: ModelDataConfig; want?: string }>([
   { unit: {}, data: { ignoredLabels: [-1] } },

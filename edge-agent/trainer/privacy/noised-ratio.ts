@@ -13,6 +13,14 @@ import type { RowsJob } from '../jobs.ts'
 export type RowsEvaluator = Pick<LocalTrainer, 'manifest' | 'evaluate'>
 export type RowsRequest = EvaluateRequest & { readonly samples: SampleSource }
 
+/**
+ * The noise's grid holds 2²² times the sensitivity, and a node may have more rows. Stating a higher sensitivity, with a
+ * multiplier that is lower by the same factor, gives the same noise on a coarser grid.
+ */
+const GRID_FACTOR = 2 ** 10
+/** Covers the rounding to that grid and the rounding of the sum. */
+const ROUNDING_MARGIN = 1 + 2 ** -10
+
 /** Neither number is clamped, which would bias the hub's totals. At a small node, both can be negative. */
 export async function measureNoisedRatio(
   trainer: RowsEvaluator,
@@ -20,7 +28,8 @@ export async function measureNoisedRatio(
   { guarantee, secret }: RowsJob,
 ): Promise<Ratio> {
   const pair = await sumPairs(trainer, request, guarantee)
-  const scale = { sensitivity: 1, noiseMultiplier: guarantee.metricNoiseMultiplier, dimension: pair.length }
+  const noiseMultiplier = (guarantee.metricNoiseMultiplier * ROUNDING_MARGIN) / GRID_FACTOR
+  const scale = { sensitivity: GRID_FACTOR, noiseMultiplier, dimension: pair.length }
   addNoise(pair, { ...scale, key: secret, purpose: 'evaluation' })
   const [sum = 0, rest = 0] = pair
   return { sum: sum * guarantee.metric.maximum, count: sum + rest }
@@ -35,7 +44,13 @@ async function sumPairs(
   const { samples } = request
   const { name, maximum } = guarantee.metric
   const groups = guarantee.groupBy && samples.protectedGroups
-  const units = new Map<number, { total: number; count: number }>()
+  const totals = new Map<number, { total: number; count: number }>()
+  let sum = 0
+  let rest = 0
+  const addUnit = (share: number): void => {
+    sum += share
+    rest += 1 - share
+  }
   if (hasLabel(samples, trainer))
     await trainer.evaluate({
       ...request,
@@ -43,14 +58,17 @@ async function sumPairs(
       onMetrics: (metrics: Readonly<Record<string, number>>, sample) => {
         const value = metrics[name]
         if (value === undefined) return
-        const id = groups?.[sample] ?? sample
-        const { total = 0, count = 0 } = units.get(id) ?? {}
-        units.set(id, { total: total + clampValue(value, guarantee) / maximum, count: count + 1 })
+        const share = clampValue(value, guarantee) / maximum
+        const group = groups?.[sample]
+        if (group === undefined) addUnit(share)
+        else {
+          const { total = 0, count = 0 } = totals.get(group) ?? {}
+          totals.set(group, { total: total + share, count: count + 1 })
+        }
       },
     })
-  let sum = 0
-  for (const { total, count } of units.values()) sum += total / count
-  return Float64Array.of(sum, units.size - sum)
+  for (const { total, count } of totals.values()) addUnit(total / count)
+  return Float64Array.of(sum, rest)
 }
 
 /** A value that is not a number counts as the worst one. */

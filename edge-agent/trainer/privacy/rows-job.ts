@@ -33,8 +33,8 @@ export function checkGroups({ training, heldOut }: SplitSources, { guarantee }: 
 }
 
 /** `count` is `Division.countForMinRows`, so that no node fails by chance. With a sampling rate, any count will do. */
-export function checkSampleCount(count: number, { guarantee: { minRows = 0 } }: RowsJob): void {
-  if (count >= minRows) return
+export function checkSampleCount(count: number, { guarantee: { minRows } }: RowsJob): void {
+  if (minRows === undefined || count >= minRows) return
   throw new TrainingFailure(
     'DatasetTooSmall',
     `the node has ${count} training samples, but privacy.guarantee.rows.minRows is ${minRows}; held-out samples ` +

@@ -2,6 +2,8 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { compose, eitherCurve, epsilonOf, gaussianCurve, ORDERS } from './accountant.ts'
 import { campaignCurve, splitNodesNoise, type Mechanism } from './mechanism.ts'
+import { resolveProtection, toMechanism } from './settings-from-spec.ts'
+import type { RowsGuarantee } from './settings.ts'
 
 interface Case {
   readonly parts: [noiseMultiplier: number, samplingRate: number, steps: number][]
@@ -21,8 +23,8 @@ const account = ({ parts, delta }: Case): number =>
   epsilonOf(compose(parts.map((part) => curve(...part))), delta)
 
 describe('the accountant', () => {
-  it('agrees with dp-accounting on 225 settings within 1e-6', () => {
-    expect([ORDERS, cases.length]).toEqual([orders, 225])
+  it('agrees with dp-accounting on 241 settings within 1e-6', () => {
+    expect([ORDERS, cases.length]).toEqual([orders, 241])
     expect(cases.filter((each) => !(Math.abs(account(each) / each.epsilon - 1) < 1e-6))).toEqual([])
   })
 
@@ -31,6 +33,38 @@ describe('the accountant', () => {
     expect(margins).toHaveLength(25)
     expect(Math.min(...margins)).toBeGreaterThan(0)
   })
+
+  it.each(
+    [
+      { samplingRate: 1, epochs: 1, maxRounds: 40, steps: 40 },
+      { samplingRate: 0.5, epochs: 1, maxRounds: 20, steps: 40 },
+      { samplingRate: 0.15, epochs: 1, maxRounds: 20, steps: 140 },
+      { samplingRate: 0.3, epochs: 2, maxRounds: 10, steps: 70 },
+      { samplingRate: 0.0001, epochs: 1, maxRounds: 2, steps: 20_000 },
+    ].flatMap((shape) => [1, 8].map((epsilon) => ({ ...shape, epsilon }))),
+  )(
+    'claims no less than dp-accounting for a campaign with %j',
+    ({ samplingRate, epochs, steps, ...claim }) => {
+      const guarantee = resolveProtection({
+        dataset: 'visits',
+        aggregation: {},
+        training: { batchSize: 32, epochs, seed: 0 },
+        evaluation: { holdoutFraction: 0.2, split: 'Random' },
+        privacy: {
+          guarantee: { type: 'Rows', ...claim, delta: 1e-5, rows: { maximumNorm: 1, samplingRate } },
+        },
+      })?.guarantee as RowsGuarantee
+      const claimed = epsilonOf(campaignCurve(toMechanism(guarantee), claim.maxRounds), 1e-5)
+      expect(claimed).toBeLessThanOrEqual(claim.epsilon)
+      for (const part of [
+        [guarantee.noiseMultiplier, samplingRate, steps],
+        [guarantee.metricNoiseMultiplier, 1, claim.maxRounds],
+      ]) {
+        const known = cases.find(({ parts, delta }) => delta === 1e-5 && parts.join() === part.join())
+        expect(claimed * (1 + 1e-9)).toBeGreaterThanOrEqual(known?.epsilon ?? Infinity)
+      }
+    },
+  )
 
   it('charges for steps whose single cost is below the precision of 1 + cost', () => {
     const [atOrder2 = 0] = curve(100, 1e-7, 1e18)

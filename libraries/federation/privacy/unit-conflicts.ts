@@ -32,8 +32,8 @@ const format = (columns: readonly string[] = []): string => JSON.stringify(colum
 /** Returns a text that continues "the data set". */
 export function findUnitConflict(unit: ProtectedUnit, settings: UnitSettings): string | undefined {
   const { groupBy, csv, labelsFrom, frames } = settings
-  if (unit.groupBy && format(unit.groupBy) !== format(groupBy))
-    return `has ${groupBy ? `groupBy ${format(groupBy)}` : 'no groupBy'}, but privacy.guarantee.rows.groupBy is ${format(unit.groupBy)}: name the same columns in both, in the same order`
+  if (unit.groupBy && format(unit.groupBy.toSorted()) !== format(groupBy?.toSorted()))
+    return `has ${groupBy ? `groupBy ${format(groupBy)}` : 'no groupBy'}, but privacy.guarantee.rows.groupBy is ${format(unit.groupBy)}: name the same columns in both`
   if (labelsFrom ?? frames)
     return 'has delayed labels or frames, which guarantee type Rows does not cover: store each label with its sample, or use type Nodes'
   if (maySkipRows(csv))

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { PROTECTIONS } from '#crds/testing/invalid-privacy.ts'
+import { PROTECTIONS, withSamplingRate } from '#crds/testing/invalid-privacy.ts'
 import { aCampaign, anObservation, aProfile } from '#operator/testing/builders.ts'
 import { buildWarnings } from './warnings.ts'
 
@@ -10,13 +10,7 @@ const time = { column: 'day', format: 'Auto', timeZone: 'UTC' } as const
 it.each([
   { spec: Nodes, dataset: { groupBy }, want: 'set evaluation.split to Groups' },
   { spec: Rows, dataset: { groupBy }, want: 'privacy.guarantee.rows.groupBy and samplingRate' },
-  {
-    spec: {
-      ...Rows,
-      privacy: { guarantee: { ...Rows.privacy.guarantee, rows: { samplingRate: 0.2, groupBy } } },
-    },
-    dataset: { groupBy },
-  },
+  { spec: withSamplingRate({ groupBy }), dataset: { groupBy } },
   { spec: { ...Nodes, evaluation: { split: 'Random' } }, dataset: { groupBy, time }, want: 'to Groups' },
   { spec: { ...Nodes, evaluation: { split: 'Groups' } }, dataset: { groupBy } },
   { spec: Nodes, dataset: { groupBy, time } },

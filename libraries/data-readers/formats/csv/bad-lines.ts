@@ -84,7 +84,10 @@ export class BadLines {
 
   /** A row whose category is spelled like a column can pass for a renamed header, but not for a complete one. */
   #handleOtherHeader(kind: keyof typeof OTHER_HEADERS, line: number): void {
-    if (kind === 'reordered' || !this.#settings.protectedUnit) return this.#reject(OTHER_HEADERS[kind], line)
+    if (kind === 'reordered' || !this.#settings.protectedUnit) {
+      this.#reject(OTHER_HEADERS[kind], line)
+      return
+    }
     this.#cells.skipBrokenLine(OTHER_HEADERS.renamed, line)
     if (this.notes.length === 0)
       this.notes.push(noteAtLine(line, `may be a header with different columns; if so, ${SPLIT_FILE}`))

@@ -28,6 +28,14 @@ export const ROWS_GUARANTEE: RowsGuarantee = {
   seed: 1,
 }
 
+export const RATE_GUARANTEE: RowsGuarantee = {
+  ...ROWS_GUARANTEE,
+  minRows: undefined,
+  samplingRate: 0.25,
+  split: 'Random',
+  independentRows: true,
+}
+
 export const fixedClipping = (maximumNorm: number): Protection => ({
   clipping: { type: 'Fixed', maximumNorm },
 })
