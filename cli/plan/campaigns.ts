@@ -4,6 +4,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { getZoneDeadline, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { TaskName } from '#federation/campaign-types.ts'
+import { getSampling } from '#federation/privacy/settings.ts'
 import { FileError } from '#util/files/bounded.ts'
 import {
   type FolderManifests,
@@ -14,6 +15,7 @@ import {
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
+import { checkMaskingRange } from '#operator/federated-round/masking-range.ts'
 import { checkNoise, estimateNoise, type NoiseEstimate } from '#operator/federated-round/privacy-warnings.ts'
 import { loadSourceBytes } from '#simulation/model-bytes.ts'
 import { compileLocally, planCampaign as planForHub } from '#start-check/model.ts'
@@ -33,6 +35,8 @@ export interface CampaignPlan {
   readonly model?: ModelSize
   /** Only with privacy.guarantee. */
   readonly noise?: NoiseEstimate
+  /** Only with a Rows guarantee. They are the same on every node. */
+  readonly stepsPerRound?: number
   /** Only the profiles that have the campaign's data set. */
   readonly profiles: readonly ProfilePlan[]
   /** About the model's file, such as that a local file stands in for its source. */
@@ -93,12 +97,19 @@ async function planCampaign(folder: Folder, campaign: Manifest<FederatedRoundSpe
 function planNoise(
   spec: FederatedRoundSpec,
   measured: { model: ModelSize; warnings: readonly string[] },
-): Pick<CampaignPlan, 'noise' | 'warnings'> {
+): Pick<CampaignPlan, 'noise' | 'stepsPerRound' | 'warnings'> {
   const parameters = measured.model.trainableBytes / 4
   const noise = estimateNoise(spec, parameters)
   const drowning = checkNoise(spec, parameters, spec.participants.perRound ?? Infinity)
-  const warnings = [...measured.warnings, ...(drowning === undefined ? [] : [`warning: ${drowning}`])]
-  return { ...(noise && { noise }), ...(warnings.length > 0 && { warnings }) }
+  const own = [drowning, checkMaskingRange(spec)].flatMap((text) => (text ? `warning: ${text}` : []))
+  const warnings = [...measured.warnings, ...own]
+  const { rows } = { ...spec.privacy?.guarantee }
+  const steps = rows && spec.training && getSampling({ ...spec.training, ...rows }).stepsPerRound
+  return {
+    ...(noise && { noise }),
+    ...(steps && { stepsPerRound: steps }),
+    ...(warnings.length > 0 && { warnings }),
+  }
 }
 
 function getNodeDeadline({ hierarchy, completion }: FederatedRoundSpec): number {

@@ -36,7 +36,14 @@ export function formatPlans(plans: readonly CampaignPlan[]): string {
   return `${[...blocks, ...(hasTable ? [LEGEND] : [])].join('\n\n')}\n`
 }
 
-function summarize({ model, error, deadlineSeconds, linkFraction, noise }: CampaignPlan): string {
+function summarize({
+  model,
+  error,
+  deadlineSeconds,
+  linkFraction,
+  noise,
+  stepsPerRound,
+}: CampaignPlan): string {
   if (error !== undefined) return `cannot be estimated: ${error}`
   if (!model) return 'a Statistics task transfers no model'
   return [
@@ -44,6 +51,7 @@ function summarize({ model, error, deadlineSeconds, linkFraction, noise }: Campa
     `a node has ${formatDeadline(deadlineSeconds)}`,
     ...(linkFraction === undefined ? [] : [`rates are after linkFraction ${linkFraction}`]),
     ...(noise ? [`noise multiplier ${Number(noise.noiseMultiplier.toPrecision(3))}`] : []),
+    ...(stepsPerRound ? [`${countOf(stepsPerRound, 'step')} of DP-SGD a round on every node`] : []),
     ...(noise?.minUpdates ? [`learning needs at least ${countOf(noise.minUpdates, 'update')} a round`] : []),
   ].join('; ')
 }

@@ -22,7 +22,7 @@ export function checkMaskingRange(spec: FederatedRoundSpec, largest?: number): s
   const { noiseMultiplier = 0 } = { ...estimateNoise(spec, 0) }
   const sampled = stepsPerRound * (largest === undefined ? batchSize : samplingRate * largest)
   const norms = sampled + NOISE_DEVIATIONS * noiseMultiplier * Math.sqrt(stepsPerRound)
-  const { momentum = 0 } = { ...optimizer.sgd }
+  const { momentum = 0 } = (optimizer as { sgd?: { momentum?: number } }).sgd ?? {}
   const change = (optimizer.learningRate * maximumNorm * norms) / batchSize / (1 - momentum)
   if (change <= maxChange) return undefined
   const [node, margin] =

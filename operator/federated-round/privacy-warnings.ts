@@ -2,6 +2,7 @@
 import type { FileDataset } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric, getDeclaredMetrics, listDeclaredMetrics } from '#crds/federated-round/spec-access.ts'
+import { getSampling } from '#federation/privacy/settings.ts'
 import { findUnreachableEpsilon, resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import { UNCOVERED, maySkipRows } from '#federation/privacy/uncovered.ts'
 import { listLosses } from '#training/configuration.ts'
@@ -9,6 +10,11 @@ import type { ModelView } from './types.ts'
 
 /** The norm of the noise in the mean, in clipping norms, above which softmax regression loses over 7 points. */
 const MAX_NOISE_RATIO = 5
+/**
+ * With Rows, the norm of the noise in the mean of all steps and nodes, in clipping norms. At this value, linear models on
+ * public tables lost up to half of their lead over a constant prediction, even with a learning rate that suited the noise.
+ */
+const MAX_ROWS_NOISE = 0.15
 
 export interface NoiseEstimate {
   readonly noiseMultiplier: number
@@ -28,14 +34,45 @@ export function estimateNoise(spec: FederatedRoundSpec, parameters: number): Noi
   }
 }
 
+/**
+ * @param parameters the number of trained values
+ * @param units the mean number of a node's rows or groups, if it is known; otherwise batchSize stands for it
+ */
+export function checkRowsNoise(
+  spec: FederatedRoundSpec,
+  parameters: number,
+  updates: number,
+  units?: number,
+): string | undefined {
+  const guarantee = findUnreachableEpsilon(spec) ? undefined : resolveProtection(spec)?.guarantee
+  if (guarantee?.type !== 'Rows') return undefined
+  const { noiseMultiplier, batchSize, holdoutFraction, maxRounds, minRows, groupBy } = guarantee
+  const { samplingRate, stepsPerRound } = getSampling(guarantee)
+  const isCounted = minRows === undefined && units !== undefined
+  const batch = isCounted ? samplingRate * (1 - holdoutFraction) * units : batchSize
+  // No round is merged with fewer updates, however few nodes have joined so far.
+  const nodes = Math.max(updates, spec.completion.minUpdates)
+  const steps = (spec.rounds ?? maxRounds) * stepsPerRound
+  const limit = Math.floor(nodes * steps * ((MAX_ROWS_NOISE * batch) / noiseMultiplier) ** 2)
+  if (parameters <= limit) return undefined
+  const size = `${minRows ?? Math.round(batch / samplingRate)} training ${groupBy ? 'groups' : 'rows'}`
+  const [source, remedy] =
+    minRows === undefined
+      ? [isCounted ? 'on average' : 'batchSize / samplingRate', 'add nodes or data']
+      : ['minRows', 'replace minRows by samplingRate so that large nodes count']
+  return `the noise will drown learning: the model has ${parameters} trained parameters, and this guarantee suits about ${Number(limit.toPrecision(2))} with ${nodes === 1 ? 'one node' : `${nodes} nodes`} of ${size} (${source}); use a smaller model or fewer columns, or freeze layers; otherwise ${remedy}, or raise epsilon`
+}
+
 /** @param parameters the number of trained values */
 export function checkNoise(
   spec: FederatedRoundSpec,
   parameters: number,
   updates: number,
 ): string | undefined {
-  const { minUpdates = 0 } = estimateNoise(spec, parameters) ?? {}
-  if (updates === 0 || updates >= minUpdates) return undefined
+  if (updates === 0) return undefined
+  const { minUpdates } = estimateNoise(spec, parameters) ?? {}
+  if (minUpdates === undefined) return checkRowsNoise(spec, parameters, updates)
+  if (updates >= minUpdates) return undefined
   return `the noise will drown learning: ${parameters} trained parameters need at least ${minUpdates} updates per round with this guarantee, and a round has ${updates}; add nodes, train fewer parameters, lower maxRounds, raise epsilon, or use type Rows`
 }
 
@@ -60,7 +97,8 @@ export function checkRowsCovered(
   { window }: ModelView['data'] = {},
   datasets: readonly Pick<FileDataset, 'name' | 'csv'>[] = [],
 ): string | undefined {
-  if (privacy?.guarantee?.type !== 'Rows') return undefined
+  // With a sampling rate, these settings are conflicts, or stay within a protected group.
+  if (privacy?.guarantee?.rows?.minRows === undefined) return undefined
   // A listed line can follow a row only if a line other than the header is unlisted above it.
   const maySkipLate = datasets.some(({ name, csv }) => name === dataset && maySkipRows(csv))
   const gaps = [window?.everySeconds && UNCOVERED.everySeconds, maySkipLate && UNCOVERED.skipLines]

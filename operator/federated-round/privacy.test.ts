@@ -5,7 +5,7 @@ import { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
-import { PROTECTIONS } from '#crds/testing/invalid-privacy.ts'
+import { PROTECTIONS, withSamplingRate } from '#crds/testing/invalid-privacy.ts'
 import { containerRound, minimalModel } from '#crds/testing/manifests.ts'
 import { parseTraining, parseTransfer, validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import { readProtection } from '#federation/privacy/settings.ts'
@@ -43,6 +43,7 @@ function observe(spec: object, state: Partial<CampaignState> = {}, others: Parti
     supportsTasks: true,
     supportsTrainers: true,
     supportsProtection: true,
+    supportsSamplingRate: true,
     revision: 1,
     ...state,
   })
@@ -357,6 +358,12 @@ describe('warnings', () => {
     [Nodes, undefined, /need at least 2\d updates per round with this guarantee, and a round has 5;/],
     [Nodes, 100, /^$/],
     [Rows, undefined, /^$/],
+    [{ ...withSamplingRate(), training: { batchSize: 300 } }, undefined, /^$/],
+    [
+      withSamplingRate({ groupBy: ['id'] }),
+      1,
+      /has 1970 trained parameters.* 213 training groups .*; use a smaller model/,
+    ],
   ])('say when noise drowns learning (%#)', (spec, received, message) => {
     const current = received === undefined ? undefined : aRoundState({ phase: Phase.DONE, received })
     const decision = decide(observe(spec, { trainableCount: 1970, current }))

@@ -16,6 +16,7 @@ import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import { getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import type { Guarantee } from '#federation/privacy/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { sum } from '#util/sum.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { TrainingManifest } from '#training/index.ts'
@@ -37,6 +38,8 @@ export interface NodeData {
   readonly rows?: Rows
   /** The training samples, or their groups if a guarantee protects those. Absent without a manifest. */
   readonly units?: number
+  /** Set under a sampling rate, where no share of skipped rows fails the node. */
+  readonly report?: DataReport
 }
 
 /** Throws the TrainingFailure that the pod would report. */
@@ -56,7 +59,7 @@ export async function readAsPod(path: string, dataset: NodeDataset, job: DataJob
 async function prepareSamples(
   read: ReadData,
   { plan, guarantee, manifest }: DataJob,
-): Promise<Pick<NodeData, 'summary' | 'units'>> {
+): Promise<Pick<NodeData, 'summary' | 'units' | 'report'>> {
   if (!getPlanType(plan).needsModel) {
     const data = await read(undefined)
     if (!('divide' in data)) computeStatistics(data, getStatisticsRequest(plan))
@@ -73,7 +76,8 @@ async function prepareSamples(
       manifest,
     )
     if (rows) checkSampleCount(countForMinRows, rows)
-    return { summary, units: listUnits(training).count }
+    const report = rows?.guarantee.samplingRate === undefined ? {} : { report: samples.updateReport() }
+    return { summary, units: listUnits(training).count, ...report }
   }
   if (!survey) await read(undefined)
   return { summary }

@@ -7,11 +7,15 @@ import { validateVersion } from '#hub/campaigns/tasks.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { locate } from '#local/folder/finding.ts'
+import { assessNodes } from '#operator/federated-round/planner/exclusions.ts'
+import { checkRowsNoise } from '#operator/federated-round/privacy-warnings.ts'
 import { assessSituation } from '#operator/federated-round/situation.ts'
 import type { Observation } from '#operator/federated-round/types.ts'
+import { sum } from '#util/sum.ts'
 import { checkData, type DataOptions } from './data.ts'
 import { isBlocker, type Round, type StartFinding, toAdvice, toBlocker, toUnchecked } from './finding.ts'
 import { checkModel } from './check-model.ts'
+import type { Judgment } from './judge-data.ts'
 import { planCampaign } from './model.ts'
 import { observeStart } from './observe.ts'
 
@@ -53,11 +57,33 @@ export async function checkStart(
     : 'the trainer reads it, and no trainer was run'
   if (situation.some(isBlocker)) return [...findings, ...situation]
   const { manifest, podBytes } = compiled ?? {}
+  let judgment: Judgment | undefined
+  const onJudged = options.onJudged && ((found: Judgment) => options.onJudged?.((judgment = found)))
   const data =
     cause === undefined
-      ? await checkData({ folder, round, observed, manifest, podBytes }, options)
+      ? await checkData({ folder, round, observed, manifest, podBytes }, { isQuick, onJudged })
       : [toUnchecked(locate(round, 'spec.dataset', `the data was not checked, because ${cause}`))]
-  return [...findings, ...situation, ...data]
+  // A run gets this warning from the operator.
+  const noise =
+    onJudged && manifest ? checkNoiseLevel(round, observed, manifest.trainableCount, judgment) : []
+  return [...findings, ...situation, ...data, ...noise]
+}
+
+/** Unlike the operator, this knows the sizes of the nodes whose data was read. */
+function checkNoiseLevel(
+  round: Round,
+  observed: Observation,
+  parameters: number,
+  judgment?: Judgment,
+): StartFinding[] {
+  const { spec } = round
+  const counts = spec.privacy?.guarantee?.rows?.groupBy ? judgment?.groups : judgment?.samples
+  const units = counts?.size ? sum(counts.values()) / counts.size : undefined
+  const nodes = Math.min(assessNodes(observed).eligible.length, spec.participants.perRound ?? Infinity)
+  const message = checkRowsNoise(spec, parameters, nodes, units)
+  return message
+    ? [{ ...toAdvice(locate(round, 'spec.privacy', message)), reason: 'NoiseDrownsLearning' }]
+    : []
 }
 
 export function checkSituation(round: Round, observed: Observation): StartFinding[] {

@@ -47,13 +47,16 @@ export function formatCounts(counts: SkipCounts): string {
     .join(', ')
 }
 
-/** Undefined unless the node drops more than 1 % of its data. */
-export function describeLoss({ rows, samples, skipped }: DataReport): string | undefined {
+/** Undefined unless the node drops more than `limit` of its data, by default 1 %. */
+export function describeLoss(
+  { rows, samples, skipped }: DataReport,
+  limit = WARNING_SHARE,
+): string | undefined {
   const lostRows = filterLosses(skipped, 'row')
   const lostSamples = filterLosses(skipped, 'sample')
   const share = 1 - keptShare(rows, lostRows) * keptShare(samples, lostSamples)
   // The margin absorbs rounding at exactly 1 %.
-  if (share <= WARNING_SHARE + 1e-12) return undefined
+  if (share <= limit + 1e-12) return undefined
   return `${(100 * share).toFixed(1)} % of the data is dropped: ${formatCounts({ ...lostRows, ...lostSamples })}`
 }
 
