@@ -50,7 +50,10 @@ function describeSubject({ spec, status = {} }: Campaign): string {
   if (!usesReaders) return `, ${model} as evaluated by the trainer on ${nodes}`
   if (!hasUpdates) return `, ${model} on all samples of ${nodes}`
   const models = spec.personalization ? ", each with the node's personal model" : ''
-  return `, ${model} on the held-out samples of ${nodes}${models}`
+  const mean = spec.privacy?.guarantee?.rows?.groupBy
+    ? 'as a mean over the held-out groups'
+    : 'on the held-out samples'
+  return `, ${model} ${mean} of ${nodes}${models}`
 }
 
 interface Column {

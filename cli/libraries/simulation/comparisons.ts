@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import type { SimulationInput } from './input.ts'
+import { withOrdinaryTraining } from './ordinary-training.ts'
 
 type Round = Manifest<FederatedRoundSpec>
 
@@ -19,7 +20,7 @@ export function addComparisons(
   const rounds = [...input.campaign.rounds]
   const comparisons = new Map<string, string>()
   for (const round of input.campaign.rounds.filter(({ spec }) => spec.privacy?.guarantee)) {
-    const spec = removeGuarantee(round.spec)
+    const spec = removeGuarantee(withOrdinaryTraining(round.spec))
     const { namespace, name } = round.metadata
     const known = rounds.find(
       (each) => each.metadata.namespace === namespace && isDeepStrictEqual(each.spec, spec),
@@ -37,6 +38,9 @@ export function addComparisons(
 
 /** Nodes cannot do without clipping, so clipping is part of its cost. Masks do not change a sum. */
 function removeGuarantee({ privacy, ...spec }: FederatedRoundSpec): FederatedRoundSpec {
+  // A random split would now divide the groups, which makes the held-out samples easier.
+  if (privacy?.guarantee?.rows?.groupBy)
+    return { ...spec, evaluation: { ...spec.evaluation, split: 'Groups' } }
   const { clipping: _clipping, ...unclipped } = spec.aggregation
   return privacy?.guarantee?.type === 'Nodes' ? { ...spec, aggregation: unclipped } : spec
 }

@@ -76,6 +76,31 @@ it('shows what each guarantee costs beside one campaign without it, and is repea
   expect((await run(rounds, '', 2)).runs.map(digests)).toEqual(runs.map(digests))
 })
 
+it('compares a sampling rate with ordinary training, and shows what the masks cut off', async () => {
+  const sampled = {
+    ...ALL,
+    rounds: 2,
+    training: {
+      loss: { type: 'SoftmaxCrossEntropy' },
+      optimizer: { type: 'SGD', learningRate: 3 },
+      batchSize: 64,
+    },
+    evaluation: { holdoutFraction: 0.5, split: 'Random' },
+    privacy: {
+      guarantee: { type: 'Rows', ...CLAIM, rows: { samplingRate: 0.5, maximumNorm: 0.1 } },
+      secureAggregation: { minMembers: 3, maxChange: 0.001 },
+    },
+  }
+  const { runs, text } = await run({ sampled })
+  const [own, plain] = runs
+  expect(own?.final?.metricError).toBeGreaterThan(0)
+  expect(own?.round.status?.privacy?.secureAggregation?.groups[0]?.clampedValues).toBeGreaterThan(0)
+  expect(plain?.round.spec.training).toMatchObject({ optimizer: { learningRate: 0.05 }, batchSize: 32 })
+  expect(text).toMatch(
+    /sampled-plain and any nodes alone use SGD[^]*tune the learning rate[^]*set maxChange to 1/,
+  )
+})
+
 it('clips and caps updates, and gets the same mean with masks as without', async () => {
   const limited = { ...ALL, aggregation: { ...CLIPPING, maxSamples: 10 } }
   const { runs } = await run({ limited, masked: MASKED, plain: ALL })

@@ -250,6 +250,8 @@ function listNotes(verdict: ShownVerdict): string[] {
     verdict.isPersonal &&
       "Federated is each node's personal model, which is meant for its own data. Only agents serve it, with personalization.serve: Personalized; a saved file is the global model.",
     verdict.isReconstruction && 'To compare how well anomalies are found, mark some in a test set.',
+    verdict.isPerGroup &&
+      'The score is a mean over the protected groups, so a group with many samples counts once.',
     verdict.hasGrown && 'The data grew during the campaign, and the nodes alone trained on all of it.',
     describeLeftOut(verdict),
     !verdict.isStorable && 'Privacy does not protect scores on held-out samples, so they are not stored.',

@@ -44,6 +44,7 @@ export function summarizeCampaign(
     ...describeTask(spec, notCompared),
     baselineType: baseline === undefined ? undefined : result.baseline?.type,
     metricError: result.metricError,
+    ...(spec.privacy?.guarantee?.rows?.groupBy && { isPerGroup: true }),
     coverage: result.coverage,
     withheldNodes:
       baseline === undefined ? undefined : sum(Object.values(result.withheld ?? {})) || undefined,

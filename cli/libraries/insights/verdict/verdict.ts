@@ -79,6 +79,8 @@ export const FederationVerdict = z.object({
   withheldNodes: count.optional(),
   /** The standard deviation of the noise that a guarantee has added to the federated score. */
   metricError: z.number().optional(),
+  /** The federated score is a mean over the groups that a guarantee protects, and not over samples. */
+  isPerGroup: z.boolean().optional(),
   /** The nodes behind a result that the campaign itself measured, unless they are all. */
   coverage: Coverage,
   overall: Scores,

@@ -195,9 +195,10 @@ export class Device {
     const batches = (samples: number): number => Math.ceil(samples / this.#context.batchSize)
     if (kind === 'evaluate') return batches(heldOut)
     const guarantee = this.#context.protection?.guarantee
-    if (guarantee?.type === 'Rows') return getSampling(guarantee).stepsPerRound
-    const models = value.graphs?.personalManifest ? 2 : 1
-    return models * epochs * batches(rows - heldOut)
+    const ordinary = epochs * batches(rows - heldOut)
+    if (guarantee?.type !== 'Rows') return (value.graphs?.personalManifest ? 2 : 1) * ordinary
+    // With a sampling rate, the steps of a large node have more samples than a batch.
+    return Math.max(getSampling(guarantee).stepsPerRound, guarantee.samplingRate ? ordinary : 0)
   }
 
   async #onWorkDone(running: Running, outcome: Outcome): Promise<void> {

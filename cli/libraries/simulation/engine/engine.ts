@@ -88,6 +88,8 @@ export interface RunResult {
   readonly skipped?: SkipCounts | undefined
   /** With a Rows guarantee: the unclipped gradient norms of random samples, from all devices and rounds. */
   readonly gradientNorms?: readonly number[]
+  /** The samples of the largest device, including its held-out ones. */
+  readonly mostSamples?: number
   readonly planning?: PlanningSummary | undefined
   /** Whether the rounds' test metrics, except those of the final one, are from a draw of the test set. */
   readonly hasTestDraw?: boolean
@@ -234,6 +236,7 @@ async function runToCompletion(
     notes: reports.listNotes(),
     skipped: reports.sumSkipped(),
     gradientNorms: reports.gradientNorms,
+    mostSamples: plan.devices.reduce((most, { rows }) => Math.max(most, rows), 0),
     planning: log.summarize(),
   }
 }

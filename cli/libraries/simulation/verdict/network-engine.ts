@@ -10,13 +10,16 @@ import { type CompiledModel, LocalTrainer, type SampleSource } from '#training/i
 import { elementCount } from '#training/manifest.ts'
 import { FeatureCache } from '#training/runtime/features/feature-cache.ts'
 import { compileCampaign } from '../compile.ts'
+import { withOrdinaryTraining } from '../ordinary-training.ts'
 import type { AloneEngine, AloneSettings } from './alone-engine.ts'
 import { rebuildPersonalModel } from './personal-model.ts'
 
 export async function loadNetworkEngine(settings: AloneSettings, model: Uint8Array): Promise<AloneEngine> {
   const { files, personal, caches } = settings
   const given = toBuiltinSpec(settings.spec)
-  const spec = { ...given, training: { ...given.training, threads: 1, device: undefined } }
+  const { training } = withOrdinaryTraining(given)
+  const spec = { ...given, training: { ...training, threads: 1, device: undefined } }
+  const rateFactor = training.optimizer.learningRate / given.training.optimizer.learningRate
   const { epochs } = spec.training
   const featureCache = new FeatureCache({ ...caches, dir: join(caches.dir, 'features'), keepsOthers: true })
   const compiled = await compileCampaign(spec, model)
@@ -42,7 +45,14 @@ export async function loadNetworkEngine(settings: AloneSettings, model: Uint8Arr
         ...loaded,
         initial: start,
         async train(parameters, { learningRate, seed }) {
-          const request = { samples, parameters, learningRate, seed, epochs, signal }
+          const request = {
+            samples,
+            parameters,
+            learningRate: learningRate * rateFactor,
+            seed,
+            epochs,
+            signal,
+          }
           return (await loaded.predictor.trainEpochs(request)).parameters
         },
       }
