@@ -40,7 +40,7 @@ import { createOutputWriter } from '#hub/compiler/output.ts'
 import { computeDigest } from '#util/digest.ts'
 import { Refusal } from './refusal.ts'
 import { readProposal } from './review/proposal.ts'
-import { ROWS_SPEC, VISITS_DATA, anAssignment } from './testing/assignments.ts'
+import { GROUPS_SPEC, ROWS_SPEC, VISITS_DATA, anAssignment } from './testing/assignments.ts'
 import { checkAgainstProposal } from './work/guard.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'tributary-hostile-'))
@@ -317,4 +317,39 @@ it.each([
   attending!.write({ trust: sign('trust', keys), orders: '', campaigns: [], ...getChanges() })
   await expect.poll(() => report?.problems[0]?.message, { timeout: 60_000 }).toContain(message)
   expect(report?.answers).toMatchObject([{ uid: 'masked' }])
+})
+
+it('tells its owner the purpose, the unit and whether the file fits, and asks again about another purpose', async () => {
+  const path = join(folder, 'own.csv')
+  await writeFile(path, 'PatID,Alter,dose,outcome\na,1,2,well\na,2,2,ill\nb,3,1,ill\nc,3,1,\n')
+  const own = { path, rename: { PatID: 'patient', Alter: 'age' }, require: { groupBy: ['patient'] } }
+  await site.setPolicy({ serve: false, datasets: { visits: own } })
+  const assignment = anAssignment(GROUPS_SPEC, { data: { ...VISITS_DATA, groupBy: ['patient'] } }, 'groups')
+  offer({ ...assignment, purpose: 'Sepsis\n\u001b[2J' }, { graphs: undefined })
+  const { id } = await site.reach('groups', 'AwaitingApproval')
+  const pending = await site.command('pending')
+  for (const text of [
+    String.raw`Purpose   "Sepsis \u001b[2J" (the center's claim`,
+    'Columns: "age" from your "Alter", "dose"',
+    'all rows with the same "patient" together',
+    'pays twice',
+    'approximate size',
+    'It fits: 3 samples are usable, in 2 protected groups',
+    'Skipped 1 row: the label is missing',
+  ])
+    expect(pending).toContain(text)
+  expect(pending).not.toContain('Gemm')
+  await writeFile(path, 'PatID,Alter,Dosis,outcome\na,1,2,well\n')
+  expect(await site.command('pending')).toContain('It does not fit: column "dose" is not in the header')
+
+  await site.command('approve', id!)
+  await site.reach('groups', 'Accepted')
+  offer({ ...assignment, purpose: 'Marketing' }, { graphs: undefined })
+  expect((await site.reach('groups', 'AwaitingApproval')).id).not.toBe(id)
+})
+
+it('keeps an approval that was given without a purpose', async () => {
+  await site.setPolicy(policy)
+  offer({ ...anAssignment(ROWS_SPEC, {}, 'first'), purpose: 'Sepsis' }, { graphs: undefined })
+  expect((await site.reach('first', 'Accepted')).review?.[1]).toContain('Sepsis')
 })

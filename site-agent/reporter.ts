@@ -120,7 +120,17 @@ export class SiteReporter {
         [...policy.datasets].map(([name, dataset]) => this.#describeDataset(name, dataset)),
       ),
       campaigns: campaigns.map(
-        ({ assignment: { namespace, name, uid }, state, message, crash, id, review, alone, activity }) => ({
+        ({
+          assignment: { namespace, name, uid },
+          state,
+          message,
+          crash,
+          id,
+          review,
+          summary,
+          alone,
+          activity,
+        }) => ({
           uid,
           activity,
           name: `${namespace}/${name}`,
@@ -128,6 +138,7 @@ export class SiteReporter {
           message: message ?? crash,
           id,
           review,
+          summary,
           alone,
         }),
       ),

@@ -6,6 +6,8 @@ import * as z from 'zod'
 import type { Dependencies } from '#edge-agent/actions/context.ts'
 import { SettingsError } from '#edge-agent/settings-error.ts'
 import { generateSecret } from '#federation/privacy/masking/keys.ts'
+import { Guarantee } from '#federation/privacy/settings.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { formatVersion } from '#util/files/format-version.ts'
 import { makeDirectory, readRecord, writeRecord } from '#util/files/records.ts'
 
@@ -62,6 +64,26 @@ export async function ensureIdentity(paths: SitePaths, wanted: string | undefine
   return identity
 }
 
+/** How a campaign would read the data set. See review/fit.ts. */
+const FitRequest = z.object({
+  configuration: z.string(),
+  dir: z.string(),
+  /** The path of the compiled model's descriptor. */
+  manifest: z.string().optional(),
+  split: z
+    .object({
+      fraction: z.number(),
+      kind: z.enum(HoldoutSplit),
+      seed: z.number(),
+      retrains: z.boolean().optional(),
+    })
+    .optional(),
+  rows: Guarantee.options[1].optional(),
+  /** The fewest samples with which the site takes part. */
+  minimum: z.number().optional(),
+})
+export type FitRequest = z.infer<typeof FitRequest>
+
 /** What `tributary join` tells the owner's other commands. */
 export const LocalStatus = z.object({
   formatVersion,
@@ -79,6 +101,10 @@ export const LocalStatus = z.object({
       /** Both are absent if the policy alone refuses the campaign. */
       id: z.string().optional(),
       review: z.array(z.string()).optional(),
+      /** Set while the campaign awaits approval. Release 0.4.0 does not write it. */
+      summary: z
+        .object({ start: z.array(z.string()), end: z.array(z.string()), fit: FitRequest.optional() })
+        .optional(),
       /** Set if `id` also covers later campaigns. A decision about this ID covers only this one. */
       alone: z.object({ id: z.string(), review: z.array(z.string()) }).optional(),
     }),

@@ -119,7 +119,8 @@ it('waits for both owners, then trains, serves the result and logs what was sent
   expect(await waitForCampaign('first', 'Progressing', 'AwaitingApproval')).toMatchObject({
     excluded: { AwaitingApproval: 2 },
   })
-  expect(await north.command('pending')).toContain('columns: ["age","dose"]')
+  expect(await north.command('pending')).toMatch(/Columns: "age", "dose"\n.*Your data It fits/s)
+  expect(await north.command('pending', '--verbose')).toContain('columns: ["age","dose"]')
   expect(await north.command('log')).not.toContain('default/first')
 
   await Promise.all([north, south].map((site, index) => site.command('approve', asked[index]!.id!)))

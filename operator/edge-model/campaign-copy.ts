@@ -1,6 +1,12 @@
 // Copies a finished campaign for retraining. The copy's name has the due time, so retries cannot duplicate it.
 import { hash } from 'node:crypto'
-import { API_VERSION, COPY_OF_LABEL, REASON_ANNOTATION, RETRAINS_ANNOTATION } from '#crds/common/names.ts'
+import {
+  API_VERSION,
+  COPY_OF_LABEL,
+  PURPOSE_ANNOTATION,
+  REASON_ANNOTATION,
+  RETRAINS_ANNOTATION,
+} from '#crds/common/names.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { EdgeModel } from '../runtime/types.ts'
 import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
@@ -22,7 +28,7 @@ function shortenName(name: string): string {
 }
 
 export function buildCampaignCopy(
-  { name: original, spec }: CampaignView,
+  { name: original, spec, purpose }: CampaignView,
   model: EdgeModel,
   { name, reason }: { name: string; reason: string },
 ): Applied<FederatedRoundResource> {
@@ -35,7 +41,12 @@ export function buildCampaignCopy(
       namespace: model.namespace,
       // Do not copy the original's labels: a tool that claims objects by label might prune the copy.
       labels: { [COPY_OF_LABEL]: original },
-      annotations: { [REASON_ANNOTATION]: reason, [RETRAINS_ANNOTATION]: 'true' },
+      annotations: {
+        [REASON_ANNOTATION]: reason,
+        [RETRAINS_ANNOTATION]: 'true',
+        // A site's approval covers the purpose.
+        ...(purpose && { [PURPOSE_ANNOTATION]: purpose }),
+      },
       ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }],
     },
     spec: { ...spec, suspend: false },

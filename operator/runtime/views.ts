@@ -1,5 +1,11 @@
 // Trims Kubernetes objects for the caches and converts them to the views that reconcilers read. Pure.
-import { COMPONENTS, LABELS, RESTORED_FROM_ANNOTATION, RETRAINS_ANNOTATION } from '#crds/common/names.ts'
+import {
+  COMPONENTS,
+  LABELS,
+  PURPOSE_ANNOTATION,
+  RESTORED_FROM_ANNOTATION,
+  RETRAINS_ANNOTATION,
+} from '#crds/common/names.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
 import { EXIT_REPLACE_POD } from '#federation/wire/protocol.ts'
 import { isConditionTrue } from './conditions.ts'
@@ -21,6 +27,7 @@ export function trimResource<T extends CustomResource<unknown, unknown>>(resourc
 export function toObserved<Spec, Status>(resource: CustomResource<Spec, Status>): Observed<Spec, Status> {
   const { metadata, spec, status } = resource
   const restoredFrom = metadata.annotations?.[RESTORED_FROM_ANNOTATION]
+  const purpose = metadata.annotations?.[PURPOSE_ANNOTATION]?.trim()
   return {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
@@ -32,6 +39,7 @@ export function toObserved<Spec, Status>(resource: CustomResource<Spec, Status>)
     ...(metadata.deletionTimestamp !== undefined && { deletedAt: Date.parse(metadata.deletionTimestamp) }),
     finalizers: metadata.finalizers ?? [],
     ...(metadata.annotations?.[RETRAINS_ANNOTATION] === 'true' && { retrains: true }),
+    ...(purpose && { purpose }),
     ...(restoredFrom && { restoredFrom }),
     spec,
     status,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { RETRAINS_ANNOTATION } from '#crds/common/names.ts'
+import { PURPOSE_ANNOTATION, RETRAINS_ANNOTATION } from '#crds/common/names.ts'
 import { aCampaign, aProfile } from '../testing/builders.ts'
 import type { SiteResource } from '../runtime/custom-resources.ts'
 import { listAssignments } from './assignments.ts'
@@ -27,4 +27,10 @@ it('marks a retraining outside of its terms', () => {
   expect(original).toHaveProperty('terms')
   expect(original).not.toHaveProperty('retrains')
   expect(assign({ [RETRAINS_ANNOTATION]: 'true' })).toEqual([{ ...original, retrains: true }])
+})
+
+it('carries a bounded purpose outside of the terms', () => {
+  expect(assign({ [PURPOSE_ANNOTATION]: 'x'.repeat(9999) })).toEqual([
+    { ...assign({})[0], purpose: `${'x'.repeat(511)}…` },
+  ])
 })

@@ -2,7 +2,13 @@
 import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import { getContainerTrainer, getRounds } from '#crds/federated-round/spec-access.ts'
 import { findUnreachableEpsilon } from '#federation/privacy/settings-from-spec.ts'
-import type { Orders, SiteAssignment, Terms } from '#federation/sites/documents.ts'
+import {
+  MAX_SITE_MESSAGE,
+  type Orders,
+  type SiteAssignment,
+  type Terms,
+} from '#federation/sites/documents.ts'
+import { truncate } from '#util/text/shorten.ts'
 import { getOperatorType } from '../federated-round/campaign-types/index.ts'
 import type { PlanSubject } from '../federated-round/campaign-types/operator-type.ts'
 import type { Caches } from '../runtime/caches.ts'
@@ -39,7 +45,7 @@ function assign(
   campaign: FederatedRound,
   node: NodeView,
 ): SiteAssignment | undefined {
-  const { uid, namespace, name, spec, status, retrains } = campaign
+  const { uid, namespace, name, spec, status, retrains, purpose } = campaign
   const resource = spec.modelRef && models.get({ namespace, name: spec.modelRef.name })
   const model = resource && { ...describeModel(resource), uid: toObserved(resource).uid }
   const offers = spec.participants.profiles.flatMap(
@@ -59,6 +65,7 @@ function assign(
     base: model && { modelUid: model.uid, version: getWantedVersion(spec) },
     isSuspended: status?.phase === 'Suspended',
     ...(retrains && { retrains }),
+    ...(purpose && { purpose: truncate(purpose, MAX_SITE_MESSAGE, { wellFormed: true }) }),
     terms: buildTerms({ campaign, model }, candidate),
   }
 }

@@ -1,4 +1,5 @@
 // Enqueues the Sites whose assignments a change may affect.
+import { PURPOSE_ANNOTATION } from '#crds/common/names.ts'
 import type { Change } from '../kube/cache.ts'
 import type { WorkQueue } from '../kube/queue.ts'
 import type { KubeObject } from '../kube/types.ts'
@@ -14,7 +15,7 @@ export function wakeSites(caches: Caches, queue: WorkQueue): () => void {
       if (spec.namespaces.includes(namespace)) queue.add(metadata.name)
   }
   const getStage = (campaign: FederatedRoundResource): string =>
-    `${hasEnded(campaign)} ${campaign.status?.phase === 'Suspended'}`
+    `${hasEnded(campaign)} ${campaign.status?.phase === 'Suspended'} ${campaign.metadata.annotations?.[PURPOSE_ANNOTATION]}`
   const subscriptions = [
     caches.sites.subscribe(({ key }) => queue.add(key)),
     caches.nodes.subscribe(({ key }) => caches.sites.get(key) && queue.add(key)),

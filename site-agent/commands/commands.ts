@@ -64,6 +64,9 @@ export function createSiteCommand(dependencies: Dependencies): Command {
   site.commands
     .find((command) => command.name() === 'log')
     ?.option('--json', 'print every entry as a line of JSON')
+  site.commands
+    .find((command) => command.name() === 'pending')
+    ?.option('--verbose', "also show the campaign's model, its settings and every message")
   const addDecision = (name: string, isApproved: boolean): Command =>
     site
       .command(name)

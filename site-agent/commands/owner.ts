@@ -8,6 +8,7 @@ import { listDirectory, readRecord, writeFileDurably } from '#util/files/records
 import type { SiteFlags } from './flags.ts'
 import { escapeText } from '../log.ts'
 import { DECISION_ID, readDecision, writeDecision, getDenialMark } from '../review/decisions.ts'
+import { formatSections } from '../review/describe.ts'
 import { LocalStatus, type SitePaths, formatCampaignState, getSitePaths } from '../state.ts'
 import { sumLog } from './totals.ts'
 
@@ -29,7 +30,7 @@ async function openSite(flags: SiteFlags, { environment, now }: Dependencies) {
 
 export async function showSite(
   what: 'status' | 'pending' | 'decisions' | 'log' | 'manifest',
-  flags: SiteFlags & { json?: true },
+  flags: SiteFlags & { json?: true; verbose?: true },
   dependencies: Dependencies,
 ): Promise<void> {
   const { paths, status } = await openSite(flags, dependencies)
@@ -47,7 +48,7 @@ export async function showSite(
     return
   }
   if (what === 'pending') {
-    print(listPending(status, flags))
+    await printPending(status, flags)
     return
   }
   if (what === 'log' && !flags.json) {
@@ -65,19 +66,40 @@ export async function showSite(
   })
 }
 
-function listPending({ campaigns, connection }: LocalStatus, { stateFolder }: SiteFlags): string[] {
+async function printPending(
+  { campaigns, connection }: LocalStatus,
+  { stateFolder, verbose }: SiteFlags & { verbose?: true },
+): Promise<void> {
   const folder = stateFolder === undefined ? '' : ` --state-folder '${stateFolder}'`
   const pending = campaigns.filter(({ state }) => state === 'AwaitingApproval')
   if (pending.length === 0)
-    return [`No campaign awaits approval. The site is ${connection}.`, ...campaigns.map(formatCampaignState)]
-  return pending.flatMap(({ id, review = [], alone }) => [
-    ...review,
-    '',
-    `  tributary site approve ${id}${folder}`,
-    ...(alone ? [`  tributary site approve ${alone.id}${folder}  # this campaign alone`] : []),
-    `  tributary site deny ${id} --reason TEXT${folder}`,
-    '',
-  ])
+    print([`No campaign awaits approval. The site is ${connection}.`, ...campaigns.map(formatCampaignState)])
+  for (const { id, review = [], summary, alone } of pending) {
+    if (summary) await printSummary(summary)
+    print([
+      '',
+      ...(verbose || !summary
+        ? [...review, '']
+        : [`  tributary site pending --verbose${folder}  # the model, the settings and every message`]),
+      `  tributary site approve ${id}${folder}`,
+      ...(alone ? [`  tributary site approve ${alone.id}${folder}  # this campaign alone`] : []),
+      `  tributary site deny ${id} --reason TEXT${folder}`,
+      '',
+    ])
+  }
+}
+
+async function printSummary({
+  start,
+  end,
+  fit,
+}: NonNullable<LocalStatus['campaigns'][number]['summary']>): Promise<void> {
+  // A large file takes a while, so the owner can start reading.
+  print(start)
+  const lines = fit
+    ? await (await import('../review/fit.ts')).describeFit(fit)
+    : ['It was not checked, because your trainer reads it in its own way.']
+  print([...formatSections({ 'Your data': lines }), ...end])
 }
 
 async function listDecisions(paths: SitePaths): Promise<string[]> {
@@ -115,5 +137,6 @@ export async function decideCampaign(
     review,
     time: new Date(dependencies.now()).toISOString(),
   })
-  print([...review, '', `${isApproved ? 'Approved' : 'Denied'} ${id}.`])
+  // The first line names the campaign, and the last one says what the decision covers.
+  print([...review.slice(0, 1), ...review.slice(-1), '', `${isApproved ? 'Approved' : 'Denied'} ${id}.`])
 }

@@ -107,12 +107,10 @@ export class SiteAccount {
       unit?.length || others.size > 0 ? ` for ${describeUnit(unit)}` : '',
       added?.rows ? `, and ${getTotal(added)} with this one` : '',
       delta > 0 ? `, at delta ${delta}` : '',
-      ...others
-        .values()
-        .map(
-          (other) =>
-            `; this does not include epsilon ${getTotal(undefined, other)} for ${describeUnit(other)}, which is another unit`,
-        ),
+      ...[...others.values()].map(
+        (other) =>
+          `; this does not include epsilon ${getTotal(undefined, other)} for ${describeUnit(other)}, which is another unit`,
+      ),
       '; other campaigns are not counted',
     ].join('')
   }

@@ -23,6 +23,7 @@ import { type ReviewContext, type ReviewedModel, reviewModel } from './model.ts'
 import { getUnit } from './own-settings.ts'
 import { type Proposal, readProposal } from './proposal.ts'
 import { checkRules } from './rules.ts'
+import { summarizeCampaign } from './summary.ts'
 import type { LocalStatus } from '../state.ts'
 
 /** After a failure of the machine, such as a full disk. */
@@ -36,7 +37,7 @@ export interface JudgeContext extends ReviewContext {
 
 export interface SiteVerdict extends Pick<
   LocalStatus['campaigns'][number],
-  'id' | 'review' | 'alone' | 'message'
+  'id' | 'review' | 'summary' | 'alone' | 'message'
 > {
   readonly state: SiteAnswer['state'] | 'Checking'
   /** Set if the campaign is accepted. */
@@ -118,14 +119,22 @@ export class CampaignJudge {
     facts: ReviewFacts,
   ): Promise<Pick<SiteVerdict, 'review' | 'alone'> & { id: string }> {
     const { policy, model, dataset } = facts
-    const toQuestion = (approval: SitePolicy['approval']) => ({
-      id: getDecisionId(assignment, { model: model?.digest, dataset }, { approval }),
-      review: describeCampaign({ ...facts, policy: { ...policy, approval } }),
-    })
-    const alone = toQuestion('EachCampaign')
-    if (policy.approval === 'EachCampaign' || (await readDecision(this.#context.paths, alone.id)))
-      return alone
-    return { ...toQuestion(policy.approval), alone }
+    const isDecided = async (id: string) => (await readDecision(this.#context.paths, id)) !== undefined
+    const toQuestion = async (approval: SitePolicy['approval']) => {
+      const getId = (purpose: string | undefined): string =>
+        getDecisionId({ ...assignment, purpose }, { model: model?.digest, dataset }, { approval })
+      const id = getId(assignment.purpose)
+      const without = getId(undefined)
+      // An owner who has decided without a purpose, as under release 0.4.0, has not relied on one.
+      const isCovered = id !== without && !(await isDecided(id)) && (await isDecided(without))
+      return {
+        id: isCovered ? without : id,
+        review: describeCampaign({ ...facts, policy: { ...policy, approval } }),
+      }
+    }
+    const alone = await toQuestion('EachCampaign')
+    if (policy.approval === 'EachCampaign' || (await isDecided(alone.id))) return alone
+    return { ...(await toQuestion(policy.approval)), alone }
   }
 
   async #decide(id: string, facts: ReviewFacts): Promise<SiteVerdict> {
@@ -141,7 +150,7 @@ export class CampaignJudge {
       }
     }
     if (!decision && (needsApproval(facts) || existsSync(getDenialMark(paths, plan.uid))))
-      return { state: 'AwaitingApproval' }
+      return { state: 'AwaitingApproval', summary: summarizeCampaign(facts) }
     await account.reserve(facts.proposal)
     const workDir = join(paths.campaigns, plan.uid)
     await makeDirectory(workDir)

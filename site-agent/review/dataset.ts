@@ -43,6 +43,8 @@ export async function locateDataset(policy: DatasetPolicy, reading: Reading): Pr
     PATH_FIELDS.find((field) => field in data) ??
     ['file', 'directory'].find((field) => labels?.[field] !== undefined)
   if (given) throw new Refusal(`the assignment sets ${given}, but only the site chooses its paths`)
+  if ('protectedUnit' in data)
+    throw new Refusal('the assignment sets protectedUnit, which only follows from the guarantee')
   const field = labels && LABEL_PATHS.get(labels.type)
   if (field && !policy.labels)
     throw new Refusal(

@@ -20,11 +20,11 @@ type SiteDecision = z.infer<typeof SiteDecision>
 export const DECISION_ID = /^[0-9a-f]{32}$/
 
 /**
- * Covers all terms but the rate limits, and the files that the data set stands for. The ID is long, because the center
- * could otherwise find two campaigns that share it.
+ * Covers all terms but the rate limits, the purpose, and the files that the data set stands for. The ID is long, because
+ * the center could otherwise find two campaigns that share it.
  */
 export function getDecisionId(
-  { namespace, uid, terms }: SiteAssignment,
+  { namespace, uid, terms, purpose }: SiteAssignment,
   local: { model: string | undefined; dataset: DatasetPolicy },
   { approval }: Pick<SitePolicy, 'approval'>,
 ): string {
@@ -33,7 +33,9 @@ export function getDecisionId(
   // Without such settings, the ID must stay that of release 0.4.0.
   const place = [path, files, labels, ...Object.entries(getReaderSettings(local.dataset))]
   const scope = approval === 'EachCampaign' ? uid : ''
-  return digestHex(digestValue([namespace, scope, covered, local.model, ...place])).slice(0, 32)
+  return digestHex(
+    digestValue([namespace, scope, covered, local.model, ...place, ...(purpose ? [{ purpose }] : [])]),
+  ).slice(0, 32)
 }
 
 export function readDecision({ decisions }: SitePaths, id: string): Promise<SiteDecision | undefined> {

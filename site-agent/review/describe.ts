@@ -10,15 +10,16 @@ import { describePlace } from './files.ts'
 import { type Proposal, growsTrees } from './proposal.ts'
 import { roundEpsilon } from './rules.ts'
 
-type Lines = readonly (string | false | undefined)[]
+export type Lines = readonly (string | false | undefined)[]
 
 export function describeCampaign(facts: ReviewFacts): string[] {
-  const { proposal, policy, dataset, files, model, trainer, budget } = facts
+  const { proposal, dataset, files, model, trainer } = facts
   const { namespace, name } = proposal.plan
-  const sections: Record<string, Lines> = {
+  return formatSections({
     Campaign: [
       `${namespace}/${name}: ${formatActivities(proposal)}, at most ${proposal.rounds} ${proposal.rounds === 1 ? 'round' : 'rounds'}`,
     ],
+    Purpose: [proposal.purpose && `according to the center: ${quotePurpose(proposal.purpose)}`],
     'Data set': [`${proposal.dataset} at ${describePlace(files, dataset)}`],
     Reads: trainer
       ? [`whatever this command reads: ${JSON.stringify(trainer.command)}`]
@@ -29,6 +30,15 @@ export function describeCampaign(facts: ReviewFacts): string[] {
     Settings: growsTrees(proposal) ? describeTreeSettings(proposal) : describeSettings(proposal),
     Sends: [...describeTopics(facts).values()],
     Privacy: [...describeHistograms(proposal), ...describePrivacy(proposal)],
+    ...describeConsequences(facts),
+  })
+}
+
+/** A run of spaces could make a terminal wrap the text into a line that looks like the site's own. */
+export const quotePurpose = (purpose: string): string => JSON.stringify(purpose.replaceAll(/\s+/g, ' '))
+
+export function describeConsequences({ policy, dataset, budget }: ReviewFacts): Record<string, Lines> {
+  return {
     Spent: [
       budget,
       !dataset.budget && 'The data set has no budget, so what later campaigns reveal adds up without limit.',
@@ -39,6 +49,9 @@ export function describeCampaign(facts: ReviewFacts): string[] {
         : 'It also applies to any number of later campaigns of this namespace with the same model and settings.',
     ],
   }
+}
+
+export function formatSections(sections: Record<string, Lines>): string[] {
   return Object.entries(sections).flatMap(([title, lines]) =>
     lines
       .filter((line) => typeof line === 'string')
@@ -131,7 +144,7 @@ function describePrivacy({
   const loss = `epsilon ${roundEpsilon(epsilon)} at delta ${guarantee?.delta}`
   if (rows)
     return [
-      `Rows, with ${loss}. The site adds the noise, so this also holds against the center.`,
+      `Rows${rows.groupBy ? ` for each group of ${JSON.stringify(rows.groupBy)}` : ''}, with ${loss}. The site adds the noise, so this also holds against the center.`,
       'Whether a round fails has no noise, and a crafted model can make that depend on one sample.',
     ]
   return [

@@ -26,6 +26,7 @@ export interface Proposal extends Omit<Terms, 'plan'> {
   readonly sendsColumns: boolean
   /** From the operator's signed orders, so the hub cannot change the split. */
   readonly retrains: boolean | undefined
+  readonly purpose: string | undefined
 }
 
 const UNUSED = { participants: [], finished: false, finishedReason: '', evaluationDeadlineSeconds: 1 }
@@ -39,7 +40,7 @@ export function parseSettings<Value>(schema: z.ZodType<Value>, value: unknown): 
 }
 
 export function readProposal(assignment: SiteAssignment): Proposal {
-  const { uid, namespace, name, base, retrains, terms: raw } = assignment
+  const { uid, namespace, name, base, retrains, purpose, terms: raw } = assignment
   const terms = parseSettings(Terms, raw)
   const plan = parseSettings(CampaignPlanSchema, {
     ...terms.plan,
@@ -61,6 +62,7 @@ export function readProposal(assignment: SiteAssignment): Proposal {
     rounds,
     protection,
     retrains,
+    purpose,
     activities: listActivities(plan, protection),
     sendsColumns: !isPrivate(plan) && terms.data['csv'] === undefined,
     rows: guarantee?.type === 'Rows' ? checkRows(guarantee, terms, type) : undefined,
@@ -96,7 +98,8 @@ function checkRows(guarantee: RowsGuarantee, { data }: Terms, { allows }: Campai
   // A further column, such as the visit, would divide each group.
   if (guarantee.groupBy && !isSameUnit(guarantee.groupBy, groupBy))
     throw new Refusal("privacy.guarantee.rows.groupBy must equal the data set's groupBy")
-  if (window?.everySeconds) throw new Refusal(UNCOVERED.everySeconds)
+  // Rows are thinned within their group.
+  if (window?.everySeconds && !guarantee.groupBy) throw new Refusal(UNCOVERED.everySeconds)
   if (maySkipRows(csv)) throw new Refusal(UNCOVERED.skipLines)
   if (guarantee.independentRows && allows.rowsGuarantee) return guarantee
   throw new Refusal(

@@ -52,6 +52,8 @@ const SiteAssignment = z.object({
    * approval covers the copies, and sites of 0.4.0 ignore it.
    */
   retrains: z.boolean().optional(),
+  /** The center's own words. They are not among the terms, which a site of 0.4.0 would then reject. */
+  purpose: message.optional(),
   /** Parsed later, so that terms of a newer release affect only their own campaign. */
   terms: z.unknown(),
 })
