@@ -25,6 +25,11 @@ export interface Warning {
   time: string
 }
 
+export interface UnselectedSite {
+  name: string
+  cause: string
+}
+
 export interface Explanation {
   formatVersion: 1
   /** Several if objects of different kinds share the name. */
@@ -32,6 +37,8 @@ export interface Explanation {
   findings: Finding[]
   /** The objects' newest Warning events, without those that a finding covers. */
   events: Warning[]
+  /** The connected sites that the objects' DeviceProfiles do not select. Absent if there are none. */
+  unselectedSites?: UnselectedSite[]
 }
 
 export function listObjects({ campaigns, models, profiles }: Fleet): ExplainedObject[] {

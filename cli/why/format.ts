@@ -4,11 +4,13 @@ import { sanitize } from '#insights/sanitize.ts'
 import { formatAge } from '#util/text/duration.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { formatField, formatHeading, formatNextStep, formatSubject, type View } from '../output/findings.ts'
-import type { Explanation, Warning } from './explanation.ts'
+import type { Explanation, UnselectedSite, Warning } from './explanation.ts'
 
 const MAX_NAMES = 5
+const MAX_SITES = 20
 
-export function formatExplanation({ objects, findings, events }: Explanation, view: View): string {
+export function formatExplanation(explanation: Explanation, view: View): string {
+  const { objects, findings, events, unselectedSites = [] } = explanation
   const asked = new Set(objects.map(toSubjectKey))
   const isHealthy = findings.every(({ severity }) => severity === 'Info')
   const sections = [
@@ -17,6 +19,7 @@ export function formatExplanation({ objects, findings, events }: Explanation, vi
       ...(isHealthy ? [`Nothing needs attention.${findings.length > 0 ? ' For information:' : ''}`] : []),
     ],
     ...findings.map((finding) => formatFinding(finding, asked, view)),
+    ...(unselectedSites.length > 0 ? [formatSites(unselectedSites, view)] : []),
     ...(events.length > 0
       ? [['Other recent warnings:', ...events.flatMap((event) => formatEvent(event, view))]]
       : []),
@@ -55,6 +58,14 @@ function formatNodes({ reason, nodes, message }: NodeGroup, view: View): string[
   return [
     ...formatField('Nodes', `${reason} on ${formatList(nodes, MAX_NAMES)}`, view),
     ...formatField('', report, view),
+  ]
+}
+
+function formatSites(sites: readonly UnselectedSite[], view: View): string[] {
+  return [
+    'Connected sites that are not selected:',
+    ...sites.slice(0, MAX_SITES).flatMap(({ name, cause }) => formatField('Site', `${name}: ${cause}`, view)),
+    ...(sites.length > MAX_SITES ? formatField('', `and ${sites.length - MAX_SITES} more`, view) : []),
   ]
 }
 

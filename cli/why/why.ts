@@ -30,6 +30,7 @@ import {
   listObjects,
 } from './explanation.ts'
 import { formatExplanation } from './format.ts'
+import { listUnselectedSites } from './sites.ts'
 
 export interface WhyFlags extends ReaderFlags, FolderFlags {
   output?: 'json'
@@ -83,7 +84,16 @@ async function explainOnCluster(
   const findings = diagnose(fleet)
   const live = await widenForHub(reader, explainObjects(fleet, findings, target), now)
   const found = live.objects.length > 0 ? live : await explainRecord(reader, fleet, findings, target)
-  const explanation = { ...found, events: await readWarnings(reader, found) }
+  const unselectedSites = listUnselectedSites(
+    found.objects,
+    fleet,
+    (await reader.listIfAvailable(sites, {})).items,
+  )
+  const explanation = {
+    ...found,
+    events: await readWarnings(reader, found),
+    ...(unselectedSites.length > 0 && { unselectedSites }),
+  }
   return { explanation, now: fleet.now, namespace: reader.namespace }
 }
 

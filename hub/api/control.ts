@@ -172,6 +172,7 @@ async function watch(
 ): Promise<void> {
   await requireOperator(context, call)
   if (isCancelled(call)) return
+  call.once('close', context.sites.addOperator())
   const stop = context.changes.subscribe((changes) => {
     for (const change of changes) call.write(change)
   })

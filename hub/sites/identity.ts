@@ -32,7 +32,7 @@ function verifyToken({ sites, clock }: SiteIdentityContext, token: string) {
   const name = peekDocument('token', token)?.site ?? ''
   const admitted = sites.get(name)
   const claims = admitted && verifyDocument('token', token, admitted.plan.publicKey)
-  if (!claims) throw notAdmitted(name)
+  if (!claims) throw notAdmitted(sites.explainUnknown(`Site ${name} with this key`))
   const skewMs = Math.abs(claims.issuedMs - clock.now())
   if (skewMs <= MAX_SKEW_MS) return { ...claims, admitted }
   const detail = `the clocks of the site and the hub differ by ${Math.round(skewMs / 60_000)} minutes; at most 60 are allowed`

@@ -7,6 +7,11 @@ import type { SitePlan, SiteState } from '#federation/wire/generated/tributary.t
 import { type WallClock, wakeAfter } from '#util/clock.ts'
 
 const ADMISSION_MS = 50_000
+/** An operator that has just connected admits all its Sites within this time. */
+const CATCH_UP_MS = 20_000
+
+const OPERATOR_DOWN =
+  "the center's operator is down or starting, so the hub cannot tell whether the site is admitted"
 
 export class AdmittedSite {
   plan: SitePlan
@@ -31,6 +36,9 @@ export class SiteRegistry {
   trust = ''
   readonly #sites = new Map<string, AdmittedSite>()
   readonly #clock: WallClock
+  #operators = 0
+  /** Since when the operator has been admitting its Sites without a break. */
+  #informedSinceMs = Infinity
 
   constructor(clock: WallClock) {
     this.#clock = clock
@@ -42,8 +50,10 @@ export class SiteRegistry {
 
   apply(plan: SitePlan): void {
     const { name, publicKey, namespaces } = plan
+    this.#informedSinceMs = Math.min(this.#informedSinceMs, this.#clock.now())
     const before = this.get(name)?.plan
-    if (before?.publicKey !== publicKey || before.namespaces.join() !== namespaces.join()) this.#revoke(name)
+    if (before?.publicKey !== publicKey || before.namespaces.join() !== namespaces.join())
+      this.#revoke(name, `the center has ${publicKey === '' ? 'revoked' : 'changed'} Site ${name}`)
     if (publicKey === '') return
     const site = this.get(name) ?? new AdmittedSite(plan, this.#clock.now())
     this.#sites.set(name, site)
@@ -51,7 +61,26 @@ export class SiteRegistry {
     site.plan = plan
     site.assignments = peekDocument('orders', plan.orders)?.assignments ?? []
     site.cancelExpiry()
-    site.cancelExpiry = wakeAfter(this.#clock, ADMISSION_MS, () => this.#revoke(name))
+    site.cancelExpiry = wakeAfter(this.#clock, ADMISSION_MS, () => {
+      this.#informedSinceMs = Infinity
+      this.#revoke(name, OPERATOR_DOWN)
+    })
+  }
+
+  /** Call the result when the operator's stream ends. */
+  addOperator(): () => void {
+    if (this.#operators++ === 0) this.#informedSinceMs = this.#clock.now()
+    return () => {
+      this.#operators -= 1
+    }
+  }
+
+  /** The answer is the same for every name and key, so that nobody learns which sites exist. */
+  explainUnknown(what: string): string {
+    const isInformed = this.#operators > 0 && this.#clock.now() - this.#informedSinceMs >= CATCH_UP_MS
+    return isInformed
+      ? `the center has no ${what}: it has not applied the site's manifest, or has revoked the site`
+      : OPERATOR_DOWN
   }
 
   getState(name: string): SiteState {
@@ -64,16 +93,14 @@ export class SiteRegistry {
     for (const site of this.#sites.values()) site.cancelExpiry()
   }
 
-  #revoke(name: string): void {
+  #revoke(name: string, detail: string): void {
     const site = this.get(name)
     this.#sites.delete(name)
     site?.cancelExpiry()
-    site?.access.abort(notAdmitted(name))
+    site?.access.abort(notAdmitted(detail))
   }
 }
 
-/** The answer is the same for a wrong key, so that nobody learns which sites exist. */
-export function notAdmitted(name: string): RequestError {
-  const detail = `the center has no Site ${name} with this key, or its operator is down`
+export function notAdmitted(detail: string): RequestError {
   return new RequestError('unauthenticated', 'SiteUnknown', detail)
 }

@@ -54,14 +54,10 @@ export function createSitesService(context: SitesContext): SitesServer {
   }
 }
 
-export function serveSiteTrust({ trust }: SiteRegistry, exchange: Exchange): void {
+export function serveSiteTrust(sites: SiteRegistry, exchange: Exchange): void {
+  const { trust } = sites
   requireMethod(exchange, ['GET'])
-  if (trust === '')
-    throw new RequestError(
-      'unavailable',
-      'SiteUnknown',
-      'the center has no Site yet, or its operator is down',
-    )
+  if (trust === '') throw new RequestError('unavailable', 'SiteUnknown', sites.explainUnknown('Site yet'))
   exchange.response.writeHead(200, { 'content-type': 'text/plain' }).end(trust)
 }
 

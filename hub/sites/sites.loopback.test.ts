@@ -131,3 +131,23 @@ it('revokes a site within a minute if the operator is silent', async () => {
   await clock.advance(60_000)
   expect([signal.aborted, registry.get('north')]).toEqual([true, undefined])
 })
+
+it('calls a site unknown only while the operator is admitting its Sites', async () => {
+  const clock = new ManualClock()
+  const registry = new SiteRegistry(clock)
+  const expectAfter = async (ms: number, text: string) => {
+    await clock.advance(ms)
+    expect(registry.explainUnknown('Site south')).toContain(text)
+  }
+  await expectAfter(60_000, 'operator is down')
+  const leave = registry.addOperator()
+  registry.apply(plan)
+  await expectAfter(1000, 'operator is down or starting')
+  await expectAfter(30_000, 'the center has no Site south')
+  // The stream is open, but the admission has expired.
+  await expectAfter(60_000, 'operator is down')
+  registry.apply({ ...plan, publicKey: '' })
+  await expectAfter(60_000, 'has revoked the site')
+  leave()
+  await expectAfter(0, 'operator is down')
+})

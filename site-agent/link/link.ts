@@ -27,6 +27,8 @@ const MAX_TRUST_BYTES = 256 * 1024
 /** A new site waits here until the center has applied its manifest. */
 const BACKOFF = { initialMs: 1_000, maximumMs: 10_000 }
 
+const DOWN = 'the center is down or cannot be reached'
+
 interface LinkOptions {
   readonly hub: HubEndpoint
   readonly documents: CenterDocuments
@@ -147,7 +149,13 @@ async function fetchTrust({ hub: { host, port, proxy }, signal: stop }: LinkOpti
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EPROTO')
       throw new Error(`${host}:${port} does not speak TLS; give the chart's hub.address`, { cause: error })
-    throw timeout.aborted ? new Error(`${host}:${port} did not answer within ${TIMEOUT_MS / 1000} s`) : error
+    if (timeout.aborted)
+      throw new Error(`${DOWN}: ${host}:${port} did not answer within ${TIMEOUT_MS / 1000} s`, {
+        cause: error,
+      })
+    throw (error as NodeJS.ErrnoException).syscall === undefined
+      ? error
+      : new Error(`${DOWN}: ${getErrorMessage(error)}`, { cause: error })
   } finally {
     agent.destroy()
   }

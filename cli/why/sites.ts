@@ -1,0 +1,40 @@
+// Finds the connected sites that the explained objects do not select, because no status mentions them.
+import { SITE_LABEL } from '#crds/common/names.ts'
+import type { FleetSnapshot } from '#insights/snapshot.ts'
+import type { SiteResource } from '#operator/runtime/custom-resources.ts'
+import { selectsNode } from '#operator/runtime/nodes.ts'
+import { toSiteNode } from '#operator/runtime/sites.ts'
+import { toNodeView } from '#operator/runtime/views.ts'
+import type { ExplainedObject, UnselectedSite } from './explanation.ts'
+
+export function listUnselectedSites(
+  objects: readonly ExplainedObject[],
+  { campaigns, profiles: all }: Pick<FleetSnapshot, 'campaigns' | 'profiles'>,
+  sites: readonly SiteResource[],
+): UnselectedSite[] {
+  const isExplained = (kind: string, name: string): boolean =>
+    objects.some((object) => object.kind === kind && object.name === name)
+  const used = campaigns
+    .filter(({ metadata }) => isExplained('FederatedRound', metadata.name))
+    .flatMap(({ spec }) => spec.participants.profiles)
+  const profiles = all.filter(
+    ({ metadata: { name } }) => used.includes(name) || isExplained('DeviceProfile', name),
+  )
+  const namespace = profiles[0]?.metadata.namespace
+  if (namespace === undefined) return []
+  return sites.flatMap((site) => {
+    const node = toNodeView(toSiteNode(site))
+    const selects = (changes = {}, view = node): boolean =>
+      profiles.some(({ spec }) => selectsNode({ ...spec, ...changes }, namespace, view))
+    if (node.ready !== 'True' || selects()) return []
+    const { name, labels = {} } = site.metadata
+    if (!site.spec.namespaces.includes(namespace)) {
+      // Most sites of other namespaces have nothing to do with these objects.
+      const admitted = toNodeView(toSiteNode({ ...site, spec: { ...site.spec, namespaces: [namespace] } }))
+      return selects({}, admitted) ? { name, cause: `its spec.namespaces lacks ${namespace}` } : []
+    }
+    if (selects({ includeSites: true })) return { name, cause: 'the DeviceProfile lacks includeSites: true' }
+    const shown = Object.entries({ ...labels, [SITE_LABEL]: name }).map((label) => label.join('='))
+    return { name, cause: `no nodeSelector matches its labels ${shown.join(', ')}` }
+  })
+}
