@@ -2,6 +2,7 @@
 import { getErrorMessage } from '#util/errors.ts'
 import {
   type CampaignFolder,
+  listDataDirs,
   readCampaignFolder,
   readFolderManifests,
   readModelSources,
@@ -11,9 +12,11 @@ import { listMissingStandIns } from '#local/folder/download-models.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { readPrograms } from '#local/folder/programs.ts'
 import { validateReferences } from '#local/folder/references.ts'
+import { listNamedSites } from '#local/folder/sites.ts'
 import { runsUserCode } from '#local/folder/trainers.ts'
 import type { DataOptions } from '#start-check/data.ts'
 import { blocksRun, type StartFinding, toAdvice, toBlocker } from '#start-check/finding.ts'
+import type { StartOptions } from '#start-check/start.ts'
 import { describeOutdatedSchema } from '../new/editor-schema.ts'
 
 export interface FolderReport {
@@ -45,10 +48,12 @@ export async function checkFolder(
   const hasPrograms = ((await attempt(() => readPrograms(path))) ?? []).length > 0
   findings.push(...[...duplicates, ...validateReferences(path, found, hasPrograms)].map(toBlocker))
   for (const model of found.models) await attempt(() => readModelSources([model], others, [place, path]))
-  const folder =
-    findings.length > 0 ? undefined : await attempt(() => readCampaignFolder(path, { serve: hasPrograms }))
+  const sites = await attempt(() => Promise.resolve().then(() => findRemoteSites(path, found.profiles)))
+  const reading = { serve: hasPrograms, virtual: sites }
+  const folder = findings.length > 0 ? undefined : await attempt(() => readCampaignFolder(path, reading))
+  const withoutData = explainMissingData(sites, hasPrograms)
   const starting =
-    folder && (await attempt(() => checkCampaigns(folder, { now, hasPrograms, isQuick, onJudged }, findings)))
+    folder && (await attempt(() => checkCampaigns(folder, { now, withoutData, isQuick, onJudged }, findings)))
   const outdated = await attempt(() => Promise.resolve().then(() => describeOutdatedSchema(path)))
   if (outdated !== undefined) findings.push({ kind: 'Advice', file: path, message: outdated })
   const flags = [
@@ -57,7 +62,7 @@ export async function checkFolder(
   ]
   // Campaigns that share a model or data have the same findings.
   const unique = [...new Map(findings.map((each) => [JSON.stringify(each), each])).values()]
-  const command = ['tributary', 'run', path, ...flags]
+  const command = sites ? ['kubectl', 'apply', '-k', path] : ['tributary', 'run', path, ...flags]
   return {
     path,
     wouldStart: !findings.some(blocksRun),
@@ -68,9 +73,20 @@ export async function checkFolder(
 }
 
 /** Adds to `findings`, and returns the names of the campaigns that would start. */
+/** Returns the selected sites, unless the folder has data of its own. */
+function findRemoteSites(path: string, profiles: Parameters<typeof listNamedSites>[0]): string[] | undefined {
+  const sites = listNamedSites(profiles)
+  return sites.length > 0 && listDataDirs(path).size === 0 ? sites : undefined
+}
+
+function explainMissingData(sites: readonly string[] | undefined, hasPrograms: boolean): string | undefined {
+  if (sites) return 'it is at the sites'
+  return hasPrograms ? "the folder's programs may provide it" : undefined
+}
+
 async function checkCampaigns(
   folder: CampaignFolder,
-  { now, hasPrograms, isQuick, onJudged }: { now: number; hasPrograms: boolean } & DataOptions,
+  options: StartOptions,
   findings: StartFinding[],
 ): Promise<string[]> {
   // A repository without data never gets here, and loads neither the readers nor the operator's rules.
@@ -82,12 +98,7 @@ async function checkCampaigns(
   ])
   const errors = [...listMissingStandIns(folder), ...(await validateCampaigns(folder, true))]
   if (errors.length > 0) throw new InvalidFolderError(errors)
-  const options = {
-    now,
-    isQuick,
-    onJudged,
-    withoutData: hasPrograms ? "the folder's programs may provide it" : undefined,
-  }
+  const { now, isQuick } = options
   const starting: string[] = []
   for (const round of folder.rounds) {
     const own = await checkStart(folder, round, options)

@@ -1,14 +1,17 @@
 import { Command, Option } from 'commander'
 import { runAndReportErrors } from '../errors.ts'
 import { print } from '../output/print.ts'
-import { type InitFlags, parseCount } from './flags.ts'
+import { type InitFlags, parseCount, parseEpsilon } from './flags.ts'
 import { TASKS } from './proposal.ts'
 
 export function createInitCommand(): Command {
   return new Command('init')
     .description('create a campaign folder from your own data, with manifests and a model')
     .argument('<folder>', 'folder to create')
-    .requiredOption('--data <path...>', 'one file or directory per node, or one table to split')
+    .requiredOption(
+      '--data <path...>',
+      "one file or directory per node, one table to split, or the sites' descriptions",
+    )
     .option('--label <column>', 'column to predict')
     .option('--ignore <column...>', 'columns of a table that the model must not use')
     .option(
@@ -32,6 +35,11 @@ export function createInitCommand(): Command {
       new Option('--nodes <count>', 'split the table into this many nodes')
         .argParser(parseCount)
         .conflicts('splitBy'),
+    )
+    .option(
+      '--epsilon <epsilon>',
+      'protect each row, or each group, with differential privacy; the default model is then linear',
+      parseEpsilon,
     )
     .option('--draft', 'write the proposed folder even if its check fails, so that you can correct it')
     .action((folder: string, flags: InitFlags) =>

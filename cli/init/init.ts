@@ -17,10 +17,12 @@ import type { InitFlags } from './flags.ts'
 import { prepareMedia } from './media/prepare.ts'
 import { checkChoice, chooseModel } from './model/choose-model.ts'
 import { withTraining } from './model/propose-training.ts'
+import { withGuarantee } from './privacy/with-guarantee.ts'
 import type { Proposal } from './proposal.ts'
 import { type Ask, withAnswers } from './question.ts'
 import { MODEL_FILE, renderKustomization, renderManifests } from './render.ts'
 import { parseSettings, toRequest } from './settings.ts'
+import { listSiteSteps, prepareSites } from './sites/prepare.ts'
 import { toName, withPath } from './sources.ts'
 import { buildTableModel, prepareTables } from './tables/prepare.ts'
 import { checkEmpty, writeFolder } from './write-folder.ts'
@@ -29,34 +31,50 @@ import { checkEmpty, writeFolder } from './write-folder.ts'
 export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise<string[]> {
   checkEmpty(folder)
   const name = toName(basename(resolve(folder)), 'campaign')
-  const choice = chooseModel(flags.model)
+  const { epsilon } = flags
+  // The noise grows with the number of parameters.
+  const choice = flags.model === undefined && epsilon !== undefined ? 'linear' : chooseModel(flags.model)
   const supplied = choice === 'file' ? await readModelFile(flags.model ?? '') : undefined
   const given = parseSettings(flags.set)
   const prepared = await withAnswers(flags, ask, async (answered) => {
     const request = toRequest(answered, given)
-    return (await prepareMedia(name, request, supplied)) ?? (await prepareTables(name, request, supplied))
+    const ofSites = await prepareSites(name, request, supplied)
+    return (
+      ofSites ??
+      (await prepareMedia(name, request, supplied)) ??
+      (await prepareTables(name, request, supplied))
+    )
   })
-  const proposed = checkChoice(prepared.proposal, choice)
+  const proposed = epsilon === undefined ? checkChoice(prepared.proposal, choice) : prepared.proposal
+  const complete = (proposal: Proposal, isCertain: boolean): Proposal =>
+    epsilon === undefined
+      ? withTraining(proposal, choice, isCertain)
+      : withGuarantee(proposal, choice, epsilon)
   const listFiles = (proposal: Proposal) => [
     ...describeCampaign(name, proposal),
     { path: MODEL_FILE, content: supplied ?? buildTableModel(proposal, choice) },
   ]
-  const estimated = withTraining(proposed, choice, false)
+  const estimated = complete(proposed, false)
   const final = await writeFolder(folder, [...listFiles(estimated), ...prepared.entries], async () => {
     // Reading a large table or decoding every file takes time and memory that grow with the data.
     const isQuick = prepared.isPartial === true || estimated.dataset.fields.labels !== undefined
     const first = await readAsNodes(folder, isQuick)
-    const rows = new Map([...estimated.rows].map(([node, count]) => [node, first.samples.get(node) ?? count]))
+    const rows = recount(proposed.rows, first.samples)
+    const groups = proposed.groups && recount(proposed.groups, first.groups)
     const isCertain = first.samples.size > 0 && !first.signs.some(({ doubtsCount }) => doubtsCount)
-    const proposal = withTraining({ ...proposed, rows }, choice, isCertain)
+    const proposal = complete({ ...proposed, rows, groups }, isCertain)
     for (const { path, content } of listFiles(proposal)) writeFileSync(join(folder, path), content)
     const { findings } = first.findings.some(isError) ? await readAsNodes(folder, isQuick) : first
     const warnings = [...proposal.warnings, ...judge(findings, proposal, flags)]
     writeEditorSchema(folder)
     return { ...proposal, warnings }
   })
-  return [...summarize(folder, final, flags), ...listNextSteps(folder, name)].map(sanitize)
+  const steps = final.siteDataset === undefined ? listNextSteps(folder, name) : listSiteSteps(folder)
+  return [...summarize(folder, final, flags), ...steps].map(sanitize)
 }
+
+const recount = (estimated: Proposal['rows'], read: Proposal['rows']): Proposal['rows'] =>
+  new Map([...estimated].map(([node, count]) => [node, read.get(node) ?? count]))
 
 function describeCampaign(name: string, proposal: Proposal): { path: string; content: string }[] {
   const manifests = [...renderManifests(name, proposal)].map(([file, text]) => ({
@@ -74,7 +92,7 @@ async function readAsNodes(
   folder: string,
   isQuick: boolean,
 ): Promise<Judgment & Pick<FolderReport, 'findings'>> {
-  let judgment: Judgment = { samples: new Map(), signs: [] }
+  let judgment: Judgment = { samples: new Map(), groups: new Map(), signs: [] }
   // The time does not matter, because the manifests have no schedule.
   const { findings } = await checkFolder(folder, 0, { isQuick, onJudged: (found) => (judgment = found) })
   return { ...judgment, findings }
@@ -111,7 +129,8 @@ function summarize(folder: string, proposal: Proposal, flags: InitFlags): string
     ({ columns, image }) => columns?.map(({ name }) => name) ?? (image ? 'images' : 'audio'),
   )
   const { groupBy } = proposal.dataset.fields
-  const isGrouped = proposal.campaign.fields.evaluation?.split === 'Groups'
+  const { evaluation, privacy: { guarantee } = {} } = proposal.campaign.fields
+  const isGrouped = evaluation?.split === 'Groups' || guarantee !== undefined
   const nodes = [...rows].map(([node, count]) => `${node} (${count})`)
   return [
     `${folder}: ${task}${column === undefined ? '' : ` of ${column}`}${classes ? ` (${formatList(classes, 10)})` : ''}`,
@@ -119,7 +138,12 @@ function summarize(folder: string, proposal: Proposal, flags: InitFlags): string
     ...(proposal.layout === undefined ? [] : [`  layout  ${proposal.layout}`]),
     `  inputs  ${formatList(inputs, 12)}`,
     ...(groupBy ? [`  groups  ${formatList(groupBy, 8)}${isGrouped ? ', held out whole' : ''}`] : []),
-    `  model   ${flags.model ?? 'built in'}`,
+    `  model   ${flags.model ?? (guarantee ? 'linear' : 'built in')}`,
+    ...(guarantee
+      ? [
+          `  privacy epsilon ${guarantee.epsilon} and delta ${guarantee.delta} for each ${groupBy ? 'group' : 'row'}`,
+        ]
+      : []),
     ...notes.map((text) => `note: ${text}`),
     ...warnings.map((text) => `warning: ${text}`),
     `The comments in ${join(folder, MANIFESTS_DIR)} explain each guess.`,

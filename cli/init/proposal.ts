@@ -32,6 +32,8 @@ export interface Proposal {
   readonly groups?: ReadonlyMap<string, number> | undefined
   /** The rounded mean and deviation of a table's numeric inputs and label, by name. `withFixedScales` applies them. */
   readonly scales?: ReadonlyMap<string, FixedScale>
+  /** Set if the nodes are sites of which there are only descriptions. Their owners have named the data set. */
+  readonly siteDataset?: string
   readonly dataset: Commented<DatasetFields>
   readonly model: Commented<ModelFields>
   /** The renderer adds the references and the quorum. */

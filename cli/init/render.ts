@@ -1,6 +1,6 @@
 // Renders a proposal as manifests, with each guess's reason as a comment.
 import { Document, isCollection, isMap, isNode, isScalar, type Node, stringify, visit } from 'yaml'
-import { API_VERSION } from '#crds/common/names.ts'
+import { API_VERSION, SITE_LABEL } from '#crds/common/names.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import type { Commented, Proposal } from './proposal.ts'
 
@@ -28,30 +28,50 @@ export function renderKustomization(name: string, resources: readonly string[]):
   return `${comment}\n${stringify({ resources, configMapGenerator: [configMap] })}`
 }
 
-function describeProfile(name: string, { dataset }: Proposal): Commented<object> {
+function selectNodes({ siteDataset, rows }: Proposal): object {
+  if (siteDataset === undefined) return { nodeSelector: EDGE_NODES }
+  const matchExpressions = [{ key: SITE_LABEL, operator: 'In', values: [...rows.keys()] }]
+  return { includeSites: true, nodeSelector: { matchExpressions } }
+}
+
+function describeProfile(name: string, proposal: Proposal): Commented<object> {
+  const { dataset, siteDataset } = proposal
   const hostPath = 'On a cluster, each node has its data here. A local run reads data/NODE/ instead.'
   const comments = Object.entries({ hostPath, ...dataset.comments })
   return {
-    fields: { nodeSelector: EDGE_NODES, datasets: [{ name, ...dataset.fields }] },
+    fields: { ...selectNodes(proposal), datasets: [{ name: siteDataset ?? name, ...dataset.fields }] },
     comments: Object.fromEntries(comments.map(([path, text]) => [`datasets.0.${path}`, text])),
   }
 }
 
-function describeModel(name: string, { model }: Proposal): Commented<object> {
+function describeModel(name: string, proposal: Proposal): Commented<object> {
+  const { model } = proposal
   const source = { storageUri: `configmap://${name}-model/${MODEL_FILE}` }
   const command = `On a cluster, kubectl apply -k puts ${MODEL_FILE} into this ConfigMap.`
-  const fields = { source, ...model.fields, serving: { nodeSelector: EDGE_NODES } }
+  const fields = { source, ...model.fields, serving: selectNodes(proposal) }
   return { fields, comments: { source: command, ...model.comments } }
 }
 
-function describeCampaign(name: string, { campaign, rows }: Proposal): Commented<object> {
+function describeCampaign(name: string, { campaign, rows, siteDataset }: Proposal): Commented<object> {
   const minUpdates = Math.floor(rows.size / 2) + 1
   const { rounds, ...fields } = campaign.fields
-  const references = { modelRef: { name }, dataset: name, rounds, participants: { profiles: [name] } }
+  const references = {
+    modelRef: { name },
+    dataset: siteDataset ?? name,
+    rounds,
+    participants: { profiles: [name] },
+  }
   const completion = `A round counts if a majority of the nodes finishes it (${minUpdates} of ${rows.size}).`
+  const ofSites = siteDataset !== undefined && {
+    fields: { completion: { ...fields.completion, minUpdates: rows.size } },
+    comments: {
+      completion:
+        'The campaign waits until every owner has approved it. Lower this to start without some sites.',
+    },
+  }
   return {
-    fields: { ...references, completion: { minUpdates }, ...fields },
-    comments: { completion, ...campaign.comments },
+    fields: { ...references, completion: { minUpdates }, ...fields, ...(ofSites && ofSites.fields) },
+    comments: { completion, ...campaign.comments, ...(ofSites && ofSites.comments) },
   }
 }
 

@@ -41,14 +41,8 @@ export async function describeDataset(
   policy: DatasetPolicy,
   group?: readonly string[],
 ): Promise<Described> {
-  const { groupBy = group, minCount = 0 } = policy.require
-  if (group && String(groupBy) !== String(group))
-    throw new Error(`the policy requires the groups of ${formatNames(groupBy ?? [])}; remove --group`)
   const { table, hasHeader } = await readCells(policy)
-  const floor = { count: Math.max(DEFAULT_FLOOR, minCount), groups: groupBy && listGroups(table, groupBy) }
-  const groups = floor.groups && new Set(floor.groups.filter((each) => each !== undefined)).size
-  if ((groups ?? table.rows) < floor.count)
-    throw new Error(`it has fewer than ${floor.count} ${groupBy ? 'groups' : 'rows'}, so all of it is rare`)
+  const { floor, groupBy, groups } = findFloor(table, policy, group)
   const allowed = selectColumns(table, policy.columns ?? [...table.columns.keys()])
   const keys = new Set(selectColumns(table, groupBy ?? []).values())
   const columns = [...allowed].flatMap(([title, cells]) => {
@@ -69,7 +63,18 @@ export async function describeDataset(
   return { description, notes: listNotes(table, policy, columns, floor) }
 }
 
-/** The order of the columns is part of a protected unit. */
+function findFloor(table: ColumnTable, { require }: DatasetPolicy, group: readonly string[] | undefined) {
+  const { groupBy = group, minCount = 0 } = require
+  if (group && String(groupBy) !== String(group))
+    throw new Error(`the policy requires the groups of ${formatNames(groupBy ?? [])}; remove --group`)
+  const floor = { count: Math.max(DEFAULT_FLOOR, minCount), groups: groupBy && listGroups(table, groupBy) }
+  const groups = floor.groups && new Set(floor.groups.filter((each) => each !== undefined)).size
+  if ((groups ?? table.rows) < floor.count)
+    throw new Error(`it has fewer than ${floor.count} ${groupBy ? 'groups' : 'rows'}, so all of it is rare`)
+  return { floor, groupBy, groups }
+}
+
+/** Sites whose files order the columns differently must still list the same groups. */
 function matchOrder(names: readonly string[], groupBy: readonly string[]): string[] {
   return [...matchColumns(groupBy, names).positions.values()].flatMap((at) => names[at] ?? [])
 }

@@ -57,14 +57,22 @@ export function summarizeColumn(
   if (!isNumeric && isMost(({ text }) => TIME.test(text))) return { type: 'Time' }
   const isWhole = !isNumeric || isMost(({ number }) => Number.isInteger(number))
   if (isWhole && (isNamedLikeSubject(name) || countsRows(all))) return { type: 'Identifier' }
-  const common = all.filter((value) => value.text.length <= MAX_TEXT_LENGTH && reaches([value], floor))
-  const isListable = common.length <= MAX_LISTED && countRows(common) >= countRows(all) / 2
-  if (!isNumeric) return isListable ? { type: 'Category', ...share(common, all, floor) } : { type: 'Text' }
-  const isDiscrete = isListable && all.length <= MAX_DISCRETE
-  return { type: 'Number', unit, ...(isDiscrete ? share(common, all, floor) : spread(common, all, floor)) }
+  return isNumeric ? { type: 'Number', unit, ...summarizeNumbers(all, floor) } : summarizeTexts(all, floor)
 }
 
-function spread(common: readonly Value[], all: readonly Value[], floor: Floor): Omit<Summary, 'type'> {
+function findCommon(all: readonly Value[], floor: Floor): { common: Value[]; isListable: boolean } {
+  const common = all.filter((value) => value.text.length <= MAX_TEXT_LENGTH && reaches([value], floor))
+  return { common, isListable: common.length <= MAX_LISTED && countRows(common) >= countRows(all) / 2 }
+}
+
+function summarizeTexts(all: readonly Value[], floor: Floor): Summary {
+  const { common, isListable } = findCommon(all, floor)
+  return isListable ? { type: 'Category', ...share(common, all, floor) } : { type: 'Text' }
+}
+
+function summarizeNumbers(all: readonly Value[], floor: Floor): Omit<Summary, 'type'> {
+  const { common, isListable } = findCommon(all, floor)
+  if (isListable && all.length <= MAX_DISCRETE) return share(common, all, floor)
   const dominant = DOMINANT * countRows(all)
   const isApart = ({ number, rows }: Value): boolean =>
     Number.isNaN(number) || SENTINEL.test(String(number)) || rows.length >= dominant
@@ -82,7 +90,7 @@ function listValues(cells: readonly string[], { groups }: Floor): Value[] {
     const [[usual] = ['']] = same.toSorted(([, one], [, other]) => other.length - one.length)
     const number = Math.abs(parsed) <= MAX_NUMBER / 10 ? parsed : NaN
     return {
-      text: Number.isNaN(number) ? usual : String(number),
+      text: Number.isNaN(number) ? usual : String(Number(number.toPrecision(12))),
       number,
       rows: same.flatMap(([, own]) => own),
     }

@@ -14,9 +14,15 @@ interface Part {
 
 const TEST_SET = 'the test set'
 const MAX_CELLS = 500
+const MAP_VALUES = `map them with --set 'columns=[{name: COLUMN, values: [{text: "OLD", value: "NEW"}]}]', and let clients send the new ones`
 
 /** @param nodes the names of the nodes, in the order of the column's tables */
-export function warnOfDisagreement(column: Profile, nodes: readonly string[], isLabel: boolean): string[] {
+export function warnOfDisagreement(
+  column: Profile,
+  nodes: readonly string[],
+  isLabel: boolean,
+  advise: (column: string) => string = () => MAP_VALUES,
+): string[] {
   const spellings = new Map([...column.values.keys()].map((text) => [normalizeClass(text), text]))
   const parts = column.counts.map((counts, at) => ({
     names: [nodes[at] ?? TEST_SET],
@@ -30,7 +36,7 @@ export function warnOfDisagreement(column: Profile, nodes: readonly string[], is
   const describe = ({ names, values }: Part): string =>
     `${formatList(names, 3)}: ${formatCells([...values].slice(0, 3))}`
   return [
-    `column ${formatNames([column])} has no ${isLabel ? 'class' : 'category'} that all data shares (${describe(first)}; ${describe(second)}); if these mean the same, map them with --set 'columns=[{name: COLUMN, values: [{text: "OLD", value: "NEW"}]}]', and let clients send the new ones`,
+    `column ${formatNames([column])} has no ${isLabel ? 'class' : 'category'} that all data shares (${describe(first)}; ${describe(second)}); if these mean the same, ${advise(column.name)}`,
   ]
 }
 

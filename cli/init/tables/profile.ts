@@ -24,6 +24,7 @@ export const REASONS = {
     'too few rows with a label have a value; if its cells are merged, or also apply to other rows, fill them in',
   constant: 'always the same',
   empty: 'always empty',
+  withheld: 'an array, or the descriptions show fewer than two of its values',
   absent: 'not in all of the data',
 }
 type Kind = keyof typeof REASONS

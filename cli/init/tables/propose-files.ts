@@ -82,8 +82,11 @@ function findQuality(
   )
 }
 
-function proposeForColumns(data: Tables, flags: Request, model: Signature | undefined): Proposal {
-  const converted = mapTables(data, (table) => convertCells(table, flags.given.settings))
+export const convertTables = (data: Tables, { given }: Request): Tables =>
+  mapTables(data, (table) => convertCells(table, given.settings))
+
+export function proposeForColumns(data: Tables, flags: Request, model: Signature | undefined): Proposal {
+  const converted = convertTables(data, flags)
   const proposal = proposeForTables(converted, flags, model)
   return model ? proposal : describeBuiltIn(proposal, converted.nodes.values())
 }

@@ -13,19 +13,11 @@ import {
 } from './inputs.ts'
 import { warnOfDisagreement, warnOfDistantTest } from './agreement.ts'
 import { warnOfCopies } from './copies.ts'
+import { describeListed, noteDoubts, warnOfMissing } from './doubts.ts'
 import type { Location } from './locate.ts'
 import { countScores, fitOutput, matchInputs, noteGuesses, type Signature } from './match-model.ts'
 import { chooseWindow, findOrder, type Order } from './order.ts'
-import {
-  formatCells,
-  listNames,
-  formatNames,
-  mayBeCode,
-  type Profile,
-  profileColumns,
-  RARE_ROWS,
-  REASONS,
-} from './profile.ts'
+import { listNames, formatNames, type Profile, profileColumns, REASONS } from './profile.ts'
 import { countGroups, measureScales, STANDARD_REASON } from './scales.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { chooseTarget, findColumn, proposeScoring, type Target, type TargetFlags } from './target.ts'
@@ -34,8 +26,14 @@ export interface Tables {
   readonly nodes: ReadonlyMap<string, ColumnTable>
   readonly test?: ColumnTable | undefined
   readonly location: Location
-  /** Set for a long table, whose columns here are its tags. */
+  /** Set if the cells do not form rows, as for a long table, whose columns here are its tags. */
   readonly order?: Order
+  /** Set if the cells were made up from descriptions, which omit rare and missing values. */
+  readonly described?: {
+    /** Why a column has no cells. */
+    readonly kinds: ReadonlyMap<string, Profile['kind'] | undefined>
+    readonly adviseMapping: (column: string) => string
+  }
 }
 
 const MAX_WINDOW_VALUES = 32_768
@@ -52,7 +50,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
   const ignored = profiles.filter((column) => !profiled.includes(column))
   const target = chooseTarget(profiled, flags, countScores(model))
   const { inputs, order, all } = chooseInputs(
-    profiled.map((column) => withKnownKind(column, target, data, flags)),
+    profiled.map((column) => withKnownKind(withDescribedKind(column, data), target, data, flags)),
     { target, flags, ignored, known: data.order },
     model,
   )
@@ -69,7 +67,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
     task: target.task,
     rows: new Map([...data.nodes].map(([name, { rows }]) => [name, rows])),
     groups: countGroups(data.nodes, order.fields.groupBy),
-    scales: measureScales(compared),
+    scales: measureScales(compared, [...data.nodes.values()]),
     dataset: {
       fields: {
         ...data.location,
@@ -79,7 +77,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
       },
       comments: { ...order.comments, ...missing.comments },
     },
-    model: describeModel(inputs, target, { tables, dropped }),
+    model: describeModel(inputs, target, { tables, dropped, mayLack: data.described !== undefined }),
     campaign: proposeScoring(target, order, isSeries),
     notes: [
       ...new Set(tables.flatMap(({ notes = [] }) => notes)),
@@ -98,7 +96,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
             profiles.filter(({ name }) => order.fields.groupBy?.includes(name)),
           )),
       ...listed.columns.flatMap((column) =>
-        warnOfDisagreement(column, [...data.nodes.keys()], column === label),
+        warnOfDisagreement(column, [...data.nodes.keys()], column === label, data.described?.adviseMapping),
       ),
       ...warnOfDistantTest(compared),
       ...warnOfMissing(
@@ -119,6 +117,11 @@ function omitIgnored(columns: readonly Profile[], { ignore = [], label, group }:
   if (label !== undefined && ignored.has(findColumn('--label', label, columns)))
     throw new Error(`--ignore names the label ${label}; remove it there`)
   return columns.filter((column) => !ignored.has(column))
+}
+
+function withDescribedKind(column: Profile, { described }: Tables): Profile {
+  const isWithheld = described && column.kind !== 'absent' && column.values.size < 2
+  return isWithheld ? { ...column, kind: described.kinds.get(column.name) ?? 'withheld' } : column
 }
 
 /** Marks what the settings say about a column, and a column whose scale no survey could learn. */
@@ -272,11 +275,11 @@ function declareMissing(used: readonly Profile[], label: Profile | undefined): C
 function describeModel(
   inputs: readonly Input[],
   target: Target,
-  found: { tables: readonly ColumnTable[]; dropped: readonly string[] },
+  found: { tables: readonly ColumnTable[]; dropped: readonly string[]; mayLack: boolean },
 ): Commented<ModelFields> {
   const { tables, dropped } = found
   const rows = sumBy(tables, (table) => table.rows)
-  const isPartial = tables.some((table) => table.isPartial)
+  const isPartial = found.mayLack || tables.some((table) => table.isPartial)
   const comments: Record<string, string> = {
     inputs: [STANDARD_REASON, ...dropped.map((text) => `L${text.slice(1)}.`)].join('\n'),
     outputs: target.reason,
@@ -305,44 +308,4 @@ function warnOfPartialReads({ nodes, test }: Tables): string[] {
   return [
     `only the first rows were read (${formatList(partial, MAX_NAMES)}), so a category or class may be missing; tributary check reads the rest, and warns of signs of wrong data`,
   ]
-}
-
-/** A usual marker such as NA is in doubt only among classes, where it may be a name. */
-function warnOfMissing(columns: readonly Profile[], { label, classes }: Target): string[] {
-  return columns.flatMap((column) => {
-    const isDoubtful = (text: string): boolean =>
-      column === label && classes ? text !== '' : !isMissing(text)
-    const cells = [...column.missing.keys()].filter(isDoubtful)
-    const rows = sumBy(cells, (text) => column.missing.get(text))
-    if (rows === 0) return []
-    return `column ${formatNames([column])} has ${formatCells(cells)} in ${rows} rows, which counts as missing; if that is a value, write it differently in the data and start again`
-  })
-}
-
-function noteDoubts(used: readonly Profile[], label: Profile | undefined): string[] {
-  const count = (counts: Profile['counts']): number =>
-    sumBy(counts, (own) => sumBy(label?.missing.keys() ?? [], (text) => own.get(text)))
-  const nodes = label?.cells.length
-  const rows = count(label?.counts.slice(0, nodes) ?? [])
-  const tested = count(label?.counts.slice(nodes) ?? [])
-  const ofTest = tested > 0 ? `, and ${tested} in the test set` : ''
-  const codes = used.filter((column) => column !== label && mayBeCode(column))
-  const note = `check ${formatNames(codes)}: these numbers are taken as quantities; if they are codes or identifiers, start again with --ignore`
-  return [
-    ...(codes.length > 0 ? [note] : []),
-    ...(rows + tested > 0 ? [`rows without a label are skipped: ${rows}${ofTest}`] : []),
-  ]
-}
-
-/** A node rejects a value that the manifests lack, so rare values cannot be omitted. */
-function describeListed(used: readonly Profile[], { label, classes }: Target) {
-  const listed = [...used.filter(hasCategories), ...(label && classes ? [label] : [])]
-  const rare = listed.filter(({ values }) => Math.min(...values.values()) < RARE_ROWS)
-  const note = `the manifests list the values of ${formatNames(listed)}, which every node and the cluster will see`
-  const warning = `some listed values of ${formatNames(rare)} occur in fewer than ${RARE_ROWS} rows and may point to a person; before you share the manifests, merge them in the data or start again with --ignore`
-  return {
-    columns: listed,
-    notes: listed.length > 0 ? [note] : [],
-    warnings: rare.length > 0 ? [warning] : [],
-  }
 }

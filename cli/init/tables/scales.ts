@@ -7,28 +7,30 @@ import type { FixedScale, ModelFields, Proposal } from '../proposal.ts'
 import { type Profile, toNumber } from './profile.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 
+type Sized = Pick<ColumnTable, 'rows'>
+
 /** For each node. That is enough for one digit. */
 const MAX_CELLS = 2000
 /** A center is a multiple of this share of the width. */
 const CENTER_STEP = 0.1
 
-/** Returns the moments of each node, as if all of its first cells had been measured. */
-export function measureNodes({ cells, missing }: Profile): Moments[] {
-  return cells.map((first) => {
+/** Returns the moments of each node, as if all of its rows had been measured. */
+export function measureNodes({ cells, missing }: Profile, nodes: readonly Sized[]): Moments[] {
+  return cells.map((first, node) => {
     const picked = Array.from(spreadIndices(first.length, MAX_CELLS), (row) => first[row] ?? '')
     const values = picked.filter((text) => !missing.has(text)).map(toNumber)
     const { count, mean, squares } = measure(values.filter(Number.isFinite))
-    const factor = first.length / picked.length
+    const factor = (nodes[node]?.rows ?? 0) / picked.length
     return count === 0 ? EMPTY : { count: count * factor, mean, squares: squares * factor }
   })
 }
 
 /** An array has no scale here, because only its first element was read. */
-export function measureScales(columns: readonly Profile[]): Map<string, FixedScale> {
+export function measureScales(columns: readonly Profile[], nodes: readonly Sized[]): Map<string, FixedScale> {
   const measured = columns.filter(({ isNumeric, size }) => isNumeric && size === undefined)
   return new Map(
     measured.map((column) => {
-      const all = measureNodes(column).reduce(pool, EMPTY)
+      const all = measureNodes(column, nodes).reduce(pool, EMPTY)
       const width = Number((getDeviation(all) || Math.abs(all.mean) || 1).toPrecision(1))
       const step = CENTER_STEP * width
       return [column.name, { center: Number((Math.round(all.mean / step) * step).toPrecision(12)), width }]

@@ -16,6 +16,7 @@ import { type Finding, formatKindAndName, locate } from './finding.ts'
 import { findModelFiles, type ModelFiles } from './model-files.ts'
 import { isServedBy, buildNodes } from './nodes.ts'
 import { validateReferences } from './references.ts'
+import { listNamedSites, NO_SITE_DATA } from './sites.ts'
 import { InvalidFolderError, SelectorConflictError } from './errors.ts'
 
 export interface Manifest<Spec> extends KubeObject {
@@ -143,7 +144,10 @@ function resolveNodes(
     throw new InvalidFolderError([
       {
         file: join(folder, DATA_DIR),
-        message: 'no devices found; expected one directory of data per device',
+        message:
+          listNamedSites(found.profiles).length > 0
+            ? NO_SITE_DATA
+            : 'no devices found; expected one directory of data per device',
       },
     ])
   }

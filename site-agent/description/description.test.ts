@@ -1,0 +1,176 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { parse, stringify } from 'yaml'
+import { toCells } from '#data-readers/cells/table.ts'
+import { Random } from '#training/random.ts'
+import type { DescribeFlags } from '../commands/flags.ts'
+import { ensureIdentity, getSitePaths } from '../state.ts'
+import { describeSite } from './command.ts'
+import { SiteDescription } from './format.ts'
+import { saveSources } from './sources.ts'
+import { summarizeColumn } from './summarize.ts'
+
+const repeat = (counts: Record<string, number>): string[] =>
+  Object.entries(counts).flatMap(([text, count]) => Array<string>(count).fill(text))
+const list = (length: number, toCell: (row: number) => string | number): string[] =>
+  Array.from({ length }, (_, row) => String(toCell(row)))
+const summarize = (cells: string[], name = 'a') => summarizeColumn(toCells(cells), name, { count: 10 })
+
+describe('a column', () => {
+  it.each([
+    ['free text', list(100, (row) => `note ${row}`), { type: 'Text' }],
+    ['dates, even common ones', repeat({ '2020-01-02': 50, '03.01.2020': 50 }), { type: 'Time' }],
+    ['a counter', list(100, (row) => 4711 + row), { type: 'Identifier' }],
+    ['fewer values than the floor', repeat({ x: 9, '': 50, NA: 50 }), undefined],
+    [
+      'codes',
+      repeat({ '038': 60, '041': 40, '099': 9 }),
+      { type: 'Category', values: { '038': 0.6, '041': 0.4 } },
+    ],
+    ['spellings', repeat({ '1.0': 5, 1: 5, 2: 30 }), { type: 'Number', values: { 1: 0.3, 2: 0.8 } }],
+    ['enough others', repeat({ x: 90, y: 5, z: 5 }), { type: 'Category', values: { x: 0.9 }, others: 0.1 }],
+  ])('with %s shows only what is common', (_, cells, expected) => {
+    expect(summarize(cells)).toEqual(expected)
+  })
+
+  it('that is named like an identifier shows no values', () => {
+    expect(summarize(repeat({ ann: 50, bob: 50 }), 'patient')).toEqual({ type: 'Identifier' })
+  })
+
+  it.each([
+    [{ no: 91 }, { yes: 9 }],
+    [{ 0: 55, 1: 36 }, { 77: 1 }],
+    [{ 0: 55, 1: 36 }, { '<5': 9 }],
+  ])('of %o looks the same with the rare %o', (common, rare) => {
+    expect(summarize(repeat({ ...common, ...rare }))).toEqual(summarize(repeat(common)))
+  })
+
+  it('has the floor on each value and on both sides of each quantile', () => {
+    const random = new Random(84)
+    const draw = (count: number): number => random.below(count)
+    let quantiles = 0
+    for (let trial = 0; trial < 150; trial++) {
+      const length = 10 + draw(400)
+      const power = 1 + draw(6)
+      const factor = 10 ** draw(6)
+      const size = 1 + draw(2) * draw(8)
+      const cells = list(length, () => Math.round((draw(1e6) / 1e6) ** power * factor) / 8)
+      const groups = list(length, (row) => Math.floor(row / size))
+      const floor = { count: 10 + draw(15), groups: size > 1 ? groups : undefined }
+      const summary = summarizeColumn(toCells(cells), 'a', floor)
+      const count = (test: (value: number) => boolean): number =>
+        new Set(groups.filter((_, row) => test(Number(cells[row])))).size
+      const named = Object.keys(summary?.values ?? {}).map((text) => count((value) => value === Number(text)))
+      const sides = Object.values(summary?.quantiles ?? {}).flatMap((quantile = NaN) => [
+        count((value) => value < quantile),
+        count((value) => value > quantile),
+      ])
+      quantiles += sides.length / 2
+      expect(Math.min(...named, ...sides)).toBeGreaterThanOrEqual(floor.count)
+    }
+    expect(quantiles).toBeGreaterThan(150)
+  })
+})
+
+describe('site describe', () => {
+  let dir: string
+  beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), 'tributary-describe-'))))
+  afterEach(() => rmSync(dir, { recursive: true }))
+
+  const write = (name: string, text: string): string => {
+    writeFileSync(join(dir, name), text)
+    return join(dir, name)
+  }
+  const ROWS = list(
+    123,
+    (row) => `P${Math.floor(row / 3)},${100 + ((row * 37) % 101)},${row % 2},${row < 12 ? 'hiv' : 'flu'}`,
+  )
+  const VISITS = ['patient,lb,Sex,diagnosis', ...ROWS].join('\n')
+
+  async function run(rules: object, flags: DescribeFlags = {}, csv = VISITS) {
+    const policy = write(
+      'policy.yaml',
+      stringify({ datasets: { visits: { path: write('secret.csv', csv), ...rules } } }),
+    )
+    const { text, notes } = await describeSite(
+      { name: 'north', policy, stateFolder: dir, ...flags },
+      { environment: {} },
+    )
+    return { text, notes, ...SiteDescription.parse(parse(text)).datasets[0] }
+  }
+
+  it('shows the allowed columns under the names and conversions of the policy, and no path', async () => {
+    const values = [
+      { text: '0', value: 'F' },
+      { text: '1', value: 'M' },
+    ]
+    const { text, rows, columns } = await run({
+      columns: ['kg', 'sex'],
+      rename: { lb: 'kg' },
+      convert: [
+        { name: 'kg', scale: 0.45 },
+        { name: 'sex', values },
+      ],
+    })
+    expect({ rows, columns }).toEqual({
+      rows: 120,
+      columns: [
+        { name: 'kg', type: 'Number', quantiles: { p25: 55, p50: 70, p75: 80 } },
+        { name: 'sex', type: 'Category', values: { F: 0.5, M: 0.5 } },
+      ],
+    })
+    expect(text).toContain('outside every guarantee')
+    expect(text).not.toMatch(/secret|tributary-describe|diagnosis/)
+  })
+
+  it.each([
+    ['rows', {}, {}, { floor: 10, text: expect.stringContaining('hiv') as string }],
+    ['minCount', { require: { minCount: 13 } }, {}, { floor: 13, rows: 117 }],
+    ['the groups of --group', {}, { group: ['patient'] }, { groupBy: ['patient'], groups: 40 }],
+    ['the required groups', { require: { groupBy: ['patient'] } }, {}, { groupBy: ['patient'], groups: 40 }],
+    ['groups that are not allowed', { columns: ['diagnosis'] }, { group: ['patient'] }, { groups: 40 }],
+  ])('counts %s for the floor', async (unit, rules, flags, expected) => {
+    const described = await run(rules, flags)
+    expect(described).toMatchObject(expected)
+    expect(described.text.includes('hiv')).toBe(unit === 'rows')
+    expect(described.text.includes('patient')).toBe(!('columns' in rules))
+  })
+
+  it.each([
+    ['no header', {}, ROWS.join('\n'), 'looks like a row'],
+    ['no header and no numbers', {}, list(50, (row) => `name ${row},flu`).join('\n'), 'looks like a row'],
+    ['only numbers', {}, list(50, (row) => `${row},1`).join('\n'), 'looks like a row'],
+    ['a title', {}, `Patients of,Dr. X,,\n${VISITS}`, 'looks like a row or a title'],
+    ['few rows', {}, 'a,b\n1,2', 'fewer than 10 rows'],
+    ['a long table', { longForm: { tagColumn: 'a', valueColumn: 'b' } }, VISITS, 'not a long one'],
+    ['no such group', { require: { groupBy: ['id'] } }, VISITS, 'lacks a column of the groups'],
+  ])('refuses a file with %s', async (_, rules, csv, message) => {
+    await expect(run(rules, {}, csv)).rejects.toThrow(message)
+  })
+
+  it('escapes what could hide from the owner', async () => {
+    const value = 'a\u001B[2K\u202Eb\u{E0041}'
+    const { text, columns } = await run({}, {}, ['x,y', ...list(20, () => `${value},1`)].join('\n'))
+    expect(text).toMatch(/^[ -~\n]*$/)
+    expect(columns?.[0]?.values).toEqual({ [value]: 1 })
+  })
+
+  it('takes the name, the policy and the data sets of the last join', async () => {
+    const paths = getSitePaths(dir, {})
+    const describeJoined = () => describeSite({ stateFolder: dir }, { environment: {} })
+    await expect(describeJoined()).rejects.toThrow('names no site')
+    await ensureIdentity(paths, 'south')
+    mkdirSync(join(dir, 'scans'))
+    write('scans/1.png', 'PNG')
+    const datasets = { visits: write('a.csv', VISITS), scans: join(dir, 'scans') }
+    await saveSources(paths, write('policy.yaml', 'datasets: {visits: {columns: [Sex]}}'), datasets)
+    const { text, notes } = await describeJoined()
+    expect(parse(text)).toMatchObject({
+      site: 'south',
+      datasets: [{ name: 'visits', columns: [{ name: 'Sex' }] }],
+    })
+    expect(notes).toContainEqual(expect.stringContaining('scans is not described: only tables'))
+  })
+})
