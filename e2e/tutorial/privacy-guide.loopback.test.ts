@@ -4,10 +4,16 @@ import { globSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { sum } from '#util/sum.ts'
 import { listMissingLines, readBlocks, readCommands, readPrivacyCampaigns, runCommand } from './guide.ts'
 
 const ROWS = 100
-const SHORTENED: Readonly<Record<string, number>> = { rounds: 1, epochs: 1, minRows: 64, maxSamples: 64 }
+const SHORTENED: Readonly<Record<string, number>> = {
+  rounds: 1,
+  epochs: 1,
+  samplingRate: 0.5,
+  maxSamples: 64,
+}
 
 /** Returns the number of rows that the file had. */
 function shortenFile(file: string): number {
@@ -28,8 +34,8 @@ it('completes every campaign of the privacy guide, with the output that it shows
     writeFileSync(join(original, `../${campaign.metadata.name}.yaml`), shortened)
   }
   const rows = globSync(join(directory.path, 'digits/**/*.csv')).map((file) => shortenFile(file))
-  // The guide derives minRows and maxSamples from this number.
-  expect(Math.min(...rows)).toBe(783)
+  // The guide derives samplingRate and maxSamples from these numbers.
+  expect([Math.min(...rows), sum(rows) / rows.length]).toEqual([783, 1000])
 
   let output = ''
   for (const command of commands) output += await runCommand(command, directory.path)
