@@ -26,18 +26,17 @@ type Read = (attempt: Attempt) => Promise<Rows>
 
 export async function readText(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
   const read: Read = async (attempt) => await readOnce(path, settings, limits, attempt)
-  // The other attempts let one line decide how all are read.
-  if (settings.protectedUnit) return await read({})
   let start = ''
   let first: Rows
   try {
     first = await read({ onStart: (chunk) => (start = chunk.toString('latin1')) })
   } catch (error) {
-    return await (!settings.csv && hasObjectInSecondLine(start)
-      ? read({ isJson: true })
-      : recover(error, read, start))
+    if (!settings.csv && hasObjectInSecondLine(start)) return await read({ isJson: true })
+    // The lenient attempts let one line decide how all are read.
+    if (settings.protectedUnit) throw error
+    return await recover(error, read, start)
   }
-  return await preferLenient(first, read, start, settings)
+  return settings.protectedUnit ? first : await preferLenient(first, read, start, settings)
 }
 
 /** Reads a file with broken lines again as release 0.1.0 did, and returns the better result. */

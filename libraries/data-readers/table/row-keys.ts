@@ -3,13 +3,16 @@ import type { ProtectedUnit } from '#federation/privacy/unit-conflicts.ts'
 
 import { KeyColumn } from './key-column.ts'
 import { RowFilter, type Where } from './row-filter.ts'
+import { DeclaredMissing } from './missing.ts'
 import { TimeColumns, type TimeKeys } from './time-columns.ts'
 import type { TimeSettings } from '../time/parse-time.ts'
 
 export type { KeyColumn, ProtectedUnit }
 
 /** Unlike the markers of missing values, these leave ids such as #12 alone. */
-const NO_ID = /^(?:#?n\/?a|nan|null|none|[-?.]+)$/i
+const NO_ID = /^(?:#?n\/?a|nan|null|none|nil|missing|no data|unknown|[-?.]*)$/i
+
+export const isNoId = (text: string): boolean => NO_ID.test(text)
 
 export interface RowKeySettings {
   readonly time?: TimeSettings | undefined
@@ -21,8 +24,10 @@ export interface RowKeySettings {
    * lines can only make the read fail, unless the table has a note from `UNCOVERED`.
    */
   readonly independentRows?: boolean | undefined
-  /** Comes with `independentRows`. No unit then makes the read fail or decides about another, and there may be none. */
+  /** Comes with `independentRows`. No cell then makes the read fail, no unit decides about another, and there may be none. */
   readonly protectedUnit?: ProtectedUnit | undefined
+  /** The data set's markers of missing values. */
+  readonly missing?: readonly (string | number)[] | undefined
   /** Shared by all files of a data set, so that a group has the same number in each. */
   readonly groupNumbers?: GroupNumbers | undefined
   /** Additional key columns to fill. The caller collects their values after the file is read. */
@@ -97,6 +102,7 @@ export class RowKeyReader {
     extraKeys = [],
     partitionValues,
     protectedUnit,
+    missing,
   }: RowKeySettings) {
     this.#isProtected = protectedUnit !== undefined
     this.#partitionValues = partitionValues
@@ -104,7 +110,7 @@ export class RowKeyReader {
     this.#filters = Object.entries(where).map(([name, values]) => new RowFilter(name, values))
     this.#numbers = groupNumbers
     this.#time = time && new TimeColumns(time)
-    this.#groups = groupBy.map((name) => createGroupColumn(name, groupNumbers, protectedUnit))
+    this.#groups = groupBy.map((name) => createGroupColumn(name, groupNumbers, { protectedUnit, missing }))
   }
 
   /** The key columns that come from the file, not from partitions. */
@@ -129,15 +135,20 @@ export class RowKeyReader {
 }
 
 /** A row with an id such as NULL may belong to any group, so it cannot be protected with its own. */
-export function lacksGroup(text: string, unit: ProtectedUnit | undefined): boolean {
-  return text === '' || (unit?.groupBy !== undefined && NO_ID.test(text))
+export function createGroupTest({
+  protectedUnit,
+  missing,
+}: Pick<RowKeySettings, 'protectedUnit' | 'missing'>): (text: string) => boolean {
+  const declared = new DeclaredMissing(missing)
+  return protectedUnit?.groupBy ? (text) => !isNoId(text) && !declared.has(text) : (text) => text !== ''
 }
 
-function createGroupColumn(name: string, numbers: GroupNumbers, unit: ProtectedUnit | undefined): KeyColumn {
+function createGroupColumn(name: string, numbers: GroupNumbers, settings: RowKeySettings): KeyColumn {
+  const hasGroup = createGroupTest(settings)
   const parse = (text: string): number | undefined =>
-    lacksGroup(text, unit) ? undefined : numbers.getOrAssign(name, text)
+    hasGroup(text) ? numbers.getOrAssign(name, text) : undefined
   return new KeyColumn(name, parse, () => ({
-    what: `${unit?.groupBy ? 'has no id' : 'is empty'}, so the row has no group`,
+    what: `${settings.protectedUnit?.groupBy ? 'has no id' : 'is empty'}, so the row has no group`,
     remedies: [],
   }))
 }

@@ -11,7 +11,7 @@ import { quote } from '../../table/diagnosis.ts'
 import { MismatchError, UnreadableError } from '../../table/errors.ts'
 import { KeyColumn } from '../../table/key-column.ts'
 import { noteCutLists, withReport } from '../../table/report.ts'
-import { lacksGroup, type ProtectedUnit } from '../../table/row-keys.ts'
+import { createGroupTest } from '../../table/row-keys.ts'
 import type { Rows } from '../../table/table.ts'
 import { takeWeights, withWeightColumn } from '../../table/weights.ts'
 import { hashGroupIds } from '../../windows/group-spelling.ts'
@@ -153,8 +153,8 @@ async function readMatches(
 ): Promise<LabelTable> {
   const createKey = (): KeyColumn => createKeyColumn(file, (cell) => (cell === '' ? NO_NAME : match(cell)))
   const key = createKey()
-  const { groupBy = [], protectedUnit } = folder.configuration
-  const groupKeys = groupBy.map((name) => createKeyColumn(name, (cell) => toGroupId(cell, protectedUnit)))
+  const toGroupId = createGroupIds(folder.configuration)
+  const groupKeys = folder.configuration.groupBy?.map((name) => createKeyColumn(name, toGroupId)) ?? []
   const read = await readLabels(folder, labels, [key, ...groupKeys])
   const rows = { ...read, ...(groupKeys.length > 0 && { groupIds: combineIds(groupKeys, read.rows) }) }
   const hasLabel = (row: number): boolean => !getRow(rows, row).every(Number.isNaN)
@@ -193,8 +193,10 @@ async function readInputColumns(
 }
 
 /** An empty cell skips its file instead of its row, so that all reads of the table have the same rows. */
-const toGroupId = (cell: string, unit: ProtectedUnit | undefined): number =>
-  lacksGroup(cell, unit) ? NaN : (hashGroupIds([[cell]])[0] as number)
+function createGroupIds(configuration: Folder['configuration']): (cell: string) => number {
+  const hasGroup = createGroupTest(configuration)
+  return (cell) => (hasGroup(cell) ? (hashGroupIds([[cell]])[0] as number) : NaN)
+}
 
 function combineIds(keys: readonly KeyColumn[], rows: number): Float64Array {
   const columns = keys.map((key) => key.values(rows))
