@@ -1,7 +1,7 @@
 // Reads a data set as the site's policy shows it to the center, and describes it.
 import { convertCells } from '#data-readers/cells/convert.ts'
-import { isNamedLikeSubject } from '#data-readers/cells/names.ts'
-import { listColumns, type ReadOptions, readTable } from '#data-readers/cells/read-table.ts'
+import { isNamedLikeSubject, PERSON, toPlain } from '#data-readers/cells/names.ts'
+import { listColumns, readLines, type ReadOptions, readTable } from '#data-readers/cells/read-table.ts'
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
 import { listFiles } from '#data-readers/files/list-files.ts'
@@ -9,6 +9,7 @@ import { normalizeCell } from '#data-readers/table/classes.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { MismatchError } from '#data-readers/table/errors.ts'
 import { matchColumns } from '#data-readers/table/match-columns.ts'
+import { isNoId } from '#data-readers/table/row-keys.ts'
 import { isMissing } from '#data-readers/table/missing.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { formatList } from '#util/text/shorten.ts'
@@ -19,11 +20,13 @@ import { type Floor, roundCount, summarizeColumn, TIME } from './summarize.ts'
 
 /** As in a Statistics task. */
 const DEFAULT_FLOOR = 10
+/** The value of `--group` that makes the floor count rows. */
+const NO_GROUP = 'none'
 /** All rows are counted, but only this many cells are kept. */
 const BUDGET = { kept: 10_000_000, counted: Infinity }
 const MEDIA = /\.(?:jpe?g|png|bmp|webp|tiff?|wav|flac|mp3|ogg)$/i
 /** A number, with or without a unit, or a cell that stands for none. */
-const LIKE_CELL = /^[-+]?\d[\d.,]*\s?[^\d\s_]{0,4}$|^(?:n\/?a|nan|null|[-?.]+)$/i
+const LIKE_CELL = /^[-+<>≤≥]?\s?\d[\d.,/]*\s?[^\d\s_]{0,4}$|^(?:n\/?a|nan|null|[-?.]+)$/i
 const NO_HEADER =
   "its first line looks like a row or a title, which must not be passed on. In the policy, list the names in the header as the data set's columns, or name the columns of a file without a header in csv.header"
 
@@ -49,7 +52,8 @@ export async function describeDataset(
     const summary = keys.has(cells) ? { type: 'Identifier' as const } : summarizeColumn(cells, title, floor)
     return summary && title.length <= MAX_TEXT_LENGTH ? { name: title, ...summary } : []
   })
-  if (hasHeader && !policy.columns && isRow(allowed, columns)) throw new Error(NO_HEADER)
+  if (hasHeader && !policy.columns && (table.hasUnitLine ?? isRow(allowed, columns)))
+    throw new Error(NO_HEADER)
   if (columns.length === 0) throw new Error('none of the allowed columns has enough values')
   const named = [...allowed].flatMap(([title, cells]) => (keys.has(cells) ? title : []))
   const description = {
@@ -60,18 +64,33 @@ export async function describeDataset(
     groups: groups && roundCount(groups, floor.count),
     columns,
   }
-  return { description, notes: listNotes(table, policy, columns, floor) }
+  return { description, notes: listNotes(table, policy, columns, { ...floor, groupBy }) }
 }
 
 function findFloor(table: ColumnTable, { require }: DatasetPolicy, group: readonly string[] | undefined) {
-  const { groupBy = group, minCount = 0 } = require
-  if (group && String(groupBy) !== String(group))
-    throw new Error(`the policy requires the groups of ${formatNames(groupBy ?? [])}; remove --group`)
+  const { groupBy: required, minCount = 0 } = require
+  if (group && required && String(required) !== String(group))
+    throw new Error(`the policy requires the groups of ${formatNames(required)}; remove --group`)
+  const groupBy = String(group) === NO_GROUP ? undefined : (required ?? group ?? findPeople(table))
   const floor = { count: Math.max(DEFAULT_FLOOR, minCount), groups: groupBy && listGroups(table, groupBy) }
   const groups = floor.groups && new Set(floor.groups.filter((each) => each !== undefined)).size
   if ((groups ?? table.rows) < floor.count)
     throw new Error(`it has fewer than ${floor.count} ${groupBy ? 'groups' : 'rows'}, so all of it is rare`)
   return { floor, groupBy, groups }
+}
+
+/** Otherwise one person's rows could make that person's diagnosis look common. */
+function findPeople({ columns }: ColumnTable): string[] | undefined {
+  const [name] =
+    [...columns].find(
+      ([title, { first }]) => (PERSON.test(toPlain(title)) || toPlain(title) === 'id') && repeats(first),
+    ) ?? []
+  return name === undefined ? undefined : [name]
+}
+
+function repeats(cells: readonly string[]): boolean {
+  const present = cells.filter((text) => !isMissing(text))
+  return new Set(present).size < present.length
 }
 
 /** Sites whose files order the columns differently must still list the same groups. */
@@ -111,16 +130,18 @@ async function readCells(policy: DatasetPolicy): Promise<{ table: ColumnTable; h
 const toPlainNumber = (text: string, { csv }: DatasetPolicy): string =>
   /[.,]/.test(text) ? String(parseNumber(text, csv?.decimal)?.value ?? text) : text
 
-/** Returns whether the names come from a line of the file. A title fills few of a line's cells. */
+/** Returns whether the names come from a line of the file. In a header, only the index of pandas has no name. */
 async function checkHeader(path: string, options: ReadOptions): Promise<boolean> {
   const { columns, line } = await listColumns(path, options).catch((error: unknown) => {
     throw (error as Error).cause instanceof MismatchError ? new Error(NO_HEADER) : error
   })
   const hasHeader = line !== undefined && !options.csv?.header
-  const unnamed = columns.filter(({ name }) => name === '').length
-  if (hasHeader && options.label === undefined && unnamed > 1 && unnamed >= columns.length / 2)
-    throw new Error(NO_HEADER)
-  return hasHeader
+  const unnamed = columns.flatMap(({ name }, at) => (name === '' && at > 0 ? at : []))
+  if (!hasHeader || options.label !== undefined || unnamed.length === 0) return hasHeader
+  // A delimiter at the end of each line only adds an empty column.
+  const below = await readLines(path, options, { first: line + 1, columns: columns.length })
+  if (below.some((cells) => unnamed.some((at) => cells[at]))) throw new Error(NO_HEADER)
+  return true
 }
 
 /** A word above numbers is a name. Without numbers, a name must not occur below itself. */
@@ -152,7 +173,7 @@ function listGroups(table: ColumnTable, groupBy: readonly string[]): Floor['grou
     )
   return keys[0]?.first.map((_, row) => {
     const cells = keys.map(({ first }) => first[row] ?? '')
-    return cells.some(isMissing) ? undefined : cells.map(normalizeCell).join('\0')
+    return cells.some((text) => isNoId(text.trim())) ? undefined : cells.map(normalizeCell).join('\0')
   })
 }
 
@@ -160,21 +181,22 @@ function listNotes(
   table: ColumnTable,
   policy: DatasetPolicy,
   columns: readonly ColumnDescription[],
-  { count, groups }: Floor,
+  { count, groupBy }: { count: number; groupBy: readonly string[] | undefined },
 ): string[] {
   const all = [...table.columns]
   const kept = all[0]?.[1].first.length ?? 0
   const described = new Set(columns.map(({ name }) => name))
   const omitted = (policy.columns ?? [...table.columns.keys()]).filter((name) => !described.has(name))
-  const subjects = all.filter(
-    ([name, { first }]) => !groups && isNamedLikeSubject(name) && new Set(first).size < kept,
+  const subjects = all.flatMap(([name, { first }]) =>
+    isNamedLikeSubject(name) && repeats(first) ? name : [],
   )
   const notes = [
     kept < table.rows &&
       `only the first ${kept} of ${table.rows} rows decide the values and the number of groups`,
     omitted.length > 0 && `left out ${formatNames(omitted)}: absent, or fewer than ${count} have a value`,
-    subjects.length > 0 &&
-      `the values of ${formatNames(subjects.map(([name]) => name))} repeat. If they name people, one person's rows can make a value look common, so add --group COLUMN`,
+    groupBy
+      ? `the floor counts the groups of ${formatNames(groupBy)}; --group names other columns, or ${NO_GROUP}`
+      : `the floor counts rows${subjects.length > 0 ? `, and the values of ${formatNames(subjects)} repeat` : ''}. If a person can have several rows, they can make a value look common, so add --group COLUMN`,
   ]
   return [...(table.notes ?? []), ...notes.filter((note) => note !== false)]
 }

@@ -35,8 +35,8 @@ describe('a column', () => {
     expect(summarize(cells)).toEqual(expected)
   })
 
-  it('that is named like an identifier shows no values', () => {
-    expect(summarize(repeat({ ann: 50, bob: 50 }), 'patient')).toEqual({ type: 'Identifier' })
+  it.each(['patient', 'MRN', 'Last name'])('that is named %s shows no values', (name) => {
+    expect(summarize(repeat({ ann: 50, bob: 50 }), name)).toEqual({ type: 'Identifier' })
   })
 
   it.each([
@@ -126,8 +126,9 @@ describe('site describe', () => {
   })
 
   it.each([
-    ['rows', {}, {}, { floor: 10, text: expect.stringContaining('hiv') as string }],
-    ['minCount', { require: { minCount: 13 } }, {}, { floor: 13, rows: 117 }],
+    ['a column that is named like people', {}, {}, { groupBy: ['patient'], groups: 40 }],
+    ['rows', {}, { group: ['none'] }, { floor: 10, text: expect.stringContaining('hiv') as string }],
+    ['minCount', { require: { minCount: 13 } }, { group: ['none'] }, { floor: 13, rows: 117 }],
     ['the groups of --group', {}, { group: ['patient'] }, { groupBy: ['patient'], groups: 40 }],
     ['the required groups', { require: { groupBy: ['patient'] } }, {}, { groupBy: ['patient'], groups: 40 }],
     ['groups that are not allowed', { columns: ['diagnosis'] }, { group: ['patient'] }, { groups: 40 }],
@@ -143,11 +144,22 @@ describe('site describe', () => {
     ['no header and no numbers', {}, list(50, (row) => `name ${row},flu`).join('\n'), 'looks like a row'],
     ['only numbers', {}, list(50, (row) => `${row},1`).join('\n'), 'looks like a row'],
     ['a title', {}, `Patients of,Dr. X,,\n${VISITS}`, 'looks like a row or a title'],
+    ['a title as wide as the table', {}, `Export for,Anna,Abel,today\n${VISITS}`, 'or a title'],
+    ...['<5', '120/80', ''].map((cell): [string, object, string, string] => [
+      `a first row that ends in "${cell}"`,
+      {},
+      [`Anna,rare,${cell}`, ...list(50, (row) => `name ${row},flu,${row * row}`)].join('\n'),
+      'looks like a row',
+    ]),
     ['few rows', {}, 'a,b\n1,2', 'fewer than 10 rows'],
     ['a long table', { longForm: { tagColumn: 'a', valueColumn: 'b' } }, VISITS, 'not a long one'],
     ['no such group', { require: { groupBy: ['id'] } }, VISITS, 'lacks a column of the groups'],
   ])('refuses a file with %s', async (_, rules, csv, message) => {
     await expect(run(rules, {}, csv)).rejects.toThrow(message)
+  })
+
+  it('accepts a delimiter at the end of each line', async () => {
+    expect((await run({}, {}, VISITS.replaceAll(/$/gm, ','))).columns).toHaveLength(4)
   })
 
   it('escapes what could hide from the owner', async () => {

@@ -4,7 +4,7 @@
  * - A quantile is rounded until N round to it, and N lie on each side of the rounded number.
  * - Shares have one digit. If fewer than N have another value, the shares ignore them and nothing says that they exist.
  */
-import { isNamedLikeSubject } from '#data-readers/cells/names.ts'
+import { isNamedLikeSubject, toPlain } from '#data-readers/cells/names.ts'
 import { type Cells, listSteps } from '#data-readers/cells/table.ts'
 import { normalizeCell } from '#data-readers/table/classes.ts'
 import { isMissing } from '#data-readers/table/missing.ts'
@@ -30,6 +30,9 @@ interface Value {
 export const TIME = /\d{1,4}([-./])\d\d?\1\d{1,4}|\d:\d\d|^\d\d?[ -]\p{L}{3,}\.?[ -]\d{2,4}$/u
 /** Such as the postal code 01234. */
 const CODE = /^0\d\d+$/
+/** These point to one person, however many rows repeat them. */
+const PERSONAL =
+  /^(?:(?:first|last|full|sur|given|family|middle|maiden|vor|nach)?name|ssn|email|phone|address|street|dob)$/
 const SENTINEL = /^-9{3,}$/
 /** This share of the cells decides the type, so that a few odd ones do not show. */
 const MOST = 0.9
@@ -56,6 +59,7 @@ export function summarizeColumn(
   const isNumeric = isMost(({ number }) => !Number.isNaN(number))
   if (!isNumeric && isMost(({ text }) => TIME.test(text))) return { type: 'Time' }
   const isWhole = !isNumeric || isMost(({ number }) => Number.isInteger(number))
+  if (PERSONAL.test(toPlain(name))) return { type: 'Identifier' }
   if (isWhole && (isNamedLikeSubject(name) || countsRows(all))) return { type: 'Identifier' }
   return isNumeric ? { type: 'Number', unit, ...summarizeNumbers(all, floor) } : summarizeTexts(all, floor)
 }

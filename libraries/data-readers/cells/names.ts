@@ -5,7 +5,7 @@ const CAMEL_ID_NAME = /[a-z]I[Dd]$/
 export const NUMBER = String.raw`(?:id|no|nr|nbr|num|number|code|key|name)`
 const toPattern = (words: string): RegExp => new RegExp(`^(?:${words})${NUMBER}?$`)
 export const PERSON = toPattern(
-  'patient|subject|subj|participant|proband|person|user|customer|student|speaker|animal',
+  'patient|subject|subj|participant|proband|person|user|customer|student|speaker|animal|mrn',
 )
 export const THING = toPattern('session|device|machine|sensor|unit|station')
 

@@ -115,7 +115,8 @@ export async function readTable({ path, isDirectory }: Source, options: ReadOpti
     whole = append(whole, withConstants(table, file.values))
   }
   if (!whole) throw new Error(`${path}: it has no rows`)
-  return { ...whole, notes: describeOmissions(path, parts, whole) }
+  const hasUnitLine = parts.some(({ skipped }) => skipped?.units)
+  return { ...whole, notes: describeOmissions(path, parts, whole), ...(hasUnitLine && { hasUnitLine }) }
 }
 
 /** Returns a few lines of a CSV file or a sheet, from line number `first` on. A line with other cells is skipped. */

@@ -17,6 +17,8 @@ export interface ColumnTable {
   readonly columns: ReadonlyMap<string, Cells>
   /** What the reader skipped or guessed. */
   readonly notes?: readonly string[]
+  /** Whether a line below the header was taken for units. */
+  readonly hasUnitLine?: boolean
   /** Whether reading stopped before the end. */
   readonly isPartial?: boolean
   /** The delimiter of a CSV file, which decides how 1.234 is read. */
