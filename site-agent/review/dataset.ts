@@ -60,7 +60,7 @@ export async function locateDataset(policy: DatasetPolicy, reading: Reading): Pr
     path: found.path,
     onlyFiles: found.onlyFiles,
     ...media,
-    ...limitReading(policy, { dataset, data, trainer }),
+    ...limitReading(policy, reading),
   }
   // A registered trainer reads the files in its own way.
   if (trainer !== undefined) return { ...found, configuration: JSON.stringify(configuration) }
@@ -90,7 +90,7 @@ async function openFiles(policy: DatasetPolicy, { dataset, trainer }: Reading): 
 }
 
 /** Returns the settings that the policy adds to the center's. */
-function limitReading(policy: DatasetPolicy, { dataset, data, trainer }: Reading): object {
+function limitReading(policy: DatasetPolicy, { dataset, data, trainer, rows }: Reading): object {
   const { columns, convert } = policy
   const fixed = Object.entries(getFixedSettings(policy))
   if (trainer !== undefined && (columns ?? Object.keys(getReaderSettings(policy)).length > 0))
@@ -112,6 +112,7 @@ function limitReading(policy: DatasetPolicy, { dataset, data, trainer }: Reading
   return {
     ...Object.fromEntries(settings),
     ...((columns ?? convert) && { inferableColumns: inferable }),
-    ...('where' in data && { minFilteredRows: policy.require.minCount }),
+    // With a sampling rate, the noise protects even one chosen row, and this failure would reveal it.
+    ...('where' in data && { minFilteredRows: rows?.samplingRate ? undefined : policy.require.minCount }),
   }
 }

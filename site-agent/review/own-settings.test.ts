@@ -137,9 +137,16 @@ describe('the protected unit', () => {
     [{ csv: { skipLines: [1] } }, 'csv.skipLines'],
     [{ columns: [{ name: 'patient', values: [] }] }, 'identifies the protected group'],
     [{ longForm: { tagColumn: 'visit' } }, 'longForm'],
+    [{ where: { patient: ['a'] } }, 'where must not list "patient"'],
     [{ protectedUnit: {} }, 'protectedUnit'],
   ])('cannot be redefined with %j, even without a policy', async (data, message) => {
     await expect(locate({}, { ...BY_PATIENT, ...data }, GROUPS_SPEC)).rejects.toThrow(message)
+  })
+
+  it('is not exposed by a failure of where, which the minimum count would cause', async () => {
+    const data = { ...BY_PATIENT, where: { age: ['99'] } }
+    const { configuration } = await locate({ require: { minCount: 10 } }, data, GROUPS_SPEC)
+    expect(JSON.parse(configuration)).not.toHaveProperty('minFilteredRows')
   })
 
   it('has its own total in the account, which follows the column of the file', async () => {

@@ -103,8 +103,12 @@ function findOtherName(policy: DatasetPolicy, center: Settings, group: readonly 
   const other = uses.find(({ name }) => isOwn(name) && !isShown(name))
   if (other)
     return `${other.setting} cannot use ${quote(other.name)}; use the names that the site's owner has given`
-  const converted = center.columns?.find(({ name }) => group.includes(name))
-  return converted && `columns must not list ${quote(converted.name)}, which identifies the protected group`
+  const listed = uses.find(
+    ({ setting, name }) => ['columns', 'where'].includes(setting) && group.includes(name),
+  )
+  return (
+    listed && `${listed.setting} must not list ${quote(listed.name)}, which identifies the protected group`
+  )
 }
 
 /** The readers convert only the named inputs and labels of a table. */

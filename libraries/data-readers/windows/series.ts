@@ -60,10 +60,8 @@ function identifyGroups(
   return groupBy && needsIds ? hashGroupIds(groupNumbers.listGroupCells(groupBy)) : undefined
 }
 
-/** Under a protected unit, only the floor that a site's owner has set can fail the node. */
 function checkKept(raw: RawTable, { where, protectedUnit, minFilteredRows }: SeriesSettings): void {
-  if (where && (!protectedUnit || minFilteredRows))
-    checkFiltered(countKept(raw), raw.table.skipped, minFilteredRows)
+  if (where && !protectedUnit) checkFiltered(countKept(raw), raw.table.skipped, minFilteredRows)
 }
 
 function countKept({ table, settings }: RawTable): number {
