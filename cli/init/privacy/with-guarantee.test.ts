@@ -19,7 +19,8 @@ async function start(flags: Partial<InitFlags>, visits?: number) {
   const data = ['a', 'b', 'c'].map((node) => {
     const lines = Array.from({ length: 600 }, (_, row) => {
       const age = 20 + random.below(60)
-      const cells = [age, random.below(9) ? random.below(1000) / 100 : '', random.below(2) ? 'F' : 'M']
+      const sex = node === 'a' && row < (visits ?? 0) ? 'X' : random.below(2) ? 'F' : 'M'
+      const cells = [age, random.below(9) ? random.below(1000) / 100 : '', sex]
       const patient = visits ? [`${node}${Math.floor(row / visits)}`] : []
       return [...patient, ...cells, age + random.below(30) > 65 ? 'ill' : 'well'].join()
     })
@@ -58,6 +59,7 @@ it.each([
   expect(campaign.privacy?.guarantee?.rows?.groupBy).toEqual(['patient'])
   expect(campaign.training?.batchSize).toBe(warns ? 5 : 68)
   expect(output).toContain('pays epsilon twice')
+  expect(output).toContain('values of "sex" occur in fewer than 5 rows or groups')
   expect(output.includes('there are only 60 groups')).toBe(warns)
 })
 
@@ -76,7 +78,7 @@ it('warns of a model that the noise would drown, and names its size first', asyn
 
 it.each<[Partial<InitFlags>, string]>([
   [{ model: 'trees' }, 'needs a model that learns by gradients'],
-  [{ task: 'anomalies', label: undefined }, 'cannot protect anomalies'],
+  [{ task: 'anomalies' }, 'cannot protect anomalies'],
   [{ task: 'forecast', label: 'age' }, 'name the column of the patient, vehicle or household with --group'],
   [{ epsilon: 0.0001 }, 'no amount of noise achieves this'],
 ])('refuses %j', async (flags, message) => {

@@ -36,14 +36,27 @@ export function noteDoubts(used: readonly Profile[], label: Profile | undefined)
 export function describeListed(
   used: readonly Profile[],
   { label, classes }: Target,
+  groups: readonly Profile[],
 ): { columns: Profile[]; notes: string[]; warnings: string[] } {
   const listed = [...used.filter(hasCategories), ...(label && classes ? [label] : [])]
-  const rare = listed.filter(({ values }) => Math.min(...values.values()) < RARE_ROWS)
+  const rare = listed.filter((column) => countRarest(column, groups) < RARE_ROWS)
   const note = `the manifests list the values of ${formatNames(listed)}, which every node and the cluster will see`
-  const warning = `some listed values of ${formatNames(rare)} occur in fewer than ${RARE_ROWS} rows and may point to a person; before you share the manifests, merge them in the data or start again with --ignore`
+  const warning = `some listed values of ${formatNames(rare)} occur in fewer than ${RARE_ROWS} ${groups.length > 0 ? 'rows or groups' : 'rows'} and may point to a person; before you share the manifests, merge them in the data or start again with --ignore`
   return {
     columns: listed,
     notes: listed.length > 0 ? [note] : [],
     warnings: rare.length > 0 ? [warning] : [],
   }
+}
+
+/** Many rows of one patient do not make a value common. */
+function countRarest({ values, cells, missing }: Profile, groups: readonly Profile[]): number {
+  const owners = new Map<string, Set<string>>()
+  for (const [node, first] of groups.length > 0 ? cells.entries() : [])
+    for (const [row, text] of first.entries()) {
+      const known = owners.get(text) ?? new Set()
+      if (known.size < RARE_ROWS && !missing.has(text))
+        owners.set(text, known.add([node, ...groups.map((group) => group.cells[node]?.[row])].join('\0')))
+    }
+  return Math.min(...values.values(), ...[...owners.values()].map(({ size }) => size))
 }

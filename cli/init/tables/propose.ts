@@ -62,7 +62,9 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
   const compared = [
     ...new Set([...used, ...(label ? [label] : []), ...all.filter(({ kind }) => kind === 'time')]),
   ]
-  const listed = describeListed(used, target)
+  const groups = profiles.filter(({ name }) => order.fields.groupBy?.includes(name))
+  // The groups of a series are mostly machines, and made-up cells form no rows.
+  const listed = describeListed(used, target, order.holdsOutGroups && !data.order ? groups : [])
   const proposal = {
     task: target.task,
     rows: new Map([...data.nodes].map(([name, { rows }]) => [name, rows])),
@@ -89,12 +91,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
     warnings: [
       ...warnOfPartialReads(data),
       ...order.warnings,
-      ...(data.order
-        ? []
-        : warnOfCopies(
-            compared,
-            profiles.filter(({ name }) => order.fields.groupBy?.includes(name)),
-          )),
+      ...(data.order ? [] : warnOfCopies(compared, groups)),
       ...listed.columns.flatMap((column) =>
         warnOfDisagreement(column, [...data.nodes.keys()], column === label, data.described?.adviseMapping),
       ),
