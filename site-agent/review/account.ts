@@ -54,8 +54,29 @@ const toEntry = memoize(
     },
 )
 
-const describeUnit = (unit: readonly string[] = []): string =>
-  unit.length > 0 ? `each ${unit.join(' and ')}` : 'each row'
+/** A group's columns in the center's manifests and in the file. A row has none. */
+interface Unit {
+  readonly names?: readonly string[] | undefined
+  readonly columns?: readonly string[] | undefined
+}
+
+const getEntryUnit = ({ guarantee, unit }: Entry): Unit => ({
+  names: guarantee.type === 'Rows' ? guarantee.groupBy : undefined,
+  columns: unit,
+})
+
+/** Either side can rename a column, and that must not start a new total for the same patients. */
+const isSpentOn = (entry: Entry, { names, columns }: Unit): boolean =>
+  isSameUnit(getEntryUnit(entry).names, names) || isSameUnit(entry.unit, columns)
+
+const describeUnit = ({ names }: Unit): string => `each ${names?.join(' and ') ?? 'row'}`
+
+/** Without a campaign or a limit that names a unit, the last one that was used matters most. */
+function chooseUnit(policy: DatasetPolicy, entries: readonly Entry[], added?: Entry): Unit {
+  const { groupBy: names } = policy.require
+  const shown = added ?? ((names ?? policy.budget) ? undefined : entries.at(-1))
+  return shown ? getEntryUnit(shown) : { names, columns: getUnit(policy, names) }
+}
 
 export class SiteAccount {
   readonly #paths: SitePaths
@@ -82,9 +103,14 @@ export class SiteAccount {
   }
 
   /** The loss of all reserved and spent rounds, and of those of `added`. */
-  getEpsilon(dataset: string, delta: number, added?: Proposal, unit = added?.unit): number {
+  getEpsilon(
+    dataset: string,
+    delta: number,
+    added?: Proposal,
+    unit: Unit = { names: added?.rows?.groupBy, columns: added?.unit },
+  ): number {
     const entries = (added ? this.#with(added) : this.#entries).filter(
-      (entry) => entry.dataset === dataset && isSameUnit(entry.unit, unit),
+      (entry) => entry.dataset === dataset && isSpentOn(entry, unit),
     )
     if (this.#damage) return Infinity
     return entries.length === 0 ? 0 : epsilonOf(compose(entries.map(getCurve)), delta)
@@ -92,25 +118,26 @@ export class SiteAccount {
 
   /** States the data set's total, and what the campaign `added` would make of it. */
   describe(name: string, policy: DatasetPolicy, added?: Proposal): string {
-    const { budget, require } = policy
+    const { budget } = policy
     if (this.#damage) return 'what it has spent is unknown, because the account is damaged'
     const entries = this.#entries.filter(({ dataset }) => dataset === name)
-    const deltas = [...entries, added && toEntry(added)].flatMap((entry) => entry?.guarantee.delta ?? [])
+    const asked = added && toEntry(added)
+    const deltas = [...entries, asked].flatMap((entry) => entry?.guarantee.delta ?? [])
     const delta = budget?.delta ?? deltas.reduce((largest, each) => Math.max(largest, each), 0)
-    const unit = added?.rows ? added.unit : getUnit(policy, require.groupBy)
+    const unit = chooseUnit(policy, entries, asked)
     const getTotal = (proposal?: Proposal, of = unit): number =>
       roundEpsilon(this.getEpsilon(name, delta, proposal, of))
-    const others = new Map(entries.map(({ unit: other = [] }) => [JSON.stringify(other), other]))
-    others.delete(JSON.stringify(unit ?? []))
+    const others = entries.filter((entry) => !isSpentOn(entry, unit)).map(getEntryUnit)
+    const further = others.map(
+      (other) =>
+        `; the same data has also spent epsilon ${getTotal(undefined, other)} for ${describeUnit(other)}, which is another unit and cannot be added`,
+    )
     return [
       `epsilon ${getTotal()}${budget ? ` of ${budget.epsilon}` : ''} is spent or reserved by campaigns with Rows`,
-      unit?.length || others.size > 0 ? ` for ${describeUnit(unit)}` : '',
-      added?.rows ? `, and ${getTotal(added)} with this one` : '',
+      (unit.names ?? others.length > 0) ? ` for ${describeUnit(unit)}` : '',
+      asked ? `, and ${getTotal(added)} with this one` : '',
       delta > 0 ? `, at delta ${delta}` : '',
-      ...[...others.values()].map(
-        (other) =>
-          `; this does not include epsilon ${getTotal(undefined, other)} for ${describeUnit(other)}, which is another unit`,
-      ),
+      ...new Set(further),
       '; other campaigns are not counted',
     ].join('')
   }

@@ -149,7 +149,7 @@ describe('the protected unit', () => {
     expect(JSON.parse(configuration)).not.toHaveProperty('minFilteredRows')
   })
 
-  it('has its own total in the account, which follows the column of the file', async () => {
+  it('has its own total in the account, which survives a new name on either side', async () => {
     const paths = getSitePaths(dir, {})
     const getVersion = async () =>
       (JSON.parse(await readFile(paths.account, 'utf8')) as { formatVersion: number }).formatVersion
@@ -169,12 +169,13 @@ describe('the protected unit', () => {
     expect(() => account.check(ofGroups('more'), rules)).toThrow("the site's budget is 4")
     expect(() => account.check(propose(RATE_SPEC, DATA, 'more'), rulesOf(BUDGET))).toThrow('budget is 4')
     expect(account.describe('visits', rules)).toMatch(
-      /^epsilon (3|2\.9\d*) of 4 .* for each patid, .* not include epsilon (3|2\.9\d*) for each row/,
+      /^epsilon (3|2\.9\d*) of 4 .* for each patient, .* also spent epsilon (3|2\.9\d*) for each row/,
     )
-    const visits = rulesOf({ rename: { visit: 'patient' }, ...PATIENTS })
-    expect(account.describe('visits', visits)).toMatch(
-      /^epsilon 0 .* for each visit, .* each row.* each patid/,
-    )
+    expect(account.describe('visits', rulesOf({}))).toMatch(/^epsilon (3|2\.9\d*) is .* for each patient/)
+    const visits = rulesOf({ rename: { visit: 'patient' }, ...BUDGET, ...PATIENTS })
+    expect(() => account.check(ofGroups('more', visits), visits)).toThrow("the site's budget is 4")
+    const renamed = rulesOf({ rename: { PatID: 'person' }, ...BUDGET, require: { groupBy: ['person'] } })
+    expect(account.describe('visits', renamed)).toMatch(/^epsilon (3|2\.9\d*) of 4 .* for each person/)
     await expect(account.reserve(ofGroups('groups', visits))).rejects.toThrow('have changed since it started')
   })
 })

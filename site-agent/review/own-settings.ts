@@ -143,7 +143,7 @@ function findOtherConversion({ convert = [], missing }: DatasetPolicy, center: S
   )
 }
 
-/** Names the protected unit by the file's columns, because the owner can give a name to another column later. */
+/** Names the protected unit by the file's columns, because the owner can give them other names later. */
 export function getUnit({ rename = {} }: DatasetPolicy, group: readonly string[] = []): string[] {
   const originals = new Map(Object.entries(rename).map(([from, to]) => [to, from]))
   return group.map((name) => toLooseName(originals.get(name) ?? name)).sort()

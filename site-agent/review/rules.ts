@@ -69,7 +69,7 @@ function findMissingUnit(
     return `privacy.guarantee of type Rows, with rows.groupBy ${JSON.stringify(groupBy)}`
   }
   if (!rows?.groupBy || !(budget ?? maxEpsilon ?? guarantee === 'Rows')) return undefined
-  return `a guarantee for single rows, but the campaign protects groups; the site's owner can set require.groupBy to ${JSON.stringify(rows.groupBy)}`
+  return "a guarantee for single rows, but the campaign protects groups; the site's owner can name the column of the person in require.groupBy"
 }
 
 function findMissingGuarantee(
