@@ -334,11 +334,13 @@ it('tells its owner the purpose, the unit and whether the file fits, and asks ag
     'all rows with the same "patient" together',
     'pays twice',
     'approximate size',
-    'It fits: 3 samples are usable, in 2 protected groups',
+    'It fits, apart from what follows: 3 samples are usable, in 2 protected groups',
     'Skipped 1 row: the label is missing',
   ])
     expect(pending).toContain(text)
   expect(pending).not.toContain('Gemm')
+  await writeFile(path, 'PatID,Alter,dose,outcome\na,1,2,other\n')
+  expect(await site.command('pending')).toContain('sends only noise and still spends the epsilon')
   await writeFile(path, 'PatID,Alter,Dosis,outcome\na,1,2,well\n')
   expect(await site.command('pending')).toContain('It does not fit: column "dose" is not in the header')
 

@@ -15,7 +15,7 @@ const PREFACE = `# Nothing has been sent. Read this file, delete the columns and
 # It lies outside every guarantee: it has no noise, no budget counts it, and two versions of it can show what changed.
 # Counts, shares and percentiles (p50 is the median) are rounded. At least \`floor\` rows have each listed value, and as
 # many lie on each side of a percentile. Where \`groups\` is set, the floor counts groups. Rarer values may exist even
-# if the shares add up to 1.
+# if the shares add up to 1. Without \`groups\`, one person with many rows can make a value look common.
 `
 const PLAIN = /^[A-Za-z][\w./-]*$/
 

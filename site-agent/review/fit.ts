@@ -13,6 +13,9 @@ import type { TrainingManifest } from '#training/index.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import type { FitRequest } from '../state.ts'
 
+const ONLY_NOISE =
+  'If you approve, the site sends only noise and still spends the epsilon. The center is not told.'
+
 /** Never rejects. */
 export async function describeFit(request: FitRequest): Promise<string[]> {
   try {
@@ -61,12 +64,14 @@ async function describeTable(
   const { samples, skipped, notes } = data.getReport()
   const groups = division?.source.protectedGroups
   const trained = split?.fraction === 1 ? undefined : (division?.countForMinRows ?? division?.training.length)
-  const verdict =
-    (trained ?? samples) >= minimum
-      ? 'It fits'
-      : `It has too few samples, because the campaign needs ${minimum}${trained === undefined ? '' : ' to train on'}`
+  const fits = (trained ?? samples) >= minimum
+  const hasExceptions = notes.length + Object.keys(skipped).length > 0
+  const verdict = fits
+    ? `It fits${hasExceptions ? ', apart from what follows' : ''}`
+    : `It has too few samples, because the campaign needs ${minimum}${trained === undefined ? '' : ' to train on'}`
   return [
     `${verdict}: ${samples} samples are usable${groups ? `, in ${new Set(groups).size} protected groups` : ''}.`,
+    ...(!fits && rows?.samplingRate ? [ONLY_NOISE] : []),
     ...Object.entries(skipped).map(([reason, count]) => {
       const { unit, meaning } = SKIP_REASONS[reason as SkipReason]
       return `Skipped ${count} ${unit}${count === 1 ? '' : 's'}: ${meaning}.`

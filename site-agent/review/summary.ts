@@ -41,7 +41,7 @@ export function summarizeCampaign(facts: ReviewFacts): {
       ...describeColumns(facts),
     ],
     Leaves: describeResults(facts),
-    Privacy: proposal.rows ? describeNoise(proposal) : describeExposure(proposal),
+    Privacy: proposal.rows ? describeNoise(facts) : describeExposure(proposal),
   })
   return { start, end: formatSections(describeConsequences(facts)), fit: toFitRequest(facts) }
 }
@@ -108,7 +108,7 @@ function describeResults(facts: ReviewFacts): Lines {
   return [...sent, "The site's state and its failures. No file is sent."]
 }
 
-function describeNoise({ rows, epsilon = 0 }: Proposal): Lines {
+function describeNoise({ proposal: { rows, epsilon = 0 }, dataset }: ReviewFacts): Lines {
   const group = rows?.groupBy?.map((name) => JSON.stringify(name)).join(' and ')
   const unit = group ? `all rows with the same ${group} together` : 'each single row'
   return [
@@ -117,9 +117,12 @@ function describeNoise({ rows, epsilon = 0 }: Proposal): Lines {
     group
       ? `Someone whose rows are at two sites pays twice: the losses of both sites add up.`
       : 'Someone with several rows is protected less.',
+    group &&
+      !dataset.require.groupBy &&
+      'The center chose these groups. Check that they are people: someone in several groups is protected less.',
     rows?.samplingRate !== undefined &&
       "The approximate size of your data is not hidden: it shows in the update and in the round's duration.",
-    'Whether a round fails has no noise.',
+    'The center also sees whether a round fails here. No noise hides that.',
   ]
 }
 
