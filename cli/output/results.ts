@@ -53,7 +53,8 @@ function describeSubject({ spec, status = {} }: Campaign): string {
   const mean = spec.privacy?.guarantee?.rows?.groupBy
     ? 'as a mean over the held-out groups'
     : 'on the held-out samples'
-  return `, ${model} ${mean} of ${nodes}${models}`
+  const { maxMetric } = { ...spec.privacy?.guarantee }
+  return `, ${model} ${mean} of ${nodes}${models}${maxMetric ? `, with each sample's value limited to ${maxMetric}` : ''}`
 }
 
 interface Column {

@@ -60,7 +60,7 @@ export function checkRowsNoise(
     minRows === undefined
       ? [isCounted ? 'on average' : 'batchSize / samplingRate', 'add nodes or data']
       : ['minRows', 'replace minRows by samplingRate so that large nodes count']
-  return `the noise will drown learning: the model has ${parameters} trained parameters, and this guarantee suits about ${Number(limit.toPrecision(2))} with ${nodes === 1 ? 'one node' : `${nodes} nodes`} of ${size} (${source}); use a smaller model or fewer columns, or freeze layers; otherwise ${remedy}, or raise epsilon`
+  return `the noise will drown learning: the model has ${parameters} trained parameters, and this guarantee suits ${limit === 0 ? 'none' : `about ${Number(limit.toPrecision(2))}`} with ${nodes === 1 ? 'one node' : `${nodes} nodes`} of ${size} (${source}); use a smaller model or fewer columns, or freeze layers; otherwise ${remedy}, or raise epsilon`
 }
 
 /** @param parameters the number of trained values */

@@ -64,7 +64,8 @@ it.each([
 })
 
 it('bounds the loss of a regression', async () => {
-  const { folder, campaign } = await start({ label: 'dose', task: 'regression' })
+  const { folder, campaign, output } = await start({ label: 'dose', task: 'regression' })
+  expect(output).toContain('understates large errors')
   expect(campaign.privacy?.guarantee?.maxMetric).toBe(2)
   expect((await checkFolder(folder, 0)).wouldStart).toBe(true)
 })

@@ -13,6 +13,7 @@ const FEW_GROUPS = 500
 const QUORUM = 0.9
 /** In units of the label's scale, always predicting the mean has a loss of about 1. */
 const MAX_LOSS = 2
+const CLAMPED = `the status will show a loss in units of the label's scale, with each sample limited to ${MAX_LOSS}, so it understates large errors; measure the RMSE on data that needs no protection`
 
 /** Takes the place of `withTraining`. Throws if no guarantee can cover the campaign. */
 export function withGuarantee(proposal: Proposal, choice: ModelChoice, epsilon: number): Proposal {
@@ -21,11 +22,13 @@ export function withGuarantee(proposal: Proposal, choice: ModelChoice, epsilon: 
   const { fields, comments } = fixed.model
   // The comments of single columns count their missing cells exactly.
   const kept = Object.entries(comments).filter(([path]) => !path.includes('.columns.'))
+  const campaign = proposeCampaign(proposal, choice, epsilon)
+  const clamped = campaign.fields.privacy?.guarantee?.maxMetric === undefined ? [] : [CLAMPED]
   return {
     ...fixed,
     model: { fields, comments: Object.fromEntries(kept) },
-    campaign: proposeCampaign(proposal, choice, epsilon),
-    notes: [...proposal.notes, describeUnprotected(fixed), ...noteUnit(proposal)],
+    campaign,
+    notes: [...proposal.notes, describeUnprotected(fixed), ...noteUnit(proposal), ...clamped],
     warnings: [...proposal.warnings, ...listWarnings(proposal, choice)],
   }
 }

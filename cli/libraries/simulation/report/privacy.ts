@@ -1,4 +1,5 @@
 // Says what each guarantee cost, and what a simulation of privacy leaves out.
+import { describeUnit, getUnit } from '#federation/privacy/unit.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import { getSpecMasking } from '#federation/privacy/settings-from-spec.ts'
 import { checkMaskingRange } from '#operator/federated-round/masking-range.ts'
@@ -37,12 +38,12 @@ export function formatPrivacy(runs: readonly RunResult[], comparisons: Compariso
 
 function describeCost(run: RunResult, plain: RunResult): string {
   const { name, round, final } = run
-  const { type, epsilon } = round.spec.privacy?.guarantee ?? {}
+  const { guarantee } = { ...round.spec.privacy }
   const cost =
     final && plain.final
       ? compare({ ...run, final }, { ...plain, final: plain.final })
       : `unknown, because ${final ? plain.name : name} did not complete`
-  return `${name} (${type}, epsilon ${epsilon}): ${cost}`
+  return `${name} (${guarantee && describeUnit(getUnit(guarantee))}, epsilon ${guarantee?.epsilon}): ${cost}`
 }
 
 function describeOrdinary({ round: { spec } }: RunResult, plain: RunResult): string[] {
@@ -81,12 +82,17 @@ function compare({ round, final }: Completed, plain: Completed): string {
   const value = own[metric]
   const without = other[metric]
   if (value === undefined || without === undefined) return `unknown, because a campaign has no ${metric}`
-  const perGroup = round.spec.privacy?.guarantee?.rows?.groupBy ? ' as a mean over groups' : ''
+  const { rows, maxMetric } = { ...round.spec.privacy?.guarantee }
+  const caveats = [
+    rows?.groupBy && ' as a mean over groups',
+    maxMetric && ` with each sample limited to ${maxMetric}`,
+  ]
+  const caveat = caveats.filter(Boolean).join('')
   const shown = usesTest
     ? `test ${metric} ${formatNumber(value)}`
-    : `${metric} ${formatWithError(value, final.metricError ?? 0)}${perGroup}`
-  // A mean over groups and one over rows have no meaningful difference.
-  if (perGroup && !usesTest) return `${shown}, against ${formatNumber(without)} over rows in ${plain.name}`
+    : `${metric} ${formatWithError(value, final.metricError ?? 0)}${caveat}`
+  if (caveat && !usesTest)
+    return `${shown}, which cannot be compared with ${formatNumber(without)} in ${plain.name}; a test set can`
   const points = metric === 'accuracy' ? `: ${describePoints(100 * (without - value))}` : ''
   return `${shown}, against ${formatNumber(without)} in ${plain.name}${points}`
 }
