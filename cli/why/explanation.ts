@@ -37,7 +37,7 @@ export interface Explanation {
   findings: Finding[]
   /** The objects' newest Warning events, without those that a finding covers. */
   events: Warning[]
-  /** The connected sites that the objects' DeviceProfiles do not select. Absent if there are none. */
+  /** The connected sites that the objects' DeviceProfiles do not select, and those that they name in vain. Absent if there are none. */
   unselectedSites?: UnselectedSite[]
 }
 

@@ -63,7 +63,7 @@ function formatNodes({ reason, nodes, message }: NodeGroup, view: View): string[
 
 function formatSites(sites: readonly UnselectedSite[], view: View): string[] {
   return [
-    'Connected sites that are not selected:',
+    'Sites that take no part:',
     ...sites.slice(0, MAX_SITES).flatMap(({ name, cause }) => formatField('Site', `${name}: ${cause}`, view)),
     ...(sites.length > MAX_SITES ? formatField('', `and ${sites.length - MAX_SITES} more`, view) : []),
   ]

@@ -33,3 +33,14 @@ it.each([
       cause ? [{ name: 'north', cause }] : [],
     )
 })
+
+it('names a site that a profile lists, and that was revoked', () => {
+  const matchExpressions = [{ key: 'tributary.dev/site', operator: 'In', values: ['south'] }]
+  const fleet = {
+    campaigns: [],
+    profiles: [{ metadata, spec: { includeSites: true, nodeSelector: { matchExpressions } } }],
+  } as unknown as Parameters<typeof listUnselectedSites>[1]
+  expect(listUnselectedSites([{ kind: 'DeviceProfile', ...metadata, state: '' }], fleet, [])).toEqual([
+    { name: 'south', cause: expect.stringContaining('there is no such Site') as string },
+  ])
+})

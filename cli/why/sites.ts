@@ -1,4 +1,6 @@
-// Finds the connected sites that the explained objects do not select, because no status mentions them.
+// Finds the connected sites that the explained objects do not select, and the named ones that do not exist,
+// because no status mentions them.
+import { listNamedSites } from '#local/folder/sites.ts'
 import { SITE_LABEL } from '#crds/common/names.ts'
 import type { FleetSnapshot } from '#insights/snapshot.ts'
 import type { SiteResource } from '#operator/runtime/custom-resources.ts'
@@ -6,6 +8,8 @@ import { selectsNode } from '#operator/runtime/nodes.ts'
 import { toSiteNode } from '#operator/runtime/sites.ts'
 import { toNodeView } from '#operator/runtime/views.ts'
 import type { ExplainedObject, UnselectedSite } from './explanation.ts'
+
+const ABSENT = 'a DeviceProfile names it, but there is no such Site; apply its manifest, or remove the name'
 
 export function listUnselectedSites(
   objects: readonly ExplainedObject[],
@@ -22,7 +26,8 @@ export function listUnselectedSites(
   )
   const namespace = profiles[0]?.metadata.namespace
   if (namespace === undefined) return []
-  return sites.flatMap((site) => {
+  const absent = listNamedSites(profiles).filter((name) => !sites.some((site) => site.metadata.name === name))
+  const unselected = sites.flatMap((site) => {
     const node = toNodeView(toSiteNode(site))
     const selects = (changes = {}, view = node): boolean =>
       profiles.some(({ spec }) => selectsNode({ ...spec, ...changes }, namespace, view))
@@ -37,4 +42,5 @@ export function listUnselectedSites(
     const shown = Object.entries({ ...labels, [SITE_LABEL]: name }).map((label) => label.join('='))
     return { name, cause: `no nodeSelector matches its labels ${shown.join(', ')}` }
   })
+  return [...unselected, ...absent.map((name) => ({ name, cause: ABSENT }))]
 }

@@ -84,11 +84,9 @@ async function explainOnCluster(
   const findings = diagnose(fleet)
   const live = await widenForHub(reader, explainObjects(fleet, findings, target), now)
   const found = live.objects.length > 0 ? live : await explainRecord(reader, fleet, findings, target)
-  const unselectedSites = listUnselectedSites(
-    found.objects,
-    fleet,
-    (await reader.listIfAvailable(sites, {})).items,
-  )
+  const { items, problem } = await reader.listIfAvailable(sites, {})
+  // A user who may not list Sites must not be told that they are gone.
+  const unselectedSites = problem === undefined ? listUnselectedSites(found.objects, fleet, items) : []
   const explanation = {
     ...found,
     events: await readWarnings(reader, found),

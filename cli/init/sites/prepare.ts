@@ -120,7 +120,7 @@ function findGroups(sites: Sites, { group }: Request): Pick<Proposal, 'groups'> 
   ]
   if (group === undefined && declared.length > 1)
     throw new Error(
-      `the sites have different groups (${declared.map(formatCells).join('; ')}); choose one with --group`,
+      `the sites have different groups (${declared.map(formatCells).join('; ')}); if these mean the same, ${advise(sites, 'an owner', 'rename: {OLD: NEW}')}; otherwise choose one with --group`,
     )
   const wanted = group === undefined ? declared[0] : group === NO_GROUP ? undefined : [group]
   const groupBy = wanted?.map((column) => {
@@ -128,7 +128,7 @@ function findGroups(sites: Sites, { group }: Request): Pick<Proposal, 'groups'> 
     const site = [...sites.keys()][found.indexOf(undefined)]
     if (site === undefined) return found[0]?.name ?? column
     throw new Error(
-      `site ${site} does not describe ${quote(column)}, which names the groups; pass another --group, or --group ${NO_GROUP}`,
+      `site ${site} does not describe ${quote(column)}, which names the groups; if it has another name there, ${advise(sites, 'its owner', `rename: {OLD: ${quote(column)}}`)}; otherwise pass another --group`,
     )
   })
   const person = datasets[0]?.columns.find(
