@@ -25,7 +25,7 @@ export const PERFORMANCE: Page = {
         'training',
         /^resnet, Adam, batch 10, 2.*eager/,
       ],
-      ['A DP-SGD step of the 2NN, against Opacus', 'dp-sgd', /^2nn/],
+      ['A DP-SGD step of the CNN, against Opacus', 'dp-sgd', /^cnn/],
       ['Receiving and merging, against gRPC and Flower', 'aggregation', /both with TLS/],
       ['Reading long CSV numbers, against pandas', 'reading', /against pandas, all digits/],
       ['Serving a JPEG, against bare ONNX Runtime', 'serving', /JPEG/],
@@ -45,7 +45,7 @@ export const PERFORMANCE: Page = {
     'dp-sgd': {
       text:
         'CPU time of one DP-SGD step, against the faster of Opacus’s hooks and ghost clipping. `softmax` has 1,970 parameters, ' +
-        '`head` 10,250 and `mlp` 6,922. **Tributary is slower for large models:** it differentiates one example at a time, ' +
+        '`head` 10,250 and `mlp` 6,922. **Tributary is slower for the CNN:** it differentiates one example at a time, ' +
         'and its noise is cryptographic, which Opacus’s is not here.',
     },
     adapters: {
@@ -180,6 +180,15 @@ export const PERFORMANCE: Page = {
         'with and without the guarantee. **One seed,** so differences of a point or two are chance. Nothing was tuned: softmax ' +
         'regression at 14 × 14 uses SGD at 0.5, and clipping has its defaults. Delta is 10⁻⁶ for `Nodes` and 10⁻⁵ for `Rows`. ' +
         'The CNN has no goal; it keeps the optimizer of its example, and has 10 rounds with `Rows`.',
+    },
+    consortium: {
+      text:
+        '`init --epsilon` and `simulate` without an edit, on random parts of 300 to 3,000 rows, or of fewer for `computers` and ' +
+        '`patients`. Notes give the mean and the range of five seeds for the census table, and of three for the others. Opacus ' +
+        'trains the same linear model on the pooled rows, with the best of five learning rates on the test rows. It protects ' +
+        'single rows, also in `patients`, where Tributary protects 4,595 people. `minRows` gets the best of three rates. ' +
+        '**The defaults were tuned with the census table, and the sites are alike.** That table needs the directory ' +
+        '`TRIBUTARY_BENCH_CENSUS`.',
     },
     idle: {
       text:
