@@ -1,6 +1,6 @@
 // spec.privacy of a FederatedRound. privacy-rules.ts has the combinations that are rejected.
 import * as z from 'zod'
-import { BOUNDS } from '#federation/privacy/settings.ts'
+import { BOUNDS, MIN_SAMPLING_RATE } from '#federation/privacy/settings.ts'
 import { rule, validations } from '../common/rules.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 
@@ -9,7 +9,11 @@ const Rows = z
     maximumNorm: BOUNDS.norm
       .default(1)
       .describe('L2 norm that the gradient of each sample or group is scaled down to.'),
-    samplingRate: BOUNDS.samplingRate
+    // The API server rounds a fractional minimum, so a rule has the exact one.
+    samplingRate: z
+      .number()
+      .gt(0)
+      .max(1)
       .optional()
       .describe(
         "Share of a node's samples or groups in each step. A round has training.epochs / samplingRate steps. Every node divides by training.batchSize, so a larger node moves the model further, and no node is too small.",
@@ -31,6 +35,11 @@ const Rows = z
       rule(
         'has(self.samplingRate) != has(self.minRows)',
         'set either samplingRate, such as 0.15, or minRows',
+      ),
+      rule(
+        `!has(self.samplingRate) || self.samplingRate >= ${MIN_SAMPLING_RATE}`,
+        `samplingRate must be at least ${MIN_SAMPLING_RATE}`,
+        { fieldPath: '.samplingRate' },
       ),
       rule('!has(self.groupBy) || has(self.samplingRate)', 'groupBy needs samplingRate in place of minRows', {
         fieldPath: '.groupBy',

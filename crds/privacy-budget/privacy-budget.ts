@@ -133,7 +133,7 @@ export const accountRules = [
   ),
   // This also stops an operator of 0.4.0 during an upgrade, which would charge a budget for groups like one for nodes.
   rule(
-    `!has(self.account) || self.account.formatVersion > ${GROUPS_FORMAT} || ((self.account.formatVersion == ${GROUPS_FORMAT}) == (self.spec.protects == 'Groups') && (!has(self.account.groupBy) || (has(self.spec.groupBy) && self.account.groupBy == self.spec.groupBy)))`,
+    `!has(self.account) || self.account.formatVersion > ${GROUPS_FORMAT} || ((self.account.formatVersion == ${GROUPS_FORMAT} || self.spec.protects != 'Groups') && (!has(self.account.groupBy) || (has(self.spec.groupBy) && self.account.groupBy == self.spec.groupBy)))`,
     'account is about another unit than spec.protects and spec.groupBy: leave it out of the manifest',
     { fieldPath: '.account' },
   ),

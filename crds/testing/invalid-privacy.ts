@@ -131,6 +131,7 @@ const CASES: Record<string, readonly (readonly [Spec, string, string])[]> = {
       'privacy.guarantee.rows.samplingRate',
       'less than or equal to 1',
     ],
+    [guarantee(rate({ samplingRate: 0.00001 })), 'privacy.guarantee.rows.samplingRate', 'at least 0.0001'],
     [guarantee(rate({ groupBy: [] })), 'privacy.guarantee.rows.groupBy', 'at least 1'],
     [
       guarantee({ type: 'Rows', rows: { minRows: 2000, groupBy: ['patient'] } }),

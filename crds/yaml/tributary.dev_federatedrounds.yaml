@@ -2290,7 +2290,8 @@ spec:
                                 steps. Every node divides by training.batchSize, so a larger node moves the
                                 model further, and no node is too small.
                               type: number
-                              minimum: 0.0001
+                              minimum: 0
+                              exclusiveMinimum: true
                               maximum: 1
                             groupBy:
                               description: Protects all rows of a group at a node, such as a patient, instead of one row. It must equal the
@@ -2314,6 +2315,9 @@ spec:
                           x-kubernetes-validations:
                             - rule: has(self.samplingRate) != has(self.minRows)
                               message: set either samplingRate, such as 0.15, or minRows
+                            - rule: "!has(self.samplingRate) || self.samplingRate >= 0.0001"
+                              message: samplingRate must be at least 0.0001
+                              fieldPath: .samplingRate
                             - rule: "!has(self.groupBy) || has(self.samplingRate)"
                               message: groupBy needs samplingRate in place of minRows
                               fieldPath: .groupBy

@@ -81,8 +81,8 @@ spec:
               message: "account cannot be replaced by an older copy: leave it out of the manifest, or raise account.revision
                 to correct it on purpose"
               fieldPath: .account
-            - rule: "!has(self.account) || self.account.formatVersion > 3 || ((self.account.formatVersion == 3) ==
-                (self.spec.protects == 'Groups') && (!has(self.account.groupBy) || (has(self.spec.groupBy) &&
+            - rule: "!has(self.account) || self.account.formatVersion > 3 || ((self.account.formatVersion == 3 ||
+                self.spec.protects != 'Groups') && (!has(self.account.groupBy) || (has(self.spec.groupBy) &&
                 self.account.groupBy == self.spec.groupBy)))"
               message: "account is about another unit than spec.protects and spec.groupBy: leave it out of the manifest"
               fieldPath: .account

@@ -79,8 +79,6 @@ async function rollBack(plural: string): Promise<() => Promise<unknown>> {
   await expect
     .poll(async () => (await get<{ spec: object }>(plural, 'digits')).spec, POLL)
     .not.toSatisfy(hasColumns)
-  // Any write stores the object without the new fields.
-  await kubectl(['label', plural, 'digits', 'written=yes'])
   return () => install(present)
 }
 
@@ -101,6 +99,8 @@ it('keeps the unit of a budget through a rollback', { timeout: 600_000 }, async 
     expect(await apply({ ...budget(spec, 'copy'), account })).toContain('another unit')
 
   const upgrade = await rollBack('privacybudgets')
+  // Any write stores the object without the new fields.
+  await kubectl(['label', 'pb', 'digits', 'written=yes'])
   const old = await importFrom<typeof Ledgers>(sources, 'operator/privacy-budget/ledger.ts')
   expect(old.isTooNew(old.toBudget(await getBudget(), []))).toBe(true)
   await upgrade()
@@ -122,6 +122,7 @@ it('lets no campaign change its unit, or run as one for rows', { timeout: 600_00
   expect(() => old.getGuaranteeMechanism(whole.spec)).toThrow(RangeError)
 
   const upgrade = await rollBack('federatedrounds')
+  expect(await captureRejection(kubectl(['label', 'fr', 'digits', 'written=yes']))).toContain('minRows')
   const pruned = await getRound()
   expect(() => old.getGuaranteeMechanism(pruned.spec)).toThrow(RangeError)
   await upgrade()

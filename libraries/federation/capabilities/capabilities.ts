@@ -263,7 +263,8 @@ export const CAPABILITIES = {
   samplingRate: {
     since: '0.5.0',
     feature: '`rows.samplingRate`, `rows.groupBy`, `protects: Groups`',
-    operator: 'It logs an error and starts no round. Such a budget stops all campaigns on its data set.',
+    operator:
+      'It starts no round, and its CRD rejects every change to the campaign. Such a budget stops all campaigns on its data set.',
     hub: flag('CampaignState', 'supportsSamplingRate', CAMPAIGN_WAITS),
     controller: flag('AggregatorHello', 'supportsSamplingRate', CANNOT_PROTECT),
     pod: 'It exits with a message that names the key `samplingRate`, and **the round is spent**. A site refuses the campaign.',

@@ -33,6 +33,9 @@ export const CLIPPINGS = {
 export const MIN_GROUP_MEMBERS = 3
 export const MAX_GROUP_MEMBERS = 32
 
+/** A round then has 10,000 steps for each epoch. */
+export const MIN_SAMPLING_RATE = 0.0001
+
 export const BOUNDS = {
   norm,
   maxSamples: z.int().min(1).max(1e9),
@@ -44,7 +47,7 @@ export const BOUNDS = {
   }),
   maxRounds: z.int().min(1).max(10000),
   minRows: z.int().min(2).max(1e9),
-  samplingRate: z.number().min(0.0001).max(1),
+  samplingRate: z.number().min(MIN_SAMPLING_RATE).max(1),
   groupBy: z.array(z.string().min(1).max(256)).min(1).max(8),
   minMembers: z.int().min(MIN_GROUP_MEMBERS).max(MAX_GROUP_MEMBERS),
 }

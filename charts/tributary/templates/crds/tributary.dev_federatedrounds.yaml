@@ -1872,7 +1872,8 @@ spec:
                             samplingRate:
                               description: Share of a node's samples or groups in each step. A round has training.epochs / samplingRate steps. Every node divides by training.batchSize, so a larger node moves the model further, and no node is too small.
                               type: number
-                              minimum: 0.0001
+                              minimum: 0
+                              exclusiveMinimum: true
                               maximum: 1
                             groupBy:
                               description: Protects all rows of a group at a node, such as a patient, instead of one row. It must equal the data set's groupBy, and needs samplingRate. The released metric is then a mean over groups.
@@ -1892,6 +1893,9 @@ spec:
                           x-kubernetes-validations:
                             - rule: has(self.samplingRate) != has(self.minRows)
                               message: set either samplingRate, such as 0.15, or minRows
+                            - rule: "!has(self.samplingRate) || self.samplingRate >= 0.0001"
+                              message: samplingRate must be at least 0.0001
+                              fieldPath: .samplingRate
                             - rule: "!has(self.groupBy) || has(self.samplingRate)"
                               message: groupBy needs samplingRate in place of minRows
                               fieldPath: .groupBy

@@ -88,7 +88,7 @@ spec:
             - rule: "!has(oldSelf.account) || !has(self.account) || self.account.revision > oldSelf.account.revision || self.account == oldSelf.account"
               message: "account cannot be replaced by an older copy: leave it out of the manifest, or raise account.revision to correct it on purpose"
               fieldPath: .account
-            - rule: "!has(self.account) || self.account.formatVersion > 3 || ((self.account.formatVersion == 3) == (self.spec.protects == 'Groups') && (!has(self.account.groupBy) || (has(self.spec.groupBy) && self.account.groupBy == self.spec.groupBy)))"
+            - rule: "!has(self.account) || self.account.formatVersion > 3 || ((self.account.formatVersion == 3 || self.spec.protects != 'Groups') && (!has(self.account.groupBy) || (has(self.spec.groupBy) && self.account.groupBy == self.spec.groupBy)))"
               message: "account is about another unit than spec.protects and spec.groupBy: leave it out of the manifest"
               fieldPath: .account
             - rule: (has(self.spec.groupBy) && has(oldSelf.spec.groupBy) && self.spec.groupBy == oldSelf.spec.groupBy) || ((has(self.spec.groupBy) || !has(oldSelf.spec.groupBy) || (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'HubRejected'))) && (!has(self.spec.groupBy) || !has(oldSelf.spec.groupBy) || self.spec.groupBy == oldSelf.spec.groupBy))
