@@ -86,6 +86,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Topic>>>> = {
       'site decisions',
       'site log',
       'site manifest',
+      'site describe --group patient',
     ),
   },
   'Administer a cluster:': {
