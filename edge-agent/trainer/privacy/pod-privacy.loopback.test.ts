@@ -299,27 +299,22 @@ describe('a pod with Rows', () => {
   })
 })
 
-describe('a pod with a sampling rate', () => {
+describe.each([0, 1, 400])('a pod with a sampling rate and %d rows', (rows) => {
   const rate = { minRows: undefined, samplingRate: 0.5, split: 'Random', independentRows: true } as const
   const pod = new Pod({ guarantee: { ...ROWS, ...rate } })
   const training = { ...LOCAL, holdoutSplit: HoldoutSplit.RANDOM }
 
-  it.each([0, 1, 400])(
-    'sends the same fields with %d rows, and repeats its noise after a restart',
-    async (rows) => {
-      await pod.restart('')
-      await rm(join(pod.folder, 'work'), { recursive: true })
-      await pod.restart(rowsAsCsv(rows))
-      expect(await pod.ask(pod.work('train', { training }))).toMatchObject({
-        replies: [],
-        uploads: [{ 'update-samples': '1', 'update-steps': '4', 'update-loss': '0' }],
-      })
-      const { replies } = await pod.ask(pod.work('evaluate', { training }))
-      expect(replies).toEqual([
-        { ...EVALUATION, samples: 1, metrics: {}, noisedMetric: { sum: NUMBER, count: NUMBER } },
-      ])
-      await pod.restart(rowsAsCsv(rows))
-      expect((await pod.ask(pod.work('evaluate', { training }))).replies).toEqual(replies)
-    },
-  )
+  it('sends the same fields, and repeats its noise after a restart', async () => {
+    await pod.restart(rowsAsCsv(rows))
+    expect(await pod.ask(pod.work('train', { training }))).toMatchObject({
+      replies: [],
+      uploads: [{ 'update-samples': '1', 'update-steps': '4', 'update-loss': '0' }],
+    })
+    const { replies } = await pod.ask(pod.work('evaluate', { training }))
+    expect(replies).toEqual([
+      { ...EVALUATION, samples: 1, metrics: {}, noisedMetric: { sum: NUMBER, count: NUMBER } },
+    ])
+    await pod.restart(rowsAsCsv(rows))
+    expect((await pod.ask(pod.work('evaluate', { training }))).replies).toEqual(replies)
+  })
 })
