@@ -10,7 +10,6 @@ import { quote } from '#data-readers/table/diagnosis.ts'
 import { MismatchError } from '#data-readers/table/errors.ts'
 import { matchColumns } from '#data-readers/table/match-columns.ts'
 import { isNoId } from '#data-readers/table/row-keys.ts'
-import { isMissing } from '#data-readers/table/missing.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { type DatasetPolicy, getReaderSettings } from '../policy.ts'
@@ -89,7 +88,7 @@ function findPeople({ columns }: ColumnTable): string[] | undefined {
 }
 
 function repeats(cells: readonly string[]): boolean {
-  const present = cells.filter((text) => !isMissing(text))
+  const present = cells.filter((text) => !isNoId(text.trim()))
   return new Set(present).size < present.length
 }
 

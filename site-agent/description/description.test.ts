@@ -158,6 +158,11 @@ describe('site describe', () => {
     await expect(run(rules, {}, csv)).rejects.toThrow(message)
   })
 
+  it('finds people whose IDs look like markers of missing values', async () => {
+    const { groupBy, text } = await run({}, {}, VISITS.replaceAll(/^P/gm, '#'))
+    expect([groupBy, text.includes('hiv')]).toEqual([['patient'], false])
+  })
+
   it('accepts a delimiter at the end of each line', async () => {
     expect((await run({}, {}, VISITS.replaceAll(/$/gm, ','))).columns).toHaveLength(4)
   })
