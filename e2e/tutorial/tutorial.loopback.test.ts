@@ -54,7 +54,11 @@ async function startServing(script: string): Promise<string> {
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (text: string) => (output += text))
   const isServing = () => /west: http:\S+\n/.test(output)
-  await expect.poll(() => isServing() || child.exitCode !== null).toBe(true)
+  // The campaign has up to 100 rounds, and their duration depends on the machine. Only a silent command has failed.
+  while (!isServing() && child.exitCode === null) {
+    const { length } = output
+    await expect.poll(() => output.length > length || child.exitCode !== null, { message: output }).toBe(true)
+  }
   expect(isServing(), output).toBe(true)
   return output
 }
@@ -88,7 +92,7 @@ function readTensors(file: string) {
 /** Masks the figures, ports and column widths, which vary between runs. */
 const mask = (text: string): string => text.replaceAll(/\d[\d.]*/g, '0').replaceAll(/ +/g, ' ')
 
-describe('docs/tutorial.md', () => {
+describe('docs/tutorial.md', { timeout: 10 * 60_000 }, () => {
   it('trains from the files, serves a prediction, and saves the state_dict of an exported model', async () => {
     const output = await followPage()
 
