@@ -6,6 +6,7 @@ import { compose, epsilonOf } from '#federation/privacy/accountant.ts'
 import { Guarantee } from '#federation/privacy/settings.ts'
 import { campaignCurve } from '#federation/privacy/mechanism.ts'
 import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
+import { areSameColumns } from '#federation/privacy/unit.ts'
 import { digestValue } from '#federation/sites/documents.ts'
 import { describeNewerFormat } from '#util/files/format-version.ts'
 import { readRecord, writeRecord, listDirectory } from '#util/files/records.ts'
@@ -14,7 +15,7 @@ import { getErrorMessage } from '#util/errors.ts'
 import type { DatasetPolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 import { getUnit } from './own-settings.ts'
-import { type Proposal, isSameUnit } from './proposal.ts'
+import type { Proposal } from './proposal.ts'
 import { EPSILON_TOLERANCE, roundEpsilon } from './rules.ts'
 import type { SitePaths } from '../state.ts'
 import { AnsweredRounds } from '../work/rounds.ts'
@@ -67,7 +68,7 @@ const getEntryUnit = ({ guarantee, unit }: Entry): Unit => ({
 
 /** Either side can rename a column, and that must not start a new total for the same patients. */
 const isSpentOn = (entry: Entry, { names, columns }: Unit): boolean =>
-  isSameUnit(getEntryUnit(entry).names, names) || isSameUnit(entry.unit, columns)
+  areSameColumns(getEntryUnit(entry).names, names) || areSameColumns(entry.unit, columns)
 
 const describeUnit = ({ names }: Unit): string => `each ${names?.join(' and ') ?? 'row'}`
 

@@ -9,6 +9,7 @@ import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import type { Protection, RowsGuarantee } from '#federation/privacy/settings.ts'
 import { type SiteAssignment, Terms } from '#federation/sites/documents.ts'
 import { UNCOVERED, maySkipRows } from '#federation/privacy/uncovered.ts'
+import { areSameColumns } from '#federation/privacy/unit.ts'
 import { type Activity, describeIssues } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 
@@ -80,10 +81,6 @@ function listActivities(plan: CheckedCampaignPlan, { maskedSums }: Protection): 
 export const growsTrees = ({ activities }: Pick<Proposal, 'activities'>): boolean =>
   activities.includes('Trees')
 
-/** No columns mean one row. */
-export const isSameUnit = (one: readonly string[] = [], other: readonly string[] = []): boolean =>
-  JSON.stringify(one.toSorted()) === JSON.stringify(other.toSorted())
-
 const RowSettings = z.object({
   groupBy: z.array(z.string()).optional(),
   window: z.object({ everySeconds: z.number().optional() }).optional(),
@@ -96,7 +93,7 @@ const RowSettings = z.object({
 function checkRows(guarantee: RowsGuarantee, { data }: Terms, { allows }: CampaignType): RowsGuarantee {
   const { window, csv, groupBy } = parseSettings(RowSettings, data)
   // A further column, such as the visit, would divide each group.
-  if (guarantee.groupBy && !isSameUnit(guarantee.groupBy, groupBy))
+  if (guarantee.groupBy && !areSameColumns(guarantee.groupBy, groupBy))
     throw new Refusal("privacy.guarantee.rows.groupBy must equal the data set's groupBy")
   // Rows are thinned within their group.
   if (window?.everySeconds && !guarantee.groupBy) throw new Refusal(UNCOVERED.everySeconds)

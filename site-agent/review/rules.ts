@@ -3,10 +3,11 @@ import { getPlanType } from '#federation/campaign-types.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
+import { areSameColumns } from '#federation/privacy/unit.ts'
 import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'
 import type { Activity, DatasetPolicy, RegisteredTrainer, SitePolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
-import { type Proposal, growsTrees, isSameUnit } from './proposal.ts'
+import { type Proposal, growsTrees } from './proposal.ts'
 
 /** The noise is calibrated numerically, so an epsilon may exceed its target in the last digits. */
 export const EPSILON_TOLERANCE = 1e-9
@@ -65,7 +66,7 @@ function findMissingUnit(
   { rows }: Proposal,
 ): string | undefined {
   if (groupBy) {
-    if (rows ? isSameUnit(rows.groupBy, groupBy) : guarantee === 'Any') return undefined
+    if (rows ? areSameColumns(rows.groupBy, groupBy) : guarantee === 'Any') return undefined
     return `privacy.guarantee of type Rows, with rows.groupBy ${JSON.stringify(groupBy)}`
   }
   if (!rows?.groupBy || !(budget ?? maxEpsilon ?? guarantee === 'Rows')) return undefined

@@ -1,6 +1,7 @@
 // The settings that a Rows guarantee with a sampling rate rules out, because one unit could change another's samples.
 // The operator checks the manifests with this, and a node checks its configuration again. Pure.
 import { maySkipRows } from './uncovered.ts'
+import { areSameColumns } from './unit.ts'
 
 /** What a Rows guarantee with a sampling rate protects: a group, or without `groupBy` a row. */
 export interface ProtectedUnit {
@@ -32,7 +33,7 @@ const format = (columns: readonly string[] = []): string => JSON.stringify(colum
 /** Returns a text that continues "the data set". */
 export function findUnitConflict(unit: ProtectedUnit, settings: UnitSettings): string | undefined {
   const { groupBy, csv, labelsFrom, frames } = settings
-  if (unit.groupBy && format(unit.groupBy.toSorted()) !== format(groupBy?.toSorted()))
+  if (unit.groupBy && !areSameColumns(unit.groupBy, groupBy))
     return `has ${groupBy ? `groupBy ${format(groupBy)}` : 'no groupBy'}, but privacy.guarantee.rows.groupBy is ${format(unit.groupBy)}: name the same columns in both`
   if (labelsFrom ?? frames)
     return 'has delayed labels or frames, which guarantee type Rows does not cover: store each label with its sample, or use type Nodes'

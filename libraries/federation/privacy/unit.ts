@@ -22,11 +22,14 @@ export function getUnit({ type, rows, groupBy = rows?.groupBy }: UnitSettings): 
   return groupBy ? { protects: 'Groups', groupBy } : { protects: type }
 }
 
-/** The order of the columns makes no difference. Groups whose columns were dropped match nothing. */
+/** Neither the order nor a repeated column changes the groups. No columns mean one row. */
+export const areSameColumns = (a: readonly string[] = [], b: readonly string[] = []): boolean =>
+  new Set(a).symmetricDifference(new Set(b)).size === 0
+
+/** Groups whose columns were dropped match nothing. */
 export function isSameUnit(a: PrivacyUnit, b: PrivacyUnit): boolean {
   if (a.protects !== 'Groups' || b.protects !== 'Groups') return a.protects === b.protects
-  const columns = new Set(a.groupBy)
-  return columns.size > 0 && columns.symmetricDifference(new Set(b.groupBy)).size === 0
+  return Boolean(a.groupBy?.length) && areSameColumns(a.groupBy, b.groupBy)
 }
 
 /** Whether a guarantee for `released` also bounds `unit`. A node has all rows of a group, but no other unit nests. */
