@@ -72,7 +72,6 @@ export async function checkFolder(
   }
 }
 
-/** Adds to `findings`, and returns the names of the campaigns that would start. */
 /** Returns the selected sites, unless the folder has data of its own. */
 function findRemoteSites(path: string, profiles: Parameters<typeof listNamedSites>[0]): string[] | undefined {
   const sites = listNamedSites(profiles)
@@ -84,6 +83,7 @@ function explainMissingData(sites: readonly string[] | undefined, hasPrograms: b
   return hasPrograms ? "the folder's programs may provide it" : undefined
 }
 
+/** Adds to `findings`, and returns the names of the campaigns that would start. */
 async function checkCampaigns(
   folder: CampaignFolder,
   options: StartOptions,

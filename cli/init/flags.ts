@@ -31,6 +31,3 @@ export function parseEpsilon(text: string): number {
   if (Number(text) > 0 && Number(text) <= MAX_EPSILON) return Number(text)
   throw new InvalidArgumentError(`Expected a number above 0 and at most ${MAX_EPSILON}, such as 3.`)
 }
-
-/** The value of `--group` for rows that belong to no subjects. */
-export const NO_GROUP = 'none'

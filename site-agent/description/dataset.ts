@@ -1,6 +1,6 @@
 // Reads a data set as the site's policy shows it to the center, and describes it.
 import { convertCells } from '#data-readers/cells/convert.ts'
-import { isNamedLikeSubject, PERSON, toPlain } from '#data-readers/cells/names.ts'
+import { isNamedLikeSubject, NO_GROUP, PERSON, toPlain } from '#data-readers/cells/names.ts'
 import { listColumns, readLines, type ReadOptions, readTable } from '#data-readers/cells/read-table.ts'
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
@@ -19,8 +19,6 @@ import { type Floor, roundCount, summarizeColumn, TIME } from './summarize.ts'
 
 /** As in a Statistics task. */
 const DEFAULT_FLOOR = 10
-/** The value of `--group` that makes the floor count rows. */
-const NO_GROUP = 'none'
 /** All rows are counted, but only this many cells are kept. */
 const BUDGET = { kept: 10_000_000, counted: Infinity }
 const MEDIA = /\.(?:jpe?g|png|bmp|webp|tiff?|wav|flac|mp3|ogg)$/i

@@ -1,9 +1,9 @@
 // Proposes manifests for images or recordings. It does no I/O.
+import { NO_GROUP } from '#data-readers/cells/names.ts'
 import { product } from '#util/sum.ts'
 import type { MediaSettings } from '#training/data/media.ts'
 import { join } from 'node:path'
 import { formatList } from '#util/text/shorten.ts'
-import { NO_GROUP } from '../flags.ts'
 import {
   type Commented,
   type DatasetFields,

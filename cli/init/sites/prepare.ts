@@ -1,11 +1,10 @@
 // Proposes a campaign for sites of which there are only descriptions. Its folder has no data.
 import { PURPOSE_ANNOTATION } from '#crds/common/names.ts'
-import { PERSON, toPlain } from '#data-readers/cells/names.ts'
+import { PERSON, toPlain, NO_GROUP } from '#data-readers/cells/names.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import type { ColumnDescription } from '#site-agent/description/format.ts'
-import { NO_GROUP } from '../flags.ts'
 import type { Proposal } from '../proposal.ts'
 import { type Request, withSettings } from '../settings.ts'
 import { readSignature } from '../tables/match-model.ts'

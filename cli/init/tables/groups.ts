@@ -1,7 +1,6 @@
 // Decides whether whole subjects are held out, and which columns are therefore no inputs.
-import { isNamedLikeSubject } from '#data-readers/cells/names.ts'
+import { isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/names.ts'
 import { sumBy } from '#util/sum.ts'
-import { NO_GROUP } from '../flags.ts'
 import type { Proposal } from '../proposal.ts'
 import { formatNames, type Profile } from './profile.ts'
 import { FEW_SUBJECTS, findSubjects, MANY_SUBJECTS, type Subject } from './subjects.ts'

@@ -1,9 +1,8 @@
 // Finds the columns that order rows in time and divide them into groups, and the window of a forecast.
-import { hasIdName, isNamedLikeSubject } from '#data-readers/cells/names.ts'
+import { hasIdName, isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/names.ts'
 import { listSteps } from '#data-readers/cells/table.ts'
 import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
 import { sumBy } from '#util/sum.ts'
-import { NO_GROUP } from '../flags.ts'
 import type { Commented, DatasetFields } from '../proposal.ts'
 import type { Settings } from '../settings.ts'
 import { chooseGroup, type Grouping, type GroupRequest } from './groups.ts'

@@ -9,6 +9,9 @@ export const PERSON = toPattern(
 )
 export const THING = toPattern('session|device|machine|sensor|unit|station')
 
+/** The value of `--group` for rows that belong to no subjects. */
+export const NO_GROUP = 'none'
+
 export const hasIdName = (name: string): boolean => ID_NAME.test(name) || CAMEL_ID_NAME.test(name)
 export const toPlain = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\d]/gu, '')
 export const isNamedLikeSubject = (name: string): boolean =>

@@ -11,8 +11,10 @@ export interface ReadReport {
   readonly detected?: readonly DetectedFormat[] | undefined
 }
 
-/** Under a Rows guarantee, adds the warning that some lines have decided how others are read. With a
- * protected unit, only lines of the same group can do so. */
+/**
+ * Under a Rows guarantee, adds the warning that some lines have decided how others are read. With a protected unit, only
+ * lines of the same group can do so.
+ */
 export function warnUncovered<T extends ReadReport>(
   table: T,
   gap: Gap,
