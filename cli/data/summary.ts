@@ -5,6 +5,7 @@ import type { SampleTable } from '#data-readers/read.ts'
 import { type Arrays, expandArrays, inferArrayShape } from '#data-readers/table/arrays.ts'
 import type { Rows } from '#data-readers/table/table.ts'
 import { createInputReader } from '#data-readers/windows/inputs.ts'
+import { toShortestDecimal } from '#util/text/float32.ts'
 import { sumBy } from '#util/sum.ts'
 import { resolvePadding } from '#crds/edge-model/resolve-padding.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
@@ -199,15 +200,4 @@ export function findTimeRange({ times }: Rows): readonly [string, string] | null
 function toTimeRange(firstMs: number, lastMs: number): Pick<Example, 'times'> {
   if (Math.max(Math.abs(firstMs), Math.abs(lastMs)) > MAX_TIME_MS) return {}
   return { times: [new Date(firstMs).toISOString(), new Date(lastMs).toISOString()] }
-}
-
-/** Shortest decimal that round-trips as float32 (0.1, not 0.10000000149); null for NaN and infinities. */
-export function toShortestDecimal(value: number): number | null {
-  if (!Number.isFinite(value)) return null
-  if (Number.isInteger(value) && Math.abs(value) <= 2 ** 24) return value
-  for (let digits = 1; digits < 9; digits++) {
-    const short = Number(value.toPrecision(digits))
-    if (Math.fround(short) === value) return short
-  }
-  return Number(value.toPrecision(9))
 }

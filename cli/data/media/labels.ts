@@ -4,7 +4,8 @@ import { countMaskClasses } from '#data-readers/folders/mask-classes.ts'
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 import type { Target } from '../plan.ts'
-import { type ClassCount, toShortestDecimal } from '../summary.ts'
+import { toShortestDecimal } from '#util/text/float32.ts'
+import type { ClassCount } from '../summary.ts'
 
 export interface FileClass extends ClassCount {
   /** How many of the class's files are held out. Absent for masks, and without a split. */
