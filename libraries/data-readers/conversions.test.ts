@@ -58,6 +58,24 @@ describe('conversions', () => {
     await expect(read('Refuse')).rejects.toThrow('column "b"')
   })
 
+  it('tell apart long codes that are equal in float32', async () => {
+    const file = csv('id,a,y 100000001,1,0 100000002,2,0 100000001.0,20240101,1 "100,000,001",20240100,1')
+    const read = await readSamples(file, {
+      featureColumns: ['a'],
+      where: { id: [100_000_001] },
+      columns: [{ name: 'a', values: [{ text: '20240101', value: '7' }] }],
+    })
+    expect(read).toMatchObject({ x: [1, 7, 20_240_100], skipped: { filtered: 1 } })
+  })
+
+  it('take no neighbor of a long code for its class, except the code in float32', async () => {
+    const read = await readSamples(csv('a,y 1,100000001.0 2,100000002 3,100000000 4,5'), {
+      columns: [{ name: 'y', whenUnknown: 'Missing' }],
+      labelClasses: ['5', '100000001'],
+    })
+    expect(read).toMatchObject({ x: [1, 3, 4], y: [1, 1, 0] })
+  })
+
   it('replace a cell only once, so that two values can be swapped', async () => {
     const values = [
       { text: 'no', value: 'yes' },

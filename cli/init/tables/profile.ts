@@ -131,12 +131,13 @@ function sortValues(
     [...own.counts.keys()].some((text) => isPadded(text) && own.counts.has(String(numbers.get(text)))),
   )
   const spellings = Map.groupBy(present, ([text]) =>
-    isWord(text) ? normalizeClass(text) : isNumeric && !hasTwins ? numbers.get(text) : text.toLowerCase(),
+    isWord(text) || (isNumeric && !hasTwins) ? normalizeClass(text) : text.toLowerCase(),
   )
   const values = [...spellings.values()]
     .map((same) => [same[0]?.[0] ?? '', sumBy(same, ([, count]) => count)] as const)
-    .sort(([one], [other]) =>
-      isNumeric ? (numbers.get(one) ?? 0) - (numbers.get(other) ?? 0) : one < other ? -1 : 1,
+    .sort(
+      ([one], [other]) =>
+        (isNumeric && (numbers.get(one) ?? 0) - (numbers.get(other) ?? 0)) || (one < other ? -1 : 1),
     )
   return {
     values: new Map(values),

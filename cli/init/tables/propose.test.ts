@@ -41,6 +41,11 @@ function propose(columns: Record<string, Make>, flags: TargetFlags = {}, model?:
 }
 
 describe('columns', () => {
+  it('keeps classes apart whose long codes are equal in float32', () => {
+    const { output } = propose({ y: cycle(100_000_002, 100_000_001, '100000001.0') })
+    expect(output?.classes).toEqual(['100000001', '100000002'])
+  })
+
   it.each<[string, Make, object]>([
     ['numbers with decimal commas', (row) => `${row % 30},5`, { scale: STANDARD }],
     ['hours of the day', (row) => row % 24, { scale: STANDARD }],

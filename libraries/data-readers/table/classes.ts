@@ -10,13 +10,12 @@ export class Classes extends Map<string, number> {
 
   constructor(names: readonly string[], ignored: readonly number[] = []) {
     super(names.map((name, number) => [name, number]))
-    for (const [number, name] of names.entries()) {
-      const text = normalizeClass(name)
-      this.#byNormalizedName.set(text, this.#byNormalizedName.has(text) ? undefined : number)
-    }
+    for (const [number, name] of names.entries())
+      for (const text of listForms(name))
+        this.#byNormalizedName.set(text, this.#byNormalizedName.has(text) ? undefined : number)
     for (const text of ignored.map(String)) {
       this.set(text, IGNORED_CLASS)
-      this.#byNormalizedName.set(normalizeClass(text), IGNORED_CLASS)
+      for (const form of listForms(text)) this.#byNormalizedName.set(form, IGNORED_CLASS)
     }
   }
 
@@ -25,9 +24,25 @@ export class Classes extends Map<string, number> {
   }
 }
 
+/** A file or a request may hold a long code as a float32. */
+function listForms(name: string): Set<string> {
+  const normal = normalizeClass(name)
+  return new Set([normal, String(parseNumber(normal)?.value ?? normal)])
+}
+
 export function normalizeClass(name: string): string {
   const text = name.trim().normalize('NFKC').toLowerCase()
-  return String(parseNumber(text)?.value ?? text)
+  const value = parseNumber(text)?.value
+  return value === undefined ? text : (findLongInteger(text, value) ?? String(value))
+}
+
+/** Returns the digits of an ID or a code that float32 would merge with its neighbors. */
+function findLongInteger(text: string, value: number): string | undefined {
+  if (Math.abs(value) < 2 ** 24) return undefined
+  const sign = value < 0 ? '-' : ''
+  return [text, text.replace(/[.,]0*$/, '')]
+    .map((whole) => sign + whole.replaceAll(/^[^1-9]+|\D/g, ''))
+    .find((digits) => Math.fround(Number(digits)) === value)
 }
 
 /** For `where` and `values`. A code keeps its leading zeros, and a typed date equals its text. */
