@@ -5,12 +5,12 @@ import { listColumns, readLines, type ReadOptions, readTable } from '#data-reade
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
 import { listFiles } from '#data-readers/files/list-files.ts'
-import { normalizeCell } from '#data-readers/table/classes.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { MismatchError } from '#data-readers/table/errors.ts'
 import { matchColumns } from '#data-readers/table/match-columns.ts'
 import { isNoId } from '#data-readers/table/row-keys.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
+import { toId } from '#data-readers/windows/group-spelling.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { type DatasetPolicy, getReaderSettings } from '../policy.ts'
 import { locateFiles } from '../review/files.ts'
@@ -124,8 +124,11 @@ async function readCells(policy: DatasetPolicy): Promise<{ table: ColumnTable; h
   return { table: convertCells({ ...read, columns }, settings), hasHeader }
 }
 
-const toPlainNumber = (text: string, { csv }: DatasetPolicy): string =>
-  /[.,]/.test(text) ? String(parseNumber(text, csv?.decimal)?.value ?? text) : text
+/** The marks of a long number are not in doubt, and it may be an ID, which must keep its digits. */
+function toPlainNumber(text: string, { csv }: DatasetPolicy): string {
+  const value = /[.,]/.test(text) ? parseNumber(text, csv?.decimal)?.value : undefined
+  return value !== undefined && Math.abs(value) < 2 ** 24 ? String(value) : text
+}
 
 /** Returns whether the names come from a line of the file. In a header, only the index of pandas has no name. */
 async function checkHeader(path: string, options: ReadOptions): Promise<boolean> {
@@ -169,8 +172,8 @@ function listGroups(table: ColumnTable, groupBy: readonly string[]): Floor['grou
       `it lacks a column of the groups (${formatNames(groupBy)}); it has ${formatNames([...table.columns.keys()])}`,
     )
   return keys[0]?.first.map((_, row) => {
-    const cells = keys.map(({ first }) => first[row] ?? '')
-    return cells.some((text) => isNoId(text.trim())) ? undefined : cells.map(normalizeCell).join('\0')
+    const cells = keys.map(({ first }) => first[row]?.trim() ?? '')
+    return cells.some(isNoId) ? undefined : toId(cells)
   })
 }
 

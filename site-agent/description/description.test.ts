@@ -30,6 +30,13 @@ describe('a column', () => {
       { type: 'Category', values: { '038': 0.6, '041': 0.4 } },
     ],
     ['spellings', repeat({ '1.0': 5, 1: 5, 2: 30 }), { type: 'Number', values: { 1: 0.3, 2: 0.8 } }],
+    ['fractions', repeat({ 0.1: 50, 3.4: 50 }), { type: 'Number', values: { 0.1: 0.5, 3.4: 0.5 } }],
+    [
+      'long codes',
+      repeat({ 20240101: 50, 20240100: 9, 20240305: 50 }),
+      { type: 'Number', values: { 20240101: 0.5, 20240305: 0.5 } },
+    ],
+    ['a counter with many digits', list(100, (row) => 100_000_001 + row), { type: 'Identifier' }],
     ['enough others', repeat({ x: 90, y: 5, z: 5 }), { type: 'Category', values: { x: 0.9 }, others: 0.1 }],
   ])('with %s shows only what is common', (_, cells, expected) => {
     expect(summarize(cells)).toEqual(expected)
@@ -161,6 +168,20 @@ describe('site describe', () => {
   it('finds people whose IDs look like markers of missing values', async () => {
     const { groupBy, text } = await run({}, {}, VISITS.replaceAll(/^P/gm, '#'))
     expect([groupBy, text.includes('hiv')]).toEqual([['patient'], false])
+  })
+
+  it.each(['1000000', '7.'])(
+    'counts the groups as the readers do, if their IDs start with %s',
+    async (start) => {
+      const rows = list(200, (row) => `${start}${Math.floor(row / 2) + 1},${row % 2}`)
+      expect(await run({}, {}, ['patient,y', ...rows].join('\n'))).toMatchObject({ groups: 100 })
+    },
+  )
+
+  it('keeps the digits of IDs in a file with decimal commas', async () => {
+    const rows = list(200, (row) => `${100_000_001 + Math.floor(row / 2)},0;${row % 2},5`)
+    const { groups, columns } = await run({ csv: { decimal: ',' } }, {}, ['patient;y', ...rows].join('\n'))
+    expect([groups, columns?.[1]?.values]).toEqual([100, { 0.5: 0.5, 1.5: 0.5 }])
   })
 
   it('accepts a delimiter at the end of each line', async () => {

@@ -10,6 +10,7 @@ import { normalizeCell } from '#data-readers/table/classes.ts'
 import { isMissing } from '#data-readers/table/missing.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { sumBy } from '#util/sum.ts'
+import { toShortestDecimal } from '#util/text/float32.ts'
 import { type ColumnDescription, MAX_LISTED, MAX_NUMBER, MAX_TEXT_LENGTH, PERCENTS } from './format.ts'
 
 export interface Floor {
@@ -90,15 +91,22 @@ function listValues(cells: readonly string[], { groups }: Floor): Value[] {
   const rows = [...cells.keys()].filter((row) => !groups || groups[row] !== undefined)
   const spelled = [...Map.groupBy(rows, (row) => cells[row] ?? '')].filter(([text]) => !isMissing(text))
   return [...Map.groupBy(spelled, ([text]) => normalizeCell(text))].map(([normal, same]) => {
-    const parsed = CODE.test(normal) ? NaN : (parseNumber(normal)?.value ?? NaN)
+    const parsed = CODE.test(normal) ? NaN : readAsWritten(normal)
     const [[usual] = ['']] = same.toSorted(([, one], [, other]) => other.length - one.length)
     const number = Math.abs(parsed) <= MAX_NUMBER / 10 ? parsed : NaN
     return {
-      text: Number.isNaN(number) ? usual : String(Number(number.toPrecision(12))),
+      text: Number.isNaN(number) ? usual : String(number),
       number,
       rows: same.flatMap(([, own]) => own),
     }
   })
+}
+
+/** Shows 3.4 instead of its float32, and keeps all digits of a whole number. */
+function readAsWritten(normal: string): number {
+  return /^-?\d+$/.test(normal)
+    ? Number(normal)
+    : (toShortestDecimal(parseNumber(normal)?.value ?? NaN) ?? NaN)
 }
 
 const countRows = (values: readonly Value[]): number => sumBy(values, ({ rows }) => rows.length)

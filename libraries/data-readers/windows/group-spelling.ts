@@ -30,7 +30,8 @@ export function hashGroupIds(cells: readonly (readonly string[])[]): Float64Arra
   return Float64Array.from(cells, (texts) => hash('sha256', toId(texts), 'buffer').readUIntBE(0, 6))
 }
 
-function toId(texts: readonly string[]): string {
+/** Returns a text that is the same for all spellings of a group's id. */
+export function toId(texts: readonly string[]): string {
   return JSON.stringify(texts.map(normalize))
 }
 
