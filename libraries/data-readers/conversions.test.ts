@@ -74,6 +74,17 @@ describe('conversions', () => {
       labelClasses: ['5', '100000001'],
     })
     expect(read).toMatchObject({ x: [1, 3, 4], y: [1, 1, 0] })
+    expect(read.notes).not.toContain('long code')
+  })
+
+  it.each([
+    ['100000002', true],
+    ['100000000', false],
+  ])('still read %s as a declared long code by default', async (cell, warns) => {
+    for (const file of [csv(`a,y 1,5 2,${cell}`), `{"a":1,"y":5}\n{"a":2,"y":${cell}}\n`]) {
+      const { y, notes } = await readSamples(file, { labelClasses: ['5', '100000001'] })
+      expect([y, notes.includes('column "y" has a long code')]).toEqual([[0, 1], warns])
+    }
   })
 
   it('replace a cell only once, so that two values can be swapped', async () => {

@@ -4,7 +4,7 @@ import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/re
 
 import { BadRows } from './bad-rows.ts'
 import type { ParsedCell } from './parse-cell.ts'
-import { type CellFormat, type ColumnRole, readCell, lacksValue } from './columns.ts'
+import { type CellFormat, type ColumnRole, isNeighbor, readCell, lacksValue } from './columns.ts'
 import { DecimalMarks } from './decimal-marks.ts'
 import { DeclaredMissing } from './missing.ts'
 import { LOST_IN_FLOAT32, PrecisionCheck } from './precision.ts'
@@ -36,6 +36,9 @@ const MAYBE_CLASS: Diagnosis = {
   remedies: ["if it is a class, add it to the EdgeModel's classes; if not, to the data set's missing"],
 }
 
+const NEIGHBOR =
+  'has a long code that the EdgeModel does not declare, which is read as a declared code nearby; add it to the classes or categories'
+
 /** An unknown category in a column whose missing values the model fills in. */
 const REPLACED: ParsedCell = { value: NaN, use: 0 }
 
@@ -60,6 +63,7 @@ export class CellReader {
   /** Number of rows that are filtered, or whose label is declared as missing. They do not count toward the bad-row limit. */
   #exempt = 0
   #classNote: Note | undefined
+  #neighborNote: Note | undefined
   /** Set if a unit is protected: no cell may then make the file invalid. */
   readonly #neverFails: boolean
   readonly #keepsInvalid: boolean
@@ -85,6 +89,8 @@ export class CellReader {
 
   read(cell: string, role: ColumnRole): ParsedCell | undefined {
     const parsed = readCell(cell, role, this.form)
+    if (isNeighbor(cell, role) && parsed?.value === role.classes?.get(cell.trim()))
+      this.#neighborNote ??= `${role.title} ${NEIGHBOR}`
     if (parsed || !this.#neverFails || !role.isOptional || role.isLabel) return parsed
     return role.classes || this.#keepsInvalid ? REPLACED : undefined
   }
@@ -154,6 +160,7 @@ export class CellReader {
       .findLosses()
       .map(({ role, place }) => this.#formatWarning(LOST_IN_FLOAT32, place, role))
     if (this.#classNote) notes.push(this.#classNote)
+    if (this.#neighborNote) notes.push(this.#neighborNote)
     if (this.#replaced > 0)
       notes.push(`${this.#replaced} unknown categories or invalid values are read as missing`)
     notes.push(...this.#checkMarks(point, remedy))

@@ -7,9 +7,13 @@ export const IGNORED_CLASS = -1
 export class Classes extends Map<string, number> {
   /** Keyed by normalized name. The value is undefined if several classes normalize to that name. */
   readonly #byNormalizedName = new Map<string, number | undefined>()
+  readonly #hasLongCodes: boolean
 
   constructor(names: readonly string[], ignored: readonly number[] = []) {
     super(names.map((name, number) => [name, number]))
+    this.#hasLongCodes = [...names, ...ignored.map(String)].some((name) =>
+      isLong(parseNumber(name)?.value ?? 0),
+    )
     for (const [number, name] of names.entries())
       for (const text of listForms(name))
         this.#byNormalizedName.set(text, this.#byNormalizedName.has(text) ? undefined : number)
@@ -20,15 +24,33 @@ export class Classes extends Map<string, number> {
   }
 
   override get(cell: string): number | undefined {
+    return this.#getDeclared(cell) ?? this.#getNeighbor(cell)
+  }
+
+  /** Whether `get` accepts the cell only because it equals a class in float32. Models were trained that way. */
+  isNeighbor(cell: string): boolean {
+    return this.#getNeighbor(cell) !== undefined && this.#getDeclared(cell) === undefined
+  }
+
+  #getDeclared(cell: string): number | undefined {
     return super.get(cell) ?? this.#byNormalizedName.get(normalizeClass(cell))
+  }
+
+  #getNeighbor(cell: string): number | undefined {
+    return this.#hasLongCodes ? this.#byNormalizedName.get(roundCode(cell)) : undefined
   }
 }
 
 /** A file or a request may hold a long code as a float32. */
-function listForms(name: string): Set<string> {
+const listForms = (name: string): Set<string> => new Set([normalizeClass(name), roundCode(name)])
+
+function roundCode(name: string): string {
   const normal = normalizeClass(name)
-  return new Set([normal, String(parseNumber(normal)?.value ?? normal)])
+  return String(parseNumber(normal)?.value ?? normal)
 }
+
+/** Whether float32 may merge this number with the next integer. */
+export const isLong = (value: number): boolean => Math.abs(value) >= 2 ** 24
 
 export function normalizeClass(name: string): string {
   const text = name.trim().normalize('NFKC').toLowerCase()
@@ -38,7 +60,7 @@ export function normalizeClass(name: string): string {
 
 /** Returns the digits of an ID or a code that float32 would merge with its neighbors. */
 function findLongInteger(text: string, value: number): string | undefined {
-  if (Math.abs(value) < 2 ** 24) return undefined
+  if (!isLong(value)) return undefined
   const sign = value < 0 ? '-' : ''
   return [text, text.replace(/[.,]0*$/, '')]
     .map((whole) => sign + whole.replaceAll(/^[^1-9]+|\D/g, ''))

@@ -59,11 +59,14 @@ export function readCell(cell: string, role: ColumnRole, form: CellFormat): Pars
 export const isLookedUp = ({ classes, rules }: ColumnRole): boolean =>
   (classes ?? rules?.values) !== undefined
 
+export const isNeighbor = (cell: string, { classes }: ColumnRole): boolean =>
+  classes instanceof Classes && classes.isNeighbor(cell.trim())
+
 function readText(cell: string, role: ColumnRole, { decimal, missing }: CellFormat): ParsedCell | undefined {
   const { classes, isOptional, key, rules } = role
   if (key) return withoutMark(key.read(cell))
   const listed = withoutMark(classes?.get(cell.trim()))
-  if (listed) return listed
+  if (listed && !(rules?.whenUnknown === 'Missing' && isNeighbor(cell, role))) return listed
   const text = rules ? toPlainReading(cell, rules, missing) : cell
   if (missing.has(text) || (isOptional && lacksValue(text, role)))
     return withoutMark(toMissingValue(cell, role))
