@@ -1,5 +1,5 @@
 // Decides what each column holds, from the cells of all nodes.
-import { normalizeClass } from '#data-readers/table/classes.ts'
+import { isLong, normalizeClass } from '#data-readers/table/classes.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { isMissing } from '#data-readers/table/missing.ts'
@@ -130,9 +130,11 @@ function sortValues(
   const hasTwins = columns.some((own) =>
     [...own.counts.keys()].some((text) => isPadded(text) && own.counts.has(String(numbers.get(text)))),
   )
-  const spellings = Map.groupBy(present, ([text]) =>
-    isWord(text) || (isNumeric && !hasTwins) ? normalizeClass(text) : text.toLowerCase(),
-  )
+  const spellings = Map.groupBy(present, ([text]) => {
+    if (isWord(text)) return normalizeClass(text)
+    if (!isNumeric || hasTwins) return text.toLowerCase()
+    return isLong(numbers.get(text) ?? 0) ? normalizeClass(text) : numbers.get(text)
+  })
   const values = [...spellings.values()]
     .map((same) => [same[0]?.[0] ?? '', sumBy(same, ([, count]) => count)] as const)
     .sort(
