@@ -5,10 +5,11 @@ import { listColumns, readLines, type ReadOptions, readTable } from '#data-reade
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
 import { listFiles } from '#data-readers/files/list-files.ts'
+import { isLong } from '#data-readers/table/classes.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { MismatchError } from '#data-readers/table/errors.ts'
 import { matchColumns } from '#data-readers/table/match-columns.ts'
-import { isNoId } from '#data-readers/table/row-keys.ts'
+import { createGroupTest, isNoId } from '#data-readers/table/row-keys.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { toId } from '#data-readers/windows/group-spelling.ts'
 import { formatList } from '#util/text/shorten.ts'
@@ -41,8 +42,8 @@ export async function describeDataset(
   policy: DatasetPolicy,
   group?: readonly string[],
 ): Promise<Described> {
-  const { table, hasHeader } = await readCells(policy)
-  const { floor, groupBy, groups } = findFloor(table, policy, group)
+  const { table, raw, hasHeader } = await readCells(policy)
+  const { floor, groupBy, groups } = findFloor(raw, policy, group)
   const allowed = selectColumns(table, policy.columns ?? [...table.columns.keys()])
   const keys = new Set(selectColumns(table, groupBy ?? []).values())
   const columns = [...allowed].flatMap(([title, cells]) => {
@@ -64,12 +65,16 @@ export async function describeDataset(
   return { description, notes: listNotes(table, policy, columns, { ...floor, groupBy }) }
 }
 
-function findFloor(table: ColumnTable, { require }: DatasetPolicy, group: readonly string[] | undefined) {
-  const { groupBy: required, minCount = 0 } = require
+/** @param table the cells before any conversion, which is how the readers compare IDs */
+function findFloor(table: ColumnTable, policy: DatasetPolicy, group: readonly string[] | undefined) {
+  const { groupBy: required, minCount = 0 } = policy.require
   if (group && required && String(required) !== String(group))
     throw new Error(`the policy requires the groups of ${formatNames(required)}; remove --group`)
   const groupBy = String(group) === NO_GROUP ? undefined : (required ?? group ?? findPeople(table))
-  const floor = { count: Math.max(DEFAULT_FLOOR, minCount), groups: groupBy && listGroups(table, groupBy) }
+  const floor = {
+    count: Math.max(DEFAULT_FLOOR, minCount),
+    groups: groupBy && listGroups(table, groupBy, policy),
+  }
   const groups = floor.groups && new Set(floor.groups.filter((each) => each !== undefined)).size
   if ((groups ?? table.rows) < floor.count)
     throw new Error(`it has fewer than ${floor.count} ${groupBy ? 'groups' : 'rows'}, so all of it is rare`)
@@ -95,7 +100,9 @@ function matchOrder(names: readonly string[], groupBy: readonly string[]): strin
   return [...matchColumns(groupBy, names).positions.values()].flatMap((at) => names[at] ?? [])
 }
 
-async function readCells(policy: DatasetPolicy): Promise<{ table: ColumnTable; hasHeader: boolean }> {
+async function readCells(
+  policy: DatasetPolicy,
+): Promise<{ table: ColumnTable; raw: ColumnTable; hasHeader: boolean }> {
   if (policy.longForm)
     throw new Error('only a table with one column per quantity can be described, not a long one')
   const { dir, path, files, onlyFiles } = await locateFiles(policy)
@@ -121,13 +128,13 @@ async function readCells(policy: DatasetPolicy): Promise<{ table: ColumnTable; h
     first: policy.csv?.decimal ? cells.first.map((text) => toPlainNumber(text, policy)) : cells.first,
   })
   const columns = new Map([...read.columns].map(([name, cells]) => [name, prepare(name, cells)]))
-  return { table: convertCells({ ...read, columns }, settings), hasHeader }
+  return { table: convertCells({ ...read, columns }, settings), raw: read, hasHeader }
 }
 
-/** The marks of a long number are not in doubt, and it may be an ID, which must keep its digits. */
+/** The marks of a long number are not in doubt, and it may be a code, which must keep its digits. */
 function toPlainNumber(text: string, { csv }: DatasetPolicy): string {
   const value = /[.,]/.test(text) ? parseNumber(text, csv?.decimal)?.value : undefined
-  return value !== undefined && Math.abs(value) < 2 ** 24 ? String(value) : text
+  return value !== undefined && !isLong(value) ? String(value) : text
 }
 
 /** Returns whether the names come from a line of the file. In a header, only the index of pandas has no name. */
@@ -165,15 +172,20 @@ function selectColumns({ columns }: ColumnTable, names: readonly string[]): Map<
   )
 }
 
-function listGroups(table: ColumnTable, groupBy: readonly string[]): Floor['groups'] {
+function listGroups(
+  table: ColumnTable,
+  groupBy: readonly string[],
+  { missing }: DatasetPolicy,
+): Floor['groups'] {
   const keys = [...selectColumns(table, groupBy).values()]
   if (keys.length < groupBy.length)
     throw new Error(
       `it lacks a column of the groups (${formatNames(groupBy)}); it has ${formatNames([...table.columns.keys()])}`,
     )
+  const hasGroup = createGroupTest({ protectedUnit: { groupBy }, missing })
   return keys[0]?.first.map((_, row) => {
     const cells = keys.map(({ first }) => first[row]?.trim() ?? '')
-    return cells.some(isNoId) ? undefined : toId(cells)
+    return cells.every(hasGroup) ? toId(cells) : undefined
   })
 }
 

@@ -174,9 +174,15 @@ describe('site describe', () => {
     'counts the groups as the readers do, if their IDs start with %s',
     async (start) => {
       const rows = list(200, (row) => `${start}${Math.floor(row / 2) + 1},${row % 2}`)
-      expect(await run({}, {}, ['patient,y', ...rows].join('\n'))).toMatchObject({ groups: 100 })
+      const csv = ['patient,y', ...rows].join('\n')
+      expect(await run({}, {}, csv)).toMatchObject({ groups: 100 })
+      expect(await run({ csv: { decimal: '.' } }, {}, csv)).toMatchObject({ groups: 100 })
     },
   )
+
+  it('counts no group for an ID that the policy declares missing', async () => {
+    expect(await run({ missing: list(11, (row) => `P${row}`) })).toMatchObject({ groups: 30 })
+  })
 
   it('keeps the digits of IDs in a file with decimal commas', async () => {
     const rows = list(200, (row) => `${100_000_001 + Math.floor(row / 2)},0;${row % 2},5`)
