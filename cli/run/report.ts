@@ -16,6 +16,7 @@ import { type LocalCampaign } from './local-campaign.ts'
 import { MetricHistory } from './metric-history.ts'
 import { type Outcome } from './outcome.ts'
 import { saveResults } from './results.ts'
+import { showRetrainings } from './retrainings.ts'
 import { printDetail } from './screen.ts'
 import { listTested, printTestResults } from './test-results.ts'
 import { cannotStart, formatCannotStart, omitLogPointers } from './trainer-failures.ts'
@@ -64,6 +65,7 @@ async function endCompleted(
   // The dashboard's address is a next step too, and a pipe of a serving run ends with the agents' addresses.
   if (serve) context.screen?.print(formatNextStep('Serving', folder.path))
   else if (!context.hasDashboard) context.print(formatNextStep(isKept ? 'Kept' : 'NotKept', folder.path))
+  using _retrainings = showRetrainings(campaign.caches, context.print)
   if (serve && !signal.aborted) await once(signal, 'abort')
   return allServeLatest
 }
@@ -126,9 +128,7 @@ function listAddresses(campaign: LocalCampaign, { folder, addresses }: RunContex
   )
   const programs = [...(addresses ?? [])].map(([program, line]) => `  ${program}: ${line}`)
   const notes = folder.models.some(({ spec }) => spec.retraining)
-    ? [
-        'note: later retrainings are served and appear in the dashboard, but this run neither prints nor saves them',
-      ]
+    ? ['note: later retrainings are served and printed, but their models are not saved']
     : []
   return [...notes, '\nServing until Ctrl-C:', ...agents, ...programs]
 }

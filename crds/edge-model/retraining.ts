@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { CronSchedule } from '../common/cron.ts'
 import { TimeZone } from '../device-profile/data-time.ts'
 import { ObjectName } from '../common/kubernetes.ts'
-import { rule, validations } from '../common/rules.ts'
+import { rule, seconds, validations } from '../common/rules.ts'
 
 export const Retraining = z
   .object({
@@ -23,11 +23,24 @@ export const Retraining = z
           .min(1)
           .max(100)
           .describe(
-            "Percentage of serving nodes whose predictions must differ from the version's first day. Only days with 1,000 predictions on a node count.",
+            "Percentage of serving nodes whose predictions must differ from the version's first period.",
+          ),
+        periodSeconds: seconds(60, 2_678_400)
+          .optional()
+          .describe(
+            'Length of the periods that are compared. A period lasts longer until it has 1,000 predictions on the node. A change starts a new first period. Default: 86400.',
+          ),
+        limit: z
+          .number()
+          .gt(0)
+          .max(100)
+          .optional()
+          .describe(
+            'Population stability index above which a node has drifted. Chance alone reaches up to 0.05, and more if consecutive predictions are alike. Default: 0.2.',
           ),
       })
       .optional()
-      .describe('Starts a copy when predictions drift, at most once a day. ONNX only.'),
+      .describe('Starts a copy when predictions drift, at most once per period. ONNX only.'),
   })
   .meta(
     validations(
@@ -48,7 +61,7 @@ export const RetrainingStatus = z
       .min(0)
       .optional()
       .describe(
-        "Nodes whose predictions differ from the version's first day. Set only with spec.retraining.drift.",
+        "Nodes whose predictions differ from the version's first period. Set only with spec.retraining.drift.",
       ),
     last: z
       .object({

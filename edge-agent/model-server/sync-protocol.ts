@@ -50,6 +50,7 @@ export const DesiredState = z.object({
       upcoming: z.object({ blobs: z.array(Blob) }).optional(),
       threads: z.int().min(1).optional(),
       createdUnixMs: z.number().optional(),
+      driftPeriodSeconds: z.int().min(1).optional(),
     }),
   ),
   failures: z.array(z.object({ digest: z.string(), reason: z.string(), message: z.string() })),

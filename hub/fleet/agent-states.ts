@@ -51,10 +51,10 @@ export interface AgentView {
   readonly details: ServedDetails | undefined
 }
 
-/** Drift index above which a node counts as drifted. Sampling noise over 1,000 predictions stays below 0.05. */
+/** The default of the index above which a node counts as drifted. Sampling noise over 1,000 predictions stays below 0.05. */
 const DRIFT_THRESHOLD = 0.2
 
-export const hasDrifted = (index = 0): boolean => index > DRIFT_THRESHOLD
+export const hasDrifted = (index = 0, limit = DRIFT_THRESHOLD): boolean => index > limit
 
 const COMPARED_FIELDS = [
   'version',
@@ -189,12 +189,12 @@ export class AgentStates {
     })
   }
 
-  /** Counts the nodes that report drift since this version's first day, and how many are above the threshold. */
-  drift(digest: string): Pick<DriftState, 'judged' | 'drifted'> {
+  /** Counts the nodes that report drift since this version's first period, and how many are above the limit. */
+  drift(digest: string, limit?: number): Pick<DriftState, 'judged' | 'drifted'> {
     const indexes = [...this.#details].flatMap(([node, { drift }]) =>
       drift !== undefined && this.#records.get(node)?.digest === digest ? [drift] : [],
     )
-    return { judged: indexes.length, drifted: indexes.filter(hasDrifted).length }
+    return { judged: indexes.length, drifted: indexes.filter((index) => hasDrifted(index, limit)).length }
   }
 
   /** Persists pending changes. The legacy directory is removed only after the new file is durable. */

@@ -68,7 +68,7 @@ export class Fleet {
     return [...this.#getModels(node)].flatMap((model) => {
       const target = model.isActive ? model.getTarget(node) : undefined
       if (!target) return []
-      const { namespace, name, uid, threads } = model.plan
+      const { namespace, name, uid, threads, driftPeriodSeconds } = model.plan
       const { version, manifest, handling } = target
       const mirror = this.#context.findMirror(uid, node)
       const deltas = model.deltas?.getOffers(node) ?? []
@@ -81,6 +81,7 @@ export class Fleet {
         deltas,
         handling,
         threads,
+        driftPeriodSeconds,
         createdUnixMs: model.createdUnixMs,
       }
       if (!target.upcoming || model.agents.of(node).record?.digest !== version.digest) return [desired]

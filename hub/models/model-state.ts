@@ -34,7 +34,7 @@ export function buildModelState(model: Model): ModelState {
     parameterCount: countParameters(model),
     rollout: model.rollout?.state,
     places: model.exportQueue?.states ?? [],
-    drift: base && { version: base.version, ...agents.drift(base.digest) },
+    drift: base && { version: base.version, ...agents.drift(base.digest, model.plan.driftLimit) },
     history: buildHistoryState(model),
     source: getSourceState(model),
     retention: getRetentionState(model),

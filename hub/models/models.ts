@@ -51,6 +51,8 @@ export interface ModelsContext extends ManifestsContext {
 }
 
 const IMMUTABLE_FIELDS = ['namespace', 'name'] as const
+/** The fields of a plan that agents get. */
+const AGENT_FIELDS = ['threads', 'createdUnixMs', 'driftPeriodSeconds'] as const
 
 export class Models {
   readonly recovery: Recovery
@@ -269,8 +271,8 @@ export class Models {
     const change = describeDataChange(model.plan.data, plan.data)
     if (change !== undefined) throw new RequestError('conflict', 'PlanImmutable', change)
     assertUnchanged(`model ${plan.uid}`, IMMUTABLE_FIELDS, model.plan, plan)
-    const { servingNodes: before, threads, createdUnixMs } = model.plan
-    const affectsAgents = threads !== plan.threads || createdUnixMs !== plan.createdUnixMs
+    const { servingNodes: before } = model.plan
+    const affectsAgents = AGENT_FIELDS.some((field) => model.plan[field] !== plan[field])
     await prepareForSource(model, plan)
     await model.savePlan(plan)
     const moved = this.#context.fleet.setServingNodes(model, before, plan.servingNodes)

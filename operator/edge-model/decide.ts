@@ -6,6 +6,7 @@ import { selectNodes } from '../runtime/nodes.ts'
 import type { EdgeModel, NodeView } from '../runtime/types.ts'
 import { listUnsupportedSettings, serializeDataSpec } from './data-spec.ts'
 import type { Decision, Observation } from './types.ts'
+import { buildDriftPlan } from './drift.ts'
 import { isExportUnacknowledged, buildExportPlan } from './export.ts'
 import { isHubUnconfirmed, serializeHistory } from './recovery.ts'
 import { planRetraining } from './retraining.ts'
@@ -89,6 +90,7 @@ function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: 
     ...(rollout && { rollout }),
     ...(publishing && { publishing }),
     ...(threads !== undefined && { threads }),
+    ...buildDriftPlan(model.spec),
     ...(revisionHistoryLimit !== undefined && { revisionHistoryLimit }),
     ...(quantization && { quantization }),
   }

@@ -1,6 +1,8 @@
 // Computes the Drifted condition from the hub's count of drifted nodes and spec.retraining.drift.nodesPercent.
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
-import type { DriftState } from '#federation/wire/generated/tributary.ts'
+import type { DriftState, ModelPlan } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
@@ -10,6 +12,11 @@ export interface Drift {
   fact: ConditionInput
   /** Number of drifted nodes; undefined until the hub reports it. */
   nodes: number | undefined
+}
+
+export function buildDriftPlan({ retraining }: EdgeModelSpec): Pick<ModelPlan, 'driftPeriodSeconds' | 'driftLimit'> {
+  const { periodSeconds, limit } = retraining?.drift ?? {}
+  return { ...(periodSeconds && { driftPeriodSeconds: periodSeconds }), ...(limit && { driftLimit: limit }) }
 }
 
 /** Returns undefined without spec.retraining.drift. */
@@ -23,6 +30,8 @@ export function evaluateDrift({ model, hub }: Observation, servingCount: number)
   if (hasWeightsOnly({ model, hub }))
     return toDrift(needsPredictions('Unknown', 'drift is never detected: remove spec.retraining.drift'))
   if (hub.kind === 'unreachable') return toDrift(hubUnreachable(hub.message))
+  const { hub: support } = CAPABILITIES.driftSettings
+  if ((driftSpec.periodSeconds ?? driftSpec.limit) && !support.has(hub.state)) return toDrift(support.condition)
   const { drift } = hub.state
   if (!drift || drift.judged === 0)
     return toDrift({ status: 'Unknown', ...modelProblem('NotEnoughData') }, drift?.drifted)

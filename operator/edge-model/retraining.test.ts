@@ -241,7 +241,7 @@ describe('drift-triggered retraining', () => {
   const retraining = { schedule: undefined, drift: { nodesPercent: 20 } }
   const NOON = '2026-01-10T12:00:00Z'
   const TODAY = 'digits-20260110-0000'
-  const DRIFT_MESSAGE = 'predictions on 2 of 10 nodes have drifted since the first day of version 5'
+  const DRIFT_MESSAGE = 'predictions on 2 of 10 nodes have drifted since the first period of version 5'
 
   /** Observes a model with ten serving nodes. */
   function drifting(drift: DriftState | 'silent' | undefined, campaigns?: CampaignView[]): Observation {
@@ -263,7 +263,7 @@ describe('drift-triggered retraining', () => {
     { drift: enough, want: `True Drifted: ${DRIFT_MESSAGE}`, copies: 1 },
     {
       drift: { ...enough, drifted: 1 },
-      want: 'False NotDrifted: predictions on 1 of 10 nodes have drifted since the first day of version 5',
+      want: 'False NotDrifted: predictions on 1 of 10 nodes have drifted since the first period of version 5',
       copies: 0,
     },
     { drift: { version: 5, judged: 0, drifted: 0 }, want: 'Unknown NotEnoughData: no node has', copies: 0 },

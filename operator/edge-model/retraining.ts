@@ -16,9 +16,11 @@ import { hasWeightsOnly, needsPredictions } from './weights-only.ts'
 
 const MAX_FINISHED_COPIES = 3
 
-const DAY_MS = 86_400_000
-/** `least` gives a new copy time to reach the cache. `most` limits how long clock jumps and drift go unnoticed. */
+const DAY_SECONDS = 86_400
+/** `least` gives a new copy time to reach the cache. `most` limits how long clock jumps go unnoticed. */
 const REQUEUE_MS = { least: 1_000, most: 3_600_000 }
+/** The hub announces no change of a drift score, and a copy should start within a minute. */
+const DRIFT_POLL_MS = 20_000
 
 export interface Retraining {
   status: RetrainingStatus
@@ -63,7 +65,7 @@ export function planRetraining(observed: Observation, servingCount: number): Ret
     },
     facts: [{ type: 'RetrainingReady', ...ready }, ...(drift ? [drift.fact] : [])],
     actions,
-    requeueMs: Math.min(Math.max((nextMs ?? Infinity) - now, REQUEUE_MS.least), REQUEUE_MS.most),
+    requeueMs: Math.min(Math.max((nextMs ?? Infinity) - now, REQUEUE_MS.least), drift ? DRIFT_POLL_MS : REQUEUE_MS.most),
   }
 }
 
@@ -120,9 +122,14 @@ function evaluateSchedule(
     const message = `FederatedRound "${running.name}" has not finished`
     return { nextMs, skipped: { time: formatTimestamp(scheduledMs), message } }
   }
-  const today = now - (now % DAY_MS)
-  const isDriftCopyDue = drift?.status === 'True' && !running && !hasCopy(today)
-  return { nextMs, ...(isDriftCopyDue && { due: { timeMs: today, reason: drift.message } }) }
+  const timeMs = getPeriodStart(spec, now)
+  const isDriftCopyDue = drift?.status === 'True' && !running && !hasCopy(timeMs)
+  return { nextMs, ...(isDriftCopyDue && { due: { timeMs, reason: drift.message } }) }
+}
+
+/** A period has at least a minute, so each one gives its copy another name. */
+function getPeriodStart({ drift }: Spec, now: number): number {
+  return now - (now % ((drift?.periodSeconds ?? DAY_SECONDS) * 1000))
 }
 
 /** Ignores a stored time that does not match the current schedule. */

@@ -5,7 +5,7 @@ import { HUB_ADVICE } from '../hub.ts'
 import type { Rows } from '../row.ts'
 
 const describeDrift = (drifted: number, serving: number, version: number): string =>
-  `predictions on ${drifted} of ${serving} nodes have drifted since the first day of version ${version}`
+  `predictions on ${drifted} of ${serving} nodes have drifted since the first period of version ${version}`
 
 const describeExportFailure = (version: number, uri: string, cause: string): string =>
   `failed to export version ${version} to ${uri}: ${cause}; the hub will retry`
@@ -75,7 +75,7 @@ export const FEATURES = {
     conditions: { Drifted: 'None' },
     message: describeDrift,
     advice: warning(
-      "Predictions have drifted since the version's first day. A campaign starts automatically.",
+      "Predictions have drifted since the version's first period. A campaign starts automatically.",
       'Check the sensors, and that status.retraining names a new campaign.',
       DESCRIBE_MODEL,
     ),

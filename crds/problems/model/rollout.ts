@@ -120,7 +120,7 @@ export const ROLLOUT = {
     message: (gates?: readonly string[]) =>
       gates
         ? `too few predictions to evaluate ${gates.join(', ')}`
-        : "no node has made enough predictions yet on both the version's first day and a later day",
+        : "no node has made enough predictions yet on both the version's first period and a later one",
     advice: info(
       'The model has answered too few requests for a decision.',
       'Wait for more requests, or add nodes in spec.rollout.steps.',

@@ -42,12 +42,13 @@ export type Lookup =
   | { readonly kind: 'found'; readonly serving: ActiveModel }
   | { readonly kind: 'missing' | 'loading'; readonly message: string }
 
+type Drift = Pick<PredictionDrift, 'getIndex' | 'setPeriod'>
 type ReportDetails = Pick<ServedDetails, 'heldSinceUnixMs' | 'preparedVersion' | 'floorUnixMs'>
 const NO_DETAILS: ReportDetails = { heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0 }
 
 export class Catalog {
   readonly counts = new InferenceStats()
-  readonly #drift: Pick<PredictionDrift, 'getIndex'> | undefined
+  readonly #drift: Drift | undefined
   readonly #keys: TrustedKeys | undefined
   readonly #entries = new Map<string, Entry>()
   readonly #details = new Map<string, ReportDetails>()
@@ -55,7 +56,7 @@ export class Catalog {
   readonly #matches = new Map<string, ModelName[]>()
   #expected: readonly DatedModel[] = []
 
-  constructor(drift?: Pick<PredictionDrift, 'getIndex'>, keys?: TrustedKeys) {
+  constructor(drift?: Drift, keys?: TrustedKeys) {
     this.#drift = drift
     this.#keys = keys
   }
@@ -99,6 +100,10 @@ export class Catalog {
   expect(models: readonly DatedModel[]): void {
     this.#expected = models
     this.#matches.clear()
+  }
+
+  setDriftPeriod(model: ModelName, seconds: number | undefined): void {
+    this.#drift?.setPeriod(model, seconds)
   }
 
   /** The server is not ready until this model has a live version. */

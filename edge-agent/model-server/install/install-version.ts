@@ -41,6 +41,8 @@ export interface InstallTarget extends ModelIdentity, DatedModel {
   readonly upcoming?: { blobs: BlobReference[] } | undefined
   /** Threads on which a prediction is computed. If absent, 1. */
   readonly threads?: number | undefined
+  /** If absent, a day. */
+  readonly driftPeriodSeconds?: number | undefined
   /** Skips the downgrade check, for a caller that rejects replays itself. The fetcher cannot set it. */
   readonly mayDowngrade?: boolean
 }

@@ -28,7 +28,10 @@ export async function installModels(
     if (desired.some(({ namespace, name }) => namespace === model.namespace && name === model.name)) continue
     await remove(context, model)
   }
-  for (const model of desired) catalog.counts.setRules(model, model.rules)
+  for (const model of desired) {
+    catalog.counts.setRules(model, model.rules)
+    catalog.setDriftPeriod(model, model.driftPeriodSeconds)
+  }
   let complete = true
   for (const model of desired) {
     await storeThreads(context, model)

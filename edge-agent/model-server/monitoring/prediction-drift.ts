@@ -1,5 +1,5 @@
-// Computes a daily index of how far each loaded version's predictions have drifted since its first day. Predictions and
-// their counts never leave the node. A day is extended until it has at least 1,000 predictions.
+// Computes an index of how far each loaded version's predictions have drifted since its first period. Predictions and
+// their counts never leave the node. A period is extended until it has at least 1,000 predictions.
 import * as z from 'zod'
 
 import { writeRecord } from '#util/files/records.ts'
@@ -13,7 +13,7 @@ import type { CachedPrediction } from '../http/prediction-cache.ts'
 import { type PredictedValue, countPerBin, findBin, computeBins, stabilityIndex } from './stability-index.ts'
 import { type ModelName, modelKey } from '../store/verify.ts'
 
-const DAY_MS = 86_400_000
+const DAY_SECONDS = 86_400
 const MIN_PREDICTIONS = 1_000
 const MAX_STRING_LENGTH = 64
 
@@ -25,16 +25,18 @@ const DriftState = z.object({
   /** Name of the monitored output. */
   output: z.string(),
   isOrdered: z.boolean(),
+  /** Kept, so that it also applies after a restart without the hub. Absent in files of 0.4.0 and older. */
+  periodSeconds: z.number().default(DAY_SECONDS),
   sinceMs: z.number(),
   /** Number of predictions since `sinceMs`. */
   total: z.int(),
-  /** Random sample of the first day's predictions; cleared when that day ends. */
+  /** Random sample of the first period's predictions; cleared when that period ends. */
   sample: z.array(PredictedValueSchema).max(MIN_PREDICTIONS),
-  /** Histogram bins, fixed at the end of the first day. */
+  /** Histogram bins, fixed at the end of the first period. */
   groups: z.array(PredictedValueSchema).optional(),
   reference: z.array(z.number()),
   counts: z.array(z.number()),
-  /** Stability index of the last complete day. */
+  /** Stability index of the last complete period. */
   index: z.number().optional(),
 })
 type DriftState = z.infer<typeof DriftState>
@@ -56,6 +58,8 @@ export interface PredictionDriftOptions {
 export class PredictionDrift {
   readonly #options: Required<PredictionDriftOptions>
   #states = new Map<string, DriftState>()
+  /** The periods that the hub has sent to this process. */
+  readonly #periods = new Map<string, number>()
 
   constructor(options: PredictionDriftOptions) {
     this.#options = { now: Date.now, random: Math.random, ...options }
@@ -70,7 +74,15 @@ export class PredictionDrift {
   async save(models: readonly ModelName[]): Promise<void> {
     const retained = new Set(models.map(modelKey))
     for (const key of this.#states.keys()) if (!retained.has(key)) this.#states.delete(key)
+    for (const key of this.#periods.keys()) if (!retained.has(key)) this.#periods.delete(key)
     await writeRecord(this.#options.file, Object.fromEntries(this.#states))
+  }
+
+  /** Periods of different lengths are not comparable, so a change discards the counts. */
+  setPeriod(model: ModelName, seconds = DAY_SECONDS): void {
+    const key = modelKey(model)
+    this.#periods.set(key, seconds)
+    if (this.#states.get(key)?.periodSeconds !== seconds) this.#states.delete(key)
   }
 
   add(
@@ -83,10 +95,10 @@ export class PredictionDrift {
       this.#count(state, toPredictedValue(value, state.isOrdered))
     const nowMs = this.#options.now()
     // A clock correction can jump in either direction.
-    if (state.total >= MIN_PREDICTIONS && Math.abs(nowMs - state.sinceMs) >= DAY_MS) endDay(state, nowMs)
+    if (state.total >= MIN_PREDICTIONS && Math.abs(nowMs - state.sinceMs) >= state.periodSeconds * 1000) endPeriod(state, nowMs)
   }
 
-  /** Returns the drift index, or undefined until the second day has ended. */
+  /** Returns the drift index, or undefined until the second period has ended. */
   getIndex({
     model,
     ...name
@@ -118,6 +130,7 @@ export class PredictionDrift {
       digest,
       output: output.name,
       isOrdered: output.kind === 'number',
+      periodSeconds: this.#periods.get(modelKey(manifest)) ?? known?.periodSeconds ?? DAY_SECONDS,
       sinceMs: this.#options.now(),
       total: 0,
       sample: [],
@@ -128,7 +141,7 @@ export class PredictionDrift {
     return created
   }
 
-  /** Adds a prediction to its bin. On the first day there are no bins, so it goes into a reservoir sample. */
+  /** Adds a prediction to its bin. In the first period there are no bins, so it goes into a reservoir sample. */
   #count(state: DriftState, answer: PredictedValue): void {
     const { groups, isOrdered, sample, counts } = state
     state.total += 1
@@ -143,7 +156,7 @@ export class PredictionDrift {
   }
 }
 
-function endDay(state: DriftState, nowMs: number): void {
+function endPeriod(state: DriftState, nowMs: number): void {
   const { isOrdered, sample, reference, counts } = state
   if (state.groups) state.index = Number(stabilityIndex(reference, counts).toFixed(3))
   else {

@@ -14,6 +14,7 @@ const CANNOT_PROTECT = bypassesZone(
 const RELOADS_NO_KEYS = 'The command asks you to delete its pod.'
 const NO_ROLLOUTS = 'does not support spec.rollout: upgrade it; no version is published until then'
 const NO_THREADS = 'does not support spec.serving.threads: upgrade it'
+const NO_DRIFT_SETTINGS = 'does not support periodSeconds and limit of spec.retraining.drift: upgrade it'
 const NO_TASKS = "the training pod's release cannot run Evaluation or Statistics tasks"
 const NO_TRAINER = "the training pod's release cannot run a container trainer"
 const NO_TREES = "the training pod's release cannot grow trees"
@@ -275,6 +276,24 @@ export const CAPABILITIES = {
     operator: 'The short name gives status 404.',
     hub: 'The same, and both models report `NameConflict`.',
     agent: 'If it or its fetcher is older, the short name gives status 404.',
+  },
+  driftSettings: {
+    since: '0.5.0',
+    feature: '`drift.periodSeconds`, `drift.limit`',
+    hub: flag('ModelState', 'supportsDriftSettings', reports('Drifted', 'Unknown', NO_DRIFT_SETTINGS)),
+    agent: 'If it or its fetcher is older, it compares days.',
+  },
+  plantData: {
+    since: '0.5.0',
+    feature: '`calendar`, `later` with files, `later.label`, `quality`, `setPoint.payload`',
+    pod: 'The node fails with `DatasetUnreadable`, and a site refuses the campaign.',
+    collector: COLLECTOR_EXITS,
+  },
+  commands: {
+    since: '0.5.0',
+    feature: '`{device}` and `{value}` in payloads; no commands from an untrained version',
+    agent: 'An untrained version **still commands**.',
+    collector: 'The same, and it **sends the braces as they are**.',
   },
 } satisfies Record<string, Row>
 

@@ -138,7 +138,7 @@ export const ModelNode = node.extend({
   preparedVersion: count.optional(),
   /** The version that `reason` is about. */
   failedVersion: count.optional(),
-  /** The stability index of the last day's predictions against the first day's. */
+  /** The stability index of the last period's predictions against the first one's. */
   drift: z.object({ index: z.number(), drifted: z.boolean() }).optional(),
   /** The round of the node's own parameters, if it serves a personal model. */
   personalRound: count.optional(),

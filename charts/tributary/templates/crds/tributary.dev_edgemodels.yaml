@@ -1131,14 +1131,25 @@ spec:
                           message: must be an IANA time zone name, such as Europe/Berlin
                           messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
                     drift:
-                      description: Starts a copy when predictions drift, at most once a day. ONNX only.
+                      description: Starts a copy when predictions drift, at most once per period. ONNX only.
                       type: object
                       properties:
                         nodesPercent:
                           type: integer
                           minimum: 1
                           maximum: 100
-                          description: Percentage of serving nodes whose predictions must differ from the version's first day. Only days with 1,000 predictions on a node count.
+                          description: Percentage of serving nodes whose predictions must differ from the version's first period.
+                        periodSeconds:
+                          description: "Length of the periods that are compared. A period lasts longer until it has 1,000 predictions on the node. A change starts a new first period. Default: 86400."
+                          type: integer
+                          minimum: 60
+                          maximum: 2678400
+                        limit:
+                          description: "Population stability index above which a node has drifted. Chance alone reaches up to 0.05, and more if consecutive predictions are alike. Default: 0.2."
+                          type: number
+                          minimum: 0
+                          exclusiveMinimum: true
+                          maximum: 100
                       required:
                         - nodesPercent
                   required:
@@ -1781,7 +1792,7 @@ spec:
                       type: string
                       format: date-time
                     driftedNodes:
-                      description: Nodes whose predictions differ from the version's first day. Set only with spec.retraining.drift.
+                      description: Nodes whose predictions differ from the version's first period. Set only with spec.retraining.drift.
                       type: integer
                       minimum: 0
                     last:

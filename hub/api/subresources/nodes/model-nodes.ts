@@ -22,6 +22,7 @@ const Parameters = CommonQuery.extend({ state: stateFilter(MODEL_STATES), versio
 interface Entry extends NodeEntry {
   readonly agent: AgentView
   readonly target: NodeTarget | undefined
+  readonly drifted: boolean
 }
 
 export function listModelNodes(model: Model, { uid, roster, nowMs }: NodesRequest): Listing<ModelNodePage> {
@@ -29,10 +30,11 @@ export function listModelNodes(model: Model, { uid, roster, nowMs }: NodesReques
   const toEntry = ([name, facts]: [string, NodeFacts]): Entry => {
     const agent = model.agents.of(name)
     const target = model.isActive ? model.getTarget(name) : undefined
+    const drifted = hasDrifted(agent.details?.drift, model.plan.driftLimit)
     const { state, reason, message }: ListedState =
       diagnoseConnection('the agent', facts, getConnection(agent), nowMs) ??
-      diagnoseVersion(agent, target, held.has(name))
-    return { name, zone: facts.zone, state, reason, message, agent, target }
+      diagnoseVersion({ agent, target, drifted }, held.has(name))
+    return { name, zone: facts.zone, state, reason, message, agent, target, drifted }
   }
   const entries = [...indexRoster(roster)].map(toEntry)
   const versions = [...Map.groupBy(entries, getVersion)].sort(([one], [other]) => other - one)
@@ -42,7 +44,7 @@ export function listModelNodes(model: Model, { uid, roster, nowMs }: NodesReques
     time: new Date(nowMs).toISOString(),
     notes: [...roster.notes, ...(omitted > 0 ? [`the totals omit the ${omitted} oldest versions`] : [])],
     versions: versions.slice(0, MAX_VERSIONS).map(([version, { length }]) => ({ version, nodes: length })),
-    drifted: entries.filter(({ agent }) => hasDrifted(agent.details?.drift)).length,
+    drifted: entries.filter(({ drifted }) => drifted).length,
   }
   return {
     nodes: entries.length,
@@ -66,8 +68,7 @@ function getConnection({ isConnected, isUnseen, silentSinceMs = 0, record }: Age
 }
 
 function diagnoseVersion(
-  agent: AgentView,
-  target: NodeTarget | undefined,
+  { agent, target, drifted }: Pick<Entry, 'agent' | 'target' | 'drifted'>,
   hasHoldLabel: boolean,
 ): ListedState {
   const { version = 0, digest, failureReason: reason, failureMessage: message = '' } = agent.record ?? {}
@@ -77,18 +78,18 @@ function diagnoseVersion(
   const isPrepared = agent.details?.preparedVersion === targetVersion
   const hold = { isOverridden: Boolean(agent.details?.heldSinceUnixMs), hasHoldLabel }
   const problem = classifyVersion({ version, targetVersion, isAllowed, isPrepared, failure, ...hold })
-  if (!problem) return { state: 'Serving', ...findWarning(agent) }
+  if (!problem) return { state: 'Serving', ...findWarning(agent, drifted) }
   return toApiCause(failure ? 'Failed' : problem.reason === 'Held' ? 'Held' : 'Pending', problem)
 }
 
-function findWarning({ record, details }: AgentView): Pick<ListedState, 'reason' | 'message'> {
+function findWarning({ record }: AgentView, drifted: boolean): Pick<ListedState, 'reason' | 'message'> {
   if (record?.failureReason) return { reason: record.failureReason, message: record.failureMessage }
   if (record?.personal?.reason) return { reason: record.personal.reason, message: record.personal.message }
-  if (!hasDrifted(details?.drift)) return {}
-  return { reason: 'Drifted', message: "the predictions differ from those of the version's first day" }
+  if (!drifted) return {}
+  return { reason: 'Drifted', message: "the predictions differ from those of the version's first period" }
 }
 
-function describe({ agent, target, ...entry }: Entry, nowMs: number): ModelNode {
+function describe({ agent, target, drifted, ...entry }: Entry, nowMs: number): ModelNode {
   const { drift, preparedVersion } = agent.details ?? {}
   // An agent shadows the version that it has prepared, if its step says so.
   const isShadow = !!target?.handling?.shadowPercent && preparedVersion === target.version.version
@@ -99,7 +100,7 @@ function describe({ agent, target, ...entry }: Entry, nowMs: number): ModelNode 
     desiredVersion: target?.version.version,
     ...describeLoaded(agent, nowMs),
     ...(preparedVersion && (isShadow ? { shadowVersion: preparedVersion } : { preparedVersion })),
-    ...(drift !== undefined && { drift: { index: drift, drifted: hasDrifted(drift) } }),
+    ...(drift !== undefined && { drift: { index: drift, drifted } }),
   }
 }
 

@@ -206,6 +206,8 @@ export const ModelPlanSchema = z.object({
   threads: z.int().min(1).optional(),
   /** Absent in plans from operators of 0.4.0 and older. */
   createdUnixMs: z.int().min(0).optional(),
+  driftPeriodSeconds: z.int().min(1).optional(),
+  driftLimit: z.number().gt(0).optional(),
   /** If absent, all versions are kept. */
   revisionHistoryLimit: z.int().min(0).optional(),
   quantization: z

@@ -1139,11 +1139,11 @@ export interface ServedDetails {
   preparedVersion: number;
   /** signing time of the loaded version; a lower version is accepted only if signed later */
   floorUnixMs: number;
-  /** stability index (0 or more) of the last day's predictions against the first day's; */
+  /** stability index (0 or more) of the last period's predictions against the first one's; */
   drift?:
     | number
     | undefined;
-  /** updated daily; absent: not known yet */
+  /** updated once per period; absent: not known yet */
   personal?:
     | PersonalState
     | undefined;
@@ -1217,7 +1217,11 @@ export interface DesiredModel {
     | number
     | undefined;
   /** see ModelState; of the models with one name, the oldest gets the short name */
-  createdUnixMs?: number | undefined;
+  createdUnixMs?:
+    | number
+    | undefined;
+  /** see ModelPlan; agents and fetchers of 0.4.0 and older ignore it */
+  driftPeriodSeconds?: number | undefined;
 }
 
 /** A version not yet rolled out to this node. The agent prefetches it only while the edge controller is available. */
@@ -1873,7 +1877,15 @@ export interface ModelPlan {
     | QuantizationPlan
     | undefined;
   /** the EdgeModel's creationTimestamp */
-  createdUnixMs?: number | undefined;
+  createdUnixMs?:
+    | number
+    | undefined;
+  /** absent: a day */
+  driftPeriodSeconds?:
+    | number
+    | undefined;
+  /** the stability index above which a node has drifted; absent: 0.2 */
+  driftLimit?: number | undefined;
 }
 
 /** spec.quantization of an EdgeModel. */
@@ -1972,7 +1984,11 @@ export interface ModelState {
     | boolean
     | undefined;
   /** ModelPlan's, or that of an adopted EdgeModel; absent from hubs of 0.4.0 and older */
-  createdUnixMs?: number | undefined;
+  createdUnixMs?:
+    | number
+    | undefined;
+  /** absent from hubs of 0.4.0 and older, which ignore the period and the limit */
+  supportsDriftSettings?: boolean | undefined;
 }
 
 export const ModelState_Phase = {
@@ -2079,7 +2095,7 @@ export interface PlaceState {
   message: string;
 }
 
-/** Prediction drift, relative to the first day, of the version that campaigns start from. */
+/** Prediction drift, relative to the first period, of the version that campaigns start from. */
 export interface DriftState {
   version: number;
   /** nodes with enough predictions to evaluate */
@@ -12103,6 +12119,7 @@ function createBaseDesiredModel(): DesiredModel {
     upcoming: undefined,
     threads: undefined,
     createdUnixMs: undefined,
+    driftPeriodSeconds: undefined,
   };
 }
 
@@ -12137,6 +12154,9 @@ export const DesiredModel: MessageFns<DesiredModel> = {
     }
     if (message.createdUnixMs !== undefined) {
       writer.uint32(80).int64(message.createdUnixMs);
+    }
+    if (message.driftPeriodSeconds !== undefined) {
+      writer.uint32(88).uint32(message.driftPeriodSeconds);
     }
     return writer;
   },
@@ -12234,6 +12254,14 @@ export const DesiredModel: MessageFns<DesiredModel> = {
             message.createdUnixMs = longToNumber(reader.int64());
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.driftPeriodSeconds = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12269,6 +12297,7 @@ export const DesiredModel: MessageFns<DesiredModel> = {
       : undefined;
     message.threads = object.threads ?? undefined;
     message.createdUnixMs = object.createdUnixMs ?? undefined;
+    message.driftPeriodSeconds = object.driftPeriodSeconds ?? undefined;
     return message;
   },
 };
@@ -17543,6 +17572,8 @@ function createBaseModelPlan(): ModelPlan {
     revisionHistoryLimit: undefined,
     quantization: undefined,
     createdUnixMs: undefined,
+    driftPeriodSeconds: undefined,
+    driftLimit: undefined,
   };
 }
 
@@ -17598,6 +17629,12 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.createdUnixMs !== undefined) {
       writer.uint32(136).int64(message.createdUnixMs);
+    }
+    if (message.driftPeriodSeconds !== undefined) {
+      writer.uint32(144).uint32(message.driftPeriodSeconds);
+    }
+    if (message.driftLimit !== undefined) {
+      writer.uint32(153).double(message.driftLimit);
     }
     return writer;
   },
@@ -17751,6 +17788,22 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.createdUnixMs = longToNumber(reader.int64());
             continue;
           }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.driftPeriodSeconds = reader.uint32();
+            continue;
+          }
+          case 19: {
+            if (tag !== 153) {
+              break;
+            }
+
+            message.driftLimit = reader.double();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -17793,6 +17846,8 @@ export const ModelPlan: MessageFns<ModelPlan> = {
       ? QuantizationPlan.fromPartial(object.quantization)
       : undefined;
     message.createdUnixMs = object.createdUnixMs ?? undefined;
+    message.driftPeriodSeconds = object.driftPeriodSeconds ?? undefined;
+    message.driftLimit = object.driftLimit ?? undefined;
     return message;
   },
 };
@@ -18180,6 +18235,7 @@ function createBaseModelState(): ModelState {
     supportsNamedInputs: undefined,
     supportsOutputKinds: undefined,
     createdUnixMs: undefined,
+    supportsDriftSettings: undefined,
   };
 }
 
@@ -18244,6 +18300,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.createdUnixMs !== undefined) {
       writer.uint32(168).int64(message.createdUnixMs);
+    }
+    if (message.supportsDriftSettings !== undefined) {
+      writer.uint32(176).bool(message.supportsDriftSettings);
     }
     return writer;
   },
@@ -18421,6 +18480,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.createdUnixMs = longToNumber(reader.int64());
             continue;
           }
+          case 22: {
+            if (tag !== 176) {
+              break;
+            }
+
+            message.supportsDriftSettings = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18468,6 +18535,7 @@ export const ModelState: MessageFns<ModelState> = {
     message.supportsNamedInputs = object.supportsNamedInputs ?? undefined;
     message.supportsOutputKinds = object.supportsOutputKinds ?? undefined;
     message.createdUnixMs = object.createdUnixMs ?? undefined;
+    message.supportsDriftSettings = object.supportsDriftSettings ?? undefined;
     return message;
   },
 };
