@@ -7,7 +7,12 @@ import { ObjectName } from '../common/kubernetes.ts'
 import { rule, seconds, validations, ORDERED_RANGE } from '../common/rules.ts'
 import { ShortName } from './sensors.ts'
 
-const Payload = z.string().max(4096).describe('Payload to send.')
+const Payload = z
+  .string()
+  .max(4096)
+  .describe(
+    "Payload to send. {device} becomes the device's name, which is escaped in JSON. {value} becomes the predicted number or class index, and null in failSafe.",
+  )
 const Level = z.number().min(-1e15).max(1e15)
 
 const Class = z.string().min(1).max(256).optional()
@@ -43,9 +48,21 @@ const SetPoint = z
   .object({
     minimum: Level.optional().describe('Lower predictions are clamped to this value.'),
     maximum: Level.optional().describe('Higher predictions are clamped to this value.'),
+    payload: z
+      .string()
+      .max(4096)
+      .optional()
+      .describe('Payload with {value} and {device}, as in switchOn. Default: {value}.'),
   })
-  .meta(validations(ORDERED_RANGE))
-  .describe('Sends the prediction as a plain number, such as 21.5. Requires failSafe.')
+  .meta(
+    validations(
+      ORDERED_RANGE,
+      rule("!has(self.payload) || self.payload.contains('{value}')", 'must contain {value}', {
+        fieldPath: '.payload',
+      }),
+    ),
+  )
+  .describe('Sends the prediction as a number, such as 21.5. Requires failSafe.')
 
 const FailSafe = z
   .object({
@@ -132,7 +149,12 @@ export const Actuators = z
   .describe('Devices that the nodes control with predictions on the latest readings.')
 export type Actuator = z.output<typeof Actuator>
 
-const HAS_TOPIC_PER_DEVICE = "(has(a.mqtt) && a.mqtt.topic.contains('{device}'))"
+const PAYLOADS_NAME_DEVICE = ['switchOn', 'switchOff', 'setPoint', 'failSafe']
+  .map(
+    (field) => `(!has(a.${field}) || (has(a.${field}.payload) && a.${field}.payload.contains('{device}')))`,
+  )
+  .join(' && ')
+const NAMES_DEVICE = `(has(a.mqtt) && (a.mqtt.topic.contains('{device}') || (${PAYLOADS_NAME_DEVICE})))`
 const HAS_SEVERAL_DEVICES = "has(s.mqtt) && (has(s.device) || s.mqtt.topic.contains('{device}'))"
 
 export const actuatorRules = [
@@ -142,8 +164,8 @@ export const actuatorRules = [
     { fieldPath: '.actuators' },
   ),
   rule(
-    `!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !(has(a.switchOn) || has(a.setPoint)) || ${HAS_TOPIC_PER_DEVICE} || !self.datasets.exists(d, d.name == a.dataset && has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && ${HAS_SEVERAL_DEVICES})))`,
-    'several devices would switch one target: add {device} to the actuator topic, or limit its sensor to one device',
+    `!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !(has(a.switchOn) || has(a.setPoint)) || ${NAMES_DEVICE} || !self.datasets.exists(d, d.name == a.dataset && has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && ${HAS_SEVERAL_DEVICES})))`,
+    'several devices would switch one target: add {device} to the actuator topic or to all its payloads, or limit its sensor to one device',
     { fieldPath: '.actuators' },
   ),
 ]

@@ -150,7 +150,7 @@ export class ActuatorLoop implements Consumer {
     if (target.problem && !target.connection) this.#disconnectedMs = nowMs
     for (const [name, device] of this.#devices) {
       if (device.lag.takeProblem(nowMs)) this.#reportOutdated()
-      const state = applyTimeout(actuator, device.state, nowMs)
+      const state = applyTimeout(actuator, device.state, nowMs, name)
       if (state !== device.state) device.failSafeMs = nowMs
       this.#setState(name, device, state)
       // Do not resend a state that a pending backlog is about to replace.

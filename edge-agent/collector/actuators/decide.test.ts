@@ -20,7 +20,7 @@ function collectCommands(rules: Parameters<typeof applyTimeout>[0], events: read
     const answer = { device: 'a', timeMs: nowMs }
     state =
       level === undefined
-        ? applyTimeout(rules, state, nowMs)
+        ? applyTimeout(rules, state, nowMs, 'a1')
         : applyPrediction(rules, state, { ...answer, level }, nowMs)
     return state.message === before ? [] : [`${seconds} ${state.message?.payload}`]
   })

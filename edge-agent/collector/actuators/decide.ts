@@ -1,6 +1,7 @@
 // Decides what to send to a device; delivery.ts decides when. Pure functions. Times are monotonic milliseconds.
 import type { Prediction } from '../predictions/prediction.ts'
 import type { Actuator } from './settings.ts'
+import { fillPayload } from './payload.ts'
 
 export interface DevicePrediction extends Prediction {
   readonly device: string
@@ -13,6 +14,8 @@ export interface Command {
   readonly payload: string
   /** An event is sent once. The other kinds stay valid until replaced, so they are resent. */
   readonly kind: 'event' | 'state' | 'failSafe'
+  /** Set if this is a held state whose payload has the value that switched it. */
+  readonly heldTemplate?: string
 }
 
 export interface DeviceState {
@@ -24,7 +27,7 @@ export interface DeviceState {
   readonly message?: Command | undefined
 }
 
-type Rules = Pick<Actuator, 'on' | 'off' | 'setPoint' | 'failSafe'>
+type Rules = Pick<Actuator, 'on' | 'off' | 'setPoint' | 'failSafe'> & Partial<Pick<Actuator, 'holdSeconds'>>
 
 export function initialState(sinceMs: number): DeviceState {
   return { answeredMs: sinceMs, isSilent: false }
@@ -37,28 +40,56 @@ export function applyPrediction(
   nowMs: number,
 ): DeviceState {
   const desired = toCommand(rules, prediction)
-  const isNew = desired && (desired.payload !== state.message?.payload || desired.kind === 'event')
+  const isNew = desired && !isSameState(desired, state.message)
   return { answeredMs: nowMs, isSilent: false, message: isNew ? desired : state.message }
 }
 
-export function applyTimeout({ failSafe }: Rules, state: DeviceState, nowMs: number): DeviceState {
+/** A new value within one state must not restart holdSeconds, which would delay the real change. */
+function isSameState({ kind, payload, heldTemplate }: Command, before: Command | undefined): boolean {
+  if (kind === 'event') return false
+  return payload === before?.payload || (heldTemplate !== undefined && heldTemplate === before?.heldTemplate)
+}
+
+export function applyTimeout(
+  { failSafe }: Rules,
+  state: DeviceState,
+  nowMs: number,
+  device: string,
+): DeviceState {
   if (!failSafe || state.isSilent || nowMs - state.answeredMs < failSafe.afterSeconds * 1000) return state
-  return { ...state, isSilent: true, message: { payload: failSafe.payload, kind: 'failSafe' } }
+  return {
+    ...state,
+    isSilent: true,
+    message: { payload: fillPayload(failSafe.payload, device, null), kind: 'failSafe' },
+  }
 }
 
 /** Returns undefined between the two thresholds, and for a class that neither command names. */
-function toCommand({ on, off, setPoint }: Rules, prediction: DevicePrediction): Command | undefined {
+function toCommand(
+  { on, off, setPoint, holdSeconds }: Rules,
+  prediction: DevicePrediction,
+): Command | undefined {
   const { level, name, device, timeMs, details } = prediction
   if (setPoint) {
-    const { minimum = -Infinity, maximum = Infinity } = setPoint
-    return { payload: String(Math.min(maximum, Math.max(minimum, level))), kind: 'state' }
+    const { minimum = -Infinity, maximum = Infinity, payload = '{value}' } = setPoint
+    return {
+      payload: fillPayload(payload, device, Math.min(maximum, Math.max(minimum, level))),
+      kind: 'state',
+    }
   }
   if (!on || !off) {
     const time = new Date(timeMs).toISOString()
     return { payload: JSON.stringify({ device, time, value: level, class: name, ...details }), kind: 'event' }
   }
-  const payload = choosePayload({ on, off }, prediction)
-  return payload === undefined ? undefined : { payload, kind: 'state' }
+  const template = choosePayload({ on, off }, prediction)
+  if (template === undefined) return undefined
+  // Two states with one payload differ only in their value.
+  const isHeld = Boolean(holdSeconds) && template.includes('{value}') && on.payload !== off.payload
+  return {
+    payload: fillPayload(template, device, level),
+    kind: 'state',
+    ...(isHeld && { heldTemplate: template }),
+  }
 }
 
 type Switch = NonNullable<Rules['on']>

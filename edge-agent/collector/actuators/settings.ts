@@ -19,7 +19,13 @@ export const Actuator = z.strictObject({
   on: Level.optional(),
   /** The `off` command is sent below this level, or for this class. */
   off: Level.optional(),
-  setPoint: z.strictObject({ minimum: z.number().optional(), maximum: z.number().optional() }).optional(),
+  setPoint: z
+    .strictObject({
+      minimum: z.number().optional(),
+      maximum: z.number().optional(),
+      payload: z.string().optional(),
+    })
+    .optional(),
   holdSeconds: z.int().min(0).default(0),
   /** 0 disables repeats. */
   repeatSeconds: z.int().min(0).default(30),

@@ -3,15 +3,16 @@ import type { Actuator } from '../../actuators/settings.ts'
 import type { Target } from '../../actuators/target.ts'
 import type { OpcUaConnections } from './opcua.ts'
 import type { OpcUaTargetSettings } from './settings.ts'
+import { fillPayload } from '../../actuators/payload.ts'
 
 type Settings = Pick<Actuator, 'on' | 'off' | 'failSafe'> & { readonly opcua: OpcUaTargetSettings }
 
 export function createOpcUaTarget({ opcua, on, off, failSafe }: Settings, servers: OpcUaConnections): Target {
   // List the fail-safe payload first, because only the first mismatch is reported.
   const payloads = {
-    ...(failSafe && { failSafe: failSafe.payload }),
-    ...(on && { switchOn: on.payload }),
-    ...(off && { switchOff: off.payload }),
+    ...(failSafe && { failSafe: fillPayload(failSafe.payload, '', null) }),
+    ...(on && { switchOn: fillPayload(on.payload, '', 0) }),
+    ...(off && { switchOff: fillPayload(off.payload, '', 0) }),
   }
   const output = { nodeId: opcua.nodeId, payloads }
   const writer = servers.addOutput(opcua, output)
