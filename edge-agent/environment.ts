@@ -12,6 +12,7 @@ import { proxyFor } from '#federation/wire/proxy.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { parsePublicKeys } from '#util/pem.ts'
 import { SettingsError } from './settings-error.ts'
+import { tryParseJson } from '#util/attempt.ts'
 
 const authority = z.string().refine(isCertificate, "expected the X.509 certificate of the hub's CA, in PEM")
 
@@ -111,6 +112,12 @@ export const CollectSettings = HubSettings.extend({
     .string()
     .min(1)
     .max(1024 * 1024),
+  /** JSON: what each actuator's model must have learned. An older collector would reject it in TRIBUTARY_COLLECTION. */
+  TRIBUTARY_LEARNED: z
+    .string()
+    .default('[]')
+    .transform(tryParseJson)
+    .pipe(z.array(z.tuple([z.string(), z.array(z.string()).min(1)]))),
 })
 export type CollectSettings = z.infer<typeof CollectSettings>
 

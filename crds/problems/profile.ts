@@ -55,8 +55,8 @@ export const PROFILE = {
     conditions: { Collecting: 'Warning', Reporting: 'Warning' },
     advice: {
       ...critical(
-        'An actuator gets no predictions, because its model does not fit the sensor.',
-        "Make spec.actuators and spec.sensors agree with the EdgeModel's spec.inputs and spec.outputs. To change spec.inputs or spec.outputs, create another EdgeModel.",
+        'An actuator gets no predictions, because its model is untrained or does not fit the sensor.',
+        "Train the model, or make spec.actuators and spec.sensors agree with the EdgeModel's spec.inputs and spec.outputs. To change spec.inputs or spec.outputs, create another EdgeModel.",
         EDIT_OWN_PROFILE,
       ),
       byCondition: {

@@ -18,6 +18,7 @@ export async function collect(flags: CollectFlags, context: Context): Promise<ne
   const { signal } = shutdown
   const options = {
     configuration: parseCollectorConfig(settings.TRIBUTARY_COLLECTION),
+    learned: new Map(settings.TRIBUTARY_LEARNED),
     profile: settings.TRIBUTARY_PROFILE,
     node: settings.TRIBUTARY_NODE_NAME,
     hub: await createHubEndpoint(settings, tokenFile, context),

@@ -29,6 +29,7 @@ import type { ConnectionsOptions } from './sources/options.ts'
 
 export interface CollectOptions extends ConnectionsOptions {
   readonly configuration: CollectionConfiguration
+  readonly learned?: ReadonlyMap<string, readonly string[]>
   /** UID of the DeviceProfile. */
   readonly profile: string
   readonly readingsFolder: string
@@ -52,7 +53,7 @@ export async function runCollector(options: CollectOptions): Promise<never> {
   const { configuration, readingsFolder: dir, now, signal, softwareVersion, profile } = options
   const { sensors } = configuration
   const agent = new AgentClient(options.agent, signal, getAgentProtection(options))
-  const predictors = new Predictors({ sensors, agent, now, clock })
+  const predictors = new Predictors({ sensors, agent, now, clock, learned: options.learned })
   const onRow = (row: Row) => {
     predictors.take(row)
   }

@@ -9,6 +9,9 @@ import { mergeInputs } from '#training/data/inputs.ts'
 import type { DeviceProfile } from '../runtime/types.ts'
 import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
+import type { PlannedData } from '#training/data/data.ts'
+import { listLearned } from '#training/data/placeholders.ts'
+import { serializeDataSpec } from '../edge-model/data-spec.ts'
 
 /** EdgeModels in the profile's namespace, by name. */
 export type Models = ReadonlyMap<
@@ -72,6 +75,15 @@ export function buildCollectorConfig(
     offers,
     reporting,
   })
+}
+
+/** Lists what a survey must have learned before each actuator's model may command. Undefined if none needs a survey. */
+export function serializeLearned({ namespace, spec }: DeviceProfile, models: Models): string | undefined {
+  const entries = [...new Set(spec.actuators?.map(({ model }) => model))].flatMap((name) => {
+    const learned = listLearned(JSON.parse(serializeDataSpec(models.get(name) ?? {}) || '{}') as PlannedData)
+    return learned.length > 0 ? [[`${namespace}.${name}`, learned]] : []
+  })
+  return entries.length > 0 ? JSON.stringify(entries) : undefined
 }
 
 function toReportingConfig(

@@ -28,6 +28,8 @@ export interface CollectorPodSettings {
   readonly agentPort: number
   /** Absent if the agents' port uses neither TLS nor tokens. */
   readonly agentProtection?: AgentProtection | undefined
+  /** See `serializeLearned`. */
+  readonly learned?: string | undefined
 }
 
 const READINGS = { name: 'readings', mountPath: '/readings' }
@@ -167,7 +169,7 @@ function buildPorts({ spec: { microcontrollers } }: DeviceProfile): Pick<Contain
 function buildContainer(
   { uid }: DeviceProfile,
   collection: string,
-  { pods, collector, agentPort }: CollectorPodSettings,
+  { pods, collector, agentPort, learned }: CollectorPodSettings,
 ): Container {
   return {
     name: 'collect',
@@ -179,6 +181,7 @@ function buildContainer(
       { name: 'TRIBUTARY_NODE_ADDRESS', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
       { name: 'TRIBUTARY_AGENT_PORT', value: String(agentPort) },
       { name: 'TRIBUTARY_COLLECTION', value: collection },
+      ...(learned === undefined ? [] : [{ name: 'TRIBUTARY_LEARNED', value: learned }]),
       // Each message creates short-lived garbage. By default, Node.js lets about 100 MB of garbage accumulate.
       { name: 'NODE_OPTIONS', value: '--max-semi-space-size=1' },
     ],

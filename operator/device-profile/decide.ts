@@ -14,7 +14,12 @@ import { isReady } from '../runtime/types.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
 import { callsAgent } from './agent-access.ts'
 import { evaluateCollecting } from './collecting-condition.ts'
-import { findConfigError, buildCollectorConfig, needsCollectors } from './collector-config.ts'
+import {
+  findConfigError,
+  buildCollectorConfig,
+  needsCollectors,
+  serializeLearned,
+} from './collector-config.ts'
 import { buildCollectorStatus, buildOfflineStatus } from './collector-status.ts'
 import { planDaemonSet } from './daemon-set.ts'
 import type { CollectionView, Observation } from './observe.ts'
@@ -131,7 +136,8 @@ function planActions(observed: Observation): Action[] {
   const config = buildCollectorConfig(profile, desired.models, desired.settings.agentProtection)
   // Leave the running collectors alone if the new configuration is invalid.
   if (findConfigError(profile, config) !== undefined) return []
-  return [{ kind: 'apply', desired: planDaemonSet(existing, profile, config, desired.settings) }]
+  const settings = { ...desired.settings, learned: serializeLearned(profile, desired.models) }
+  return [{ kind: 'apply', desired: planDaemonSet(existing, profile, config, settings) }]
 }
 
 export function deriveEvents(

@@ -137,6 +137,7 @@ export class ActuatorLoop implements Consumer {
 
   receive(name: string, sample: Sample, outcome: Prediction | Problem): void {
     if ('reason' in outcome) this.#failure.fail(outcome)
+    else if (outcome.untrained) this.#failure.fail(outcome.untrained)
     else {
       this.#failure.succeed()
       this.#apply(name, sample, outcome)

@@ -26,6 +26,8 @@ export interface PredictionRequest {
   /** Total time allowed for the request, including retries. */
   readonly patienceMs: number
   readonly wantsSummary?: boolean
+  /** See `listLearned`. */
+  readonly learned?: readonly string[] | undefined
 }
 
 class PredictionError extends ReasonedError<ProblemReason> {
@@ -48,6 +50,7 @@ const ModelMetadata = z.object({
       holds: z.enum(OUTPUT_KINDS).optional().catch(undefined),
       anomaly: z.boolean().optional(),
       anomaly_threshold: z.number().optional(),
+      placeholders: z.array(z.string()).optional(),
     })
     .optional(),
 })
@@ -125,9 +128,15 @@ export class AgentClient {
     const { query, body } = buildInferRequest(request, classes)
     const answer = await this.#send(`${path}/infer${query}`, request, { body, signal })
     const result = InferenceResponse.parse(answer)
-    if (result.model_version !== classes.version) this.#classes.delete(model)
+    const isCurrent = result.model_version === classes.version
+    if (!isCurrent) this.#classes.delete(model)
+    // The version that has answered may be an untrained one, after a rollback.
+    if (!isCurrent && request.learned) return await this.#predictOnce(request, signal)
     if (request.sample[0]?.jpeg) assertNoMask(request, result)
-    const prediction = toPrediction(result, classes.names, request.output)
+    const prediction = {
+      ...toPrediction(result, classes.names, request.output),
+      ...checkLearned(request, classes),
+    }
     if (!request.wantsSummary) return prediction
     const facts = { model, isAutoencoder, modelVersion: Number(result.model_version), names: classes.names }
     return {
@@ -212,6 +221,16 @@ export function toInputTensors(columns: readonly string[], sample: readonly Samp
     const data = sample.map(({ values }) => values[column])
     return { name, shape: [data.length], datatype: 'FP64', data }
   })
+}
+
+/** One placeholder proves nothing, because a column may really have the mean 0 and no spread. */
+function checkLearned(
+  { model, learned }: PredictionRequest,
+  { version, parameters }: Classes,
+): Pick<Prediction, 'untrained'> {
+  if (!learned?.every((name) => parameters?.placeholders?.includes(name))) return {}
+  const message = `version ${version} of ${model} has not learned its scales yet, so it commands no device: train it in a campaign`
+  return { untrained: { reason: 'ModelMismatch', message } }
 }
 
 function assertClassifies(model: string, { version, parameters }: Classes): void {

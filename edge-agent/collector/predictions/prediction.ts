@@ -7,6 +7,8 @@ export interface Prediction {
   readonly name?: string | undefined
   /** Further fields of an event: an anomaly's score and threshold, or all steps of a forecast. */
   readonly details?: Readonly<Record<string, unknown>>
+  /** Set if the version lacks its learned scales. Twins may show its guess, but no actuator may act on it. */
+  readonly untrained?: Problem
   /** Only if requested. A problem with it does not concern actuators. */
   readonly summary?: Summary | Problem
 }

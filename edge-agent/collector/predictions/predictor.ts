@@ -42,6 +42,8 @@ export interface PredictorOptions {
   readonly sensor: Sensor
   readonly agent: Pick<AgentClient, 'predict'>
   readonly clock: () => number
+  /** By model: what its survey must have learned. */
+  readonly learned?: ReadonlyMap<string, readonly string[]> | undefined
 }
 
 /** All its samples have the same rows. They differ if one is a confirmation. */
@@ -151,6 +153,7 @@ export class Predictor {
       model,
       ...(output && { output }),
       ...(wanting.some(([{ wantsSummary }]) => wantsSummary) && { wantsSummary: true }),
+      learned: this.options.learned?.get(model),
       columns: input?.columns ?? [],
       sample: first[1].rows,
       patienceMs: Math.min(...wanting.map(([{ patienceMs }]) => patienceMs)),

@@ -5,7 +5,7 @@ import type { Row } from '../row.ts'
 import { Predictor, type PredictorOptions } from './predictor.ts'
 import type { ModelUse } from './settings.ts'
 
-export interface PredictorsOptions extends Pick<PredictorOptions, 'agent' | 'clock'> {
+export interface PredictorsOptions extends Pick<PredictorOptions, 'agent' | 'clock' | 'learned'> {
   readonly sensors: readonly Sensor[]
   /** Unix milliseconds. */
   readonly now: () => number
@@ -26,11 +26,11 @@ export class Predictors {
 
   /** Returns undefined if the sensor does not exist. */
   open(use: ModelUse): Predictor | undefined {
-    const { sensors, agent, clock } = this.#options
+    const { sensors, agent, clock, learned } = this.#options
     const sensor = sensors.find(({ name }) => name === use.sensor)
     if (!sensor) return undefined
     const key = JSON.stringify([use.sensor, use.model, use.input, use.output])
-    const predictor = this.#all.get(key) ?? new Predictor({ use, sensor, agent, clock })
+    const predictor = this.#all.get(key) ?? new Predictor({ use, sensor, agent, clock, learned })
     this.#all.set(key, predictor)
     return predictor
   }

@@ -166,7 +166,7 @@ function toWeightsMetadata({ manifest }: ActiveModel) {
 }
 
 function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
-  const { inputs, outputs, data = {}, quantization } = thread.description
+  const { inputs, outputs, data = {}, quantization, placeholders } = thread.description
   const media = findMediaInput(thread.description)
   const parameters = {
     classes: getClassNames(data),
@@ -176,6 +176,8 @@ function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
     holds: data.holds,
     quantization: quantization?.kind,
     personalized: personal && personal.round > 0,
+    // A campaign has learned its scales, whatever their values are.
+    placeholders: manifest.campaign ? undefined : placeholders,
   }
   return {
     name: manifest.name,

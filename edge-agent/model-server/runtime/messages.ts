@@ -76,6 +76,8 @@ export interface ModelDescription {
   readonly data?: DataDescription | undefined
   /** Set if the model descends from a quantized .tflite file. Its own tensors hold real values all the same. */
   readonly quantization?: SourceDescription | undefined
+  /** See `listPlaceholders`. */
+  readonly placeholders?: readonly string[] | undefined
   /** Why the model runs on the CPU although a GPU was requested. */
   readonly whyNoGpu?: string | undefined
   /** Working memory per additional sample in a batch; absent if unknown. */

@@ -16,6 +16,7 @@ import {
 import { acceptUnknownCategories } from './strict-encoders.ts'
 import { hasFixedCost, isInstant } from './tiny-model.ts'
 import { Profile } from './working-memory.ts'
+import { listPlaceholders } from '#training/data/placeholders.ts'
 
 /** Limits the memory used to probe a fixed batch size. */
 const MAX_FIXED_BATCH = 4096
@@ -28,12 +29,14 @@ export class Session {
     const data = descriptionIn(bytes)
     // The entry only informs, so one from a newer release must not keep the model from serving.
     const quantization = tryCall(() => readRecord(bytes))
+    const placeholders = (data && tryCall(() => listPlaceholders(bytes, data))) ?? []
     this.#session = session
     this.description = {
       inputs: withColumns(session.inputMetadata.map(describeTensor), data),
       outputs: session.outputMetadata.map(describeTensor),
       data,
       ...(quantization && { quantization }),
+      ...(placeholders.length > 0 && { placeholders }),
       ...(whyNoGpu !== undefined && { whyNoGpu }),
     }
   }
