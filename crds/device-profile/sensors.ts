@@ -90,6 +90,23 @@ const Property = z
     ),
   )
 
+const Quality = z
+  .object({
+    field: FieldPath.describe(
+      "Name of the flag beside each property's field, such as q, or else its path in the message.",
+    ),
+    good: z
+      .array(z.string().min(1).max(64))
+      .min(1)
+      .max(16)
+      .optional()
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .describe('Flags of a good value, in any case. Default: "true", "1", "192" and Good.'),
+  })
+  .describe(
+    'For JSON and Influx messages: drops a value whose quality flag is not good. A value without a flag is kept.',
+  )
+
 const IS_JPEG = "(has(self.format) && self.format == 'JPEG')"
 const HAS_FRAMES = `(has(self.camera) || ${IS_JPEG})`
 
@@ -144,6 +161,7 @@ const Sensor = z
     batch: FieldPath.optional().describe(
       "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting. The paths of device and timestamp fall back to the enclosing message.",
     ),
+    quality: Quality.optional(),
     requestRebirth: z
       .boolean()
       .optional()
@@ -198,6 +216,11 @@ const Sensor = z
         "!has(self.batch) || (has(self.mqtt) && (!has(self.format) || self.format == 'JSON'))",
         'applies to JSON over mqtt only: remove it',
         { fieldPath: '.batch' },
+      ),
+      rule(
+        "!has(self.quality) || (has(self.mqtt) && (!has(self.format) || self.format == 'JSON' || self.format == 'Influx'))",
+        'applies to JSON and Influx over mqtt only: remove it',
+        { fieldPath: '.quality' },
       ),
       rule(
         "!has(self.timestamp) || !has(self.format) || self.format == 'JSON' || self.format == 'Influx' || self.format == 'JPEG'",

@@ -48,6 +48,9 @@ const Sensor = z
     timeZone: z.string().min(1).max(64).optional(),
     format: z.enum(['JSON', 'SenML', 'Influx', 'SparkplugB']).optional(),
     batch: z.string().min(1).max(256).optional(),
+    quality: z
+      .strictObject({ field: z.string().min(1).max(256), good: z.array(z.string()).optional() })
+      .optional(),
     requestRebirth: z.boolean().optional(),
     stepSeconds: z.int().min(1).optional(),
     properties: z

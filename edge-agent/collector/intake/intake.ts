@@ -82,6 +82,7 @@ export class Intake {
       carriedForward: this.#rowBuilder.carriedValues,
       queuedWithoutTime: this.#arrivalTimes,
       assumedUtc: this.#reader.assumedUtc,
+      noQualityFlag: this.#reader.unflagged,
     }
     return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))
   }

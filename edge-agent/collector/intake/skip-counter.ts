@@ -18,6 +18,7 @@ const COUNTER_BY_REASON = new Map<string, keyof SkipTotals | undefined>([
   ['duplicate', undefined],
   ['ownCommand', undefined],
   ['invalidValue', undefined],
+  ['badQuality', undefined],
   ['frameRate', undefined],
   ['storeRate', undefined],
   ['repeatedFrame', undefined],

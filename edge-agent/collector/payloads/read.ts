@@ -8,6 +8,7 @@ import { createDecoder } from './formats.ts'
 import { ColumnConflictDetector } from './column-conflicts.ts'
 import { TimestampReader } from './timestamps.ts'
 import { type Topic, parseTopicTemplate } from '../topic.ts'
+import { judgeQuality } from './quality.ts'
 
 export type { Message } from './decoder.ts'
 
@@ -57,6 +58,8 @@ export class MessageReader {
   readonly #warnedMs = new Map<string, number>()
   /** The text reported for an unrelated message. It lists the expected fields, which makes typos visible. */
   readonly #unrelatedDetail: string
+  /** Number of values that were kept although the sensor expects a quality flag and they had none. */
+  unflagged = 0
 
   constructor(sensor: Sensor, node: string, skip: DecoderContext['skip']) {
     this.#sensor = sensor
@@ -132,6 +135,7 @@ export class MessageReader {
     const values = properties.map((property, place) => {
       if (!present.has(property)) return undefined
       const value = this.#catchAsSkip(() => {
+        if (this.#hasBadQuality(property, entry)) return undefined
         const raw = getRawValue(property, content)
         if (raw === null) nulls += 1
         return toPropertyValue(property, raw)
@@ -147,6 +151,14 @@ export class MessageReader {
     if (nulls === present.size)
       throw new PayloadError('all properties in the message are null', 'invalidValue')
     return undefined
+  }
+
+  #hasBadQuality({ name, field = name }: Property, entry: Entry): boolean {
+    const { quality } = this.#sensor
+    const verdict = quality && judgeQuality(quality, field, entry)
+    if (verdict === 'unflagged') this.unflagged += 1
+    if (verdict === 'bad') this.#skip('badQuality', `the quality flag of ${name} is not one of quality.good`)
+    return verdict === 'bad'
   }
 
   /** `named` is the property named in the topic, if any. Throws PayloadError if no property is present. */
