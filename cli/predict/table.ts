@@ -110,7 +110,7 @@ function describeAbsent(error: unknown, folder: string | undefined): string | un
   const [lacking, present] = [absent.names, absent.listColumns()].map((names) =>
     formatList(names.map(quote), 10),
   )
-  return `it has no column ${lacking}, but ${present}; correct the names, or add --folder if the campaign's data set renames columns, names a sheet or has a long table`
+  return `it has no column ${lacking}, but ${present}; correct the names, or add --folder if the campaign's data set renames or derives columns, names a sheet or has a long table`
 }
 
 /** Adds a reason for each row that lacks a required value. Returns how many values the model fills in, by column. */

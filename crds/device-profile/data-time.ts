@@ -69,6 +69,36 @@ export const DataTime = z
   )
   .describe('Timestamp of each row. Rows are ordered by it, and the newest are held out.')
 
+export const Calendar = z
+  .object({
+    hour: ColumnName.optional().describe(
+      'Name of a column with the local time of day in hours: 6.5 is 06:30.',
+    ),
+    weekday: ColumnName.optional().describe('Name of a column that is 0 on Monday and 6 on Sunday.'),
+    weekend: ColumnName.optional().describe(
+      'Name of a column that is 1 on Saturday and Sunday, and otherwise 0.',
+    ),
+    timeZone: TimeZone.optional().describe("Default: time.timeZone, or the sensor's timeZone, or UTC."),
+  })
+  .meta(
+    validations(
+      rule('has(self.hour) || has(self.weekday) || has(self.weekend)', 'must name hour, weekday or weekend'),
+      rule(
+        [
+          ['hour', 'weekday'],
+          ['hour', 'weekend'],
+          ['weekday', 'weekend'],
+        ]
+          .map(([one, other]) => `(!has(self.${one}) || !has(self.${other}) || self.${one} != self.${other})`)
+          .join(' && '),
+        'must give each column another name',
+      ),
+    ),
+  )
+  .describe(
+    "Derives input columns from each row's time, which for a step is its start. They hide stored columns of the same names. Requires time or sensor.",
+  )
+
 export const LongForm = z
   .object({
     tagColumn: ColumnName.describe('Column with the name of the measurement.'),

@@ -1,7 +1,7 @@
 // A data set of a DeviceProfile: its location on the nodes and its file format.
 import * as z from 'zod'
 import { CsvSettings } from './csv.ts'
-import { DataTime, GroupBy, LongForm } from './data-time.ts'
+import { Calendar, DataTime, GroupBy, LongForm } from './data-time.ts'
 import { DatasetLabels, isOneOf, TABLE_TYPES } from './dataset-labels.ts'
 import { ObjectName, Quantity } from '../common/kubernetes.ts'
 import { type Rule, patternString, rule, seconds, validations } from '../common/rules.ts'
@@ -186,6 +186,7 @@ export const Dataset = z
         'Keeps only the rows that have one of the listed values in each of these columns, such as { Quality: [Good] }. Case and a trailing .0 make no difference, and the values of columns do not apply. In a long table, the other rows are bad readings.',
       ),
     time: DataTime.optional(),
+    calendar: Calendar.optional(),
     groupBy: GroupBy.optional(),
     longForm: LongForm.optional(),
     ...PREPARATION_FIELDS,
@@ -219,6 +220,9 @@ export const Dataset = z
       ...PREPARATION_RULES,
       rule(`!has(self.sensor) || !${ALLOWS_TRAINERS}`, 'requires hostPath and cannot be used with sensor', {
         fieldPath: '.allowTrainers',
+      }),
+      rule('!has(self.calendar) || has(self.time) || has(self.sensor)', 'requires time or sensor', {
+        fieldPath: '.calendar',
       }),
       rule('!has(self.longForm) || has(self.time)', 'requires time, which groups values into rows', {
         fieldPath: '.longForm',

@@ -3,7 +3,7 @@
 // database has frames instead.
 import type { Dataset } from './dataset.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
-import { isCamera } from './sensors.ts'
+import { isCamera, type Sensor } from './sensors.ts'
 
 /** Default root directory for readings on a node; the Helm chart can override it. */
 export const READINGS_DIR = '/var/lib/tributary-readings'
@@ -42,6 +42,13 @@ export function withFiles(
 
 export type FilesSpec = Omit<DeviceProfileSpec, 'datasets'> & { datasets: FileDataset[] }
 
+type Calendar = NonNullable<Dataset['calendar']>
+
+/** Readings are stored in UTC, so the zone must be explicit. */
+export function resolveCalendar(calendar: Calendar, sensor: Pick<Sensor, 'timeZone'> | undefined): Calendar {
+  return { ...calendar, timeZone: calendar.timeZone ?? sensor?.timeZone ?? 'UTC' }
+}
+
 function resolveDatasets(
   profile: ProfileName & { readonly spec: DeviceProfileSpec },
   root: string,
@@ -56,6 +63,7 @@ function resolveDatasets(
       hostPath: `${getProfileDir(root, profile)}/${hasFrames ? getFramesFile(sensor) : getSensorFile(sensor)}`,
       sqlite: { table: READINGS_TABLE },
       time: { column: 'time', format: 'Milliseconds', timeZone: 'UTC' },
+      ...(dataset.calendar && { calendar: resolveCalendar(dataset.calendar, source) }),
       groupBy: ['device'],
       reread: 'EachRound',
       collected: true,

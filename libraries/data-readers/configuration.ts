@@ -8,6 +8,7 @@ import { AudioSettings, Augmentation, ImageSettings } from '#training/data/media
 import { TIME_FORMATS } from './time/parse-time.ts'
 import { ReadingRules } from './readings/rules.ts'
 import { isValidPattern } from './time/pattern.ts'
+import { CalendarSettings } from './time/calendar.ts'
 
 const ColumnName = z.string().min(1).max(256)
 
@@ -137,6 +138,8 @@ const Fields = z.strictObject({
       timeZone: z.string().min(1).max(64).default('UTC'),
     })
     .optional(),
+  /** Pods and sites of 0.4.0 reject this key. */
+  calendar: CalendarSettings.optional(),
   /** Columns that identify a row's group, such as a device id. */
   groupBy: z.array(ColumnName).min(1).max(8).optional(),
   /** Long form: each row holds one value of one tag, and feature and label names refer to tags. */

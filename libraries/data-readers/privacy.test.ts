@@ -110,6 +110,7 @@ const settings = fc.record(
     independentRows: fc.boolean(),
     protectedUnit: fc.constant({}),
     keepsInvalidCells: fc.boolean(),
+    calendar: fc.constant({ hour: 'hour' }),
     lastRow: fc.constantFrom(0, 1, 2),
   } satisfies Record<
     keyof Omit<

@@ -10,11 +10,12 @@ import { hubUnreachable } from '../runtime/conditions.ts'
 import type { ConditionState } from '../runtime/conditions.ts'
 import type { DeviceProfile, NodeView, PodView } from '../runtime/types.ts'
 import { toleratesNode } from './collector-pods.ts'
-import { findSensor, findConfigError, buildCollectorConfig } from './collector-config.ts'
+import { findSensor, findCalendar, findConfigError, buildCollectorConfig } from './collector-config.ts'
 import { findClassProblem, findInputKindProblem } from './model-outputs.ts'
 import type { Models, ModelUse } from './collector-config.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectionView } from './observe.ts'
+import { listCalendarColumns } from '#data-readers/time/calendar.ts'
 
 /** @param nodes the nodes that the profile selects */
 export function evaluateCollecting(
@@ -83,10 +84,15 @@ export function checkModelUse(
   if (!found.inputs?.length)
     return falseVerdict('ModelMismatch', `${user}: EdgeModel ${model} ${explainNoInputs(found)}`)
   const sensor = findSensor(use, spec)
+  const derived = listCalendarColumns(findCalendar(use, spec))
   const problem =
     findInputKindProblem(use, found, sensor) ??
     findClassProblem(use, found) ??
-    findMissingColumns(model, mergeInputs(found.inputs).columns ?? [], sensor)
+    findMissingColumns(
+      model,
+      mergeInputs(found.inputs).columns?.filter(({ name }) => !derived.includes(name)) ?? [],
+      sensor,
+    )
   return problem === undefined ? undefined : falseVerdict('ModelMismatch', `${user}: ${problem}`)
 }
 

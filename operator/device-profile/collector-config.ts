@@ -12,6 +12,10 @@ import type { AgentProtection } from './agent-access.ts'
 import type { PlannedData } from '#training/data/data.ts'
 import { listLearned } from '#training/data/placeholders.ts'
 import { serializeDataSpec } from '../edge-model/data-spec.ts'
+import type { Dataset } from '#crds/device-profile/dataset.ts'
+import { resolveCalendar } from '#crds/device-profile/readings.ts'
+import { createCalendar } from '#data-readers/time/calendar.ts'
+import { tryCall } from '#util/attempt.ts'
 
 /** EdgeModels in the profile's namespace, by name. */
 export type Models = ReadonlyMap<
@@ -29,8 +33,18 @@ const MAX_CONFIG_BYTES = 130_000
 export function findConfigError({ spec }: DeviceProfile, text: string): string | undefined {
   const bytes = Buffer.byteLength(text)
   if (bytes <= MAX_CONFIG_BYTES)
-    return spec.sensors?.map(findColumnConflict).find((error) => error !== undefined)
+    return [
+      ...(spec.sensors ?? []).map(findColumnConflict),
+      ...spec.datasets.map((each) => findUnknownZone(each, spec)),
+    ].find((error) => error !== undefined)
   return `the sensor and actuator configuration is ${bytes} bytes, above the limit of ${MAX_CONFIG_BYTES} per pod: split it across several DeviceProfiles`
+}
+
+/** The collector could not derive the columns. */
+function findUnknownZone({ name, sensor }: Dataset, spec: DeviceProfile['spec']): string | undefined {
+  const calendar = sensor === undefined ? undefined : findCalendar({ model: '', dataset: name }, spec)
+  if (tryCall(() => createCalendar(calendar))) return undefined
+  return `data set ${name}: the time zone ${calendar?.timeZone ?? ''} of its calendar is unknown: use an IANA name, such as Europe/Berlin`
 }
 
 /** SQLite column names ignore case. Check here, because a CEL rule over all pairs would exceed the cost limit. */
@@ -52,11 +66,10 @@ export function buildCollectorConfig(
   models: Models,
   protection?: AgentProtection,
 ): string {
-  const { sensors = [], actuators = [], datasets } = spec
-  const actuatorConfigs = actuators.map((actuator) => {
-    const sensor = findSensor(actuator, { sensors, datasets })
-    return toActuatorConfig(actuator, { namespace, sensor, model: models.get(actuator.model) })
-  })
+  const { sensors = [], actuators = [] } = spec
+  const actuatorConfigs = actuators.map((actuator) =>
+    toActuatorConfig(actuator, toContext(actuator, { namespace, spec }, models)),
+  )
   const access = protection && { secret: AGENT_ACCESS_SECRET, tls: protection.tlsFolder !== undefined }
   const agent = callsAgent({ spec }) ? access : undefined
   const offers = spec.microcontrollers && {
@@ -92,11 +105,7 @@ function toReportingConfig(
 ): object | undefined {
   const reports = listReports(spec).map((report) => ({
     dataset: report.dataset,
-    ...toModelConfig(report, {
-      namespace,
-      sensor: findSensor(report, spec),
-      model: models.get(report.model),
-    }),
+    ...toModelConfig(report, toContext(report, { namespace, spec }, models)),
     // An actuator that sends events has no state.
     actuators: spec.actuators
       ?.filter(({ dataset, switchOn, setPoint }) => dataset === report.dataset && (switchOn ?? setPoint))
@@ -137,16 +146,37 @@ interface ModelContext {
   readonly namespace: string
   readonly sensor: Sensor | undefined
   readonly model: Pick<EdgeModelSpec, 'inputs' | 'outputs'> | undefined
+  readonly calendar: Dataset['calendar']
 }
 
-function toModelConfig(use: ModelUse, { namespace, sensor, model }: ModelContext): object {
+function toContext(
+  use: ModelUse,
+  { namespace, spec }: Pick<DeviceProfile, 'namespace' | 'spec'>,
+  models: Models,
+): ModelContext {
+  return {
+    namespace,
+    sensor: findSensor(use, spec),
+    model: models.get(use.model),
+    calendar: findCalendar(use, spec),
+  }
+}
+
+export function findCalendar(use: ModelUse, spec: DeviceProfile['spec']): Dataset['calendar'] {
+  const { calendar } = spec.datasets.find(({ name }) => name === use.dataset) ?? {}
+  return calendar && resolveCalendar(calendar, findSensor(use, spec))
+}
+
+function toModelConfig(use: ModelUse, { namespace, sensor, model, calendar }: ModelContext): object {
   // Without an input, there are no predictions, and an actuator's fail-safe triggers.
   const problem = findClassProblem(use, model) ?? findInputKindProblem(use, model, sensor)
   const isUsable = model?.inputs !== undefined && problem === undefined
   return {
     model: `${namespace}.${use.model}`,
     sensor: sensor?.name,
-    input: isUsable ? toInputConfig(mergeInputs(model.inputs), sensor?.stepSeconds) : undefined,
+    input: isUsable
+      ? { ...toInputConfig(mergeInputs(model.inputs), sensor?.stepSeconds), calendar }
+      : undefined,
     output: getOutputKind(model),
   }
 }

@@ -4,6 +4,7 @@ import type { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { ALL_COLUMNS } from '#data-readers/table/column-rules.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { Refusal } from '../refusal.ts'
+import { listCalendarColumns } from '#data-readers/time/calendar.ts'
 
 type Names = readonly (string | undefined)[]
 type Uses = {
@@ -16,9 +17,13 @@ type Uses = {
 /** The setting reads no column, or only describes one that another setting reads. */
 const none = (): Names => []
 
+/** A derived column reads only the time column, which must be listed. */
+const omitDerived = (names: readonly string[], { calendar }: DatasetConfiguration): Names =>
+  names.filter((name) => !listCalendarColumns(calendar).includes(name))
+
 const USES: Uses = {
-  featureColumns: (names) => names,
-  inputs: (inputs) => inputs.flatMap(({ columns = [] }) => columns),
+  featureColumns: omitDerived,
+  inputs: (inputs, all) => inputs.flatMap(({ columns = [] }) => omitDerived(columns, all)),
   labelColumns: (names, { unlabeled }) => (unlabeled ? [] : names),
   weightColumn: (name) => [name],
   time: ({ column, timeOfDayColumn }) => [column, timeOfDayColumn],
@@ -33,6 +38,7 @@ const USES: Uses = {
   audio: none,
   augmentation: none,
   cacheBytes: none,
+  calendar: none,
   collected: none,
   csv: none,
   featureCategories: none,

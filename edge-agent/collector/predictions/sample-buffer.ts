@@ -5,12 +5,13 @@ import type { Sensor } from '../configuration.ts'
 import { MAX_CLOCK_SKEW_MS, MAX_DEVICES } from '../intake/row-builder.ts'
 import type { Row } from '../row.ts'
 import type { ModelUse } from './settings.ts'
+import { createCalendar, type Derive } from '#data-readers/time/calendar.ts'
 
 export interface SampleShape {
   readonly rows: number
   readonly maximumGapSeconds?: number | undefined
-  /** Indexes of the model's columns in a row's values. */
-  readonly places: readonly number[]
+  /** Indexes of the model's columns in a row's values, or how to derive them from its time. */
+  readonly places: readonly (number | Derive)[]
   /** If set, only the first row for each timestamp is kept. */
   readonly isStepped: boolean
 }
@@ -56,10 +57,11 @@ export function createSampleBuilder(
 ): { samples?: SampleBuilder; missingColumn?: string } {
   if (!input) return {}
   const names = sensor.properties.map(({ name }) => name)
-  const missingColumn = input.columns.find((column) => !names.includes(column))
+  const derived = createCalendar(input.calendar)
+  const missingColumn = input.columns.find((column) => !names.includes(column) && !derived.has(column))
   if (missingColumn !== undefined) return { missingColumn }
   if (sensor.frames) return { samples: FRAME_SAMPLES }
-  const places = input.columns.map((column) => names.indexOf(column))
+  const places = input.columns.map((column) => derived.get(column) ?? names.indexOf(column))
   return { samples: new SampleBuffer({ ...input, places, isStepped: sensor.stepSeconds !== undefined }) }
 }
 
@@ -97,7 +99,9 @@ export class SampleBuffer {
     const index = rows.findLastIndex((row) => row.timeMs <= timeMs) + 1
     const isOlderThanAll = index === 0 && rows.length === length
     if (isOlderThanAll || (isStepped && rows[index - 1]?.timeMs === timeMs)) return undefined
-    rows.splice(index, 0, { timeMs, values: places.map((column) => values[column] ?? null) })
+    const pick = (place: number | Derive) =>
+      typeof place === 'number' ? (values[place] ?? null) : place(timeMs)
+    rows.splice(index, 0, { timeMs, values: places.map(pick) })
     if (rows.length > length) rows.shift()
     const times = Float64Array.from(rows, (row) => row.timeMs)
     const form = { rows: length, ahead: 0, maximumGap: maximumGapSeconds * 1000 }

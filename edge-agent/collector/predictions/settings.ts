@@ -1,5 +1,6 @@
 // Schema of the part of an actuator or report in TRIBUTARY_COLLECTION that says which predictions it uses.
 import * as z from 'zod'
+import { CalendarSettings } from '#data-readers/time/calendar.ts'
 
 export const ModelUse = z.strictObject({
   /** The model's name at the agent: <namespace>.<name>. */
@@ -14,6 +15,7 @@ export const ModelUse = z.strictObject({
       rows: z.int().min(1).max(10_000).default(1),
       /** Largest allowed gap between consecutive rows of a sample. */
       maximumGapSeconds: z.number().gt(0).optional(),
+      calendar: CalendarSettings.optional(),
     })
     .optional(),
   /** Set if the output has neither one number nor a score per class. An older agent's metadata does not tell. */

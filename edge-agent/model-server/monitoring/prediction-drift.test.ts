@@ -140,7 +140,7 @@ it('monitors only the class output when the model has one', () => {
 
 it('includes the drift index in the hub report once it is known', () => {
   const indexes: number[] = []
-  const catalog = new Catalog({ getIndex: () => indexes[0] })
+  const catalog = new Catalog({ setPeriod: () => {}, getIndex: () => indexes[0] })
   const thread = { alive: true } as Partial<ModelThread> as ModelThread
   catalog.activate({ manifest: V1, manifestDigest: 'sha256:m', thread })
   const getDetails = () => Report.parse({ models: catalog.report() }).models[0]?.details

@@ -3,6 +3,7 @@ import type { Delimiter } from './parse-cell.ts'
 import type { RowKeySettings } from './row-keys.ts'
 import type { DecimalMark } from './decimal-marks.ts'
 import type { ReadingRules } from '../readings/rules.ts'
+import type { CalendarSettings } from '../time/calendar.ts'
 
 export interface ListPadding {
   readonly size: number
@@ -40,6 +41,8 @@ export interface ModelColumns extends RowKeySettings, Preparation {
   readonly weightColumn?: string | undefined
   /** In model input order. Default: every non-label column. */
   readonly featureColumns?: readonly string[] | undefined
+  /** Features that are derived from the time. Only `readSeries` knows them. */
+  readonly calendar?: CalendarSettings | undefined
   /** Feature columns that may have missing values, which are read as NaN. */
   readonly optionalColumns?: readonly string[] | undefined
   /** Category names of each categorical feature, index 0 first. */

@@ -115,11 +115,11 @@ export class TimeColumns {
   }
 }
 
-function loadTimeZone(name: string): TimeZone {
+export function loadTimeZone(name: string, field = 'time.timeZone'): TimeZone {
   try {
     return new TimeZone(name)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
-    throw new UnreadableError(`unknown time zone ${quote(name)}; write time.timeZone as in Europe/Berlin`)
+    throw new UnreadableError(`unknown time zone ${quote(name)}; write ${field} as in Europe/Berlin`)
   }
 }

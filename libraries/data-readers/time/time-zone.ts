@@ -41,6 +41,11 @@ export class TimeZone {
     return { time: wallClock - (fitsBefore ? before : after) }
   }
 
+  /** Returns the local time, expressed as if it were UTC. */
+  toWallClock(time: number): number {
+    return time + this.#offsetAt(time)
+  }
+
   /** Returns the zone's offset from UTC in milliseconds. */
   #offsetAt(time: number): number {
     if (typeof this.#rules === 'number') return this.#rules

@@ -16,6 +16,7 @@ import type { DataSource, RawTable, SourceSettings } from './data-source.ts'
 import { combinesRows } from '../table/column-rules.ts'
 import { listIndices } from './select.ts'
 import { prepareWide } from './prepare.ts'
+import { addCalendar, withoutCalendar } from './calendar-columns.ts'
 
 type SeriesSettings = SourceSettings & SampleSettings & { readonly maximumBytes: number }
 
@@ -28,6 +29,12 @@ export interface Series {
 }
 
 export async function readSeries(source: DataSource, settings: SeriesSettings): Promise<Series> {
+  if (!settings.calendar) return await readStored(source, settings)
+  const series = await readStored(source, withoutCalendar(settings))
+  return { ...series, rows: addCalendar(series.rows, settings) }
+}
+
+async function readStored(source: DataSource, settings: SeriesSettings): Promise<Series> {
   // A collector writes one row per device and time, in UTC, so no cleaning is needed.
   if (settings.collected) return { rows: (await source.read(settings)).table, mayLackValues: true }
   checkLongForm(settings)

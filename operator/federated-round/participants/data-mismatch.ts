@@ -51,6 +51,7 @@ function checkMedium(dataset: FileDataset, config: ModelDataConfig): string | un
   const { labels, frames } = dataset
   if (!labels && !frames) return checkTable(dataset, config)
   const holds = frames ? 'has camera frames' : 'has images or recordings (labels is set)'
+  if (dataset.calendar) return `${holds}, to which calendar does not apply: remove it`
   if (config.otherCategory) return `${holds}, but a Statistics task reads only tables`
   if (config.ahead !== undefined)
     return `${holds}, but the EdgeModel's outputs[0].ahead counts rows of a table: create one without it`
