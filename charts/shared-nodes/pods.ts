@@ -2,7 +2,7 @@
 // A pod is Tributary's because of who creates it. A label counts only if a team cannot make that creator set it.
 import { LABELS, PROBE_LABEL } from '#crds/common/names.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
-import { DATA_VOLUME } from '#operator/federated-round/training-pod/profile-config.ts'
+import { DATA_VOLUME, LABELS_VOLUME } from '#operator/federated-round/training-pod/profile-config.ts'
 import { type Control, HOST_ACCESS, OTHER_CONTROLS, POD_PARTS, toCheck } from './baseline.ts'
 import { ALLOWED_DIRS, explainForbiddenDir, isAllowedDir, isWithin } from './host-paths.ts'
 import { CALLER, cel, CONTAINERS_CHANGED, fromHelm, literal, type Policy } from './policy.ts'
@@ -23,7 +23,7 @@ const HAD_HOST_ACCESS =
 
 const PATH = 'v.hostPath.path'
 const IS_OWN_READINGS = `${PATH}.startsWith(variables.readings + '/' + request.namespace + '_')`
-const IS_OWN_STATE = `v.name != '${DATA_VOLUME}' && (${isWithin(PATH, 'variables.campaigns')} || ${isWithin(PATH, "variables.models + '/personal/' + request.namespace")})`
+const IS_OWN_STATE = `!(v.name in ['${DATA_VOLUME}', '${LABELS_VOLUME}']) && (${isWithin(PATH, 'variables.campaigns')} || ${isWithin(PATH, "variables.models + '/personal/' + request.namespace")})`
 
 /** With such a token, a team could pose as its edge controller, to which the agents send their own tokens. */
 const HUB_TOKEN: Control = {

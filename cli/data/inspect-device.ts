@@ -12,7 +12,7 @@ import type { DetectedFormat } from '#data-readers/table/detected-format.ts'
 import { dropPandasIndex } from '#data-readers/table/pandas-index.ts'
 import type { Rows } from '#data-readers/table/table.ts'
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
-import { resolveDatasetPath } from '#local/device-data.ts'
+import { resolveDatasetPath, resolveLabelsPath } from '#local/device-data.ts'
 import type { Signs } from '#simulation/signs/signs.ts'
 import { resolveErrorLocations } from './places.ts'
 import type { Target } from './plan.ts'
@@ -27,6 +27,7 @@ import {
   findTimeRange,
   takeExamples,
 } from './summary.ts'
+import { withLabelsPath } from '#operator/federated-round/training-pod/profile-config.ts'
 
 export interface Inspection {
   readonly name: string
@@ -134,8 +135,12 @@ export async function inspectDevice(target: Target, examples: number, signs?: Si
 }
 
 function buildDatasetConfig({ folder, dataset }: Target): DatasetConfiguration {
-  const { hostPath: _hostPath, files: _files, ...settings } = dataset
   const path = resolve(resolveDatasetPath(folder, dataset))
+  const {
+    hostPath: _hostPath,
+    files: _files,
+    ...settings
+  } = withLabelsPath(dataset, (table) => resolveLabelsPath(path, dataset, table))
   return readDatasetConfiguration(JSON.stringify({ path, ...settings }), '/')
 }
 

@@ -31,6 +31,7 @@ export async function resolveSettings(
   const {
     files = findMediaInput(model) ? '**/*' : '*',
     collected: _collected,
+    labelsFrom: _labels,
     ...dataset
   } = found?.settings ?? {}
   const settings = DatasetConfiguration.parse({
@@ -75,7 +76,9 @@ async function findDataset(
       `--folder ${folder}: its data sets ${first.spec.dataset} and ${other.spec.dataset} both fit the model; use a copy of the folder with only one campaign`,
     )
   // One site's conversions or filters would spoil another site's file.
-  const toReading = ({ dataset: { hostPath: _path, files: _files, ...reading } }: typeof first) => reading
+  const toReading = ({
+    dataset: { hostPath: _path, files: _files, labelsFrom: _labels, ...reading },
+  }: typeof first) => reading
   if (
     chosen.some(
       (offer) => offer.spec === first.spec && !isDeepStrictEqual(toReading(offer), toReading(first)),

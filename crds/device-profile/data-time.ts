@@ -1,6 +1,6 @@
 // Data set fields that order rows by time and group them by source.
 import * as z from 'zod'
-import { patternString, rule, validations } from '../common/rules.ts'
+import { patternString, rule, seconds, validations } from '../common/rules.ts'
 
 const ColumnName = z.string().min(1).max(256)
 
@@ -97,6 +97,32 @@ export const Calendar = z
   )
   .describe(
     "Derives input columns from each row's time, which for a step is its start. They hide stored columns of the same names. Requires time or sensor.",
+  )
+
+const INSTANT =
+  '[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](Z|[-+][01][0-9]:[0-5][0-9])'
+const INSTANT_EXAMPLE = 'a time such as 2026-03-01T00:00:00Z'
+
+export const Log = z
+  .object({
+    completeFrom: patternString(new RegExp(`^${INSTANT}$`), 25, INSTANT_EXAMPLE)
+      .optional()
+      .describe('Time from which the log lacks no row. Default: always.'),
+    completeUntil: patternString(
+      new RegExp(`^(LastRow|FileTime|${INSTANT})$`),
+      25,
+      `LastRow, FileTime or ${INSTANT_EXAMPLE}`,
+    )
+      .optional()
+      .describe(
+        'Time until which the log lacks no row. LastRow: its newest row that where keeps, except those dated after the file was written. FileTime: when its newest file was written, which copying may change. Default: LastRow.',
+      ),
+    lagSeconds: seconds(0, 31_536_000)
+      .optional()
+      .describe('How late a row may be entered. This is subtracted from completeUntil. Default: 0.'),
+  })
+  .describe(
+    "For a table from which an EdgeModel's outputs.later takes labels: the period that it covers. Samples whose wait is not within that period are skipped.",
   )
 
 export const LongForm = z

@@ -1,7 +1,7 @@
 // A data set of a DeviceProfile: its location on the nodes and its file format.
 import * as z from 'zod'
 import { CsvSettings } from './csv.ts'
-import { Calendar, DataTime, GroupBy, LongForm } from './data-time.ts'
+import { Calendar, DataTime, GroupBy, Log, LongForm } from './data-time.ts'
 import { DatasetLabels, isOneOf, TABLE_TYPES } from './dataset-labels.ts'
 import { ObjectName, Quantity } from '../common/kubernetes.ts'
 import { type Rule, patternString, rule, seconds, validations } from '../common/rules.ts'
@@ -189,6 +189,7 @@ export const Dataset = z
     calendar: Calendar.optional(),
     groupBy: GroupBy.optional(),
     longForm: LongForm.optional(),
+    log: Log.optional(),
     ...PREPARATION_FIELDS,
     reread: z
       .enum(['Never', 'EachRound'])
@@ -224,6 +225,7 @@ export const Dataset = z
       rule('!has(self.calendar) || has(self.time) || has(self.sensor)', 'requires time or sensor', {
         fieldPath: '.calendar',
       }),
+      rule('!has(self.log) || has(self.time)', 'requires hostPath and time', { fieldPath: '.log' }),
       rule('!has(self.longForm) || has(self.time)', 'requires time, which groups values into rows', {
         fieldPath: '.longForm',
       }),

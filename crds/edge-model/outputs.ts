@@ -9,11 +9,19 @@ import { LabelPadding, labelPaddingRule } from './padding.ts'
 const Later = z
   .object({
     dataset: ObjectName.describe(
-      'Data set in the same DeviceProfile that has the label column, such as inspection results. Both must have a sensor.',
+      'Data set in the same DeviceProfile that has the labels, such as inspection results or work orders. Each of the two is a sensor, or a table with time whose groupBy names the device.',
     ),
     withinSeconds: seconds(1, 31_536_000).describe(
       'The label comes from the first row for the same device within this time after the sample ends.',
     ),
+    label: z
+      .string()
+      .min(1)
+      .max(256)
+      .optional()
+      .describe(
+        'Instead of column: the label that every row gives, for a log that lists only events such as failures.',
+      ),
     otherwise: z
       .string()
       .min(1)
@@ -139,8 +147,13 @@ const Output = z
   .meta(
     validations(
       rule(
-        '!has(self.later) || (has(self.column) && !has(self.ahead))',
-        'later requires column (its name in the other data set) and cannot be used with ahead',
+        '!has(self.later) || (has(self.column) != has(self.later.label) && !has(self.ahead))',
+        'later requires column (its name in the other data set) or else later.label, and cannot be used with ahead',
+        { fieldPath: '.later' },
+      ),
+      rule(
+        '!has(self.later) || !has(self.later.label) || (has(self.later.otherwise) && self.later.otherwise != self.later.label)',
+        'label requires a different otherwise, or all samples would have one label',
         { fieldPath: '.later' },
       ),
       rule(

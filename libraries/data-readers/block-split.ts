@@ -77,9 +77,9 @@ function chooseLength(
   const { step, duration } = measureTimes(times.starts)
   if (step === 0) return NaN
   const lengths = times.ends.map((end, sample) => end - (times.starts[sample] as number))
-  // The samples with a reported label are the longer ones, and they may be a rare class.
+  // The samples with a reported label may be the longer ones, and a rare class.
   const reported = lengths.filter((_, sample) => !Number.isNaN(labelRows?.[sample] ?? NaN))
-  const sampleLength = step + getMedian(reported.length > 0 ? reported : lengths)
+  const sampleLength = step + Math.max(getMedian(lengths), reported.length > 0 ? getMedian(reported) : 0)
   const limit = spans ? Math.max(MAX_BLOCK_DAYS * day, MAX_BLOCK_STEPS * step) : MAX_BLOCK_ROWS_WITHOUT_TIMES
   const grown = Math.min((fraction * duration) / MAX_TAIL_BLOCKS, limit)
   const shortest = Math.max(grown, MIN_SAMPLE_LENGTHS * sampleLength)

@@ -71,7 +71,7 @@ const ColumnRules = ReadingRules.extend({
   whenUnknown: z.enum(['Refuse', 'Missing']).optional(),
 })
 
-const Fields = z.strictObject({
+const OwnFields = z.strictObject({
   /** Path inside the pod. The file name may be a glob pattern, such as counts-*.csv. */
   path: z.string().regex(/^\/.*[^/]$/, 'expected the absolute path of a file'),
   labelColumns: z.array(ColumnName).max(1024),
@@ -173,15 +173,6 @@ const Fields = z.strictObject({
   /** Columns that are read like a sensor's properties. Pods of 0.3.0 and older reject this key. */
   columns: z.array(ColumnRules).max(256).optional(),
   fillSteps: z.boolean().optional(),
-  /** Delayed labels are in a sibling file. A sample gets its group's next label if that label arrives in time. */
-  labelsFrom: z
-    .strictObject({
-      file: z.string().regex(/^[^/]+$/, 'expected the name of a file'),
-      withinSeconds: z.number().gt(0),
-      /** The label to use if none arrives in time. Default: the sample is unlabeled. */
-      otherwise: z.string().min(1).max(256).optional(),
-    })
-    .optional(),
   /** Makes each file a sample, and says where its label is. */
   labels: FolderLabels.optional(),
   /** Says that `groupBy` names columns of the label table. Pods and sites of 0.4.0 reject this key. */
@@ -206,6 +197,60 @@ const Fields = z.strictObject({
     .min(1)
     .default(4 * 1024 ** 3),
   maximumRows: z.int().min(1).default(50_000_000),
+})
+
+/** The settings with which a table of delayed labels is read. */
+export const LABEL_TABLE_FIELDS = {
+  csv: true,
+  sqlite: true,
+  sheet: true,
+  missing: true,
+  rename: true,
+  where: true,
+  time: true,
+  groupBy: true,
+  longForm: true,
+  columns: true,
+  stepSeconds: true,
+  fillSteps: true,
+  collected: true,
+} as const
+
+const Instant = z.iso.datetime({ offset: true })
+
+const LabelTable = OwnFields.pick({ path: true, ...LABEL_TABLE_FIELDS }).extend({
+  log: z
+    .strictObject({
+      completeFrom: Instant.optional(),
+      completeUntil: z.enum(['LastRow', 'FileTime']).or(Instant).optional(),
+      lagSeconds: z.number().min(0).optional(),
+    })
+    .optional(),
+})
+export type LabelTable = z.infer<typeof LabelTable>
+
+const Fields = OwnFields.extend({
+  /** Delayed labels. A sample gets its group's next label if that label arrives in time. */
+  labelsFrom: z
+    .strictObject({
+      /** Another sensor's file in the same directory. */
+      file: z
+        .string()
+        .regex(/^[^/]+$/, 'expected the name of a file')
+        .optional(),
+      /** Any other table. Pods of 0.4.0 and older reject this key. */
+      table: LabelTable.optional(),
+      withinSeconds: z.number().gt(0),
+      /** The label that every row gives. Default: the row's label column. */
+      label: z.string().min(1).max(256).optional(),
+      /** The label to use if none arrives in time. Default: the sample is unlabeled. */
+      otherwise: z.string().min(1).max(256).optional(),
+    })
+    .refine(
+      ({ file, table }) => (file === undefined) !== (table === undefined),
+      'expected either file or table',
+    )
+    .optional(),
 })
 
 export const DEFAULT_CACHE_BYTES = 2 * 1024 ** 3

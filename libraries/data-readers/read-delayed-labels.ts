@@ -1,30 +1,40 @@
-// Reads delayed labels from a file in the same directory as the samples.
+// Reads delayed labels: from another sensor's file in the same directory as the samples, or from any table.
 import { dirname, join } from 'node:path'
 
+import type { DatasetConfiguration } from './configuration.ts'
 import { NoReadingsError } from './formats/sqlite/readings.ts'
+import { findCoverage } from './log-coverage.ts'
 import { Classes } from './table/classes.ts'
 import { readCell } from './table/columns.ts'
 import { DeclaredMissing } from './table/missing.ts'
 import { prefixNote } from './table/notes.ts'
 import type { Rows } from './table/table.ts'
-import type { TableSettings } from './table/settings.ts'
-import { UnreadableError } from './table/errors.ts'
+import type { Limits, TableSettings } from './table/settings.ts'
+import { describeError, NoRowsError, UnreadableError } from './table/errors.ts'
 import { quote } from './table/diagnosis.ts'
+import { DataSource } from './windows/data-source.ts'
 import { DelayedLabels } from './windows/delayed-labels.ts'
+import { matchGroups } from './windows/group-spelling.ts'
+import { readSeries, type Series } from './windows/series.ts'
 import type { ReadReport } from './table/report.ts'
 
-export interface LabelsFrom {
-  /** File name, without a directory. */
-  readonly file: string
-  readonly withinSeconds: number
-  /** The default label for samples that get none. It is spelled as it would appear in the file. */
-  readonly otherwise?: string | undefined
+export type LabelsFrom = NonNullable<DatasetConfiguration['labelsFrom']>
+
+/** What became of a log's rows. It has names of devices, so it must stay on the node. */
+export interface LogMatches {
+  readonly rows: number
+  /** See DelayedLabels. */
+  readonly found: ReadonlySet<number>
+  /** The log's devices that have no readings, and those that have some. */
+  readonly unknown: readonly string[]
+  readonly known: readonly string[]
 }
 
 interface DelayedLabelsResult {
   readonly labels: DelayedLabels
   readonly lastRow: number | undefined
   readonly report: ReadReport
+  readonly matches: LogMatches
 }
 
 const SECOND_MS = 1000
@@ -36,35 +46,84 @@ const NO_ROWS: Rows = {
   lastRow: 0,
 }
 
-/** `path` is the samples file. `settings` apply to both files. */
-export async function readDelayedLabels(
-  { file, withinSeconds, otherwise }: LabelsFrom,
-  path: string,
-  settings: TableSettings,
-  read: (path: string, settings: TableSettings) => Promise<Rows>,
-): Promise<DelayedLabelsResult> {
-  const { optionalColumns: _optional, featureCategories: _categories, where: _where, ...shared } = settings
-  const rows = await read(join(dirname(path), file), { ...shared, featureColumns: [] }).catch(
-    (error: unknown) => {
-      // No label has been collected yet.
-      if (error instanceof NoReadingsError) return NO_ROWS
-      throw error
-    },
-  )
-  const labels = new DelayedLabels(rows, {
-    withinMs: withinSeconds * SECOND_MS,
-    otherwise: otherwise === undefined ? undefined : parseLabel(otherwise, settings),
-  })
-  const notes = (rows.notes ?? []).map((note) => prefixNote('delayed labels', note))
-  return { labels, lastRow: rows.lastRow, report: { skipped: rows.skipped, detected: rows.detected, notes } }
+/** `path` is the samples' file. */
+export function getLabelsPath({ table, file = '' }: LabelsFrom, path: string): string {
+  return table?.path ?? join(dirname(path), file)
 }
 
-function parseLabel(text: string, { labelClasses, ignoredLabels }: TableSettings): number {
+/** `devices` has the groupBy cells of the samples' groups that have rows, by group number. */
+export async function readDelayedLabels(
+  source: LabelsFrom,
+  path: string,
+  settings: TableSettings & Limits,
+  devices: ReadonlyMap<number, readonly string[]>,
+): Promise<DelayedLabelsResult> {
+  const { table, withinSeconds, label, otherwise } = source
+  const parse = (field: string, text: string | undefined) =>
+    text === undefined ? undefined : parseLabel(field, text, settings)
+  const [ofRows, ofOthers] = [parse('label', label), parse('otherwise', otherwise)]
+  const { rows, listGroups } = await readLog(source, path, settings)
+  const names = listGroups()
+  const numbers = matchGroups(names, devices)
+  // Unknown devices share a number that no sample has.
+  const spare = [...devices.keys()].reduce((highest, group) => Math.max(highest, group), 0) + 1
+  const groups = rows.groups?.map((group) => numbers.get(group) ?? spare)
+  const hasCoverage = table && (table.log ?? otherwise) !== undefined
+  const labels = new DelayedLabels(
+    {
+      ...rows,
+      ...(groups && { groups }),
+      ...(ofRows !== undefined && { labels: new Float32Array(rows.rows).fill(ofRows) }),
+    },
+    {
+      withinMs: withinSeconds * SECOND_MS,
+      otherwise: ofOthers,
+      coverage: hasCoverage ? await findCoverage(table, rows.times ?? new Float64Array()) : undefined,
+    },
+  )
+  const listNames = (isKnown: boolean): string[] =>
+    [...names].flatMap(([group, cells]) => (numbers.has(group) === isKnown ? cells.join(' ') : []))
+  return {
+    labels,
+    // An export may have been rewritten in another order, so its earlier length says nothing.
+    lastRow: table && !table.collected ? undefined : rows.lastRow,
+    report: toReport(rows, table ? groups?.filter((group) => group === spare).length : 0),
+    matches: { rows: rows.rows, found: labels.found, unknown: listNames(false), known: listNames(true) },
+  }
+}
+
+function toReport({ rows, notes = [], skipped, detected }: Rows, unknown = 0): ReadReport {
+  const own =
+    unknown > 0 ? [`${unknown} of ${rows} rows name a device that has no readings on this node`] : []
+  return { skipped, detected, notes: [...own, ...notes].map((note) => prefixNote('delayed labels', note)) }
+}
+
+async function readLog(
+  source: LabelsFrom,
+  path: string,
+  settings: TableSettings & Limits,
+): Promise<Pick<Series, 'rows' | 'listGroups'>> {
+  const { labelColumns, labelClasses, ignoredLabels, grows, lastRow, maximumBytes, maximumRows } = settings
+  const { sqlite, time, groupBy, collected, csv, missing, rename } = settings
+  const layout = source.table ?? { sqlite, time, groupBy, collected, csv, missing, rename }
+  const ofLabels = source.label === undefined && { labelColumns, labelClasses, ignoredLabels }
+  const own = { labelColumns: [], ...ofLabels, ...layout, featureColumns: [], grows, lastRow, maximumBytes }
+  const files = new DataSource(getLabelsPath(source, path), { maximumBytes, maximumRows }, describeError)
+  return await readSeries(files, own).catch((error: unknown) => {
+    // Nothing has been collected or has failed yet.
+    if (error instanceof NoReadingsError) return { rows: NO_ROWS, listGroups: () => new Map() }
+    if (error instanceof NoRowsError)
+      return { rows: { ...NO_ROWS, skipped: error.skipped }, listGroups: () => new Map() }
+    throw error
+  })
+}
+
+function parseLabel(field: string, text: string, { labelClasses, ignoredLabels }: TableSettings): number {
   const role = { column: 0, title: '', classes: labelClasses && new Classes(labelClasses, ignoredLabels) }
   const label = readCell(text, role, { decimal: '.', missing: new DeclaredMissing() })
   if (label) return label.value
   const expected = labelClasses ? `one of its ${labelClasses.length} classes` : 'a number'
   throw new UnreadableError(
-    `outputs.later.otherwise of the EdgeModel is ${quote(text)}, expected ${expected}: create another EdgeModel`,
+    `outputs.later.${field} of the EdgeModel is ${quote(text)}, expected ${expected}: create another EdgeModel`,
   )
 }

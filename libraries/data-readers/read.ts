@@ -10,10 +10,10 @@ import { quote } from './table/diagnosis.ts'
 import type { Rows } from './table/table.ts'
 import { listNamedColumns } from './table/match-columns.ts'
 import type { Limits, ModelColumns } from './table/settings.ts'
-import { type LabelsFrom, readDelayedLabels } from './read-delayed-labels.ts'
+import { getLabelsPath, type LabelsFrom, type LogMatches, readDelayedLabels } from './read-delayed-labels.ts'
 import { getPlaces, MismatchError, describeError } from './table/errors.ts'
 import { withReport } from './table/report.ts'
-import { GroupNumbers, type ProtectedUnit } from './table/row-keys.ts'
+import type { ProtectedUnit } from './table/row-keys.ts'
 import { takeWeights, withWeightColumn } from './table/weights.ts'
 import { type SampleRows, type SampleSettings, buildSamples } from './windows/samples.ts'
 import { readSeries } from './windows/series.ts'
@@ -29,7 +29,7 @@ export interface LastRows {
 export interface TableOptions
   extends
     Omit<SourceSettings, 'labelColumns' | 'lastRow'>,
-    Omit<SampleSettings, 'maximumBytes' | 'mayLackValues' | 'groupIds'>,
+    Omit<SampleSettings, 'maximumBytes' | 'mayLackValues' | 'groupIds' | 'longForm'>,
     Limits {
   /** The model takes no labels. The label columns are then neither read nor used as default features. */
   readonly unlabeled?: boolean | undefined
@@ -44,6 +44,8 @@ export interface TableOptions
   readonly ends?: LastRows | undefined
   /** Receives the rows before they are converted to samples. */
   readonly onRows?: ((rows: Rows) => void) | undefined
+  /** Receives what becomes of the rows of `labelsFrom`. It is complete when the read has ended. */
+  readonly onMatches?: ((matches: LogMatches) => void) | undefined
 }
 
 export interface SampleTable extends SampleRows {
@@ -86,30 +88,36 @@ export async function readTable(
 async function readSamples(
   path: string,
   labelColumns: readonly string[],
-  { maximumBytes, maximumRows, labelsFrom, ends, onRows, ...model }: TableOptions,
+  { maximumBytes, maximumRows, labelsFrom, ends, onRows, onMatches, ...model }: TableOptions,
 ): Promise<SampleTable> {
-  const createSource = (file: string): DataSource =>
-    new DataSource(file, { maximumBytes, maximumRows }, describeError)
-  // Both files must map a device to the same group number.
-  const settings = { ...model, labelColumns, maximumBytes, groupNumbers: labelsFrom && new GroupNumbers() }
+  const settings = { ...model, labelColumns, maximumBytes }
   let file = path
   try {
     const ownLabels = withWeightColumn(labelsFrom ? [] : labelColumns, model.weightColumn)
-    const rowSettings = { ...settings, lastRow: ends?.rows, labelColumns: ownLabels }
-    const { rows: read, mayLackValues, groupIds } = await readSeries(createSource(path), rowSettings)
+    const source = new DataSource(path, { maximumBytes, maximumRows }, describeError)
+    const {
+      rows: read,
+      mayLackValues,
+      groupIds,
+      listGroups,
+    } = await readSeries(source, {
+      ...settings,
+      lastRow: ends?.rows,
+      labelColumns: ownLabels,
+      joinsByGroup: Boolean(labelsFrom),
+    })
     const rows = takeWeights(read, 'labels', model.weightColumn)
+    if (labelsFrom) file = getLabelsPath(labelsFrom, path)
     const delayed =
       labelsFrom &&
       (await readDelayedLabels(
         labelsFrom,
         path,
-        { ...settings, lastRow: ends?.labels },
-        async (labelsPath, settings) => {
-          file = labelsPath
-          return (await createSource(labelsPath).read({ ...settings, longForm: undefined })).table
-        },
+        { ...settings, maximumRows, lastRow: ends?.labels },
+        listGroups(),
       ))
     file = path
+    if (delayed) onMatches?.(delayed.matches)
     onRows?.(rows)
     checkPadded(rows, settings)
     const forSamples = { ...settings, groupIds, mayLackValues }

@@ -63,7 +63,7 @@ function sharedRowsError(path: string): TrainingFailure {
   const remedy = 'set evaluation.split of the FederatedRound to Tail'
   return mismatchError(
     { path },
-    `randomly held-out windows would share rows with training windows, and so would held labels; ${remedy}`,
+    `randomly held-out windows would share rows with training windows, and so would held or delayed labels; ${remedy}`,
   )
 }
 
@@ -78,7 +78,7 @@ function splitInTime(
   const problem = `the newest ${newest} of its ${count} samples are held out, and all others overlap them`
   throw mismatchError(
     { path },
-    `${problem}; lower evaluation.holdoutFraction or add more rows; if labels are held, lower their carryForwardSeconds`,
+    `${problem}; lower evaluation.holdoutFraction or add more rows; if labels are held, lower their carryForwardSeconds; if they come later, the rows must span several times later.withinSeconds`,
   )
 }
 

@@ -32,6 +32,24 @@ export function resolveDatasetPath(dir: string, dataset: DatasetLocation): strin
   return join(found, dataset.files ?? '')
 }
 
+/**
+ * Returns the path of a table of delayed labels on the device that has the data set at `path`. The device's directory is
+ * `path` without the end of the data set's own location. A test set finds the table in the campaign folder too.
+ */
+export function resolveLabelsPath(path: string, dataset: DatasetLocation, labels: DatasetLocation): string {
+  const dirs: string[] = []
+  let dir = resolve(path)
+  for (const part of join(dataset.hostPath, dataset.files ?? '')
+    .split('/')
+    .toReversed()) {
+    if (part !== basename(dir) && dirs.length > 0) break
+    dirs.unshift((dir = dirname(dir)))
+  }
+  const candidates = basename(dir) === 'test' ? [...dirs, dirname(dir)] : dirs
+  const found = candidates.find((each) => findLocalPath(each, { hostPath: labels.hostPath }))
+  return resolveDatasetPath(found ?? dir, labels)
+}
+
 /** Symlinks the data sets onto the disk. Returns the host paths that have no matching file. */
 export function linkDatasets(disk: string, dir: string, datasets: readonly DatasetLocation[]): string[] {
   // Link directories first, because they may contain the file of another data set.

@@ -36,7 +36,7 @@ export const PREREQUISITES = {
     message: (dataset: string, profiles: readonly string[], labels?: string) =>
       labels === undefined
         ? `data set ${dataset} not found in DeviceProfile ${profiles.join(', ')}`
-        : `the EdgeModel's outputs.later reads labels from data set ${labels} of the same DeviceProfile: ${profiles.join(', ')} must have both ${dataset} and ${labels}, each with a sensor`,
+        : `the EdgeModel's outputs.later reads labels from data set ${labels} of the same DeviceProfile: ${profiles.join(', ')} must have both ${dataset} and ${labels}`,
     advice: critical(
       'No DeviceProfile of the campaign declares data set {dataset}, or the data set of its labels.',
       "Add it to the profile's spec.datasets, or recreate the campaign with the right spec.dataset.",

@@ -35,6 +35,8 @@ export interface EncodedFiles {
   readonly columns?: FeatureTable | undefined
   /** For delayed labels: see MatchedLabels. */
   readonly labelRows?: Float64Array | undefined
+  /** For delayed labels: see MatchedLabels. In Unix seconds. */
+  readonly labelTimes?: Float64Array | undefined
   readonly hasMasks?: boolean
   readonly colors?: MaskColors | undefined
   /** Unix seconds per file. With times, a Tail split holds out the newest files. */
@@ -69,6 +71,7 @@ export function selectFiles(files: EncodedFiles, indices: Uint32Array): EncodedF
     groups: files.groups && pickRows(files.groups, count, indices),
     columns: files.columns && selectColumns(files.columns, indices),
     labelRows: labelRows && pickRows(labelRows, count, indices),
+    labelTimes: files.labelTimes && pickRows(files.labelTimes, count, indices),
     times: times && Float64Array.from(indices, (index) => times[index] as number),
     getName: (index) => files.getName(locate(index)),
     getStamp: (index) => files.getStamp(locate(index)),

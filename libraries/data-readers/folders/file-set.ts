@@ -148,6 +148,7 @@ export class FileSet implements SampleSet {
       labels: this.#mayBeClasses(manifest, split) ? labels : undefined,
       times: pick(files.times),
       labelRows: pick(files.labelRows),
+      labelTimes: pick(files.labelTimes),
       groups: pick(files.groups),
     }
     const { protectedGroups, ...indices } = await this.#split(hashed, split)
@@ -168,12 +169,21 @@ export class FileSet implements SampleSet {
 
   /** No file can be decoded before the model is compiled, so broken ones and copies are counted as samples. */
   async summarize(split: SplitOptions, request: SurveyRequest): Promise<Summary> {
-    const { path, count, labels, labelRows, columns, times, groups } = this.#files
+    const { path, count, labels, labelRows, labelTimes, columns, times, groups } = this.#files
     const { labelClasses, labelLimits } = this.#configuration
     const { minimum, classes = labelLimits ? labelLimits.length + 1 : (labelClasses?.length ?? 0) } = request
     const names = new Float64Array(count).map((_, file) => hashText(this.#files.getName(file)))
     const surveyLabels = this.#pickSurveyLabels(classes, split)
-    const hashed = { path, names, contents: names, times, labelRows, groups, labels: surveyLabels }
+    const hashed = {
+      path,
+      names,
+      contents: names,
+      times,
+      labelRows,
+      labelTimes,
+      groups,
+      labels: surveyLabels,
+    }
     const training =
       count < Math.max(2, minimum)
         ? listIndices(count, () => true)

@@ -7,7 +7,7 @@ import type { Division, LabeledSource, SampleIdentity, SplitIndices, SplitOption
 import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from '../split.ts'
 import { isOneClassEach } from '../stratified.ts'
 import { listIndices } from '../windows/select.ts'
-import { extendToLabels } from '../windows/time-split.ts'
+import { extendToLabels, extendToTimes } from '../windows/time-split.ts'
 import { findOriginals, type HashedFiles, splitByName } from './name-split.ts'
 import { mismatchError } from '../dataset-failure.ts'
 
@@ -19,6 +19,7 @@ export interface SplitFiles extends Omit<HashedFiles, 'classes'> {
   readonly times: Float64Array | undefined
   /** For delayed labels: see MatchedLabels. */
   readonly labelRows?: Float64Array | undefined
+  readonly labelTimes?: Float64Array | undefined
   /** Set for a Groups split. */
   readonly groups?: Float64Array | undefined
 }
@@ -36,7 +37,12 @@ export function splitFiles(files: SplitFiles, split: SplitOptions, trained: Floa
   if (split.fraction >= 1) return { training: new Uint32Array(), heldOut: listIndices(count, () => true) }
   if (split.fraction > 0 && count === 1)
     throw mismatchError(files, 'holding out its only file leaves none to train on')
-  if (times) return splitByTime(path, times, { ...split, day: DAY_SECONDS, labelRows: files.labelRows })
+  if (times)
+    return splitByTime(path, toSpans(times, files), {
+      ...split,
+      day: DAY_SECONDS,
+      labelRows: files.labelRows,
+    })
   if (files.groups) return splitGroups({ ...files, groups: files.groups }, split, trained)
   return splitSingleFiles(files, split, trained)
 }
@@ -79,18 +85,17 @@ function splitGroups(
   return { training: select(false), heldOut: select(true) }
 }
 
-function splitByTime(path: string, times: Float64Array, split: Split): SplitIndices {
+function splitByTime(path: string, spans: Float64Array, split: Split): SplitIndices {
   if (isShuffled(split.kind)) {
     const problem =
       'neighboring frames are nearly identical, so a random split would test on what was trained on'
     throw mismatchError({ path }, `${problem}; set evaluation.split of the FederatedRound to Tail`)
   }
-  const spans = toSpans(times)
-  return splitIndices({ count: times.length, labels: new Float32Array() }, { ...split, spans }, path)
+  return splitIndices({ count: spans.length / 2, labels: new Float32Array() }, { ...split, spans }, path)
 }
 
 export function identifyFiles(
-  { contents, times, labelRows, groups }: SplitFiles,
+  { contents, times, labelRows, labelTimes, groups }: SplitFiles,
   { kind }: SplitOptions,
 ): SampleIdentity {
   return {
@@ -98,10 +103,14 @@ export function identifyFiles(
     getHashes: () => contents,
     ...(groups && { groups, isDrawn: true }),
     keepsSides: !times && kind === HoldoutSplit.TAIL,
-    spans: times && extendToLabels(toSpans(times), labelRows).map((seconds) => 1000 * seconds),
+    spans:
+      times && extendToLabels(toSpans(times, { labelTimes }), labelRows).map((seconds) => 1000 * seconds),
   }
 }
 
-function toSpans(times: Float64Array): Float64Array {
-  return new Float64Array(2 * times.length).map((_, at) => times[at >> 1] as number)
+function toSpans(times: Float64Array, { labelTimes }: Pick<SplitFiles, 'labelTimes'>): Float64Array {
+  return extendToTimes(
+    new Float64Array(2 * times.length).map((_, at) => times[at >> 1] as number),
+    labelTimes,
+  )
 }

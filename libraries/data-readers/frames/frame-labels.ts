@@ -9,7 +9,6 @@ import { MismatchError } from '../table/errors.ts'
 import type { Note } from '../table/notes.ts'
 import { parseNumber } from '../table/parse-cell.ts'
 import { GroupNumbers } from '../table/row-keys.ts'
-import { readReadings } from '../formats/sqlite/readings.ts'
 import type { StoredFrame } from './frame-store.ts'
 
 export interface FrameLabels {
@@ -18,6 +17,7 @@ export interface FrameLabels {
   readonly labels: Float32Array
   /** For delayed labels: see MatchedLabels. */
   readonly labelRows?: Float64Array
+  readonly labelTimes?: Float64Array
   /** Why frames have no label. */
   readonly skipped: Skipped
   readonly notes: readonly Note[]
@@ -43,18 +43,18 @@ async function labelByReadings(
 ): Promise<FrameLabels> {
   const { path, labelsFrom, labelColumns } = configuration
   const groupNumbers = new GroupNumbers()
+  const groups = Uint32Array.from(frames, ({ device }) => groupNumbers.getOrAssign('device', device))
+  const devices = new Map(groupNumbers.listGroupCells(['device']).entries())
   const delayed = await readDelayedLabels(
     labelsFrom,
     path,
-    { ...configuration, groupNumbers, lastRow, grows: true },
-    async (file, settings) => await readReadings(file, settings, configuration),
+    { ...configuration, lastRow, grows: true },
+    devices,
   )
-  const labeledDevices = groupNumbers.listGroupCells(['device']).length
-  const groups = Uint32Array.from(frames, ({ device }) => groupNumbers.getOrAssign('device', device))
   const times = Float64Array.from(frames, ({ time }) => time)
-  const { labels, labelRows } = delayed.labels.match(groups, times, times.at(-1) ?? 0)
+  const { labels, labelRows, labelTimes } = delayed.labels.match(groups, times, times.at(-1) ?? 0)
   const noLabel = labels.filter(Number.isNaN).length
-  const hasOtherDevices = labeledDevices > 0 && groups.every((group) => group >= labeledDevices)
+  const hasOtherDevices = delayed.matches.unknown.length > 0 && delayed.matches.known.length === 0
   const hint = "all labels are for other devices: give the camera the same device name as the labels' sensor"
   if (noLabel === frames.length)
     throw new MismatchError(
@@ -65,9 +65,10 @@ async function labelByReadings(
     column: labelColumns[0] ?? 'label',
     labels,
     labelRows,
+    labelTimes,
     lastRow: delayed.lastRow,
     skipped: { ...skipped, noLabel },
-    notes: hasOtherDevices ? [...notes, hint] : notes,
+    notes: [...notes, ...delayed.labels.listNotes(), ...(hasOtherDevices ? [hint] : [])],
   }
 }
 

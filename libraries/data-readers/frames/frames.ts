@@ -16,7 +16,10 @@ const MAX_FRAMES = 500_000
 /** Hexadecimal digits of a digest that fit exactly into a number. */
 const STAMP_DIGITS = 12
 
-type Selection = Pick<EncodedFiles, 'labelColumns' | 'labels' | 'labelRows' | 'skipped' | 'notes'> & {
+type Selection = Pick<
+  EncodedFiles,
+  'labelColumns' | 'labels' | 'labelRows' | 'labelTimes' | 'skipped' | 'notes'
+> & {
   readonly frames: readonly StoredFrame[]
 }
 
@@ -88,6 +91,8 @@ function selectLabeled(
     labelColumns: [labeled.column],
     labels: pickRows(labels, frames.length, kept),
     labelRows: labeled.labelRows && pickRows(labeled.labelRows, frames.length, kept),
+    labelTimes:
+      labeled.labelTimes && pickRows(labeled.labelTimes, frames.length, kept).map((ms) => ms / 1000),
     skipped: sumSkipped([labeled.skipped, { ignoredLabel }]),
     notes: labeled.notes,
   }

@@ -1,12 +1,16 @@
-// Gives each sample the first label that its device reported between the sample's end and the deadline. The newest
-// row's timestamp is the current time, so labels can arrive after an outage and a restart changes nothing.
+// Gives each sample the first label that its device reported between the sample's end and the deadline. Between two
+// sensors, the newest row's timestamp is the current time, so labels can arrive after an outage and a restart changes
+// nothing. A log in a file covers a stated period instead.
 import type { Rows } from '../table/table.ts'
 import { sortRows } from './row-order.ts'
+import { MismatchError } from '../table/errors.ts'
 
 export interface DelayedLabelSettings {
   readonly withinMs: number
   /** The label to use if none arrives before the deadline. */
   readonly otherwise?: number | undefined
+  /** The period in which the log lacks no row. A sample gets a label only if its whole wait is within it. */
+  readonly coverage?: { readonly fromMs: number; readonly untilMs: number } | undefined
 }
 
 /** The labels, sorted by time. */
@@ -21,14 +25,22 @@ export interface MatchedLabels {
   readonly labels: Float32Array
   /** The row that each label comes from, or NaN if there is none. One row can serve many samples. */
   readonly labelRows: Float64Array
+  /** When each label became known: the time of its row, or else the deadline. */
+  readonly labelTimes: Float64Array
 }
 
+const UNCOVERED =
+  "the log is not known to be complete for all of later.withinSeconds after them; see its data set's log.completeUntil"
 const NO_LABELS: Labels = { times: new Float64Array(), values: new Float32Array(), rows: new Uint32Array() }
 
 export class DelayedLabels {
   readonly #settings: DelayedLabelSettings
   readonly #groups: readonly Labels[]
   readonly #newest: number
+  /** The rows that follow a sample in time, whether or not the log covers that sample. Set by `match`. */
+  readonly found = new Set<number>()
+  #uncovered = 0
+  #firstEnd = Infinity
 
   /** @param rows each row has one label (NaN if missing) and uses the samples' group numbers */
   constructor(rows: Pick<Rows, 'rows' | 'labels' | 'times' | 'groups'>, settings: DelayedLabelSettings) {
@@ -48,19 +60,54 @@ export class DelayedLabels {
 
   /** Returns each sample's label. `newest` is the time of the newest row. */
   match(groups: Uint32Array, ends: Float64Array, newest: number): MatchedLabels {
-    const { withinMs, otherwise = NaN } = this.#settings
-    const now = Math.max(newest, this.#newest)
+    const { withinMs, otherwise = NaN, coverage } = this.#settings
+    const now = coverage ? Infinity : Math.max(newest, this.#newest)
     const labels = new Float32Array(ends.length).fill(NaN)
     const labelRows = new Float64Array(ends.length).fill(NaN)
+    const labelTimes = ends.map((end) => end + withinMs)
     for (const [sample, end] of ends.entries()) {
       const { times, values, rows } = this.#groups[groups[sample] ?? 0] ?? NO_LABELS
       const first = lowerBound(end, times)
-      if ((times[first] ?? Infinity) <= end + withinMs) {
+      const isFound = (times[first] ?? Infinity) <= end + withinMs
+      if (isFound) this.found.add(rows[first] as number)
+      if (!this.#covers(end)) continue
+      if (isFound) {
         labels[sample] = values[first] as number
         labelRows[sample] = rows[first] as number
+        labelTimes[sample] = times[first] as number
       } else if (now > end + withinMs) labels[sample] = otherwise
     }
-    return { labels, labelRows }
+    if (ends.length > 0 && this.#uncovered === ends.length)
+      throw new MismatchError(`none of its ${ends.length} samples has a label yet: ${UNCOVERED}`)
+    return { labels, labelRows, labelTimes }
+  }
+
+  /** Call it after `match`. The notes leave the node, so they have no times. */
+  listNotes(): string[] {
+    const { coverage, otherwise, withinMs } = this.#settings
+    const firstRow = this.#groups.reduce(
+      (first, { times }) => Math.min(first, times[0] ?? Infinity),
+      Infinity,
+    )
+    // The readings have more history without any row than the log has in all.
+    const isLate = firstRow < Infinity && firstRow - this.#firstEnd > withinMs + this.#newest - firstRow
+    return [
+      ...(this.#uncovered > 0 ? [`${this.#uncovered} samples are not used: ${UNCOVERED}`] : []),
+      ...(isLate && otherwise !== undefined && coverage?.fromMs === -Infinity
+        ? [
+            'the readings begin long before the first row of the log; if the log lacks that time, set its log.completeFrom',
+          ]
+        : []),
+    ]
+  }
+
+  /** Samples with a row are left out too. Otherwise the newest samples would all be failures, and bias the metrics. */
+  #covers(end: number): boolean {
+    const { withinMs, coverage } = this.#settings
+    this.#firstEnd = Math.min(this.#firstEnd, end)
+    if (!coverage || (end >= coverage.fromMs && end + withinMs <= coverage.untilMs)) return true
+    this.#uncovered += 1
+    return false
   }
 }
 

@@ -35,6 +35,22 @@ export function toId(texts: readonly string[]): string {
   return JSON.stringify(texts.map(normalize))
 }
 
+/** Maps each group of one table to the group of another that has the same id, or else another spelling of it. */
+export function matchGroups(
+  groups: ReadonlyMap<number, readonly string[]>,
+  others: ReadonlyMap<number, readonly string[]>,
+): Map<number, number> {
+  const exact = new Map([...others].map(([group, cells]) => [JSON.stringify(cells), group]))
+  const respelled = Map.groupBy(others, ([, cells]) => toId(cells))
+  return new Map(
+    [...groups].flatMap(([group, cells]) => {
+      const [only, second] = respelled.get(toId(cells)) ?? []
+      const other = exact.get(JSON.stringify(cells)) ?? (second ? undefined : only?.[0])
+      return other === undefined ? [] : [[group, other] as const]
+    }),
+  )
+}
+
 function mapToFirstSpelling(cells: readonly (readonly string[])[]): Uint32Array {
   const first = new Map<string, number>()
   return Uint32Array.from(cells, (texts, group) => {

@@ -8,7 +8,8 @@ import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
 import { type Breaks, type WindowSet, type WindowSpec, cutWindows, createBreaks } from './windows.ts'
 import { TIME_REMEDIES } from './duplicates.ts'
-import { type DelayedLabels, findLatest } from './delayed-labels.ts'
+import { type DelayedLabels, findLatest, type MatchedLabels } from './delayed-labels.ts'
+import { extendToTimes } from './time-split.ts'
 import { noteSpannedGaps } from './gap-note.ts'
 import { checkMemory } from '../table/memory.ts'
 import { keepsRowsApart, type ProtectedUnit } from '../table/row-keys.ts'
@@ -38,6 +39,7 @@ export interface SampleSettings extends LabelEncoding {
   readonly maximumBytes?: number
   /** The duration that each row covers. It begins at the row's timestamp. */
   readonly stepSeconds?: number | undefined
+  readonly longForm?: { readonly stepSeconds?: number | undefined } | undefined
   readonly featureColumns?: readonly string[] | undefined
   readonly optionalColumns?: readonly string[] | undefined
   readonly weightColumn?: string | undefined
@@ -113,7 +115,7 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
   const all = cutTable(orderRows(table, settings), toWindowSpec(settings), breaks)
   const none = checkFound(all, breaks, settings)
   const whole = settings.mayLackValues ? dropIncomplete(all, table, settings) : all
-  const { labels: found, labelRows } = gatherLabels(whole, table, delayedLabels, settings)
+  const { labels: found, labelRows, labelTimes } = gatherLabels(whole, table, delayedLabels, settings)
   const { cut, labels } = dropUnlabeled(whole, found, settings)
   const skipped = {
     gap: breaks.lostWindows,
@@ -121,13 +123,20 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     noLabel: whole.begins.length - cut.begins.length,
   }
   if (window) checkWindow(table, window, settings)
-  const spans = computeSpans(cut)
+  const keepLabeled = (values?: Float64Array) => values?.filter((_, sample) => !Number.isNaN(found[sample]))
+  const spans = extendToTimes(computeSpans(cut), keepLabeled(labelTimes))
+  const notes = [
+    ...none,
+    ...noteShortGroups(all),
+    ...noteSpannedGaps(cut),
+    ...(delayedLabels?.listNotes() ?? []),
+  ]
   return {
-    ...withReport(content, { skipped, notes: [...none, ...noteShortGroups(all), ...noteSpannedGaps(cut)] }),
+    ...withReport(content, { skipped, notes }),
     ...(window ? viewWindows(table, cut, window) : gatherRows(table, cut)),
     rows: cut.begins.length,
     labels,
-    ...(labelRows && { labelRows: labelRows.filter((_, sample) => !Number.isNaN(found[sample])) }),
+    ...(labelRows && { labelRows: keepLabeled(labelRows) as Float64Array }),
     ...gatherLastKnown(table, cut),
     ...gatherWeights(table, cut, settings),
     ...gatherGroups(table, cut, settings),
@@ -260,8 +269,8 @@ function gatherLabels(
   cut: WindowSet,
   table: Rows,
   delayedLabels: DelayedLabels | undefined,
-  { stepSeconds = 0, steps = 1, maximumBytes = Infinity }: SampleSettings,
-): Pick<SampleRows, 'labels' | 'labelRows'> {
+  { longForm, stepSeconds = longForm?.stepSeconds ?? 0, steps = 1, maximumBytes = Infinity }: SampleSettings,
+): Pick<MatchedLabels, 'labels'> & Partial<MatchedLabels> {
   if (!delayedLabels) {
     const describe = (size: string): string =>
       `its ${cut.begins.length} labels of ${steps} steps need ${size}; set or raise window.everySeconds in the EdgeModel's inputs`

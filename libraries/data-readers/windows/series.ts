@@ -18,7 +18,12 @@ import { listIndices } from './select.ts'
 import { prepareWide } from './prepare.ts'
 import { addCalendar, withoutCalendar } from './calendar-columns.ts'
 
-type SeriesSettings = SourceSettings & SampleSettings & { readonly maximumBytes: number }
+type SeriesSettings = SourceSettings &
+  SampleSettings & {
+    readonly maximumBytes: number
+    /** The rows get their labels by their group, so all its spellings must be one group. */
+    readonly joinsByGroup?: boolean
+  }
 
 export interface Series {
   readonly rows: Rows
@@ -26,6 +31,8 @@ export interface Series {
   readonly mayLackValues: boolean
   /** By group number. Absent unless a split or a warning needs them. See `hashGroupIds`. */
   readonly groupIds?: Float64Array | undefined
+  /** Returns the groupBy cells of each group that has rows, by its number. */
+  readonly listGroups: () => Map<number, readonly string[]>
 }
 
 export async function readSeries(source: DataSource, settings: SeriesSettings): Promise<Series> {
@@ -36,7 +43,10 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
 
 async function readStored(source: DataSource, settings: SeriesSettings): Promise<Series> {
   // A collector writes one row per device and time, in UTC, so no cleaning is needed.
-  if (settings.collected) return { rows: (await source.read(settings)).table, mayLackValues: true }
+  if (settings.collected) {
+    const raw = await source.read(settings)
+    return withGroups({ rows: raw.table, mayLackValues: true }, raw)
+  }
   checkLongForm(settings)
   const hasWindows = (settings.window?.rows ?? 1) + (settings.ahead ?? 0) > 1
   const isSeries = hasWindows || combinesRows(settings)
@@ -49,13 +59,21 @@ async function readStored(source: DataSource, settings: SeriesSettings): Promise
   const groupIds = identifyGroups(raw, settings, hasWindows)
   // In wide form, the keys only order the samples. In long form, they decide which lines form a sample.
   const timed = keepsRowsApart(settings) && !longForm ? raw.table : reconcileKeys(raw, settings, isSeries)
-  if (!longForm) return { ...cleanWide(timed, settings, hasWindows), groupIds }
+  if (!longForm) return withGroups({ ...cleanWide(timed, settings, hasWindows), groupIds }, raw)
   const unused = new Uint8Array(timed.rows).map((_, row) => Number(getTag(timed, row) === UNUSED))
-  return {
-    rows: pivot(dropRows(timed, unused, 'unusedTag'), { ...settings, longForm }),
-    mayLackValues: true,
-    groupIds,
+  const rows = pivot(dropRows(timed, unused, 'unusedTag'), { ...settings, longForm })
+  return withGroups({ rows, mayLackValues: true, groupIds }, raw)
+}
+
+function withGroups(
+  series: Omit<Series, 'listGroups'>,
+  { settings: { groupBy = [], groupNumbers } }: RawTable,
+): Series {
+  const listGroups = (): Map<number, readonly string[]> => {
+    const cells = groupNumbers.listGroupCells(groupBy)
+    return new Map([...new Set(series.rows.groups)].map((group) => [group, cells[group] ?? []]))
   }
+  return { ...series, listGroups }
 }
 
 function identifyGroups(
@@ -78,7 +96,7 @@ function countKept({ table, settings }: RawTable): number {
   )
 }
 
-function cleanWide(table: Rows, settings: SeriesSettings, hasWindows: boolean): Series {
+function cleanWide(table: Rows, settings: SeriesSettings, hasWindows: boolean): Omit<Series, 'listGroups'> {
   // Within a step, equal rows may be separate events.
   const rows = hasWindows && !settings.stepSeconds ? dropDuplicates(table) : table
   const mayLackValues = (settings.columns ?? settings.stepSeconds) !== undefined
@@ -89,9 +107,10 @@ function cleanWide(table: Rows, settings: SeriesSettings, hasWindows: boolean): 
 function reconcileKeys(raw: RawTable, settings: SeriesSettings, isSeries: boolean): Rows {
   const { longForm, groupNumbers, groupBy = [] } = raw.settings
   const needsOrder = isSeries || longForm !== undefined
-  // Do not merge groups if delayed labels refer to the same group numbers.
-  const mayMerge = needsOrder && !settings.groupNumbers
-  const grouped = mayMerge ? mergeSpellings(raw.table, groupNumbers.listGroupCells(groupBy)) : raw.table
+  const grouped =
+    needsOrder || settings.joinsByGroup
+      ? mergeSpellings(raw.table, groupNumbers.listGroupCells(groupBy))
+      : raw.table
   const getSeries = longForm ? getTagSeries(grouped, settings) : (row: number) => grouped.groups?.[row] ?? 0
   const changes = longForm
     ? raw.clockChanges.filter(({ row }) => getTag(grouped, row) !== UNUSED)

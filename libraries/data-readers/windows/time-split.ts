@@ -45,6 +45,13 @@ export function measureTimes(starts: Float64Array): { step: number; duration: nu
   return { step, duration: gaps.reduce((sum, gap) => sum + Math.min(gap, maxPause), 0) }
 }
 
+/** Lets each sample last until its delayed label was known, so that no training label comes from the held-out period. */
+export function extendToTimes(spans: Float64Array, labelTimes: Float64Array | undefined): Float64Array {
+  return labelTimes
+    ? spans.map((time, at) => (at % 2 === 0 ? time : Math.max(time, labelTimes[at >> 1] as number)))
+    : spans
+}
+
 /** Lets the samples that share a delayed label end with the last of them, so that a label stays on one side. */
 export function extendToLabels(spans: Float64Array, labelRows: Float64Array | undefined): Float64Array {
   if (!labelRows) return spans

@@ -1,6 +1,5 @@
 // Checks that a data set, the EdgeModel and the augmentation are of one medium, and that the labels fit the outputs.
 import type { FileDataset } from '#crds/device-profile/readings.ts'
-import { hasConversions } from '#crds/device-profile/reading-rules.ts'
 import { TABLE_TYPES } from '#crds/device-profile/dataset-labels.ts'
 import { type ModelDataConfig, inferLabels } from '../training-pod/dataset-config.ts'
 
@@ -106,18 +105,31 @@ function checkGroups(
 }
 
 function checkDelayedLabels(
-  { columns }: FileDataset,
-  { later, labelColumns = [] }: ModelDataConfig,
+  dataset: FileDataset,
+  { later, splitsGroups }: ModelDataConfig,
   datasets: readonly FileDataset[],
 ): string | undefined {
   const source = later && datasets.find(({ name }) => name === later.dataset)
   if (!source) return undefined
   if (source.frames)
     return `cannot take labels from the camera frames of ${source.name}: name a sensor with readings in outputs[0].later`
-  const ofLabels = { columns: columns?.filter(({ name }) => labelColumns.includes(name)) }
-  return source.where || hasConversions(source) || hasConversions(ofLabels)
-    ? `takes delayed labels from ${source.name}, to which where, values, scale and offset do not apply: remove them`
-    : undefined
+  const problem =
+    checkJoin(dataset, source) ??
+    (splitsGroups && source.reread === 'EachRound'
+      ? 'that data set grows, so evaluation.split must be Tail'
+      : undefined)
+  return problem && `takes delayed labels from ${source.name}, but ${problem}`
+}
+
+function checkJoin(dataset: FileDataset, source: FileDataset): string | undefined {
+  const untimed = [dataset, source].find(({ time }) => !time)
+  if (untimed) return `${untimed.name} has no time: use a sensor, or a table with a time column`
+  const [own, other] = [dataset, source].map(({ groupBy = [] }) => groupBy.length)
+  if (own !== other)
+    return `it names a device by ${own} columns and that data set by ${other}: correct groupBy`
+  return source.weightColumn === undefined
+    ? undefined
+    : 'weights do not come with them: remove its weightColumn'
 }
 
 function checkFrameLabels({

@@ -76,15 +76,13 @@ function findMismatchedProfile({
   return undefined
 }
 
-/** Whether the same profile collects the data set and its labels from sensors, so that the devices match. */
+/** Whether one profile has both the data set and its labels. */
 export function hasLabels(
   profiles: readonly Pick<DataProfile, 'spec'>[],
   dataset: string,
   source: string,
 ): boolean {
   return profiles.some(({ spec }) =>
-    [dataset, source].every((wanted) =>
-      spec.datasets.some(({ name, collected }) => name === wanted && collected),
-    ),
+    [dataset, source].every((wanted) => spec.datasets.some(({ name }) => name === wanted)),
   )
 }

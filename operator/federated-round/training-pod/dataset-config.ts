@@ -15,6 +15,7 @@ import { mergeInputs } from '#training/data/inputs.ts'
 import type { WindowShape } from '#training/data/windows.ts'
 import type { Augmentation, MediaSettings } from '#training/data/media.ts'
 import { ROW_FIELDS } from '#crds/device-profile/dataset.ts'
+import { LABEL_TABLE_FIELDS } from '#data-readers/configuration.ts'
 
 type ListPadding = ResolvedPadding & { size: number }
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
@@ -171,7 +172,7 @@ const SPLIT_SETTINGS: Partial<Record<string, (config: ModelDataConfig) => ModelD
 /** The data set configuration sent to a node: the DeviceProfile's description merged with the model's needs. */
 export type NodeDataset = Omit<
   FileDataset,
-  'name' | 'labelColumns' | 'cacheSize' | 'allowTrainers' | 'report'
+  'name' | 'labelColumns' | 'cacheSize' | 'allowTrainers' | 'report' | 'log'
 > &
   Omit<ModelDataConfig, 'later'> & {
     labelColumns: string[]
@@ -180,12 +181,10 @@ export type NodeDataset = Omit<
     groupsFiles?: true
   }
 
-/** The file with delayed labels, in the data set's directory. */
-interface LabelsFrom {
-  file: string
-  withinSeconds: number
-  otherwise?: string | undefined
-}
+export type LabelTable = Pick<FileDataset, 'hostPath' | 'files' | 'log' | keyof typeof LABEL_TABLE_FIELDS>
+
+/** Delayed labels are in another sensor's `file` in the data set's directory, or in any `table`. */
+type LabelsFrom = Omit<NonNullable<Output['later']>, 'dataset'> & { file?: string; table?: LabelTable }
 
 /** If the model needs labels and neither it nor the profile names their column, the node reports the error. */
 export function buildNodeDataset(
@@ -193,6 +192,7 @@ export function buildNodeDataset(
     name: _name,
     allowTrainers: _allowed,
     report: _report,
+    log: _log,
     labelColumns = [],
     minCellCount,
     cacheSize,
@@ -214,7 +214,7 @@ export function buildNodeDataset(
     ...model,
     // Only Statistics pods get the floor, so editing it replaces no training pod.
     ...(model.otherCategory && minCellCount !== undefined && { minCellCount }),
-    ...(later && resolveLabelFile(later, datasets)),
+    ...(later && resolveLabels(later, described.collected === true, datasets)),
     ...(cacheBytes !== undefined && { cacheBytes: toSafeSize(cacheBytes) }),
   }
 }
@@ -237,16 +237,23 @@ export function buildTrainerDataset({ hostPath, files }: FileDataset): NodeDatas
 const toSafeSize = (bytes: number): number =>
   Math.min(Math.max(Math.floor(bytes), 0), Number.MAX_SAFE_INTEGER)
 
-function resolveLabelFile(
+function resolveLabels(
   { dataset, ...others }: NonNullable<ModelDataConfig['later']>,
+  isCollected: boolean,
   datasets: readonly FileDataset[],
-): Pick<NodeDataset, 'labelsFrom'> {
+): Pick<NodeDataset, 'labelsFrom' | 'reread'> {
   const found = datasets.find(({ name }) => name === dataset)
-  return found ? { labelsFrom: { file: basename(found.hostPath), ...others } } : {}
+  if (!found) return {}
+  if (isCollected && found.collected) return { labelsFrom: { file: basename(found.hostPath), ...others } }
+  const { hostPath, files, log, reread } = found
+  const layout = Object.entries(found).filter(([field]) => field in LABEL_TABLE_FIELDS)
+  const table = { hostPath, files, log, ...Object.fromEntries(layout) }
+  // Both are read together.
+  return { labelsFrom: { table, ...others }, ...(reread === 'EachRound' && { reread }) }
 }
 
 function toLabelConfig(output: Output): ModelDataConfig {
-  const { column, ahead, classes, below, later } = output
+  const { ahead, classes, below, later, column = later && 'label' } = output
   return {
     ...(column !== undefined && { labelColumns: [column] }),
     ...(ahead !== undefined && { ahead }),

@@ -9,6 +9,9 @@ type ProfileConfig = Pick<TrainingPod, 'dataset' | keyof RateLimits>
 
 export const DATA_DIR = '/data'
 export const DATA_VOLUME = 'data'
+const LABELS_DIR = '/labels'
+export const LABELS_VOLUME = 'labels'
+const HOST_VOLUMES = [DATA_VOLUME, LABELS_VOLUME]
 const DATASET = 'TRIBUTARY_DATASET'
 const BYTES_PER_SECOND = 'TRIBUTARY_BYTES_PER_SECOND'
 const DOWNLOAD_BYTES_PER_SECOND = 'TRIBUTARY_DOWNLOAD_BYTES_PER_SECOND'
@@ -26,8 +29,8 @@ export function splitDatasetPath({ hostPath, files }: DatasetLocation): {
 }
 
 /** The built-in reader gets the directory that contains the data set. A container trainer gets a named file alone. */
-export function getDataSource(
-  { dataset }: Pick<TrainingPod, 'dataset'>,
+function getDataSource(
+  dataset: DatasetLocation,
   { usesReaders }: CampaignType,
 ): NonNullable<Volume['hostPath']> {
   // File, because FileOrCreate would put an empty file where the data belongs.
@@ -36,13 +39,42 @@ export function getDataSource(
   return { path: splitDatasetPath(dataset).dir, type: 'DirectoryOrCreate' }
 }
 
+/** The data set, and the table of its delayed labels if that is in another directory. */
+export function listDataVolumes(config: Pick<TrainingPod, 'dataset'>, type: CampaignType): Volume[] {
+  const labels = config.dataset.labelsFrom?.table
+  return [
+    { name: DATA_VOLUME, hostPath: getDataSource(config.dataset, type) },
+    ...(labels ? [{ name: LABELS_VOLUME, hostPath: getDataSource(labels, type) }] : []),
+  ]
+}
+
+export function toDataMount({ name }: Volume): { name: string; mountPath: string; readOnly: true } {
+  return { name, mountPath: name === DATA_VOLUME ? DATA_DIR : LABELS_DIR, readOnly: true }
+}
+
+/** Replaces the location of a table of delayed labels by the path under which a reader finds it. */
+export function withLabelsPath<Settings extends Pick<TrainingPod['dataset'], 'labelsFrom'>>(
+  settings: Settings,
+  locate: (table: DatasetLocation) => string,
+): Omit<Settings, 'labelsFrom'> {
+  if (!settings.labelsFrom?.table) return settings
+  const { hostPath: _path, files: _files, ...layout } = settings.labelsFrom.table
+  const table = { path: locate(settings.labelsFrom.table), ...layout }
+  return { ...settings, labelsFrom: { ...settings.labelsFrom, table } }
+}
+
 export function buildProfileEnv(config: ProfileConfig): EnvironmentVariable[] {
   return [{ name: DATASET, value: serializeDataset(config.dataset) }, ...buildRateLimitEnv(config)]
 }
 
 /** Memoized, because all nodes of a profile share the same data set object. */
 const serializeDataset = memoize((dataset: ProfileConfig['dataset']): string => {
-  const { hostPath: _path, files, labelColumns, ...others } = dataset
+  const {
+    hostPath: _path,
+    files,
+    labelColumns,
+    ...others
+  } = withLabelsPath(dataset, (table) => `${LABELS_DIR}/${splitDatasetPath(table).name}`)
   const path = `${DATA_DIR}/${splitDatasetPath(dataset).name}`
   // Keep the key order: this text must match the text in pods that older releases created.
   return JSON.stringify({ labelColumns, path, ...others, ...(others.labels && { files }) })
@@ -64,23 +96,23 @@ export function pickProfileFields({ spec }: Pod): Pick<PodSpec, 'containers' | '
   const env = container?.env?.filter(({ name }) => VARIABLES.includes(name))
   return {
     containers: container ? [{ name: container.name, image: container.image, env }] : [],
-    volumes: spec?.volumes?.filter(({ name }) => name === DATA_VOLUME),
+    volumes: spec?.volumes?.filter(({ name }) => HOST_VOLUMES.includes(name)),
   }
 }
 
 /** The pod is outdated if this key differs from `desiredConfigKey`. */
 export function actualConfigKey({ spec }: Pod): string {
-  const source = spec?.volumes?.find(({ name }) => name === DATA_VOLUME)?.hostPath
-  return toConfigKey(source, spec?.containers[0]?.env ?? [])
+  return toConfigKey(spec?.volumes ?? [], spec?.containers[0]?.env ?? [])
 }
 
 export function desiredConfigKey(config: ProfileConfig, type = getType()): string {
-  return toConfigKey(getDataSource(config, type), buildProfileEnv(config))
+  return toConfigKey(listDataVolumes(config, type), buildProfileEnv(config))
 }
 
-function toConfigKey(source: Volume['hostPath'], environment: readonly EnvironmentVariable[]): string {
+function toConfigKey(volumes: readonly Volume[], environment: readonly EnvironmentVariable[]): string {
   const values = VARIABLES.map((wanted) => {
     return environment.find(({ name }) => name === wanted)?.value
   })
-  return JSON.stringify([source?.path, source?.type === 'File', ...values])
+  const [source, labels] = HOST_VOLUMES.map((wanted) => volumes.find(({ name }) => name === wanted)?.hostPath)
+  return JSON.stringify([source?.path, source?.type === 'File', ...values, ...(labels ? [labels.path] : [])])
 }

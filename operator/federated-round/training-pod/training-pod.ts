@@ -27,7 +27,7 @@ import type {
 import type { Applied } from '#operator/kube/types.ts'
 import { getOperatorType } from '../campaign-types/index.ts'
 import type { TrainingPod } from '../types.ts'
-import { DATA_DIR, DATA_VOLUME, getDataSource, buildProfileEnv } from './profile-config.ts'
+import { buildProfileEnv, listDataVolumes, toDataMount } from './profile-config.ts'
 
 export interface PodSettings extends EdgePodSettings {
   /** Directory on edge nodes that holds one subdirectory per campaign. */
@@ -51,6 +51,7 @@ export function buildTrainingPod(
   settings: PodSettings,
 ): Applied<Pod> {
   const { tolerations, imagePullSecrets, priorityClassName, runtimeClassName } = campaign.spec.template
+  const data = listDataVolumes(pod, getCampaignType(campaign.spec))
   const spec: PodSpec = {
     restartPolicy: 'OnFailure',
     serviceAccountName: 'default',
@@ -66,9 +67,14 @@ export function buildTrainingPod(
     securityContext: podSecurity,
     initContainers: [buildPrepareContainer(campaign, settings)],
     containers: [
-      buildContainer(campaign, [...buildCampaignEnv(campaign, settings), ...buildProfileEnv(pod)], settings),
+      buildContainer(
+        campaign,
+        [...buildCampaignEnv(campaign, settings), ...buildProfileEnv(pod)],
+        data,
+        settings,
+      ),
     ],
-    volumes: buildVolumes(campaign, getDataSource(pod, getCampaignType(campaign.spec)), settings),
+    volumes: buildVolumes(campaign, data, settings),
   }
   const metadata = buildPodMetadata(campaign, pod.name, COMPONENTS.training)
   const { replacedIn, modelUid, dataset } = pod
@@ -107,6 +113,7 @@ export function buildPodMetadata(campaign: FederatedRound, name: string, compone
 function buildContainer(
   campaign: FederatedRound,
   env: EnvironmentVariable[],
+  data: readonly Volume[],
   settings: PodSettings,
 ): Container {
   return {
@@ -121,7 +128,7 @@ function buildContainer(
     securityContext: containerSecurity,
     volumeMounts: [
       { name: 'token', mountPath: TOKEN_DIR, readOnly: true },
-      { name: DATA_VOLUME, mountPath: DATA_DIR, readOnly: true },
+      ...data.map(toDataMount),
       { name: 'work', mountPath: WORK_DIR },
     ],
   }
@@ -161,12 +168,12 @@ export function buildCampaignToken({ spec }: FederatedRound): Volume {
 
 function buildVolumes(
   campaign: FederatedRound,
-  data: Volume['hostPath'],
+  data: readonly Volume[],
   { campaignsFolder }: PodSettings,
 ): Volume[] {
   return [
     buildCampaignToken(campaign),
-    { name: DATA_VOLUME, hostPath: data },
+    ...data,
     { name: 'campaigns', hostPath: { path: campaignsFolder, type: 'DirectoryOrCreate' } },
     { name: 'work', hostPath: { path: `${campaignsFolder}/${campaign.uid}`, type: 'DirectoryOrCreate' } },
   ]

@@ -105,7 +105,7 @@ export function validateCampaignRefs(folder: string, { profiles, models, rounds 
     const source = model?.spec.outputs?.[0]?.later?.dataset
     const files = known.map((profile) => toDataProfile(profile))
     if (errors.length === 0 && source !== undefined && !hasLabels(files, spec.dataset, source)) {
-      const text = `labels come from data set ${JSON.stringify(source)}; one profile must define both data sets, each with a sensor`
+      const text = `labels come from data set ${JSON.stringify(source)}; one profile must define both data sets`
       errors.push(toError('spec.dataset', text))
     }
     return errors

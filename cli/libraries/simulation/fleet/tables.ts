@@ -12,9 +12,10 @@ import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { concat } from '#util/typed-arrays.ts'
 import { sumBy } from '#util/sum.ts'
-import { resolveDatasetPath } from '#local/device-data.ts'
+import { resolveDatasetPath, resolveLabelsPath } from '#local/device-data.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { type ListedFiles, listFolders } from './listed-files.ts'
+import { withLabelsPath } from '#operator/federated-round/training-pod/profile-config.ts'
 
 export type SharedData = SampleTable | ListedFiles
 
@@ -27,11 +28,9 @@ export interface DeviceRows {
 /** A device's data, or the error from reading it. */
 export type DeviceData = DeviceRows | { readonly reason: FailureReason; readonly message: string }
 
-export async function readColumns(
-  path: string,
-  { labelColumns, ...model }: Candidate['dataset'],
-): Promise<SampleTable> {
-  return await readTable(path, labelColumns, { maximumBytes: 2 ** 30, maximumRows: 10_000_000, ...model })
+export async function readColumns(path: string, dataset: Candidate['dataset']): Promise<SampleTable> {
+  const { labelColumns, ...model } = toConfiguration(path, dataset)
+  return await readTable(path, labelColumns, { ...model, maximumBytes: 2 ** 30, maximumRows: 10_000_000 })
 }
 
 /** `key` names an extra column to read. That column is a feature only if the model lists it. */
@@ -70,7 +69,12 @@ export function toConfiguration(path: string, dataset: Candidate['dataset']): Da
   return parsed.data
 }
 
-function parseConfiguration(path: string, { hostPath: _place, files, ...settings }: Candidate['dataset']) {
+function parseConfiguration(path: string, dataset: Candidate['dataset']) {
+  const {
+    hostPath: _place,
+    files,
+    ...settings
+  } = withLabelsPath(dataset, (table) => resolveLabelsPath(path, dataset, table))
   return DatasetConfiguration.safeParse({
     path: resolve(path),
     ...settings,
