@@ -21,6 +21,7 @@ import { listNames, formatNames, type Profile, profileColumns, REASONS } from '.
 import { countGroups, measureScales, STANDARD_REASON } from './scales.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { chooseTarget, findColumn, proposeScoring, type Target, type TargetFlags } from './target.ts'
+import { withCalendar } from './calendar.ts'
 
 export interface Tables {
   readonly nodes: ReadonlyMap<string, ColumnTable>
@@ -104,7 +105,13 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
     ],
     doubt: order.doubt,
   }
-  return model ? fitOutput(proposal, model, target) : proposal
+  if (model) return fitOutput(proposal, model, target)
+  return withCalendar(
+    proposal,
+    isSeries && !data.described ? order : undefined,
+    listNames(profiles),
+    flags.given,
+  )
 }
 
 function omitIgnored(columns: readonly Profile[], { ignore = [], label, group }: TargetFlags): Profile[] {

@@ -1,0 +1,78 @@
+// Proposes the time of day, the weekend and the weekday as inputs of a forecast, if the series shows each often enough.
+import { listSteps } from '#data-readers/cells/table.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
+import { formatList } from '#util/text/shorten.ts'
+import type { DatasetFields, Proposal } from '../proposal.ts'
+import type { Given } from '../settings.ts'
+import { getQuantile, type Order } from './order.ts'
+
+type Calendar = NonNullable<DatasetFields['calendar']>
+
+const DAY_MS = 86_400_000
+/** Smaller times count from the start of a recording. */
+const FIRST_DATE_MS = Date.UTC(1980, 0)
+/** `days` are needed to learn a part, and rows `maxStepMs` apart still show it. The scales suit all values. */
+const PARTS = [
+  { part: 'hour', days: 3, maxStepMs: DAY_MS / 2, stored: /^(?:hr|hour|timeofday)$/, center: 12, width: 7 },
+  {
+    part: 'weekend',
+    days: 5,
+    maxStepMs: DAY_MS,
+    stored: /^(?:is)?(?:weekend|workingday)$/,
+    center: 0.3,
+    width: 0.5,
+  },
+  {
+    part: 'weekday',
+    days: 56,
+    maxStepMs: DAY_MS,
+    stored: /^(?:weekday|dayofweek|dow)$/,
+    center: 3,
+    width: 2,
+  },
+] as const
+
+function chooseParts({ series }: Order, columns: readonly string[]): Calendar {
+  const times = series.flat().filter((time) => time > FIRST_DATE_MS)
+  const days = new Set(times.map((time) => Math.floor(time / DAY_MS)))
+  const steps = series.flatMap((own) => listSteps(own.toSorted((one, other) => one - other)))
+  const stepMs = getQuantile(steps.filter((step) => step > 0))
+  const hasWeekend = new Set([...days].map((day) => new Date(day * DAY_MS).getUTCDay() % 6 === 0)).size === 2
+  const chosen = PARTS.filter(
+    ({ part, days: needed, maxStepMs, stored }) =>
+      days.size >= needed &&
+      stepMs <= maxStepMs &&
+      (part !== 'weekend' || hasWeekend) &&
+      !columns.some((name) => stored.test(toLooseName(name))),
+  )
+  return Object.fromEntries(chosen.map(({ part }) => [part, part]))
+}
+
+/** `order` is absent if init may only add the columns that the user has set. */
+export function withCalendar(
+  proposal: Proposal,
+  order: Order | undefined,
+  columns: readonly string[],
+  given?: Given,
+): Proposal {
+  const { dataset, model } = proposal
+  const proposed = order && !given?.removed.includes('calendar') && chooseParts(order, columns)
+  const calendar = { ...proposed, ...given?.settings.calendar }
+  const added = PARTS.flatMap(({ part, center, width }) => {
+    const name = calendar[part]
+    return name === undefined ? [] : { name, scale: { type: 'Fixed' as const, fixed: { center, width } } }
+  })
+  const [input] = model.fields.inputs ?? []
+  if (added.length === 0 || !input) return proposal
+  const names = added.map(({ name }) => name)
+  const own = input.columns?.filter(({ name }) => !names.includes(name)) ?? []
+  const reason =
+    'These inputs are derived from the time. If the times have offsets or are in UTC, add the local timeZone.'
+  const note = `derived ${formatList(names)} from the time, which clients of the HTTP API must send too; --set calendar=null leaves them out`
+  return {
+    ...proposal,
+    notes: [...proposal.notes, note],
+    dataset: { fields: { ...dataset.fields, calendar }, comments: { ...dataset.comments, calendar: reason } },
+    model: { ...model, fields: { ...model.fields, inputs: [{ ...input, columns: [...own, ...added] }] } },
+  }
+}
