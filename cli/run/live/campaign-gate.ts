@@ -11,9 +11,17 @@ import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { getCandidates } from '#simulation/candidates.ts'
-import { getReport, hasFiles, readSharedData, toConfiguration } from '#simulation/fleet/tables.ts'
+import {
+  getReport,
+  hasFiles,
+  readSharedData,
+  readSharedTable,
+  toConfiguration,
+} from '#simulation/fleet/tables.ts'
 import type { LivePlan } from './plan.ts'
 import { NodeReadings } from './readings.ts'
+import { countHeldOut } from '#data-readers/split.ts'
+import { splitAtTime } from '#data-readers/windows/time-split.ts'
 
 type Round = CampaignFolder['rounds'][number]
 type Readings = Pick<NodeReadings, 'update' | 'isEnough' | 'state'>
@@ -57,7 +65,10 @@ export function listGates(
       const sensor = sensors.find((each) => dataset?.hostPath.startsWith(`${prefix}${each.name}.`))
       if (!dataset || !sensor) continue
       const file = join(getDiskDir(devices, node), dataset.hostPath)
-      const countSamples = (lastRow: number) => countUpTo(file, dataset, { lastRow, minSamples })
+      const countSamples = (lastRow: number) =>
+        dataset.labelsFrom?.table && !hasFiles(dataset)
+          ? countWithEvents(file, dataset, round)
+          : countUpTo(file, dataset, { lastRow, minSamples })
       const { stepSeconds } = sensor
       readings.set(
         node,
@@ -80,6 +91,19 @@ async function countUpTo(
     if (first && first.rows >= minSamples) return first.rows
   }
   return getReport(await readSharedData([file], dataset)).samples
+}
+
+/** Events are rare, and samples that wait for their label into the held-out period are not trained on. */
+async function countWithEvents(
+  file: string,
+  dataset: Candidate['dataset'],
+  { spec }: Round,
+): Promise<number> {
+  const { rows, labels, spans = new Float64Array() } = await readSharedTable(file, dataset)
+  const { training, heldOut } = splitAtTime(spans, countHeldOut(rows, spec.evaluation.holdoutFraction))
+  if (new Set(Array.from(training, (sample) => labels[sample])).size > 1)
+    return training.length + heldOut.length
+  throw new Error(`${rows} samples, but those before the held-out period do not differ in their label yet`)
 }
 
 /** Resolves when the campaign should start, or when the signal aborts. */

@@ -20,6 +20,7 @@ import { DEFAULT_MIN_SAMPLES, type LiveFlags } from './options.ts'
 import type { LivePlan } from './plan.ts'
 import { showProfileProblems } from './profile-problems.ts'
 import { copyLinkedReadings } from './seed-readings.ts'
+import { keepReadings } from './keep-readings.ts'
 
 export interface LiveOptions extends LiveFlags {
   readonly root: string
@@ -59,8 +60,12 @@ export async function openLive(folder: CampaignFolder, plan: LivePlan, options: 
   const gates = listGates(folder, plan, { devices, minSamples, clock })
   const stores = plan.collectors.map(({ node, sensors, profile: { metadata } }) => {
     const { name, namespace = '' } = metadata
-    return { sensors, dir: join(getDiskDir(devices, node), getProfileDir(READINGS_DIR, { name, namespace })) }
+    const hostPath = getProfileDir(READINGS_DIR, { name, namespace })
+    const dataDir = folder.data.get(node) ?? join(folder.path, 'data', node)
+    return { sensors, hostPath, dataDir, dir: join(getDiskDir(devices, node), hostPath) }
   })
+  // Until all earlier readings are copied, saving could replace a file by an incomplete one.
+  let isSeeded = false
   // If these exist first, no link to a directory of the user can take their place.
   for (const { dir } of stores) await mkdir(dir, { recursive: true })
   const broker = await startBroker(options.brokerPort ?? 0, (line) =>
@@ -90,10 +95,15 @@ export async function openLive(folder: CampaignFolder, plan: LivePlan, options: 
         for (const { dir, sensors } of stores)
           for (const note of await copyLinkedReadings(dir, sensors, clock.now()))
             options.print(sanitize(note))
+        isSeeded = true
       },
     },
     attach: (campaign) => attach(campaign, gates, context),
-    [Symbol.asyncDispose]: () => broker.close(),
+    [Symbol.asyncDispose]: async () => {
+      for (const store of options.keepReadings && isSeeded ? stores : [])
+        for (const line of await keepReadings(store)) options.print(sanitize(line))
+      await broker.close()
+    },
   }
 }
 

@@ -7,6 +7,7 @@ export interface LiveFlags {
   readonly connect?: 'sensors' | 'all'
   readonly brokerPort?: number
   readonly minSamples?: number
+  readonly keepReadings?: boolean
   readonly allowPrograms?: boolean
 }
 
@@ -37,6 +38,12 @@ export function addLiveOptions(command: Command): Command {
         '--min-samples <count>',
         `samples that each node collects before a campaign starts (default: ${DEFAULT_MIN_SAMPLES})`,
       ).argParser(parseCount),
+    )
+    .addOption(
+      collecting(
+        '--keep-readings',
+        "when the run ends, save the readings to the folder's data/, from where the next run continues",
+      ),
     )
     .addOption(
       collecting(
