@@ -40,7 +40,7 @@ export function createProgram(dependencies: Dependencies): Command {
     // Leaves `pull --version` to the subcommand.
     .enablePositionalOptions()
   addCommands(program, [
-    createInitCommand(),
+    createInitCommand(dependencies),
     createNewCommand(),
     createRunCommand(dependencies),
     createNodeCommand(),

@@ -34,7 +34,11 @@ export interface FolderReport {
 export async function checkFolder(
   path: string,
   now: number,
-  { isQuick = false, onJudged = () => undefined }: Partial<DataOptions> = {},
+  {
+    isQuick = false,
+    onJudged = () => undefined,
+    withoutData: known,
+  }: Partial<DataOptions & Pick<StartOptions, 'withoutData'>> = {},
 ): Promise<FolderReport> {
   const findings: StartFinding[] = []
   const attempt = async <Result>(step: () => Promise<Result>): Promise<Result | undefined> =>
@@ -51,7 +55,7 @@ export async function checkFolder(
   const sites = await attempt(() => Promise.resolve().then(() => findRemoteSites(path, found.profiles)))
   const reading = { serve: hasPrograms, virtual: sites }
   const folder = findings.length > 0 ? undefined : await attempt(() => readCampaignFolder(path, reading))
-  const withoutData = explainMissingData(sites, hasPrograms)
+  const withoutData = known ?? explainMissingData(sites, hasPrograms)
   const starting =
     folder && (await attempt(() => checkCampaigns(folder, { now, withoutData, isQuick, onJudged }, findings)))
   const outdated = await attempt(() => Promise.resolve().then(() => describeOutdatedSchema(path)))

@@ -11,7 +11,7 @@ import { MODEL_FILE } from '../init/render.ts'
 import { findSource } from '../init/sources.ts'
 import { isTableFile } from '../init/tables/locate.ts'
 import { readSignature } from '../init/tables/match-model.ts'
-import { readTables } from '../init/tables/prepare.ts'
+import { readTables } from '../init/tables/read.ts'
 import { proposeForTables } from '../init/tables/propose.ts'
 
 const LABEL_NAME = /^(?:labels?|target|class|y)$/i

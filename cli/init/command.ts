@@ -1,18 +1,35 @@
 import { Command, Option } from 'commander'
 import { runAndReportErrors } from '../errors.ts'
 import { print } from '../output/print.ts'
-import { type InitFlags, parseCount, parseEpsilon } from './flags.ts'
+import {
+  type InitFlags,
+  DEFAULT_LISTEN_SECONDS,
+  parseCount,
+  parseDuration,
+  parseEpsilon,
+  SECURITY_MODES,
+} from './flags.ts'
 import { TASKS } from './proposal.ts'
+import type { Dependencies } from '../dependencies.ts'
 
-export function createInitCommand(): Command {
+export function createInitCommand({ now }: Pick<Dependencies, 'now'>): Command {
   return new Command('init')
     .description('create a campaign folder from your own data, with manifests and a model')
     .argument('<folder>', 'folder to create')
     .requiredOption(
       '--data <path...>',
-      "one file or directory per node, one table to split, or the sites' descriptions",
+      "one file or directory per node, one table to split, the sites' descriptions, mqtt://HOST/TOPIC or opc.tcp://HOST",
     )
     .option('--label <column>', 'column to predict')
+    .option(
+      '--events <file>',
+      'instead of --label: a table of failures or other events, each with a time and a machine',
+    )
+    .option(
+      '--within <time>',
+      'predict whether an event follows within this time, such as 24h',
+      parseDuration,
+    )
     .option('--ignore <column...>', 'columns of a table that the model must not use')
     .option(
       '--group <column>',
@@ -20,7 +37,7 @@ export function createInitCommand(): Command {
     )
     .option(
       '--set <field=value...>',
-      'settings of the data set, such as csv.header=a,b,c, csv.skipLines=1-120 or sqlite.table=log; null removes a guess',
+      'settings of the data set, such as csv.header=a,b,c, csv.skipLines=1-120 or sqlite.table=log; null removes a guess, and events.FIELD applies to --events',
     )
     .option('--sheet <name>', 'sheet of Excel workbooks (default: the first visible one)')
     .option(
@@ -41,6 +58,21 @@ export function createInitCommand(): Command {
       'protect each row, or each group, with differential privacy; the default model is then linear',
       parseEpsilon,
     )
+    .option(
+      '--listen <time>',
+      `how long to listen to a broker or server (default: ${DEFAULT_LISTEN_SECONDS}s)`,
+      parseDuration,
+    )
+    .option('--browse <node>', 'OPC UA: ID or name of the node below which one machine has its variables')
+    .addOption(
+      new Option('--security <mode>', 'OPC UA: security mode (default: SignAndEncrypt)').choices(
+        SECURITY_MODES,
+      ),
+    )
+    .option(
+      '--secret <dir>',
+      'directory with any of the files username, password, ca.crt, tls.crt and tls.key',
+    )
     .option('--draft', 'write the proposed folder even if its check fails, so that you can correct it')
     .action((folder: string, flags: InitFlags) =>
       runAndReportErrors(async () => {
@@ -49,7 +81,9 @@ export function createInitCommand(): Command {
           import('./question.ts'),
         ])
         const ask = process.stdin.isTTY && process.stderr.isTTY ? askOnTerminal : undefined
-        await print(`${(await init(folder, flags, ask)).join('\n')}\n`)
+        const show = (text: string): void => void process.stderr.write(text)
+        const context = { show, now, isTerminal: process.stderr.isTTY }
+        await print(`${(await init(folder, flags, ask, context)).join('\n')}\n`)
       }),
     )
 }

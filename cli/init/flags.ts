@@ -18,6 +18,32 @@ export interface InitFlags {
   readonly nodes?: number
   readonly epsilon?: number
   readonly draft?: boolean
+  readonly events?: string
+  /** In seconds, like `listen`. */
+  readonly within?: number
+  readonly listen?: number
+  readonly browse?: string
+  readonly security?: (typeof SECURITY_MODES)[number]
+  readonly secret?: string
+}
+
+export const SECURITY_MODES = ['SignAndEncrypt', 'Sign', 'None'] as const
+export const DEFAULT_LISTEN_SECONDS = 30
+
+const UNIT_SECONDS = new Map([
+  ['s', 1],
+  ['m', 60],
+  ['h', 3600],
+  ['d', 86_400],
+])
+const MAX_DAYS = 365
+
+/** A unit is required, because 24 could mean hours as well as seconds. */
+export function parseDuration(text: string): number {
+  const [, count, unit = ''] = /^(\d+(?:\.\d+)?)([smhd])$/.exec(text) ?? []
+  const seconds = Math.round(Number(count) * (UNIT_SECONDS.get(unit) ?? NaN))
+  if (seconds >= 1 && seconds <= MAX_DAYS * 86_400) return seconds
+  throw new InvalidArgumentError(`Expected a time from 1s to ${MAX_DAYS}d, such as 90s, 15m, 24h or 7d.`)
 }
 
 const MAX_COUNT = 1000

@@ -21,30 +21,36 @@ import { withGuarantee } from './privacy/with-guarantee.ts'
 import type { Proposal } from './proposal.ts'
 import { type Ask, withAnswers } from './question.ts'
 import { MODEL_FILE, renderKustomization, renderManifests } from './render.ts'
-import { parseSettings, toRequest } from './settings.ts'
+import { parseAllSettings, type Request, toRequest } from './settings.ts'
 import { listSiteSteps, prepareSites } from './sites/prepare.ts'
 import { toName, withPath } from './sources.ts'
-import { buildTableModel, prepareTables } from './tables/prepare.ts'
+import { buildTableModel, type Prepare, prepareTables } from './tables/prepare.ts'
 import { checkEmpty, writeFolder } from './write-folder.ts'
+import type { InitContext } from './live/progress.ts'
+
+/** Only listening shows progress and needs the time. */
+const UNATTENDED: InitContext = { show: () => undefined, isTerminal: false, now: () => 0 }
 
 /** Returns the lines to print. Without `ask`, an open question is an error. */
-export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise<string[]> {
+export async function init(
+  folder: string,
+  flags: InitFlags,
+  ask?: Ask,
+  context = UNATTENDED,
+): Promise<string[]> {
   checkEmpty(folder)
   const name = toName(basename(resolve(folder)), 'campaign')
   const { epsilon } = flags
   // The noise grows with the number of parameters.
   const choice = flags.model === undefined && epsilon !== undefined ? 'linear' : chooseModel(flags.model)
   const supplied = choice === 'file' ? await readModelFile(flags.model ?? '') : undefined
-  const given = parseSettings(flags.set)
-  const prepared = await withAnswers(flags, ask, async (answered) => {
-    const request = toRequest(answered, given)
-    const ofSites = await prepareSites(name, request, supplied)
-    return (
-      ofSites ??
-      (await prepareMedia(name, request, supplied)) ??
-      (await prepareTables(name, request, supplied))
-    )
-  })
+  const { given, ofEvents } = parseAllSettings(flags)
+  const complement = (answered: InitFlags): Request => ({ ...toRequest(answered, given), ofEvents })
+  // Listening happens once, however many questions follow.
+  const prepare = isLive(flags)
+    ? await (await import('./live/prepare.ts')).listen(name, complement(flags), context)
+    : prepareFiles
+  const prepared = await withAnswers(flags, ask, (answered) => prepare(name, complement(answered), supplied))
   const proposed = epsilon === undefined ? checkChoice(prepared.proposal, choice) : prepared.proposal
   const complete = (proposal: Proposal, isCertain: boolean): Proposal =>
     epsilon === undefined
@@ -58,19 +64,46 @@ export async function init(folder: string, flags: InitFlags, ask?: Ask): Promise
   const final = await writeFolder(folder, [...listFiles(estimated), ...prepared.entries], async () => {
     // Reading a large table or decoding every file takes time and memory that grow with the data.
     const isQuick = prepared.isPartial === true || estimated.dataset.fields.labels !== undefined
-    const first = await readAsNodes(folder, isQuick)
+    const options = { isQuick, ...(proposed.sensor && { withoutData: 'nothing is collected yet' }) }
+    const first = await readAsNodes(folder, options)
     const rows = recount(proposed.rows, first.samples)
     const groups = proposed.groups && recount(proposed.groups, first.groups)
     const isCertain = first.samples.size > 0 && !first.signs.some(({ doubtsCount }) => doubtsCount)
-    const proposal = complete({ ...proposed, rows, groups }, isCertain)
+    const proposal = await withMatches(folder, complete({ ...proposed, rows, groups }, isCertain))
     for (const { path, content } of listFiles(proposal)) writeFileSync(join(folder, path), content)
-    const { findings } = first.findings.some(isError) ? await readAsNodes(folder, isQuick) : first
+    const { findings } = first.findings.some(isError) ? await readAsNodes(folder, options) : first
     const warnings = [...proposal.warnings, ...judge(findings, proposal, flags)]
     writeEditorSchema(folder)
     return { ...proposal, warnings }
   })
-  const steps = final.siteDataset === undefined ? listNextSteps(folder, name) : listSiteSteps(folder)
+  const steps =
+    prepared.listSteps?.(folder) ??
+    (final.siteDataset === undefined ? listNextSteps(folder, name) : listSiteSteps(folder))
   return [...summarize(folder, final, flags), ...steps].map(sanitize)
+}
+
+/** Throws if a flag does not fit the kind of `--data`. */
+function isLive({ data, ...flags }: InitFlags): boolean {
+  if (data.some((path) => /^[a-z][a-z.]+:\/\//i.test(path))) return true
+  const stray = (['listen', 'browse', 'security', 'secret'] as const).find(
+    (flag) => flags[flag] !== undefined,
+  )
+  if (stray) throw new Error(`--${stray} applies only to --data mqtt://… or opc.tcp://…; remove it`)
+  return false
+}
+
+const prepareFiles: Prepare = async (...input) => {
+  const [, { events, within }] = input
+  if ((events ?? within) !== undefined) return await prepareTables(...input)
+  return (await prepareSites(...input)) ?? (await prepareMedia(...input)) ?? (await prepareTables(...input))
+}
+
+async function withMatches(folder: string, proposal: Proposal): Promise<Proposal> {
+  if (!proposal.events || proposal.sensor) return proposal
+  const { reportMatches } = await import('./events/report.ts')
+  // The check of the folder reports what is invalid.
+  const { notes = [], warnings = [] } = (await reportMatches(folder).catch(() => undefined)) ?? {}
+  return { ...proposal, notes: [...proposal.notes, ...notes], warnings: [...proposal.warnings, ...warnings] }
 }
 
 const recount = (estimated: Proposal['rows'], read: Proposal['rows']): Proposal['rows'] =>
@@ -90,11 +123,11 @@ function describeCampaign(name: string, proposal: Proposal): { path: string; con
 
 async function readAsNodes(
   folder: string,
-  isQuick: boolean,
+  options: { readonly isQuick: boolean; readonly withoutData?: string },
 ): Promise<Judgment & Pick<FolderReport, 'findings'>> {
   let judgment: Judgment = { samples: new Map(), groups: new Map(), signs: [] }
   // The time does not matter, because the manifests have no schedule.
-  const { findings } = await checkFolder(folder, 0, { isQuick, onJudged: (found) => (judgment = found) })
+  const { findings } = await checkFolder(folder, 0, { ...options, onJudged: (found) => (judgment = found) })
   return { ...judgment, findings }
 }
 
@@ -131,7 +164,7 @@ function summarize(folder: string, proposal: Proposal, flags: InitFlags): string
   const { groupBy } = proposal.dataset.fields
   const { evaluation, privacy: { guarantee } = {} } = proposal.campaign.fields
   const isGrouped = evaluation?.split === 'Groups' || guarantee !== undefined
-  const nodes = [...rows].map(([node, count]) => `${node} (${count})`)
+  const nodes = [...rows].map(([node, count]) => (proposal.sensor ? node : `${node} (${count})`))
   return [
     `${folder}: ${task}${column === undefined ? '' : ` of ${column}`}${classes ? ` (${formatList(classes, 10)})` : ''}`,
     `  nodes   ${formatList(nodes, 8)}`,

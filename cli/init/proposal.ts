@@ -3,11 +3,13 @@ import type * as z from 'zod'
 import type { Dataset } from '#crds/device-profile/dataset.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 
 export const TASKS = ['classification', 'regression', 'forecast', 'anomalies'] as const
 export type Task = (typeof TASKS)[number]
 
 export type DatasetFields = Omit<z.input<typeof Dataset>, 'name'>
+export type SensorFields = NonNullable<z.input<typeof DeviceProfileSpec>['sensors']>[number]
 export type ModelFields = Pick<z.input<typeof EdgeModelSpec>, 'inputs' | 'outputs'>
 export type CampaignFields = Partial<z.input<typeof FederatedRoundSpec>>
 
@@ -35,6 +37,12 @@ export interface Proposal {
   /** Set if the nodes are sites of which there are only descriptions. Their owners have named the data set. */
   readonly siteDataset?: string
   readonly dataset: Commented<DatasetFields>
+  /** The data set of `--events`. */
+  readonly events?: Commented<DatasetFields & { readonly name: string }>
+  /** Set if the data set is collected live. `rows` is then an assumption. */
+  readonly sensor?: Commented<SensorFields>
+  /** Fields of the DeviceProfile that are written as a comment, below the comment with the key ''. */
+  readonly example?: Commented<object>
   readonly model: Commented<ModelFields>
   /** The renderer adds the references and the quorum. */
   readonly campaign: Commented<CampaignFields>

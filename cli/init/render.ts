@@ -10,12 +10,15 @@ const EDGE_NODES = { matchExpressions: [{ key: 'node-role.kubernetes.io/edge', o
 /** Other strings are quoted, because YAML parsers disagree on what looks like a number or a date. */
 const PLAIN = /^[A-Za-z/][\w./-]*$/
 /** The entries of these lists take one line each. */
-const ONE_LINE_ITEMS = new Set<unknown>(['columns', 'matchExpressions'])
+const ONE_LINE_ITEMS = new Set<unknown>(['columns', 'matchExpressions', 'properties', 'values'])
 
 /** Returns the text of each manifest by its file name. `name` must be a valid Kubernetes name. */
 export function renderManifests(name: string, proposal: Proposal): Map<string, string> {
   return new Map([
-    ['device-profile.yaml', render('DeviceProfile', name, describeProfile(name, proposal))],
+    [
+      'device-profile.yaml',
+      render('DeviceProfile', name, describeProfile(name, proposal)) + renderExample(proposal),
+    ],
     ['edge-model.yaml', render('EdgeModel', name, describeModel(name, proposal))],
     ['federated-round.yaml', render('FederatedRound', name, describeCampaign(name, proposal))],
   ])
@@ -35,13 +38,33 @@ function selectNodes({ siteDataset, rows }: Proposal): object {
 }
 
 function describeProfile(name: string, proposal: Proposal): Commented<object> {
-  const { dataset, siteDataset } = proposal
+  const { dataset, siteDataset, events, sensor } = proposal
   const hostPath = 'On a cluster, each node has its data here. A local run reads data/NODE/ instead.'
-  const comments = Object.entries({ hostPath, ...dataset.comments })
+  const place = (prefix: string, comments: Commented<object>['comments'] = {}) =>
+    Object.entries(comments).map(([path, text]) => [`${prefix}.${path}`, text] as const)
   return {
-    fields: { ...selectNodes(proposal), datasets: [{ name: siteDataset ?? name, ...dataset.fields }] },
-    comments: Object.fromEntries(comments.map(([path, text]) => [`datasets.0.${path}`, text])),
+    fields: {
+      ...selectNodes(proposal),
+      ...(sensor && { sensors: [sensor.fields] }),
+      datasets: [{ name: siteDataset ?? name, ...dataset.fields }, ...(events ? [events.fields] : [])],
+    },
+    comments: Object.fromEntries([
+      ...place('sensors.0', sensor?.comments),
+      ...place('datasets.0', { ...(!sensor && { hostPath }), ...dataset.comments }),
+      ...place('datasets.1', events && { hostPath, ...events.comments }),
+    ]),
   }
+}
+
+/** The explanation has two #, so it stays a comment when an editor removes one from each line. */
+function renderExample({ example }: Proposal): string {
+  if (!example) return ''
+  const lines = render('', '', { fields: example.fields, comments: {} }, 'flow').split('\n')
+  const fields = lines.slice(lines.indexOf('spec:') + 1, -1).map((line) => `  # ${line.slice(2)}\n`)
+  return [
+    ...(example.comments[''] ?? '').split('\n').map((line) => `  ## ${sanitize(line)}\n`),
+    ...fields,
+  ].join('')
 }
 
 function describeModel(name: string, proposal: Proposal): Commented<object> {
@@ -76,12 +99,13 @@ function describeCampaign(name: string, { campaign, rows, siteDataset }: Proposa
 }
 
 /** Follows YAML 1.1, as kubectl does, so that strings such as `on` and `No` are quoted. */
-function render(kind: string, name: string, { fields, comments }: Commented<object>): string {
+function render(kind: string, name: string, { fields, comments }: Commented<object>, maps?: 'flow'): string {
   const manifest = { apiVersion: API_VERSION, kind, metadata: { name }, spec: fields }
   const document = new Document(manifest, { compat: 'yaml-1.1', aliasDuplicateObjects: false })
   visit(document, {
     Pair(_key, { key, value }) {
       if (!isCollection(value)) return
+      if (maps && isMap(value) && isScalar(key) && key.value !== 'spec') value.flow = true
       if (isScalar(key) && ONE_LINE_ITEMS.has(key.value))
         for (const item of value.items) if (isMap(item)) item.flow = true
     },

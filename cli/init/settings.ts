@@ -21,6 +21,10 @@ export interface Given {
 /** The flags, with the settings parsed. */
 export interface Request extends InitFlags {
   readonly given: Given
+  /** The settings of `--events`. */
+  readonly ofEvents?: Given
+  /** Set if the label has two classes whose cells are unknown. See `withMadeUpLabel`. */
+  readonly isLabelMadeUp?: boolean
 }
 
 type Fields = Record<string, unknown>
@@ -29,6 +33,20 @@ type Fields = Record<string, unknown>
 const SETTABLE = z.object(Dataset.shape).omit({ name: true, sensor: true, report: true })
 /** No list of numbers may be longer. */
 const MAX_RANGE = 1024
+
+const EVENTS_PREFIX = 'events.'
+
+export function parseAllSettings({
+  set = [],
+  events,
+}: InitFlags): Pick<Required<Request>, 'given' | 'ofEvents'> {
+  const ofEvents = set.filter((text) => text.startsWith(EVENTS_PREFIX))
+  if (ofEvents.length > 0 && events === undefined) throw new Error(`--set ${ofEvents[0]}: it needs --events`)
+  return {
+    given: parseSettings(set.filter((text) => !ofEvents.includes(text))),
+    ofEvents: parseSettings(ofEvents.map((text) => text.slice(EVENTS_PREFIX.length))),
+  }
+}
 
 export function parseSettings(texts: readonly string[] = []): Given {
   let settings: Fields = {}

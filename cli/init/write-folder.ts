@@ -16,7 +16,7 @@ import { dirname, join } from 'node:path'
 
 /** A file of the folder, or a symbolic or hard link to the user's data. `path` is relative to the folder. */
 export type Entry = { readonly path: string } & (
-  | { readonly content: string | Uint8Array }
+  | { readonly content: string | Uint8Array; readonly isSecret?: boolean }
   | { readonly target: string }
   | { readonly original: string }
 )
@@ -40,7 +40,7 @@ export async function writeFolder<Result>(
       created.push(mkdirSync(dirname(path), { recursive: true }))
       if ('target' in entry) symlinkSync(entry.target, path)
       else if ('original' in entry) linkOrCopy(entry.original, path)
-      else writeFileSync(path, entry.content, { flag: 'wx' })
+      else writeFileSync(path, entry.content, { flag: 'wx', ...(entry.isSecret && { mode: 0o600 }) })
       created.push(path)
     }
     return await verify()

@@ -61,7 +61,7 @@ function proposeSteps(proposal: Proposal, choice: ModelChoice): Commented<Campai
       ...(converges(proposal, choice) && { rounds: 'All rounds run, so that the coefficients converge.' }),
       'training.optimizer': reason,
       'training.gradientClipping': 'Clipping keeps outliers from making the loss diverge.',
-      'training.epochs': `An average node has ${Math.round(perNode)} samples.`,
+      'training.epochs': `An average node ${proposal.sensor ? 'is assumed to have' : 'has'} ${Math.round(perNode)} samples.`,
     },
   }
 }

@@ -48,15 +48,21 @@ function chooseParts({ series }: Order, columns: readonly string[]): Calendar {
   return Object.fromEntries(chosen.map(({ part }) => [part, part]))
 }
 
-/** `order` is absent if init may only add the columns that the user has set. */
+interface Series {
+  readonly order: Order
+  readonly columns: readonly string[]
+  /** Cells that were made up from descriptions have no real times. */
+  readonly isDescribed: boolean
+}
+
+/** The columns that the user has set are added for any task. */
 export function withCalendar(
   proposal: Proposal,
-  order: Order | undefined,
-  columns: readonly string[],
+  { order, columns, isDescribed }: Series,
   given?: Given,
 ): Proposal {
   const { dataset, model } = proposal
-  const proposed = order && !given?.removed.includes('calendar') && chooseParts(order, columns)
+  const proposed = !isDescribed && !given?.removed.includes('calendar') && chooseParts(order, columns)
   const calendar = { ...proposed, ...given?.settings.calendar }
   const added = PARTS.flatMap(({ part, center, width }) => {
     const name = calendar[part]
@@ -68,7 +74,7 @@ export function withCalendar(
   const own = input.columns?.filter(({ name }) => !names.includes(name)) ?? []
   const reason =
     'These inputs are derived from the time. If the times have offsets or are in UTC, add the local timeZone.'
-  const note = `derived ${formatList(names)} from the time, which clients of the HTTP API must send too; --set calendar=null leaves them out`
+  const note = `derived ${formatList(names, PARTS.length)} from the time, which clients of the HTTP API must send too; --set calendar=null leaves them out`
   return {
     ...proposal,
     notes: [...proposal.notes, note],

@@ -6,32 +6,31 @@ import { describeSums, findSums } from '#simulation/signs/values.ts'
 import { buildModel } from '../model/build-model.ts'
 import type { ModelChoice } from '../model/choose-model.ts'
 import type { DatasetFields, Proposal } from '../proposal.ts'
-import { type Request, type Settings, withSettings } from '../settings.ts'
-import { checkSplit, findSource, nameSources, type Source } from '../sources.ts'
+import { type Request, withSettings } from '../settings.ts'
+import { checkSplit, findSource, nameSources } from '../sources.ts'
 import type { Entry } from '../write-folder.ts'
-import { getTableExtension, type Location, locateTables } from './locate.ts'
+import { getTableExtension, type Location } from './locate.ts'
 import { readSignature } from './match-model.ts'
 import type { Tables } from './propose.ts'
-import { readTable } from '#data-readers/cells/read-table.ts'
 import { countGroups } from './scales.ts'
 import { formatCsv, splitByColumn, splitEvenly } from './split.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
-import { withoutUnits } from '#data-readers/cells/units.ts'
 import { proposeForFiles } from './propose-files.ts'
-import { findTwoRowHeader } from './two-row-header.ts'
+import { FILE_FIELDS, MAX_SPLIT_CELLS, readTables } from './read.ts'
+import { readEventLog } from '../events/log.ts'
+import { linkLog } from '../events/propose.ts'
+import { proposeWithEvents } from '../events/tables.ts'
 
 export interface Prepared {
   readonly proposal: Proposal
   readonly entries: readonly Entry[]
   /** Whether a part of the data was not read. */
   readonly isPartial?: boolean
+  /** Replaces the usual next steps. */
+  readonly listSteps?: (folder: string) => string[]
 }
 
-/** For all nodes together. The first cells show order and groups, and the counted ones show the categories. */
-const BUDGET = { kept: 1_000_000, counted: 10_000_000 }
-const MAX_SPLIT_CELLS = 10_000_000
-/** The settings that find the cells in a file. */
-const FILE_FIELDS = ['files', 'csv', 'sheet', 'sqlite', 'rename']
+export type Prepare = (name: string, request: Request, model: Uint8Array | undefined) => Promise<Prepared>
 
 export async function prepareTables(
   name: string,
@@ -49,51 +48,25 @@ export async function prepareTables(
   const settings = { ...(flags.sheet && { sheet: flags.sheet }), ...flags.given.settings }
   const data = await readTables(name, { sources, test, label: flags.label, settings, isSplit })
   const signature = model && readSignature(model)
-  const propose = (tables: Tables): Proposal =>
-    withSettings(proposeForFiles(tables, flags, signature), flags.given)
+  const log = await readEventLog(name, flags)
+  const propose = (tables: Tables): Proposal => {
+    const forRequest = (request: Request) =>
+      withSettings(proposeForFiles(tables, request, signature), flags.given)
+    return log ? proposeWithEvents({ name, log, data: tables }, flags, forRequest) : forRequest(flags)
+  }
   const extension = test?.isDirectory === false ? getTableExtension(test.path) : ''
   const testLink = test ? [{ path: `test${extension}`, target: resolve(test.path) }] : []
   const isPartial = [...data.nodes.values(), data.test].some((table) => table?.isPartial)
-  if (isSplit) return { ...split(name, data, { flags, propose, testLink }), isPartial }
+  // A log must lie beside a directory of readings, not in it.
   const links = [...sources].map(([node, { path, isDirectory }]) => ({
-    path: join('data', node, isDirectory ? '' : basename(data.location.hostPath)),
+    path: join('data', node, isDirectory && !log ? '' : basename(data.location.hostPath)),
     target: resolve(path),
   }))
-  return { proposal: propose(data), entries: [...links, ...testLink], isPartial }
-}
-
-interface Reading {
-  readonly sources: ReadonlyMap<string, Source>
-  readonly test?: Source | undefined
-  readonly label?: string | undefined
-  readonly settings?: Settings
-  readonly isSplit?: boolean
-}
-
-export async function readTables(
-  name: string,
-  { sources, test, label, settings = {}, isSplit = false }: Reading,
-): Promise<Tables> {
-  const all = [...sources.values()]
-  const given = Object.entries(settings).filter(
-    ([field]) => field === 'hostPath' || FILE_FIELDS.includes(field),
-  )
-  const located: Location = {
-    ...(await locateTables(name, all, label, 'sqlite' in settings)),
-    ...Object.fromEntries(given),
-  }
-  if (test?.isDirectory && (isSplit || located.files === undefined))
-    throw new Error(`--test ${test.path}: the nodes have one file each, so the test set must be a file too`)
-  const shared = { kept: BUDGET.kept / sources.size, counted: BUDGET.counted / sources.size }
-  const budget = isSplit ? { kept: MAX_SPLIT_CELLS, counted: MAX_SPLIT_CELLS } : shared
-  const plain = { label, budget, expandsArrays: isSplit }
-  const header = await findTwoRowHeader(test ? [...all, test] : all, { ...located, ...plain })
-  const location = { ...located, ...(header && { csv: { ...located.csv, ...header } }) }
-  const read = async (source: Source): Promise<ColumnTable> =>
-    withoutUnits(await readTable(source, { ...location, ...plain }))
-  const nodes = new Map<string, ColumnTable>()
-  for (const [node, source] of sources) nodes.set(node, await read(source))
-  return { location, nodes, test: test && (await read(test)) }
+  const { proposal, entries } = isSplit
+    ? split(name, data, { flags, propose, testLink })
+    : { proposal: propose(data), entries: [...links, ...testLink] }
+  const dirs = [...[...proposal.rows.keys()].map((node) => join('data', node)), ...testLink.map(() => '')]
+  return { proposal, entries: [...entries, ...(log ? linkLog(log, dirs) : [])], isPartial }
 }
 
 /** The nodes' parts are plain CSV files, so they keep only the original's delimiter, decimal mark and names of tags. */
@@ -155,12 +128,13 @@ function split(
 
 function splitRows(
   data: Tables,
-  { splitBy, nodes: count = 1 }: Request,
+  { splitBy, nodes: count = 1, events }: Request,
   propose: (tables: Tables) => Proposal,
 ) {
   const [whole] = [...data.nodes.values()] as [ColumnTable]
   if (splitBy !== undefined) {
-    const nodes = splitByColumn(whole, splitBy)
+    // The column may name the machines of the log.
+    const nodes = splitByColumn(whole, splitBy, events !== undefined)
     const proposal = propose({ ...data, nodes })
     const note = `the nodes are named after the values of ${JSON.stringify(splitBy)}, which kept runs and reports will show; to hide them, rename the directories in data/`
     return { nodes, proposal: { ...proposal, notes: [...(whole.notes ?? []), ...proposal.notes, note] } }

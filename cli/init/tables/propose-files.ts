@@ -12,6 +12,7 @@ import { proposeForTables, type Tables } from './propose.ts'
 import { proposeQuality, QUALITY_NAME } from './quality.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
+import { withMadeUpLabel } from './made-up-label.ts'
 
 const profile = ({ nodes, test }: Tables): Profile[] => profileColumns([...nodes.values()], test)
 
@@ -87,7 +88,9 @@ export const convertTables = (data: Tables, { given }: Request): Tables =>
 
 export function proposeForColumns(data: Tables, flags: Request, model: Signature | undefined): Proposal {
   const converted = convertTables(data, flags)
-  const proposal = proposeForTables(converted, flags, model)
+  const proposal = flags.isLabelMadeUp
+    ? withMadeUpLabel(converted, flags, (tables, request) => proposeForTables(tables, request, model))
+    : proposeForTables(converted, flags, model)
   return model ? proposal : describeBuiltIn(proposal, converted.nodes.values())
 }
 

@@ -108,8 +108,7 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
   if (model) return fitOutput(proposal, model, target)
   return withCalendar(
     proposal,
-    isSeries && !data.described ? order : undefined,
-    listNames(profiles),
+    { order, columns: listNames(profiles), isDescribed: 'described' in data },
     flags.given,
   )
 }

@@ -11,7 +11,11 @@ import { findColumn } from './target.ts'
 const MAX_NODES = 100
 
 /** The column itself is dropped. Rows without a value in it form a node too, so that none is lost. */
-export function splitByColumn(table: ColumnTable, wanted: string): Map<string, ColumnTable> {
+export function splitByColumn(
+  table: ColumnTable,
+  wanted: string,
+  keepsColumn = false,
+): Map<string, ColumnTable> {
   const columns = [...table.columns].map(([name, cells]) => ({ name, cells }))
   const { name, cells } = findColumn('--split-by', wanted, columns)
   const groups = Map.groupBy(cells.first.keys(), (row) => cells.first[row] ?? '')
@@ -19,7 +23,10 @@ export function splitByColumn(table: ColumnTable, wanted: string): Map<string, C
     throw new Error(
       `--split-by ${wanted}: the column has ${groups.size} values, and at most ${MAX_NODES} can be nodes; name another column, or pass --nodes`,
     )
-  const others = { ...table, columns: new Map([...table.columns].filter(([other]) => other !== name)) }
+  const others = {
+    ...table,
+    columns: new Map([...table.columns].filter(([other]) => keepsColumn || other !== name)),
+  }
   const names = toNodeNames(
     [...groups.keys()].map((text) =>
       /^\d/.test(text) ? `${name}-${text}` : isMissing(text) ? text || 'unknown' : text,

@@ -16,7 +16,11 @@ export const SECRET_KEYS = ['username', 'password', 'ca.crt', 'tls.crt', 'tls.ke
 /** Returns undefined if the directory has none of the keys, which means that the Secret is missing. */
 export async function readSecret(dir: string): Promise<Secret | undefined> {
   const texts = await Promise.all(SECRET_KEYS.map(async (key) => await readOptional(join(dir, key))))
-  if (texts.every((text) => text === undefined)) return undefined
+  return texts.every((text) => text === undefined) ? undefined : toSecret(texts)
+}
+
+/** `texts` are in the order of SECRET_KEYS. */
+export function toSecret(texts: readonly (string | undefined)[]): Secret {
   const [username, password, authority, certificate, key] = texts
   // Secrets created from files usually end with a newline.
   return {

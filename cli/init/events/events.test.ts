@@ -1,0 +1,109 @@
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
+import {
+  buildProfileEnv,
+  desiredConfigKey,
+  listDataVolumes,
+} from '#operator/federated-round/training-pod/profile-config.ts'
+import { getType } from '#federation/campaign-types.ts'
+import { getCandidates } from '#simulation/candidates.ts'
+import type { InitFlags } from '../flags.ts'
+import { init } from '../init.ts'
+
+let dir: string
+beforeEach(() => void (dir = realpathSync(mkdtempSync(join(tmpdir(), 'tributary-init-')))))
+afterEach(() => rmSync(dir, { recursive: true }))
+
+function write(name: string, lines: readonly string[]): string {
+  mkdirSync(dirname(join(dir, name)), { recursive: true })
+  writeFileSync(join(dir, name), `${lines.join('\n')}\n`)
+  return join(dir, name)
+}
+
+const at = (hour: number): string => new Date(Date.UTC(2025, 0, 1, hour)).toISOString().slice(0, 16)
+const listReadings = (pumps: readonly string[], hours = 240): string[] => [
+  'at,pump,heat',
+  ...[...Array(hours).keys()].flatMap((hour) =>
+    pumps.map((pump) => `${at(hour)},${pump},${(hour * 7) % 23}.5`),
+  ),
+]
+const ORDERS = [
+  'order,priority,asset,opened,closed',
+  ...['p1', 'P2', 'P3', 'Fan 7', 'P1', 'P3'].map(
+    (asset, row) => `${row},${1 + (row % 3)},${asset},${at(60 * row + 9)},${at(60 * row + 20)}`,
+  ),
+]
+
+const run = async (flags: Partial<InitFlags>): Promise<string> =>
+  (
+    await init(join(dir, 'pumps'), {
+      data: [],
+      events: write('orders.csv', ORDERS),
+      within: 86_400,
+      ...flags,
+    })
+  ).join('\n')
+
+it.each([
+  {
+    name: 'files',
+    flags: () => ({
+      data: [write('a.csv', listReadings(['P1', 'P2'])), write('b.csv', listReadings(['P3']))],
+      test: write('t.csv', listReadings(['P1'])),
+    }),
+  },
+  {
+    name: 'directories',
+    flags: () => ({
+      data: [write('a/1.csv', listReadings(['P1', 'P2'])), write('b/1.csv', listReadings(['P3']))].map(
+        dirname,
+      ),
+    }),
+  },
+  {
+    name: 'a split table',
+    flags: () => ({ data: [write('all.csv', listReadings(['P1', 'P2', 'P3']))], splitBy: 'pump' }),
+  },
+])('labels $name from a log, and reports what matches', async ({ flags }) => {
+  const output = await run(flags())
+  expect(output).toContain('classification (ok, fails)')
+  expect(output).toContain("note: 4 of the log's 6 events have readings")
+  expect(output).toContain('warning: the log names machines that have no readings: "Fan 7"\n')
+  const folder = await readCampaignFolder(join(dir, 'pumps'), {})
+  const [pod] = getCandidates(folder, folder.rounds[0]!).values()
+  expect(listDataVolumes(pod!, getType()).at(-1)).toMatchObject({
+    name: 'labels',
+    hostPath: { path: '/srv/tributary/pumps-events' },
+  })
+  expect(JSON.parse(buildProfileEnv(pod!)[0]!.value!)).toMatchObject({
+    featureColumns: ['heat'],
+    labelsFrom: { table: { path: '/labels/events.csv', time: { column: 'opened' }, groupBy: ['asset'] } },
+  })
+  expect(desiredConfigKey(pod!)).toContain('pumps-events')
+})
+
+it.each<[Partial<InitFlags>, string]>([
+  [{}, 'no column names a machine of the readings'],
+  [{ label: 'heat' }, '--events gives the label'],
+  [{ set: ['events.time.column=asset'] }, 'holds no times'],
+])('rejects %o', async (flags, message) => {
+  await expect(
+    run({ data: [write('a.csv', listReadings(['X1', 'X2']))], nodes: 2, ...flags }),
+  ).rejects.toThrow(message)
+})
+
+it.each([
+  { hours: 48, set: [], want: 'heat' },
+  { hours: 96, set: [], want: 'heat, hour' },
+  { hours: 240, set: [], want: 'heat, hour, weekend' },
+  { hours: 240, set: ['calendar=null'], want: 'heat' },
+  { hours: 48, set: ['calendar.weekday=day'], want: 'heat, day' },
+])('proposes the inputs $want for a forecast over $hours hours with $set', async ({ hours, set, want }) => {
+  const data = [write('a.csv', listReadings(['P1'], hours)), write('b.csv', listReadings(['P2'], hours))]
+  expect(await init(join(dir, 'heat'), { data, label: 'heat', horizon: 1, set })).toContain(
+    `  inputs  ${want}`,
+  )
+})

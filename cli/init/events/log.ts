@@ -1,0 +1,116 @@
+// Reads the table of `--events`, and finds its columns of times and machines.
+import { dirname, join } from 'node:path'
+import { isNamedLikeSubject } from '#data-readers/cells/names.ts'
+import { quote } from '#data-readers/table/diagnosis.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
+import { toId } from '#data-readers/windows/group-spelling.ts'
+import { formatList } from '#util/text/shorten.ts'
+import type { Request, Settings } from '../settings.ts'
+import { findSource } from '../sources.ts'
+import { filterRows } from '../tables/given.ts'
+import { getTableExtension, type Location } from '../tables/locate.ts'
+import { type Clock, findClock } from '../tables/order.ts'
+import { listNames, listNotations, type Profile, profileColumns } from '../tables/profile.ts'
+import { readTables } from '../tables/read.ts'
+import { findColumn } from '../tables/target.ts'
+
+export interface EventLog {
+  readonly path: string
+  readonly withinSeconds: number
+  readonly location: Location
+  readonly settings: Settings
+  readonly columns: readonly Profile[]
+  readonly clock: Clock
+  /** The other columns with times. */
+  readonly otherTimes: readonly string[]
+}
+
+/** Returns undefined without `--events`. */
+export async function readEventLog(name: string, request: Request): Promise<EventLog | undefined> {
+  const { events: path, within } = request
+  const settings: Settings = request.ofEvents?.settings ?? {}
+  if (path === undefined && within === undefined) return undefined
+  if (path === undefined || within === undefined)
+    throw new Error('--events and --within go together, as in --events orders.csv --within 24h')
+  if (
+    (request.label ?? request.horizon) !== undefined ||
+    (request.task ?? 'classification') !== 'classification'
+  )
+    throw new Error(
+      '--events gives the label, so remove --label, --horizon and --task; to use only some events, add --set events.where.COLUMN=VALUE',
+    )
+  const source = await findSource(path)
+  if (source.isDirectory) throw new Error(`--events ${path}: expected a file, not a directory`)
+  const { location, nodes } = await readTables(`${name}-events`, {
+    sources: new Map([['', source]]),
+    settings,
+  })
+  const columns = profileColumns([...nodes.values()].map((table) => filterRows(table, settings)))
+  // The first time is usually when the failure was reported, and later ones when it was repaired.
+  const [first, ...others] = columns.filter(
+    (column) => column.kind === 'time' || (!column.isNumeric && listNotations(column).length > 0),
+  )
+  const column = settings.time?.column ?? first?.name
+  const clock = column === undefined ? undefined : findClock(columns, true, { ...settings.time, column })
+  if (!clock)
+    throw new Error(
+      `--events ${path}: none of its columns (${formatList(listNames(columns), 20)}) holds times in a known notation; add --set events.time.column=NAME, and events.time.format or events.time.pattern`,
+    )
+  const hostPath = join(dirname(location.hostPath), `events${getTableExtension(path)}`)
+  const otherTimes = settings.time?.column === undefined ? listNames(others) : []
+  return {
+    path,
+    withinSeconds: within,
+    location: { ...location, hostPath },
+    settings,
+    columns,
+    clock,
+    otherTimes,
+  }
+}
+
+export type MachineColumn = Pick<Profile, 'name' | 'values' | 'isNumeric'>
+
+/** Small numbers occur in any two columns, so a numeric one must be named like a machine. */
+export const mayNameMachines = ({ name, isNumeric }: MachineColumn): boolean =>
+  !isNumeric || isNamedLikeSubject(name) || /machine|asset|equipment|device|unit/i.test(name)
+
+export const listIds = ({ values }: Pick<Profile, 'values'>): Set<string> =>
+  new Set([...values.keys()].map((text) => toId([text])))
+
+/** Returns the column of the readings and that of the log which share the most names. */
+export function matchMachines(
+  { path, columns, clock, settings }: EventLog,
+  candidates: readonly MachineColumn[],
+): { readings: MachineColumn; log: Profile } {
+  const [named, second] = settings.groupBy ?? []
+  if (second !== undefined) throw new Error('--set events.groupBy: init matches machines by one column')
+  const ofLog =
+    named === undefined
+      ? columns.filter(({ name, kind }) => name !== clock.time.column && kind !== 'time')
+      : [findColumn('--set events.groupBy', named, columns)]
+  const pairs = candidates.flatMap((readings) =>
+    ofLog.map((log) => {
+      const isAlike = toLooseName(readings.name) === toLooseName(log.name)
+      const mayMatch = isAlike || named !== undefined || mayNameMachines(log)
+      const shared = mayMatch ? listIds(readings).intersection(listIds(log)).size : 0
+      return { readings, log, score: shared + (shared > 0 && isAlike ? 0.5 : 0) }
+    }),
+  )
+  const [best] = pairs.sort((one, other) => other.score - one.score)
+  if (best && (best.score > 0 || pairs.length === 1)) return best
+  const describe = (all: readonly MachineColumn[]): string =>
+    formatList(
+      all.map(
+        ({ name, values }) =>
+          `${name} (${formatList(
+            [...values.keys()].map((text) => quote(text.slice(0, 40))),
+            3,
+          )})`,
+      ),
+      8,
+    )
+  throw new Error(
+    `--events ${path}: no column names a machine of the readings. The readings have ${describe(candidates) || 'no column of names'}; the log has ${describe(ofLog.filter(mayNameMachines))}. Use the same names in both, or name the columns with --group and --set events.groupBy=COLUMN`,
+  )
+}

@@ -1,0 +1,137 @@
+// Decides which levels of the topic name the node, the device and the property, or which field names the device.
+import { isDeviceName } from '#edge-agent/collector/payloads/read.ts'
+import { isSparkplugTopic } from '#edge-agent/collector/payloads/sparkplug.ts'
+import { formatList } from '#util/text/shorten.ts'
+import { toName } from '../../sources.ts'
+import { MOST, type Values } from './roles.ts'
+import type { Sighting } from './sightings.ts'
+
+export interface Layout {
+  /** The topic's levels, with placeholders. */
+  readonly levels: readonly string[]
+  /** The field with the device's name. */
+  readonly device: string | undefined
+  readonly warnings: readonly string[]
+}
+
+export interface Traffic {
+  readonly sightings: readonly Sighting[]
+  readonly context: Values
+  /** The paths that may be properties. */
+  readonly paths: ReadonlySet<string>
+  /** Whether each message has one value, without a name that tells its meaning. */
+  readonly isUnnamed: boolean
+  /** The value of `--group`. */
+  readonly group: string | undefined
+}
+
+type Key = (sighting: Sighting) => unknown
+
+const DEVICE_NAME =
+  /(?:^|\.)(?:(?:device|dev|machine|asset|equipment|sensor|station|host|serial|sparkplug)[_-]?(?:id|name|no|number|eui)?|(?:unit|client|node|pump|motor)[_-]?(?:id|name|no)|bn)$/i
+/** These name a device only if they have several values, each of which repeats. */
+const VAGUE_NAME = /(?:^|\.)(?:id|name|source|pump|motor)$/i
+
+/** Replaces # by as many + as most messages have levels, so that a level can name the device. */
+export function expandTopic(topic: string, sightings: readonly Sighting[]): string[] {
+  const levels = topic.split('/')
+  if (levels.at(-1) !== '#' || sightings.some(({ message }) => isSparkplugTopic(message.topic))) return levels
+  const [most] = [...Map.groupBy(sightings, (each) => each.levels.length).values()].sort(
+    (one, other) => other.length - one.length,
+  )
+  return (most?.[0]?.levels ?? []).map((_, at) => (at < levels.length - 1 ? (levels[at] ?? '') : '+'))
+}
+
+/** `written` has the user's levels, and `expanded` those of `expandTopic`. */
+export function findLayout(
+  written: readonly string[],
+  expanded: readonly string[],
+  traffic: Traffic,
+): Layout {
+  const levels = [...expanded]
+  const isSparkplug = traffic.context.has('sparkplugId')
+  const atLevel =
+    (at: number): Key =>
+    (each) =>
+      each.levels[at]
+  const count = (key: Key): number => new Set(traffic.sightings.map(key)).size
+  const listOpen = (): number[] =>
+    [...levels.keys()].filter(
+      (at) => !isSparkplug && levels[at] === '+' && (written[at] === '+' || count(atLevel(at)) > 1),
+    )
+  const last = listOpen().at(-1) ?? -1
+  const namesProperty = last === levels.length - 1 || listOpen().length > 1 || levels.includes('{device}')
+  if (traffic.isUnnamed && last >= 0 && namesProperty && !levels.includes('{property}'))
+    levels[last] = '{property}'
+  const sharing = listOpen().filter((at) => sharesFields(atLevel(at), traffic))
+  const varying = sharing.filter((at) => count(atLevel(at)) > 1)
+  const level = levels.includes('{device}') ? levels.indexOf('{device}') : (varying.at(-1) ?? sharing.at(-1))
+  const device = findDeviceField(
+    traffic,
+    level === undefined ? 0 : count(atLevel(level)),
+    levels.includes('{device}'),
+  )
+  if (device === undefined && level !== undefined) levels[level] = '{device}'
+  const getDevice: Key = (each) =>
+    device === undefined ? each.levels[level ?? -1] : each.context.get(device)
+  // Equal names below different levels are different machines.
+  const mixing = varying.filter(
+    (at) =>
+      levels[at] === '+' &&
+      count((each) => `${each.levels[at]}/${String(getDevice(each))}`) > count(getDevice),
+  )
+  return { device, ...separate(levels, mixing, traffic) }
+}
+
+function separate(
+  levels: string[],
+  [first, ...others]: readonly number[],
+  { sightings }: Traffic,
+): Omit<Layout, 'device'> {
+  if (first === undefined) return { levels, warnings: [] }
+  const names = [...new Set(sightings.map((each) => each.levels[first] ?? ''))]
+  const cause = `the same device names occur below ${formatList(names, 5)} in the topic`
+  if (others.length > 0 || levels.includes('{node}') || names.some((name) => toName(name, '') !== name))
+    throw new Error(
+      `--data: ${cause}, so different machines would be mixed and get each other's commands; write one of them into the topic, or mark the machine's level with {device}`,
+    )
+  return {
+    levels: levels.with(first, '{node}'),
+    warnings: [`${cause}, so these are taken as the names of nodes`],
+  }
+}
+
+/** Devices have the same fields. A level such as `status` or `power` has its own. */
+function sharesFields(key: Key, { sightings, paths }: Traffic): boolean {
+  if (new Set(sightings.map(key)).size === 1) return true
+  const owners = new Map<string, Set<unknown>>()
+  for (const each of sightings)
+    for (const path of each.values.keys())
+      if (paths.has(path)) owners.set(path, (owners.get(path) ?? new Set()).add(key(each)))
+  return 2 * [...owners.values()].filter(({ size }) => size > 1).length >= owners.size
+}
+
+/** A field wins only if it tells more devices apart than the topic does. */
+function findDeviceField(traffic: Traffic, inTopic: number, isMarked: boolean): string | undefined {
+  const { context, sightings, group } = traffic
+  if (group !== undefined && (isMarked || !context.has(group)))
+    throw new Error(
+      `--group ${group}: ${isMarked ? 'the topic already has {device}' : `the messages have only the fields ${formatList([...context.keys()], 20)}`}`,
+    )
+  if (group !== undefined || isMarked) return group
+  const candidates = [...context].flatMap(([path, all]) => {
+    if (all.length < MOST * sightings.length || !(DEVICE_NAME.test(path) || VAGUE_NAME.test(path))) return []
+    const names = [...new Set(all.map(({ value }) => value))]
+    const areNames = names.every(
+      (name) => (typeof name === 'string' || Number.isInteger(name)) && isDeviceName(String(name).trim()),
+    )
+    const repeats =
+      names.length > 1 &&
+      2 * names.length <= all.length &&
+      sharesFields((each) => each.context.get(path), traffic)
+    return areNames && names.length > inTopic && (DEVICE_NAME.test(path) || repeats)
+      ? { path, size: names.length }
+      : []
+  })
+  return candidates.sort((one, other) => other.size - one.size)[0]?.path
+}

@@ -1,0 +1,111 @@
+// Turns the fields of the messages into properties, and proposes steps and held values if they arrive separately.
+import { listSteps } from '#data-readers/cells/table.ts'
+import { getQuantile } from '../../tables/order.ts'
+import { describeValues, type Field, listExamples, MAX_PROPERTIES, nameProperties } from '../heard.ts'
+import { MOST } from './roles.ts'
+import { type Sighting, VALUE_KEYS } from './sightings.ts'
+
+export interface Observation {
+  readonly path: string
+  /** The level of the topic that names the property. */
+  readonly level: string | undefined
+  readonly value: unknown
+  readonly device: string
+  readonly timeMs: number
+  readonly sighting: Sighting
+}
+
+export interface Proposed {
+  readonly fields: Field[]
+  readonly stepSeconds: number | undefined
+  /** The fields that cannot be properties. */
+  readonly unusable: string[]
+}
+
+/** A value is held for this many of its longest pauses. */
+const HELD_PAUSES = 3
+const RARE_SECONDS = 3600
+const DAY_SECONDS = 86_400
+
+/** `fallback` names a single value. `step` is the user's. */
+export function proposeFields(
+  observations: readonly Observation[],
+  fallback: string,
+  step: number | undefined,
+): Proposed {
+  const groups = [...Map.groupBy(observations, ({ level, path }) => level ?? path).values()]
+  const described = groups
+    .toSorted((one, other) => other.length - one.length)
+    .map((all) => ({
+      all,
+      ...(all[0] as Observation),
+      settings: describeValues(all.map(({ value }) => value)),
+    }))
+  const usable = described.filter(({ settings }) => settings).slice(0, MAX_PROPERTIES)
+  const names = nameProperties(
+    usable.map(({ level, path }) => ({ short: level ?? (shorten(path) || fallback), long: level ?? path })),
+  )
+  const readings = new Set(observations.map(({ sighting }) => sighting)).size
+  const pauses = usable.map(({ all }) => listPauses(all))
+  const intervals = pauses.map((own) => getQuantile(own))
+  const usualSeconds = Math.round(getQuantile(intervals.filter(Number.isFinite)) / 1000)
+  // One rare field, such as a firmware version, is no reason for steps.
+  const isSplit =
+    2 * usable.filter(({ all, settings }) => !settings?.values && all.length < MOST * readings).length >=
+    Math.max(2, usable.length)
+  const stepSeconds = step ?? (isSplit ? Math.min(DAY_SECONDS, usualSeconds || 1) : undefined)
+  const fields = usable.flatMap(({ all, path, level, settings }, at) => {
+    const name = names[at] ?? ''
+    // The topic selects such a property by its name.
+    if (level !== undefined && path !== '' && name !== level) return []
+    const field = path || level
+    const isHeld = stepSeconds !== undefined || all.length < MOST * readings
+    const property = {
+      name,
+      ...(field && field !== name && { field }),
+      ...settings,
+      ...(!stepSeconds && { aggregate: undefined }),
+      ...(isHeld && { carryForwardSeconds: chooseHold(pauses[at], stepSeconds) }),
+    }
+    return {
+      property,
+      examples: listExamples(all.map(({ value }) => value)),
+      intervalMs: intervals[at] ?? NaN,
+      source: level ?? path,
+    }
+  })
+  const used = new Set(fields.map(({ source }) => source))
+  return {
+    fields,
+    stepSeconds,
+    unusable: described.map(({ level, path }) => level ?? path).filter((source) => !used.has(source)),
+  }
+}
+
+function chooseHold(pauses: readonly number[] = [], stepSeconds = 1): number {
+  const longest = getQuantile(pauses, 0.999) / 1000
+  return Math.ceil(
+    Math.max(Number.isNaN(longest) ? RARE_SECONDS : HELD_PAUSES * longest, HELD_PAUSES * stepSeconds),
+  )
+}
+
+/** Returns the name that tells most about a path. */
+function shorten(path: string): string {
+  const [, selected] = /^\[[^=]+=([^\]]*)\]/.exec(path) ?? []
+  const names = (selected ?? path).split(/[./]/)
+  const last = names.findLastIndex(
+    (name, at) => at === 0 || !(VALUE_KEYS.includes(name) || /^\d+$/.test(name)),
+  )
+  return names
+    .slice(last)
+    .filter((name, at) => at === 0 || !VALUE_KEYS.includes(name))
+    .join('_')
+}
+
+/** A retained message may be of any age. */
+function listPauses(all: readonly Observation[]): number[] {
+  const live = all.filter(({ sighting }) => !sighting.message.isRetained)
+  return [...Map.groupBy(live, ({ device }) => device).values()]
+    .flatMap((own) => listSteps(own.map(({ timeMs }) => timeMs).sort((one, other) => one - other)))
+    .filter((pause) => pause > 0)
+}

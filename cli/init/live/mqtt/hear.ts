@@ -1,0 +1,206 @@
+// Proposes a sensor for recorded messages, and runs the collector's intake on them. It does no I/O.
+import { Intake } from '#edge-agent/collector/intake/intake.ts'
+import { TimestampReader } from '#edge-agent/collector/payloads/timestamps.ts'
+import type { Row } from '#edge-agent/collector/row.ts'
+import { matchesFilter, parseTopicTemplate } from '#edge-agent/collector/topic.ts'
+import { formatCounts } from '#federation/wire/reports/data-report.ts'
+import { sumSkipped } from '#federation/wire/reports/skipped.ts'
+import { formatClauses } from '#util/text/shorten.ts'
+import type { SensorFields } from '../../proposal.ts'
+import type { Request } from '../../settings.ts'
+import { toName } from '../../sources.ts'
+import { formatCells } from '../../tables/profile.ts'
+import { type Heard, ONLY_NODE, toCollectorSensor, toReading } from '../heard.ts'
+import { expandTopic, findLayout, type Layout } from './devices.ts'
+import { type Observation, proposeFields } from './fields.ts'
+import type { Recording } from './record.ts'
+import { findClock, findQuality, groupByPath, type Values } from './roles.ts'
+import { findSightings, type Sighting, VALUE_KEYS } from './sightings.ts'
+
+type Sensor = Omit<SensorFields, 'name'>
+
+const MAX_NODES = 100
+const ONE_MACHINE =
+  "no level or field names a device, so all messages count as one machine's; if that is wrong, put {device} into the topic, or name the field with --group"
+const COMMENTS = {
+  device: "This field has the machine's name.",
+  timestamp: 'This field has the time of the reading.',
+  batch: 'This field has a list of readings.',
+  quality: 'A value is dropped if this flag is not true, 1, 192 or Good.',
+  stepSeconds:
+    'The values arrive in separate messages, so a row combines those of one step. carryForwardSeconds holds a value until the next.',
+}
+
+/** Placeholders match any level, and a shared subscription would take messages from the group's other members. */
+export const toFilter = (topic: string): string => parseTopicTemplate(withoutShare(topic), '+').filter
+const withoutShare = (topic: string): string => topic.replace(/^\$share\/[^/]+\//, '')
+
+export function hearMessages(address: string, topic: string, recording: Recording, request: Request): Heard {
+  const { time: { timeZone } = {}, stepSeconds: step } = request.given.settings
+  const { all, batch, omitted } = findSightings(recording.messages)
+  const problems = [
+    ...recording.warnings,
+    ...[...omitted].map(([reason, count]) => `${count} times, ${reason}`),
+  ]
+  const written = withoutShare(topic).split('/')
+  const numeric = all.filter(({ values }) =>
+    [...values.values()].some((value) => toReading(value) !== undefined),
+  )
+  if (numeric.length === 0) throw explainSilence(topic, recording.messages.length, problems)
+  const expanded = expandTopic(written.join('/'), numeric)
+  const sightings = numeric.filter(({ message }) =>
+    matchesFilter(toFilter(expanded.join('/')), message.topic),
+  )
+  const context = groupByPath(sightings, 'context')
+  const clock = findClock(context, sightings.length, timeZone)
+  const quality = findQuality(context, request.label)
+  const paths = new Set(groupByPath(sightings, 'values').keys()).difference(
+    new Set([...clock.paths, ...quality.paths]),
+  )
+  const isUnnamed = areUnnamed(paths, context)
+  const layout = findLayout(written, expanded, { sightings, context, paths, isUnnamed, group: request.group })
+  const { levels, device } = layout
+  const related = all.filter(({ message }) => matchesFilter(toFilter(levels.join('/')), message.topic))
+  const isProperty = (path: string): boolean =>
+    levels.includes('{property}') && isUnnamed ? isValuePath(path) : path !== device && paths.has(path)
+  const observations = observe(related, layout, { isProperty, timestamp: clock.timestamp, timeZone })
+  const { fields, stepSeconds, unusable } = proposeFields(
+    observations,
+    levels.findLast((level) => !/[+#{]/.test(level)) ?? '',
+    step,
+  )
+  if (fields.length === 0) throw explainSilence(topic, recording.messages.length, problems)
+  const { timestamp } = clock
+  const sensor = {
+    mqtt: { address, topic: levels.join('/') },
+    device,
+    timestamp,
+    timeZone: timestamp && timeZone,
+    batch,
+    quality: quality.field === undefined ? undefined : { field: quality.field },
+    stepSeconds,
+  }
+  const { rows, dropped } = replay(
+    { ...sensor, properties: fields.map(({ property }) => property) },
+    recording,
+    listNodes(levels, related),
+  )
+  const hasDevices = device !== undefined || levels.includes('{device}')
+  const others = numeric.length - sightings.length
+  return {
+    sensor: { fields: sensor, comments: describeSensor(sensor) },
+    fields,
+    rows,
+    hasDevices,
+    notes:
+      unusable.length > 0
+        ? [
+            `the sensor leaves out ${formatCells(unusable)}: they hold no numbers or few words, or are too many`,
+          ]
+        : [],
+    warnings: [
+      ...(problems.length > 0 ? [`not everything was read: ${formatClauses(problems, 5)}`] : []),
+      ...(others > 0
+        ? [`${others} readings have a topic of another depth than ${sensor.mqtt.topic}, and are left out`]
+        : []),
+      ...(hasDevices ? [] : [ONE_MACHINE]),
+      ...clock.warnings,
+      ...layout.warnings,
+      ...dropped,
+    ],
+  }
+}
+
+const isValuePath = (path: string): boolean => path === '' || VALUE_KEYS.includes(path)
+
+/** Words beside the value, such as its unit, do not count. */
+function areUnnamed(paths: ReadonlySet<string>, context: Values): boolean {
+  const numeric = [...paths].filter(
+    (path) => isValuePath(path) || toReading(context.get(path)?.[0]?.value) !== undefined,
+  )
+  return numeric.length > 0 && numeric.every(isValuePath)
+}
+
+function explainSilence(topic: string, messages: number, problems: readonly string[]): Error {
+  const cause =
+    messages === 0 && problems.length === 0
+      ? `no message arrived on ${topic}; check the topic and that the login may read it, or raise --listen`
+      : `no message on ${topic} has a number that a collector can read`
+  return new Error(`--data: ${[cause, ...problems.slice(0, 5)].join('; ')}`)
+}
+
+function observe(
+  sightings: readonly Sighting[],
+  { levels, device }: Layout,
+  {
+    isProperty,
+    timestamp = '',
+    timeZone,
+  }: { isProperty: (path: string) => boolean; timestamp: string | undefined; timeZone: string | undefined },
+): Observation[] {
+  const reader = new TimestampReader(timeZone)
+  const [ofNode = -1, ofDevice = -1, ofProperty = -1] = ['{node}', '{device}', '{property}'].map((word) =>
+    levels.indexOf(word),
+  )
+  return sightings.flatMap((sighting) => {
+    const { context, message, values } = sighting
+    const own = timestamp === '' ? undefined : reader.read(context.get(timestamp), message.arrivedMs)
+    const name = device === undefined ? sighting.levels[ofDevice] : context.get(device)
+    const shared = {
+      sighting,
+      level: sighting.levels[ofProperty],
+      device: `${sighting.levels[ofNode]}/${String(name)}`,
+      timeMs: own?.timeMs ?? sighting.timeMs ?? message.arrivedMs,
+    }
+    return [...values].flatMap(([path, value]) => (isProperty(path) ? { ...shared, path, value } : []))
+  })
+}
+
+function listNodes(levels: readonly string[], sightings: readonly Sighting[]): string[] {
+  const at = levels.indexOf('{node}')
+  const names = at < 0 ? [ONLY_NODE] : [...new Set(sightings.map((each) => each.levels[at] ?? ''))].sort()
+  const invalid = names.filter((name) => toName(name, '-') !== name)
+  if (invalid.length === 0 && names.length <= MAX_NODES) return names
+  throw new Error(
+    `--data: {node} must match at most ${MAX_NODES} names of lower-case letters, digits and -, but matches ${formatCells(invalid.length > 0 ? invalid : names)}; use + instead`,
+  )
+}
+
+function replay(
+  fields: Sensor,
+  { messages }: Recording,
+  nodes: readonly string[],
+): { rows: Map<string, Row[]>; dropped: string[] } {
+  const sensor = toCollectorSensor(fields)
+  const rows = new Map<string, Row[]>()
+  const skipped = nodes.map((node) => {
+    const own: Row[] = []
+    rows.set(node, own)
+    const intake = new Intake(sensor, node, (row, origin) => {
+      if (!origin?.replaces) own.push(row)
+    })
+    const { filter } = parseTopicTemplate(sensor.mqtt?.topic ?? '', node)
+    for (const message of messages) if (matchesFilter(filter, message.topic)) intake.take(message)
+    intake.closeDueSteps(Infinity)
+    return intake.skipped
+  })
+  const counts = formatCounts(sumSkipped(skipped))
+  return {
+    rows,
+    dropped: counts ? [`a collector would have dropped these messages or values: ${counts}`] : [],
+  }
+}
+
+function describeSensor(sensor: Sensor): Record<string, string> {
+  const { topic = '' } = sensor.mqtt ?? {}
+  const nodes = topic.includes('{node}')
+    ? 'Each node reads the topics with its own name, so the nodes of a cluster need these names.'
+    : 'Every node that nodeSelector matches reads and commands all machines. Select one node, or put {node} into the topic.'
+  const set = Object.entries(COMMENTS).filter(
+    ([field]) => sensor[field as keyof typeof COMMENTS] !== undefined,
+  )
+  return {
+    'mqtt.topic': `${topic.includes('{device}') ? "{device} is the machine's name. " : ''}${nodes}`,
+    ...Object.fromEntries(set),
+  }
+}
