@@ -61,7 +61,8 @@ export async function readDelayedLabels(
   const { table, withinSeconds, label, otherwise } = source
   const parse = (field: string, text: string | undefined) =>
     text === undefined ? undefined : parseLabel(field, text, settings)
-  const [ofRows, ofOthers] = [parse('label', label), parse('otherwise', otherwise)]
+  const ofRows = parse('label', label)
+  const ofOthers = parse('otherwise', otherwise)
   const { rows, listGroups } = await readLog(source, path, settings)
   const names = listGroups()
   const numbers = matchGroups(names, devices)

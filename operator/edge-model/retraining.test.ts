@@ -278,6 +278,27 @@ describe('drift-triggered retraining', () => {
     expect(createdCampaigns(actions)).toHaveLength(copies)
   })
 
+  it('passes the settings to a hub that has them, starts one copy per period, and looks again within a minute', () => {
+    const decideWith = (supportsDriftSettings: boolean, other = 'digits-20260110-1150') => {
+      const observed = drifting(enough, [campaign('digits'), campaign(other, { copiedFor: DRIFT_MESSAGE })])
+      Object.assign(observed.model.spec.retraining!, {
+        drift: { nodesPercent: 20, periodSeconds: 600, limit: 0.5 },
+      })
+      const state = ModelState.fromPartial({ phase: Phase.READY, drift: enough, supportsDriftSettings })
+      return decide({ ...observed, hub: { kind: 'known', state } })
+    }
+    const { actions, requeueAfterMs } = decideWith(true)
+    expect(actions.find(({ kind }) => kind === 'applyModel')).toMatchObject({
+      plan: { driftPeriodSeconds: 600, driftLimit: 0.5 },
+    })
+    expect(createdCampaigns(actions).map(({ metadata }) => metadata.name)).toEqual(['digits-20260110-1200'])
+    expect(requeueAfterMs).toBeLessThan(60_000)
+    expect(createdCampaigns(decideWith(true, 'digits-20260110-1200').actions)).toEqual([])
+    expect(decideWith(false).status?.conditions).toContainEqual(
+      expect.objectContaining({ type: 'Drifted', reason: 'HubOutdated' }),
+    )
+  })
+
   it('records the number of drifted nodes in the copy, an event and the status', () => {
     const [copy] = createdCampaigns(decide(drifting(enough)).actions)
     expect(copy?.metadata).toMatchObject({

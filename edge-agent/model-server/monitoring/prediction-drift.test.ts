@@ -148,3 +148,26 @@ it('includes the drift index in the hub report once it is known', () => {
   indexes.push(0.25)
   expect(getDetails()).toHaveProperty('drift', 0.25)
 })
+
+it('compares periods of the set length, each with 1,000 predictions, also after a restart', async () => {
+  const predict = (value: number, count: number): void => {
+    nowMs += 60_000
+    const values = Array.from({ length: count }, (_, at) => value + (at % 10))
+    drift.add({
+      manifest: V1,
+      classOutput: undefined,
+      predictions: [{ name: 'y', kind: 'number', width: 1, values }],
+    })
+  }
+  drift.setPeriod(V1, 60)
+  predict(0, 1)
+  predict(0, 1000)
+  await drift.save([V1])
+  drift = await open()
+  predict(100, 999)
+  expect(drift.getIndex(V1)).toBeUndefined()
+  predict(100, 1)
+  expect(drift.getIndex(V1)).toBeGreaterThan(1)
+  drift.setPeriod(V1, undefined)
+  expect(drift.getIndex(V1)).toBeUndefined()
+})
