@@ -174,25 +174,40 @@ spec:
                 !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0, (has(item0.below) ? [item0.below] :
                 [])) == oldSelf.spec.outputs.map(item0, (has(item0.below) ? [item0.below] : []))) &&
                 (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0,
-                (has(item0.later) ? [item0.later] : [])) == oldSelf.spec.outputs.map(item0, (has(item0.later)
-                ? [item0.later] : []))) && (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) ||
-                self.spec.outputs.map(item0, (has(item0.scale) ? [item0.scale] : [])) ==
-                oldSelf.spec.outputs.map(item0, (has(item0.scale) ? [item0.scale] : [])) ||
-                oldSelf.spec.outputs.all(item0, (has(item0.scale) ? false : true)) || ((has(oldSelf.status) &&
-                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
-                'HubRejected')) && self.spec.outputs.all(item0, (has(item0.scale) ? false : true)))) &&
+                (has(item0.later) ? (has(item0.later.dataset) ? [item0.later.dataset] : []) : [])) ==
+                oldSelf.spec.outputs.map(item0, (has(item0.later) ? (has(item0.later.dataset) ?
+                [item0.later.dataset] : []) : []))) && (!has(self.spec.outputs) || !has(oldSelf.spec.outputs)
+                || self.spec.outputs.map(item0, (has(item0.later) ? (has(item0.later.withinSeconds) ?
+                [item0.later.withinSeconds] : []) : [])) == oldSelf.spec.outputs.map(item0, (has(item0.later)
+                ? (has(item0.later.withinSeconds) ? [item0.later.withinSeconds] : []) : []))) &&
                 (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0,
-                (has(item0.ignore) ? [item0.ignore] : [])) == oldSelf.spec.outputs.map(item0,
-                (has(item0.ignore) ? [item0.ignore] : [])) || oldSelf.spec.outputs.all(item0,
-                (has(item0.ignore) ? false : true)) || ((has(oldSelf.status) && has(oldSelf.status.conditions)
-                && oldSelf.status.conditions.exists(c, c.reason == 'HubRejected')) &&
-                self.spec.outputs.all(item0, (has(item0.ignore) ? false : true)))) && (!has(self.spec.outputs)
-                || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0, (has(item0.padding) ?
-                [item0.padding] : [])) == oldSelf.spec.outputs.map(item0, (has(item0.padding) ?
-                [item0.padding] : [])) || oldSelf.spec.outputs.all(item0, (has(item0.padding) ? false : true))
+                (has(item0.later) ? (has(item0.later.label) ? [item0.later.label] : []) : [])) ==
+                oldSelf.spec.outputs.map(item0, (has(item0.later) ? (has(item0.later.label) ?
+                [item0.later.label] : []) : [])) || oldSelf.spec.outputs.all(item0, (has(item0.later) ?
+                (has(item0.later.label) ? false : true) : true)) || ((has(oldSelf.status) &&
+                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected')) && self.spec.outputs.all(item0, (has(item0.later) ? (has(item0.later.label) ?
+                false : true) : true)))) && (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) ||
+                self.spec.outputs.map(item0, (has(item0.later) ? (has(item0.later.otherwise) ?
+                [item0.later.otherwise] : []) : [])) == oldSelf.spec.outputs.map(item0, (has(item0.later) ?
+                (has(item0.later.otherwise) ? [item0.later.otherwise] : []) : []))) &&
+                (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0,
+                (has(item0.scale) ? [item0.scale] : [])) == oldSelf.spec.outputs.map(item0, (has(item0.scale)
+                ? [item0.scale] : [])) || oldSelf.spec.outputs.all(item0, (has(item0.scale) ? false : true))
                 || ((has(oldSelf.status) && has(oldSelf.status.conditions) &&
                 oldSelf.status.conditions.exists(c, c.reason == 'HubRejected')) &&
-                self.spec.outputs.all(item0, (has(item0.padding) ? false : true)))) &&
+                self.spec.outputs.all(item0, (has(item0.scale) ? false : true)))) && (!has(self.spec.outputs)
+                || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0, (has(item0.ignore) ?
+                [item0.ignore] : [])) == oldSelf.spec.outputs.map(item0, (has(item0.ignore) ? [item0.ignore] :
+                [])) || oldSelf.spec.outputs.all(item0, (has(item0.ignore) ? false : true)) ||
+                ((has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected')) && self.spec.outputs.all(item0, (has(item0.ignore) ? false :
+                true)))) && (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) ||
+                self.spec.outputs.map(item0, (has(item0.padding) ? [item0.padding] : [])) ==
+                oldSelf.spec.outputs.map(item0, (has(item0.padding) ? [item0.padding] : [])) ||
+                oldSelf.spec.outputs.all(item0, (has(item0.padding) ? false : true)) || ((has(oldSelf.status)
+                && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
+                'HubRejected')) && self.spec.outputs.all(item0, (has(item0.padding) ? false : true)))) &&
                 (!has(self.spec.outputs) || !has(oldSelf.spec.outputs) || self.spec.outputs.map(item0,
                 (has(item0.reconstruct) ? [item0.reconstruct] : [])) == oldSelf.spec.outputs.map(item0,
                 (has(item0.reconstruct) ? [item0.reconstruct] : [])) || oldSelf.spec.outputs.all(item0,
@@ -715,13 +730,20 @@ spec:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 message: "must be a name: lower-case letters, digits, - and ."
                                 messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                            description: Data set in the same DeviceProfile that has the label column, such as inspection results. Both
-                              must have a sensor.
+                            description: Data set in the same DeviceProfile that has the labels, such as inspection results or work
+                              orders. Each of the two is a sensor, or a table with time whose groupBy names
+                              the device.
                           withinSeconds:
                             type: integer
                             minimum: 1
                             maximum: 31536000
                             description: The label comes from the first row for the same device within this time after the sample ends.
+                          label:
+                            description: "Instead of column: the label that every row gives, for a log that lists only events such as
+                              failures."
+                            type: string
+                            minLength: 1
+                            maxLength: 256
                           otherwise:
                             description: Label to use if no row arrives in time, written as in the column, such as "0". If unset, such
                               samples are skipped.
@@ -820,8 +842,13 @@ spec:
                         maximum: 1
                         exclusiveMaximum: true
                     x-kubernetes-validations:
-                      - rule: "!has(self.later) || (has(self.column) && !has(self.ahead))"
-                        message: later requires column (its name in the other data set) and cannot be used with ahead
+                      - rule: "!has(self.later) || (has(self.column) != has(self.later.label) && !has(self.ahead))"
+                        message: later requires column (its name in the other data set) or else later.label, and cannot be used with
+                          ahead
+                        fieldPath: .later
+                      - rule: "!has(self.later) || !has(self.later.label) || (has(self.later.otherwise) && self.later.otherwise !=
+                          self.later.label)"
+                        message: label requires a different otherwise, or all samples would have one label
                         fieldPath: .later
                       - rule: "!has(self.below) || !has(self.classes) || self.classes.size() == self.below.size() + 1"
                         message: must have one more entry than below

@@ -496,6 +496,38 @@ spec:
                             message: must differ from column
                             fieldPath: .timeOfDayColumn
                         description: Timestamp of each row. Rows are ordered by it, and the newest are held out.
+                      calendar:
+                        type: object
+                        properties:
+                          hour:
+                            description: "Name of a column with the local time of day in hours: 6.5 is 06:30."
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                          weekday:
+                            description: Name of a column that is 0 on Monday and 6 on Sunday.
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                          weekend:
+                            description: Name of a column that is 1 on Saturday and Sunday, and otherwise 0.
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                          timeZone:
+                            description: "Default: time.timeZone, or the sensor's timeZone, or UTC."
+                            type: string
+                            maxLength: 64
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$')
+                                message: must be an IANA time zone name, such as Europe/Berlin
+                                messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
+                        x-kubernetes-validations:
+                          - rule: has(self.hour) || has(self.weekday) || has(self.weekend)
+                            message: must name hour, weekday or weekend
+                          - rule: (!has(self.hour) || !has(self.weekday) || self.hour != self.weekday) && (!has(self.hour) || !has(self.weekend) || self.hour != self.weekend) && (!has(self.weekday) || !has(self.weekend) || self.weekday != self.weekend)
+                            message: must give each column another name
+                        description: Derives input columns from each row's time, which for a step is its start. They hide stored columns of the same names. Requires time or sensor.
                       groupBy:
                         minItems: 1
                         maxItems: 8
@@ -532,6 +564,31 @@ spec:
                             message: must differ from tagColumn
                             fieldPath: .valueColumn
                         description: Reads files in long format, with one row per time and tag. Each tag named by the EdgeModel's inputs or the labels becomes a column. Requires time.
+                      log:
+                        type: object
+                        properties:
+                          completeFrom:
+                            description: "Time from which the log lacks no row. Default: always."
+                            type: string
+                            maxLength: 25
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](Z|[-+][01][0-9]:[0-5][0-9])$')
+                                message: must be a time such as 2026-03-01T00:00:00Z
+                                messageExpression: "'\"' + self + '\": must be a time such as 2026-03-01T00:00:00Z'"
+                          completeUntil:
+                            description: "Time until which the log lacks no row. LastRow: its newest row that where keeps, except those dated after the file was written. FileTime: when its newest file was written, which copying may change. Default: LastRow."
+                            type: string
+                            maxLength: 25
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^(LastRow|FileTime|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](Z|[-+][01][0-9]:[0-5][0-9]))$')
+                                message: must be LastRow, FileTime or a time such as 2026-03-01T00:00:00Z
+                                messageExpression: "'\"' + self + '\": must be LastRow, FileTime or a time such as 2026-03-01T00:00:00Z'"
+                          lagSeconds:
+                            description: "How late a row may be entered. This is subtracted from completeUntil. Default: 0."
+                            type: integer
+                            minimum: 0
+                            maximum: 31536000
+                        description: "For a table from which an EdgeModel's outputs.later takes labels: the period that it covers. Samples whose wait is not within that period are skipped."
                       columns:
                         description: Columns that are read like a sensor's properties. A missing value in them does not fail the node, and on, off, yes and no are numbers.
                         minItems: 1
@@ -761,6 +818,12 @@ spec:
                       - rule: "!has(self.sensor) || !(has(self.allowTrainers) && self.allowTrainers)"
                         message: requires hostPath and cannot be used with sensor
                         fieldPath: .allowTrainers
+                      - rule: "!has(self.calendar) || has(self.time) || has(self.sensor)"
+                        message: requires time or sensor
+                        fieldPath: .calendar
+                      - rule: "!has(self.log) || has(self.time)"
+                        message: requires hostPath and time
+                        fieldPath: .log
                       - rule: "!has(self.longForm) || has(self.time)"
                         message: requires time, which groups values into rows
                         fieldPath: .longForm
@@ -1004,6 +1067,27 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 256
+                      quality:
+                        type: object
+                        properties:
+                          field:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                            description: Name of the flag beside each property's field, such as q, or else its path in the message.
+                          good:
+                            x-kubernetes-list-type: set
+                            description: 'Flags of a good value, in any case. Default: "true", "1", "192" and Good.'
+                            minItems: 1
+                            maxItems: 16
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 64
+                        required:
+                          - field
+                        description: "For JSON and Influx messages: drops a value whose quality flag is not good. A value without a flag is kept."
                       requestRebirth:
                         description: "Sparkplug B: whether to send Node Control/Rebirth to an edge node whose birth was missed. Defaults to true."
                         type: boolean
@@ -1219,6 +1303,9 @@ spec:
                       - rule: "!has(self.batch) || (has(self.mqtt) && (!has(self.format) || self.format == 'JSON'))"
                         message: "applies to JSON over mqtt only: remove it"
                         fieldPath: .batch
+                      - rule: "!has(self.quality) || (has(self.mqtt) && (!has(self.format) || self.format == 'JSON' || self.format == 'Influx'))"
+                        message: "applies to JSON and Influx over mqtt only: remove it"
+                        fieldPath: .quality
                       - rule: "!has(self.timestamp) || !has(self.format) || self.format == 'JSON' || self.format == 'Influx' || self.format == 'JPEG'"
                         message: "SenML and Sparkplug B carry their own times: remove it"
                         fieldPath: .timestamp
@@ -1385,7 +1472,7 @@ spec:
                           payload:
                             type: string
                             maxLength: 4096
-                            description: Payload to send.
+                            description: Payload to send. {device} becomes the device's name, which is escaped in JSON. {value} becomes the predicted number or class index, and null in failSafe.
                         required:
                           - payload
                         x-kubernetes-validations:
@@ -1408,7 +1495,7 @@ spec:
                           payload:
                             type: string
                             maxLength: 4096
-                            description: Payload to send.
+                            description: Payload to send. {device} becomes the device's name, which is escaped in JSON. {value} becomes the predicted number or class index, and null in failSafe.
                         required:
                           - payload
                         x-kubernetes-validations:
@@ -1428,11 +1515,18 @@ spec:
                             type: number
                             minimum: -1000000000000000
                             maximum: 1000000000000000
+                          payload:
+                            description: "Payload with {value} and {device}, as in switchOn. Default: {value}."
+                            type: string
+                            maxLength: 4096
                         x-kubernetes-validations:
                           - rule: "!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum"
                             message: must not be greater than maximum
                             fieldPath: .minimum
-                        description: Sends the prediction as a plain number, such as 21.5. Requires failSafe.
+                          - rule: "!has(self.payload) || self.payload.contains('{value}')"
+                            message: must contain {value}
+                            fieldPath: .payload
+                        description: Sends the prediction as a number, such as 21.5. Requires failSafe.
                       holdSeconds:
                         description: Minimum time between delivered state changes. Does not delay failSafe.
                         type: integer
@@ -1454,7 +1548,7 @@ spec:
                           payload:
                             type: string
                             maxLength: 4096
-                            description: Payload to send.
+                            description: Payload to send. {device} becomes the device's name, which is escaped in JSON. {value} becomes the predicted number or class index, and null in failSafe.
                         required:
                           - afterSeconds
                           - payload
@@ -1650,8 +1744,8 @@ spec:
                 - rule: "!has(self.actuators) || self.actuators.all(a, self.datasets.exists(d, d.name == a.dataset && has(d.sensor)))"
                   message: dataset must name an entry of datasets that has a sensor
                   fieldPath: .actuators
-                - rule: "!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !(has(a.switchOn) || has(a.setPoint)) || (has(a.mqtt) && a.mqtt.topic.contains('{device}')) || !self.datasets.exists(d, d.name == a.dataset && has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && has(s.mqtt) && (has(s.device) || s.mqtt.topic.contains('{device}')))))"
-                  message: "several devices would switch one target: add {device} to the actuator topic, or limit its sensor to one device"
+                - rule: "!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !(has(a.switchOn) || has(a.setPoint)) || (has(a.mqtt) && (a.mqtt.topic.contains('{device}') || ((!has(a.switchOn) || (has(a.switchOn.payload) && a.switchOn.payload.contains('{device}'))) && (!has(a.switchOff) || (has(a.switchOff.payload) && a.switchOff.payload.contains('{device}'))) && (!has(a.setPoint) || (has(a.setPoint.payload) && a.setPoint.payload.contains('{device}'))) && (!has(a.failSafe) || (has(a.failSafe.payload) && a.failSafe.payload.contains('{device}')))))) || !self.datasets.exists(d, d.name == a.dataset && has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && has(s.mqtt) && (has(s.device) || s.mqtt.topic.contains('{device}')))))"
+                  message: "several devices would switch one target: add {device} to the actuator topic or to all its payloads, or limit its sensor to one device"
                   fieldPath: .actuators
               description: Desired state.
             status:
