@@ -141,6 +141,18 @@ export const PERFORMANCE: Page = {
         'under 300 rows,** so small differences are chance. The forecast settings were revised after a first run on these data sets. ' +
         'Images and audio use the untrained models of the examples, and need the directory `TRIBUTARY_BENCH_MEDIA`.',
     },
+    traffic: {
+      text:
+        '`init --split-by district --label speed --horizon 3 --model trees` and `simulate` forecast speeds 15 minutes ahead, from ' +
+        'windows of 24 rows. The data is one week of 20 freeway detectors from METR-LA (Jagadish et al.; Li, Yu, Shahabi and Liu), as ' +
+        'cut by T-GCN, and we assigned them to four districts. `TRIBUTARY_BENCH_TRAFFIC` must name a directory with `train.csv` and, ' +
+        'for the last fifth of the week, `test.csv`. Both have `time`, `detector`, `speed` (mph) and `district`, with a row per ' +
+        'detector every five minutes. All figures cover the same 7,560 samples of the 8,080 test rows: the first 26 rows of each ' +
+        'detector have no full window three rows earlier. pandas checks this by scoring the output of `predict` on its own samples. ' +
+        'The default network omits `--model`, and the second row adds `--set calendar=null`. **LightGBM’s error is lower.** It has ' +
+        'default settings and the same inputs, and trains on all pooled rows, while the trees hold out the newest tenth. ' +
+        '**There is one split and one seed,** and the test rows include no weekend.',
+    },
     images: {
       text:
         'Fine-tuning uses 500 generated JPEGs of 500 × 375 pixels on one node, cropped to 224². It compares all CPU ' +
