@@ -92,6 +92,12 @@ export const RELIABILITY: Page = {
         'killed, and devices disconnect for at least 1.5 s. Half of the devices have persistent sessions, and ' +
         'half send a backlog on reconnecting.',
     },
+    modbus: {
+      text:
+        'Node-RED runs [a flow](../../examples/modbus/flow.json) between a pymodbus TCP server with two units and Mosquitto. ' +
+        'A collector stores the registers, and its actuators write a coil and a set point. Reads of one unit then fail, and the ' +
+        'server is killed for 8 s and loses its outputs. The Modbus nodes use modbus-serial instead of their own fork of it.',
+    },
     reconcilers: {
       text:
         'Ten scenarios run on a real API server. Each plan breaks one write, read, event or hub call. The cluster ' +
