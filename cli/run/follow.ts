@@ -59,12 +59,15 @@ export async function followCampaigns(
   }
 }
 
-async function saveInterrupted(campaign: LocalCampaign, { root, out }: RunContext): Promise<string> {
+async function saveInterrupted(
+  campaign: LocalCampaign,
+  { root, out, keepReadings }: RunContext,
+): Promise<string> {
   const hasVersion = campaign.caches.models
     .list()
     .some((model) => getLatestVersion(campaign.caches, model) > 1)
   if (out === undefined || !hasVersion)
-    return `\nInterrupted. Nothing was saved${hasVersion ? ' without --out' : ''}; a local run always starts over.`
+    return `\nInterrupted. ${keepReadings ? 'No model' : 'Nothing'} was saved${hasVersion ? ' without --out' : ''}; a local run always starts over.`
   // After a signal, nothing else would print the error.
   const lines = await saveResults(campaign, { root, out, isCompleted: false }).catch((error: unknown) => [
     getErrorMessage(error),

@@ -31,13 +31,7 @@ export async function runAndExit(
     rmSync(root, { recursive: true, force: true, maxRetries: 3 })
     process.exit(status)
   }
-  const interrupted = new AbortController()
-  for (const name of ['SIGINT', 'SIGTERM'] as const) {
-    process.once(name, () => {
-      interrupted.abort(new Error(`received ${name}`))
-    })
-  }
-  const { signal } = interrupted
+  const signal = watchSignals(flags)
   ignoreClosedPipe()
   const { stdout } = process
   const isBrief = stdout.isTTY && dependencies.environment['TERM'] !== 'dumb' && !flags.verbose
@@ -54,6 +48,23 @@ export async function runAndExit(
     const isInvalidInput = error instanceof InvalidFolderError || error instanceof FileError
     return exit(isInvalidInput ? EXIT.refused : EXIT.failed)
   }
+}
+
+function watchSignals({ keepReadings }: RunFlags): AbortSignal {
+  const interrupted = new AbortController()
+  for (const name of ['SIGINT', 'SIGTERM'] as const) {
+    process.once(name, () => {
+      interrupted.abort(new Error(`received ${name}`))
+    })
+  }
+  // A closed terminal must not lose the readings. Writing to it then fails.
+  if (keepReadings)
+    process.on('SIGHUP', () => {
+      for (const stream of [process.stdout, process.stderr])
+        stream.removeAllListeners('error').on('error', () => undefined)
+      interrupted.abort(new Error('received SIGHUP'))
+    })
+  return interrupted.signal
 }
 
 /** As in a container, Tributary's child processes inherit no environment variables except these search paths. */

@@ -36,11 +36,23 @@ function describeCopy(round: FederatedRoundResource): string[] {
   if (status?.phase === 'Failed')
     return [started, `${metadata.name} failed: ${findCondition(round, 'Failed')?.message ?? ''}`]
   if (status?.phase !== 'Completed') return [started]
-  return [started, `${metadata.name} completed: ${findCondition(round, 'Complete')?.message ?? ''}`]
+  return [
+    started,
+    `${metadata.name} completed: ${findCondition(round, 'Complete')?.message ?? ''}${describeGain(round)}`,
+  ]
+}
+
+function describeGain({ status }: FederatedRoundResource): string {
+  const [before, after] = [status?.initial, status?.evaluation].map((each) =>
+    each?.metrics['loss']?.toPrecision(3),
+  )
+  return before && after ? `; the held-out loss was ${before} at its start and ${after} at its end` : ''
 }
 
 function describeServed(model: EdgeModelResource): string[] {
   const { metadata, spec, status } = model
   const { status: isServed, message } = findCondition(model, 'RolledOut') ?? {}
-  return spec.retraining && status?.latestVersion && isServed === 'True' ? [`${metadata.name}: ${message}`] : []
+  return spec.retraining && status?.latestVersion && isServed === 'True'
+    ? [`${metadata.name}: ${message}`]
+    : []
 }

@@ -47,7 +47,7 @@ export class ProcessGroup {
     return addresses
   }
 
-  kill(signal: 'SIGINT' | 'SIGKILL'): void {
+  kill(signal: 'SIGHUP' | 'SIGINT' | 'SIGKILL'): void {
     this.#leader.kill(signal)
   }
 

@@ -1,12 +1,13 @@
-// Saves a node's readings into the campaign folder, where the next run finds them.
+// Saves the nodes' readings into the campaign folder, where the next run finds them.
 import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { DatabaseSync } from 'node:sqlite'
+import { backup, DatabaseSync } from 'node:sqlite'
 import { resolveDatasetPath } from '#local/device-data.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import { SerialQueue } from '#util/serial-queue.ts'
 
 export interface Store {
-  /** The directory of the collector, which must have stopped. */
+  /** The directory of the collector. */
   readonly dir: string
   /** That directory's path on a node. */
   readonly hostPath: string
@@ -15,33 +16,49 @@ export interface Store {
   readonly sensors: readonly { readonly name: string }[]
 }
 
-/** Returns a line for each sensor. A failure leaves the earlier file as it was. */
-export async function keepReadings({ dir, hostPath, dataDir, sensors }: Store): Promise<string[]> {
-  const isOwn = (file: string): boolean =>
-    file.endsWith('.sqlite') && sensors.some(({ name }) => file.startsWith(`${name}.`))
-  const lines: string[] = []
-  for (const file of (await readdir(dir)).filter(isOwn)) {
-    const target = resolveDatasetPath(dataDir, { hostPath: join(hostPath, file) })
-    lines.push(
-      await save(join(dir, file), target).then(
-        (rows) => `Kept ${rows} rows in ${target}`,
-        (error: unknown) => `error: ${target}: the readings were not kept: ${getErrorMessage(error)}`,
-      ),
-    )
+/** A crash loses at most this much. */
+const INTERVAL_MS = 600_000
+/** A copy in several steps would start again whenever the collector writes. */
+const ALL_PAGES = 2 ** 30
+
+/** Saves regularly, and when the result is disposed. A failure leaves the earlier file as it was. */
+export function keepReadings(stores: readonly Store[], print: (line: string) => void): AsyncDisposable {
+  const queue = new SerialQueue()
+  const saveAll = async (isLast: boolean): Promise<void> => {
+    for (const [source, target] of (await Promise.all(stores.map(listFiles))).flat())
+      await save(source, target).then(
+        (rows) => isLast && print(`Kept ${rows} rows in ${target}`),
+        (error: unknown) => print(`error: ${target}: the readings were not kept: ${getErrorMessage(error)}`),
+      )
   }
-  return lines
+  const timer = setInterval(() => {
+    queue.run(() => saveAll(false)).catch((error: unknown) => print(`error: ${getErrorMessage(error)}`))
+  }, INTERVAL_MS)
+  return {
+    [Symbol.asyncDispose]: async () => {
+      clearInterval(timer)
+      await queue.run(() => saveAll(true))
+    },
+  }
+}
+
+async function listFiles({ dir, hostPath, dataDir, sensors }: Store): Promise<[string, string][]> {
+  return (await readdir(dir))
+    .filter((file) => file.endsWith('.sqlite') && sensors.some(({ name }) => file.startsWith(`${name}.`)))
+    .map((file) => [join(dir, file), resolveDatasetPath(dataDir, { hostPath: join(hostPath, file) })])
 }
 
 async function save(source: string, target: string): Promise<number> {
   const temporary = `${target}.${process.pid}.tmp`
   await mkdir(dirname(target), { recursive: true })
   try {
-    using database = new DatabaseSync(source)
-    database.prepare('VACUUM INTO ?').run(temporary)
+    using database = new DatabaseSync(source, { timeout: 5000 })
+    const rows = Number(database.prepare('SELECT count(*) AS rows FROM readings').get()?.['rows'])
+    await backup(database, temporary, { rate: ALL_PAGES })
     // The journal of the earlier file would corrupt the new one.
     for (const suffix of ['-wal', '-shm']) await rm(target + suffix, { force: true })
     await rename(temporary, target)
-    return Number(database.prepare('SELECT count(*) AS rows FROM readings').get()?.['rows'])
+    return rows
   } finally {
     await rm(temporary, { force: true })
   }

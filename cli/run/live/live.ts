@@ -65,7 +65,7 @@ export async function openLive(folder: CampaignFolder, plan: LivePlan, options: 
     return { sensors, hostPath, dataDir, dir: join(getDiskDir(devices, node), hostPath) }
   })
   // Until all earlier readings are copied, saving could replace a file by an incomplete one.
-  let isSeeded = false
+  let keeper: AsyncDisposable | undefined
   // If these exist first, no link to a directory of the user can take their place.
   for (const { dir } of stores) await mkdir(dir, { recursive: true })
   const broker = await startBroker(options.brokerPort ?? 0, (line) =>
@@ -95,13 +95,12 @@ export async function openLive(folder: CampaignFolder, plan: LivePlan, options: 
         for (const { dir, sensors } of stores)
           for (const note of await copyLinkedReadings(dir, sensors, clock.now()))
             options.print(sanitize(note))
-        isSeeded = true
+        if (options.keepReadings) keeper = keepReadings(stores, (line) => options.print(sanitize(line)))
       },
     },
     attach: (campaign) => attach(campaign, gates, context),
     [Symbol.asyncDispose]: async () => {
-      for (const store of options.keepReadings && isSeeded ? stores : [])
-        for (const line of await keepReadings(store)) options.print(sanitize(line))
+      await keeper?.[Symbol.asyncDispose]()
       await broker.close()
     },
   }

@@ -42,7 +42,7 @@ export function addLiveOptions(command: Command): Command {
     .addOption(
       collecting(
         '--keep-readings',
-        "when the run ends, save the readings to the folder's data/, from where the next run continues",
+        "save the readings to the folder's data/ every ten minutes and at the end, from where the next run continues",
       ),
     )
     .addOption(
