@@ -1,4 +1,5 @@
 // Makes a node's row from the manifests, the node and its probe. Pure. A check passes only on evidence.
+import { posix } from 'node:path'
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { getPodLimit } from '#crds/federated-round/spec-access.ts'
 import { classifyReadiness } from '#crds/problems/nodes/classify.ts'
@@ -185,16 +186,21 @@ function judgeDisk(subject: Subject, { freeDiskBytes: free }: Result): Outcome {
 }
 
 function judgeAccess(subject: Subject, result: Result): Some {
-  const { hostPath, files, collected } = subject.dataset
+  const { collected, labelsFrom: { table: labels } = {} } = subject.dataset
   const [user, path] = isSite(subject)
     ? ["the site's user", `the site's path of ${subject.campaign.spec.dataset}`]
-    : [`user ${USER}`, files ? `${hostPath}/${files}` : hostPath]
+    : [
+        `user ${USER}`,
+        [subject.dataset, ...(labels ? [labels] : [])]
+          .map(({ hostPath, files = '' }) => posix.join(hostPath, files))
+          .join(' or '),
+      ]
   const data = skip('the data cannot be opened')
   if (result.access === 'Denied') return { access: fail('DataDenied', `${user} may not read ${path}`), data }
   if (result.access !== 'Missing')
     return { access: result.access && pass(), data: judgeData(subject, result, path) }
   const missing = fail('DataMissing', `no file is at ${path}, or it links out of its directory`)
-  return { access: collected ? skip('the sensor has stored no readings yet') : missing, data }
+  return { access: collected && !labels ? skip('the sensor has stored no readings yet') : missing, data }
 }
 
 function judgeData({ request, campaign }: Subject, result: Result, path: string): Outcome | undefined {

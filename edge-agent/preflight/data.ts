@@ -55,6 +55,9 @@ async function checkAccess(settings: DatasetConfiguration): Promise<Found['acces
   const paths = media
     ? Array.from({ length: media.count }, (_, index) => join(root, media.getName(index)))
     : ((await listTables(settings.path, settings.onlyFiles))?.files ?? [settings]).map(({ path }) => path)
+  const { table } = settings.labelsFrom ?? {}
+  if (table && !table.collected)
+    paths.push(...((await listTables(table.path))?.files ?? [table]).map(({ path }) => path))
   // A name that is not UTF-8 cannot be opened from its text.
   for (const path of paths) if (!path.includes('\uFFFD')) await access(path, constants.R_OK)
   return paths.length > 0 ? 'Readable' : 'Missing'

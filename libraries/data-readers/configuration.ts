@@ -200,7 +200,7 @@ const OwnFields = z.strictObject({
 })
 
 /** The settings with which a table of delayed labels is read. */
-export const LABEL_TABLE_FIELDS = {
+const LABEL_TABLE_FIELDS = {
   csv: true,
   sqlite: true,
   sheet: true,

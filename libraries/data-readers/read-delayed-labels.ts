@@ -17,14 +17,20 @@ import { DelayedLabels } from './windows/delayed-labels.ts'
 import { matchGroups } from './windows/group-spelling.ts'
 import { readSeries, type Series } from './windows/series.ts'
 import type { ReadReport } from './table/report.ts'
+import { sumBy } from '#util/sum.ts'
+import { formatCounts } from '#federation/wire/reports/data-report.ts'
+import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
 
 export type LabelsFrom = NonNullable<DatasetConfiguration['labelsFrom']>
 
 /** What became of a log's rows. It has names of devices, so it must stay on the node. */
 export interface LogMatches {
   readonly rows: number
+  /** Rows that could not be read, so that their events are missing. */
+  readonly unusable: number
   /** See DelayedLabels. */
   readonly found: ReadonlySet<number>
+  readonly beginsLate: () => boolean
   /** The log's devices that have no readings, and those that have some. */
   readonly unknown: readonly string[]
   readonly known: readonly string[]
@@ -88,15 +94,41 @@ export async function readDelayedLabels(
     labels,
     // An export may have been rewritten in another order, so its earlier length says nothing.
     lastRow: table && !table.collected ? undefined : rows.lastRow,
-    report: toReport(rows, table ? groups?.filter((group) => group === spare).length : 0),
-    matches: { rows: rows.rows, found: labels.found, unknown: listNames(false), known: listNames(true) },
+    report: toReport(rows, table && { unknown: groups?.filter((group) => group === spare).length ?? 0 }),
+    matches: {
+      rows: rows.rows,
+      unusable: countUnusable(rows),
+      found: labels.found,
+      beginsLate: () => labels.beginsLate,
+      unknown: listNames(false),
+      known: listNames(true),
+    },
   }
 }
 
-function toReport({ rows, notes = [], skipped, detected }: Rows, unknown = 0): ReadReport {
-  const own =
-    unknown > 0 ? [`${unknown} of ${rows} rows name a device that has no readings on this node`] : []
-  return { skipped, detected, notes: [...own, ...notes].map((note) => prefixNote('delayed labels', note)) }
+/** Skipped lines, such as comments, are no events. */
+function countUnusable({ skipped = {} }: Rows): number {
+  const isEvent = (reason: string): boolean =>
+    reason !== 'filtered' && SKIP_REASONS[reason as SkipReason].unit === 'row'
+  return sumBy(Object.entries(skipped), ([reason, count]) => (isEvent(reason) ? count : 0))
+}
+
+function toReport(table: Rows, ofLog: { readonly unknown: number } | undefined): ReadReport {
+  const { rows, notes = [], skipped, detected } = table
+  const unusable = ofLog ? countUnusable(table) : 0
+  const own = [
+    ...(ofLog?.unknown
+      ? [`${ofLog.unknown} of ${rows} rows name a device that has no readings on this node`]
+      : []),
+    ...(unusable > 0 ? [`${unusable} rows cannot be used, so the samples before them lack their label`] : []),
+    ...(ofLog && Object.keys(skipped ?? {}).length > 0 ? [`skipped ${formatCounts(skipped ?? {})}`] : []),
+  ]
+  // The counts of a log would not add up with those of the samples.
+  return {
+    skipped: ofLog ? undefined : skipped,
+    detected,
+    notes: [...own, ...notes].map((note) => prefixNote('delayed labels', note)),
+  }
 }
 
 async function readLog(

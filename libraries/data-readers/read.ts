@@ -133,9 +133,15 @@ async function readSamples(
       ...buildSamples(delayed ? withReport(rows, delayed.report) : rows, forSamples, delayed?.labels),
     }
   } catch (error) {
-    const reason = error instanceof MismatchError ? 'DatasetMismatch' : 'DatasetUnreadable'
-    throw new DatasetFailure(reason, file, describeError(error), getPlaces(error))
+    throw toFailure(error, file, file === labelsFrom?.table?.path)
   }
+}
+
+/** Commands show the problem under the path of the samples, so it must say if it is about another table. */
+function toFailure(error: unknown, file: string, isLog: boolean): DatasetFailure {
+  const reason = error instanceof MismatchError ? 'DatasetMismatch' : 'DatasetUnreadable'
+  const prefix = isLog ? 'in the table that outputs.later names: ' : ''
+  return new DatasetFailure(reason, file, prefix + describeError(error), getPlaces(error))
 }
 
 function describeLabels(

@@ -19,6 +19,7 @@ import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } f
 import { summarizeTable } from './survey.ts'
 import { withReport } from './table/report.ts'
 import { areWindows, extendToLabels } from './windows/time-split.ts'
+import { noteLateLabels } from './windows/delayed-labels.ts'
 
 const MAX_HELD_OUT_EXCESS = 1.25
 
@@ -76,7 +77,12 @@ export function divideTable(
       groups: split.groups,
       isDrawn: isShuffled(split.kind) || split.groups !== undefined,
     },
-    notes: [...notes, ...noteGroups(data, split, indices), ...noteHeldLabels(data, split, indices)],
+    notes: [
+      ...notes,
+      ...noteGroups(data, split, indices),
+      ...noteHeldLabels(data, split, indices),
+      ...noteLateLabels(data.labelRows, indices),
+    ],
   }
 }
 

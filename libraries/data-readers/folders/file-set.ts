@@ -46,6 +46,7 @@ import { SampleCodec } from './sample-codec.ts'
 import { type Scan, type ScanOptions, scanFiles } from './scan.ts'
 import { SkipLog, noteCount, suggestReadAccess } from './skip-log.ts'
 import { addTrained } from './name-split.ts'
+import { noteLateLabels } from '../windows/delayed-labels.ts'
 
 export interface FileSetOptions extends Pick<ScanOptions, 'onDecode' | 'onProgress'> {
   /** Pass the same store for each read of a data set. By default nothing is cached or remembered. */
@@ -157,6 +158,7 @@ export class FileSet implements SampleSet {
     this.#splitNotes = [
       ...noteCopies(hashed.contents, labels, hashed.times && indices.heldOut),
       ...this.#noteGroups(hashed, indices),
+      ...noteLateLabels(hashed.labelRows, indices),
     ]
     this.#splitReport = indices.report
     await this.#store.pinIndex(this.#round)

@@ -29,8 +29,16 @@ export interface MatchedLabels {
   readonly labelTimes: Float64Array
 }
 
+interface Split {
+  readonly training: Uint32Array
+  readonly heldOut: Uint32Array
+  readonly report?: { readonly skipped: { readonly betweenBlocks?: number | undefined } } | undefined
+}
+
 const UNCOVERED =
   "the log is not known to be complete for all of later.withinSeconds after them; see its data set's log.completeUntil"
+export const BEGINS_LATE =
+  'the readings begin long before the first row of the log; if the log lacks that time, set its log.completeFrom'
 const NO_LABELS: Labels = { times: new Float64Array(), values: new Float32Array(), rows: new Uint32Array() }
 
 export class DelayedLabels {
@@ -82,22 +90,22 @@ export class DelayedLabels {
     return { labels, labelRows, labelTimes }
   }
 
-  /** Call it after `match`. The notes leave the node, so they have no times. */
-  listNotes(): string[] {
+  /** Whether the readings have more history without any row than the log has in all. Read it after `match`. */
+  get beginsLate(): boolean {
     const { coverage, otherwise, withinMs } = this.#settings
+    if (otherwise === undefined || coverage?.fromMs !== -Infinity) return false
     const firstRow = this.#groups.reduce(
       (first, { times }) => Math.min(first, times[0] ?? Infinity),
       Infinity,
     )
-    // The readings have more history without any row than the log has in all.
-    const isLate = firstRow < Infinity && firstRow - this.#firstEnd > withinMs + this.#newest - firstRow
+    return firstRow < Infinity && firstRow - this.#firstEnd > withinMs + this.#newest - firstRow
+  }
+
+  /** Call it after `match`. The notes leave the node, so they have no times. */
+  listNotes(): string[] {
     return [
       ...(this.#uncovered > 0 ? [`${this.#uncovered} samples are not used: ${UNCOVERED}`] : []),
-      ...(isLate && otherwise !== undefined && coverage?.fromMs === -Infinity
-        ? [
-            'the readings begin long before the first row of the log; if the log lacks that time, set its log.completeFrom',
-          ]
-        : []),
+      ...(this.beginsLate ? [BEGINS_LATE] : []),
     ]
   }
 
@@ -109,6 +117,18 @@ export class DelayedLabels {
     this.#uncovered += 1
     return false
   }
+}
+
+/** @param labelRows one per sample; undefined without delayed labels */
+export function noteLateLabels(
+  labelRows: Float64Array | undefined,
+  { training, heldOut, report }: Split,
+): string[] {
+  const unused =
+    labelRows && !report?.skipped.betweenBlocks ? labelRows.length - training.length - heldOut.length : 0
+  return unused > 0
+    ? [`${unused} samples are not used, because their window or label reaches into the held-out period`]
+    : []
 }
 
 export function findLatest(times: Float64Array): number {

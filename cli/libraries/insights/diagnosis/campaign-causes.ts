@@ -124,12 +124,26 @@ export function findProfileCause(problem: NodeProblem, subject: Case): Finding |
   }
   if (reason !== 'DatasetUnreadable') return undefined
   const { dataset } = campaign.spec
-  const path = profile.spec.datasets.find((entry) => entry.name === dataset)?.hostPath
+  const path = formatPaths(profile, campaign, context)
   const object = { ...scope.object, kind: 'DeviceProfile', name } as const
   const cause = 'Nodes cannot read data set {dataset}.'
   const finding = toFinding({ ...scope, object }, { ...problem, advice: { ...advice, cause } })
   const next = `On these nodes, check that ${path ?? ''} exists, is readable and has valid rows, or correct the profile's spec.datasets.`
   return { ...finding, id: `${finding.id}/${dataset}`, ...(path !== undefined && { next }) }
+}
+
+/** Delayed labels may be in another file. */
+function formatPaths(
+  { spec }: Profile,
+  { metadata, spec: { dataset, modelRef } }: Campaign,
+  { models }: Context,
+): string | undefined {
+  const model = models.find(
+    (each) => each.metadata.namespace === metadata.namespace && each.metadata.name === modelRef?.name,
+  )
+  const names = [dataset, model?.spec.outputs?.[0]?.later?.dataset]
+  const paths = spec.datasets.flatMap(({ name, hostPath }) => (names.includes(name) ? (hostPath ?? []) : []))
+  return paths.length > 1 ? `each of ${paths.join(' and ')}` : paths[0]
 }
 
 /** The campaign's profiles that have its data set. */

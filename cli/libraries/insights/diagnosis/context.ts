@@ -8,7 +8,7 @@ import {
   type Subject,
   toSubjectKey,
 } from '../finding.ts'
-import type { Metadata, Profile } from '../snapshot.ts'
+import type { Metadata, Model, Profile } from '../snapshot.ts'
 import { type Problem, type Scope, type Symptom, toSymptom } from './symptom.ts'
 import type { SystemDiagnosis } from './system.ts'
 
@@ -18,6 +18,7 @@ export interface Context {
   system: SystemDiagnosis
   /** By `toSubjectKey`. */
   profiles: ReadonlyMap<string, Profile>
+  models: readonly Model[]
   /** The symptoms of the objects diagnosed so far, by `toSubjectKey`. */
   symptoms: ReadonlyMap<string, readonly Symptom[]>
 }

@@ -20,7 +20,7 @@ export function diagnose(snapshot: FleetSnapshot): Finding[] {
   const system = diagnoseSystem(snapshot, isLocal || isOutageConfirmed(snapshot))
   const symptoms = new Map<string, Symptom[]>()
   const byKey = new Map(profiles.map((profile) => [toKey('DeviceProfile', profile.metadata), profile]))
-  const context: Context = { now, isLocal, system, symptoms, profiles: byKey }
+  const context: Context = { now, isLocal, system, symptoms, profiles: byKey, models }
   const add = (
     { metadata, status }: Campaign | Model | Profile,
     watched: Pick<Watched, 'kind' | 'isLive' | 'needsHub'>,
