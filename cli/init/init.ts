@@ -1,5 +1,5 @@
 // `tributary init`: writes a campaign folder for the user's own data.
-import { writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { sanitize } from '#insights/sanitize.ts'
 import { readBounded } from '#util/files/bounded.ts'
@@ -84,7 +84,8 @@ export async function init(
 
 /** Throws if a flag does not fit the kind of `--data`. */
 function isLive({ data, ...flags }: InitFlags): boolean {
-  if (data.some((path) => /^[a-z][a-z.]+:\/\//i.test(path))) return true
+  // A mistyped address must not be quoted as a missing file, because it may have a password.
+  if (data.some((path) => /^[\w.+-]+:\/|^[^/]*:.*@/.test(path) && !existsSync(path))) return true
   const stray = (['listen', 'browse', 'security', 'secret'] as const).find(
     (flag) => flags[flag] !== undefined,
   )

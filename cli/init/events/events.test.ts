@@ -31,9 +31,9 @@ const listReadings = (pumps: readonly string[], hours = 240): string[] => [
   ),
 ]
 const ORDERS = [
-  'order,priority,asset,opened,closed',
+  'id,priority,asset,closed,opened',
   ...['p1', 'P2', 'P3', 'Fan 7', 'P1', 'P3'].map(
-    (asset, row) => `${row},${1 + (row % 3)},${asset},${at(60 * row + 9)},${at(60 * row + 20)}`,
+    (asset, row) => `${row},${1 + (row % 3)},${asset},${at(60 * row + 20)},${at(60 * row + 9)}`,
   ),
 ]
 
@@ -85,7 +85,23 @@ it.each([
   expect(desiredConfigKey(pod!)).toContain('pumps-events')
 })
 
+it('joins by the columns that are named like machines, and counts rows that it cannot use', async () => {
+  const readings = listReadings(['1', '2']).map(
+    (line, row) => `${row === 0 ? 'status' : 'AB'[row % 2]},${line}`,
+  )
+  const orders = [...Array(20).keys()].map(
+    (row) => `${row},${'AB'[row % 2]},${1 + (row % 2)},${row === 3 ? 'n/a' : at(10 * row + 5)}`,
+  )
+  const events = write('log.csv', ['id,priority,asset_id,opened', ...orders])
+  const output = await run({ data: [write('a.csv', readings)], nodes: 1, events, within: 7200 })
+  expect(output).toContain('  groups  pump\n')
+  expect(output).toContain("19 of the log's 20 events")
+  expect(output).toContain('1 rows of the log lack a valid time')
+  expect(output).not.toContain('u0000')
+})
+
 it.each<[Partial<InitFlags>, string]>([
+  [{ data: ['mqtt+ssl://me:hidden@host/a'] }, '--data: expected mqtt://'],
   [{}, 'no column names a machine of the readings'],
   [{ label: 'heat' }, '--events gives the label'],
   [{ set: ['events.time.column=asset'] }, 'holds no times'],

@@ -13,6 +13,7 @@ import { type Clock, findClock } from '../tables/order.ts'
 import { listNames, listNotations, type Profile, profileColumns } from '../tables/profile.ts'
 import { readTables } from '../tables/read.ts'
 import { findColumn } from '../tables/target.ts'
+import { sumBy } from '#util/sum.ts'
 
 export interface EventLog {
   readonly path: string
@@ -24,6 +25,10 @@ export interface EventLog {
   /** The other columns with times. */
   readonly otherTimes: readonly string[]
 }
+
+/** Such a column does not say when the machine failed. */
+const OTHER_TIME = /finish|clos|end|compl|repair|resol|due|target|sched|install|modif|chang|updat/i
+const MACHINE = /machine|asset|equip|device|unit|pump|motor|turbine|vehicle|serial|tag/i
 
 /** Returns undefined without `--events`. */
 export async function readEventLog(name: string, request: Request): Promise<EventLog | undefined> {
@@ -46,9 +51,11 @@ export async function readEventLog(name: string, request: Request): Promise<Even
     settings,
   })
   const columns = profileColumns([...nodes.values()].map((table) => filterRows(table, settings)))
-  // The first time is usually when the failure was reported, and later ones when it was repaired.
-  const [first, ...others] = columns.filter(
+  const times = columns.filter(
     (column) => column.kind === 'time' || (!column.isNumeric && listNotations(column).length > 0),
+  )
+  const [first, ...others] = times.toSorted(
+    (one, other) => Number(OTHER_TIME.test(one.name)) - Number(OTHER_TIME.test(other.name)),
   )
   const column = settings.time?.column ?? first?.name
   const clock = column === undefined ? undefined : findClock(columns, true, { ...settings.time, column })
@@ -73,12 +80,26 @@ export type MachineColumn = Pick<Profile, 'name' | 'values' | 'isNumeric'>
 
 /** Small numbers occur in any two columns, so a numeric one must be named like a machine. */
 export const mayNameMachines = ({ name, isNumeric }: MachineColumn): boolean =>
-  !isNumeric || isNamedLikeSubject(name) || /machine|asset|equipment|device|unit/i.test(name)
+  !isNumeric || isNamedLikeSubject(name) || MACHINE.test(name)
 
 export const listIds = ({ values }: Pick<Profile, 'values'>): Set<string> =>
   new Set([...values.keys()].map((text) => toId([text])))
 
-/** Returns the column of the readings and that of the log which share the most names. */
+export const countEvents = ({ values }: Pick<Profile, 'values'>, ids?: ReadonlySet<string>): number =>
+  sumBy(values, ([text, count]) => (ids?.has(toId([text])) === false ? 0 : count))
+
+/** Names count more than values, because a status and a priority may have the same letters. */
+function scorePair(readings: MachineColumn, log: Profile): number {
+  const share = countEvents(log, listIds(readings)) / countEvents(log)
+  const hints = [
+    MACHINE.test(readings.name),
+    MACHINE.test(log.name),
+    toLooseName(readings.name) === toLooseName(log.name),
+  ]
+  return share > 0 ? share + sumBy(hints, Number) : 0
+}
+
+/** Returns the column of the readings and that of the log which most likely name the same machines. */
 export function matchMachines(
   { path, columns, clock, settings }: EventLog,
   candidates: readonly MachineColumn[],
@@ -93,8 +114,7 @@ export function matchMachines(
     ofLog.map((log) => {
       const isAlike = toLooseName(readings.name) === toLooseName(log.name)
       const mayMatch = isAlike || named !== undefined || mayNameMachines(log)
-      const shared = mayMatch ? listIds(readings).intersection(listIds(log)).size : 0
-      return { readings, log, score: shared + (shared > 0 && isAlike ? 0.5 : 0) }
+      return { readings, log, score: mayMatch ? scorePair(readings, log) : 0 }
     }),
   )
   const [best] = pairs.sort((one, other) => other.score - one.score)
@@ -111,6 +131,6 @@ export function matchMachines(
       8,
     )
   throw new Error(
-    `--events ${path}: no column names a machine of the readings. The readings have ${describe(candidates) || 'no column of names'}; the log has ${describe(ofLog.filter(mayNameMachines))}. Use the same names in both, or name the columns with --group and --set events.groupBy=COLUMN`,
+    `--events ${path}: no column names a machine of the readings. The readings have ${describe(candidates) || 'no column of names'}; the log has ${describe(ofLog.filter(mayNameMachines))}. Both need a column with the same names; if they have one, name the columns with --group and --set events.groupBy=COLUMN`,
   )
 }

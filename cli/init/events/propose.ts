@@ -51,7 +51,7 @@ export function withEvents(proposal: Proposal, name: string, log: EventLog, read
     },
     notes: [
       ...proposal.notes,
-      `each row of ${basename(log.path)} is a failure of the machine in ${quote(readings.machines)} at the time in ${quote(clock.time.column)}; choose rows with --set events.where.COLUMN=VALUE`,
+      `each row of ${basename(log.path)}${settings.where ? ' that where keeps' : ''} is a failure of the machine in ${quote(readings.machines)} at the time in ${quote(clock.time.column)}${otherTimes.length > 0 ? `, not ${formatList(otherTimes.map(quote), 5)}` : ''}${settings.where ? '' : '; choose rows with --set events.where.COLUMN=VALUE'}`,
     ],
     warnings: [...proposal.warnings, ...warnings, ...warnOfTimes(log)],
   }

@@ -7,12 +7,14 @@ import { getCandidates } from '#simulation/candidates.ts'
 import { toConfiguration } from '#simulation/fleet/tables.ts'
 import type { Proposal } from '../proposal.ts'
 import { formatCells } from '../tables/profile.ts'
+import { BEGINS_LATE } from '#data-readers/windows/delayed-labels.ts'
 
 export type Remarks = Pick<Proposal, 'notes' | 'warnings'>
 
 /** Reads the written folder as its nodes do. The check of the folder explains why a node cannot. */
 export async function reportMatches(path: string): Promise<Remarks> {
   const all: LogMatches[] = []
+  let failing = 0
   const folder = await readCampaignFolder(path, {})
   for (const [node, { dataset }] of folder.rounds.flatMap((round) => [...getCandidates(folder, round)])) {
     const file = resolveDatasetPath(folder.data.get(node) ?? path, dataset)
@@ -20,20 +22,31 @@ export async function reportMatches(path: string): Promise<Remarks> {
       ...toConfiguration(file, dataset),
       onMatches: (matches: LogMatches) => void all.push(matches),
     }
-    await readTable(file, dataset.labelColumns, options).catch(() => undefined)
+    const table = await readTable(file, dataset.labelColumns, options).catch(() => undefined)
+    failing += table?.labels.filter((label) => label === 1).length ?? 0
   }
   const [first] = all
   if (!first) return { notes: [], warnings: [] }
   const known = new Set(all.flatMap((matches) => matches.known))
   const { size } = new Set(all.flatMap(({ found }) => [...found]))
-  const counts = `${size} of the log's ${first.rows} events have readings of their machine within --within before them`
-  const unknown = warnOfUnknown(first.unknown.filter((name) => !known.has(name)))
-  return size > 0
-    ? { notes: [counts], warnings: unknown }
-    : {
-        notes: [],
-        warnings: [`${counts}, so there is nothing to learn; compare the dates and time zones`, ...unknown],
-      }
+  const counts = `${size} of the log's ${first.rows + first.unusable} events have readings of their machine within --within before them, and ${failing} samples fail`
+  const remedy =
+    size > 0
+      ? 'add --set events.log.completeUntil=FileTime if the log is up to date'
+      : 'compare the dates and time zones'
+  return {
+    notes: failing > 0 ? [counts] : [],
+    warnings: [
+      ...(failing > 0 ? [] : [`${counts}, so there is nothing to learn; ${remedy}`]),
+      ...(first.unusable > 0
+        ? [
+            `${first.unusable} rows of the log lack a valid time or machine, so the samples before them count as ok`,
+          ]
+        : []),
+      ...(all.some((matches) => matches.beginsLate()) ? [BEGINS_LATE] : []),
+      ...warnOfUnknown(first.unknown.filter((name) => !known.has(name))),
+    ],
+  }
 }
 
 export function warnOfUnknown(names: readonly string[]): string[] {

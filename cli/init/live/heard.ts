@@ -7,6 +7,7 @@ import { tryCall } from '#util/attempt.ts'
 import { padColumns } from '#util/text/columns.ts'
 import { formatList, truncate } from '#util/text/shorten.ts'
 import type { Commented, SensorFields } from '../proposal.ts'
+import { isMissing } from '#data-readers/table/missing.ts'
 
 export type PropertyFields = NonNullable<SensorFields['properties']>[number]
 
@@ -15,6 +16,8 @@ export interface Field {
   readonly examples: readonly string[]
   /** The usual time between two values of one device. NaN if it has sent only one. */
   readonly intervalMs: number
+  /** Words among its numbers, which the collector drops. */
+  readonly strayWords: readonly string[]
 }
 
 export interface Heard {
@@ -82,7 +85,16 @@ export function nameProperties(
   })
 }
 
-export function listExamples(values: readonly unknown[]): string[] {
+export function sampleValues(
+  values: readonly unknown[],
+  hasWords: boolean,
+): Pick<Field, 'examples' | 'strayWords'> {
+  const isStray = (value: unknown): boolean =>
+    typeof value === 'string' && !isMissing(value) && toReading(value) === undefined
+  return { examples: listExamples(values), strayWords: hasWords ? [] : listExamples(values.filter(isStray)) }
+}
+
+function listExamples(values: readonly unknown[]): string[] {
   const format = (value: unknown): string =>
     typeof value === 'number' ? String(Number(value.toPrecision(6))) : String(value)
   return [...new Set(values.map(format))].slice(0, 3).map((text) => truncate(text, 20))

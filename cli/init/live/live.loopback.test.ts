@@ -104,7 +104,7 @@ it('closes the loop from a broker, commands nothing untrained, and keeps the rea
   expect(commands).not.toContain(`commands/hot ${ofFine}`)
   expect(commands).not.toContain(`commands/cool ${ofWorn}`)
 
-  run.kill('SIGINT')
+  run.kill('SIGHUP')
   await run.ended
   using kept = new DatabaseSync(join(folder, 'data/edge/pumps.sqlite'))
   const { rows } = kept.prepare('SELECT count(*) AS rows FROM readings').get() as { rows: number }

@@ -4,7 +4,7 @@ import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { SECRET_KEYS, toSecret } from '#edge-agent/collector/sources/secret.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { getErrorMessage } from '#util/errors.ts'
-import { type EventLog, listIds, matchMachines, readEventLog } from '../events/log.ts'
+import { countEvents, type EventLog, listIds, matchMachines, readEventLog } from '../events/log.ts'
 import { linkLog, withEvents } from '../events/propose.ts'
 import { warnOfUnknown } from '../events/report.ts'
 import { DEFAULT_LISTEN_SECONDS } from '../flags.ts'
@@ -14,7 +14,7 @@ import type { Request } from '../settings.ts'
 import { readSignature } from '../tables/match-model.ts'
 import { getQuantile } from '../tables/order.ts'
 import type { Prepare } from '../tables/prepare.ts'
-import { type Profile, profileColumns } from '../tables/profile.ts'
+import { formatCells, type Profile, profileColumns } from '../tables/profile.ts'
 import { proposeForColumns } from '../tables/propose-files.ts'
 import { findColumn } from '../tables/target.ts'
 import type { Entry } from '../write-folder.ts'
@@ -23,6 +23,7 @@ import { type Endpoint, parseEndpoint } from './address.ts'
 import { formatHeard, type Heard } from './heard.ts'
 import type { InitContext, Listening } from './progress.ts'
 import { DEVICE, encodeWords, TIME, toTables } from './table.ts'
+import { toId } from '#data-readers/windows/group-spelling.ts'
 
 /** The training settings suit this many samples on each node. */
 const SAMPLES = 1000
@@ -47,6 +48,14 @@ export async function listen(name: string, request: Request, context: InitContex
     ...context,
   })
   context.show(formatHeard(heard))
+  const silent = [...heard.rows].flatMap(([node, rows]) => (rows.length === 0 ? node : []))
+  if (silent.length > 0)
+    throw new Error(
+      withHints(
+        `--data: no row was complete on the node ${silent.join(', ')}; retained messages make none`,
+        heard,
+      ),
+    )
   const nodes = toTables(heard)
   const live = { endpoint, heard, nodes, log, columns: profileColumns([...nodes.values()]) }
   return async (_name, answered, model) =>
@@ -108,7 +117,7 @@ function proposeModel(
   model: Uint8Array | undefined,
 ): Proposal {
   const { nodes, heard, log } = live
-  const label = request.label === undefined ? undefined : findProperty(live, '--label', request.label)
+  const label = findLabel(live, request)
   const { calendar } = request.given.settings
   const flags = {
     ...request,
@@ -130,13 +139,25 @@ function proposeModel(
     return withLog(name, { ...proposal, warnings: [...unseen, ...proposal.warnings] }, live, request)
   } catch (error) {
     if (error instanceof Question) throw error
-    const hints = [
-      getErrorMessage(error),
-      'If a value or a machine was missing or did not change, raise --listen',
-      ...heard.warnings.map((text) => `Warning: ${text}`),
-    ]
-    throw new Error(hints.join('. '), { cause: error })
+    throw new Error(withHints(getErrorMessage(error), heard), { cause: error })
   }
+}
+
+function withHints(problem: string, { notes, warnings }: Heard): string {
+  const remarks = [...notes, ...warnings].map((text) => `Warning: ${text}`)
+  return [problem, 'If a value or a machine was missing or did not change, raise --listen', ...remarks].join(
+    '. ',
+  )
+}
+
+/** Such a label would lose exactly its faults. */
+function findLabel(live: Live, { label, draft }: Request): Profile | undefined {
+  const found = label === undefined ? undefined : findProperty(live, '--label', label)
+  const { strayWords = [] } = live.heard.fields.find(({ property }) => property.name === found?.name) ?? {}
+  if (strayWords.length === 0 || draft) return found
+  throw new Error(
+    `--label ${label}: it has both numbers and words such as ${formatCells(strayWords)}; add --draft, and map each word to a number in the property's values`,
+  )
 }
 
 function withLog(
@@ -151,18 +172,12 @@ function withLog(
     columns.filter((column) => heard.hasDevices && column.name === DEVICE),
   )
   const ids = listIds(machines.readings)
-  const byMatch = Map.groupBy(
-    machines.log.values,
-    ([text]) => !listIds({ values: new Map([[text, 1]]) }).isDisjointFrom(ids),
-  )
-  const count = (isKnown: boolean): number =>
-    (byMatch.get(isKnown) ?? []).reduce((sum, [, events]) => sum + events, 0)
-  const note = `${count(true)} of the log's ${count(true) + count(false)} events are of machines that init heard. None has readings yet: only events after collecting begins give labels, so keep the file up to date`
+  const note = `${countEvents(machines.log, ids)} of the log's ${countEvents(machines.log)} events are of machines that init heard. None has readings yet: only events after collecting begins give labels, so keep the file up to date`
   const labeled = withEvents(proposal, name, log, {
     machines: machines.log.name,
     timeZone: given.settings.time?.timeZone,
   })
-  const unknown = warnOfUnknown((byMatch.get(false) ?? []).map(([text]) => text))
+  const unknown = warnOfUnknown([...machines.log.values.keys()].filter((text) => !ids.has(toId([text]))))
   return { ...labeled, notes: [...labeled.notes, note], warnings: [...labeled.warnings, ...unknown] }
 }
 

@@ -30,7 +30,8 @@ export function withTraining(proposal: Proposal, choice: ModelChoice, isCertain:
   const surveyed = isCertain ? withSmallSurvey(proposal) : proposal
   const trained =
     choice === 'trees' ? withTrees(surveyed) : extendCampaign(surveyed, proposeSteps(proposal, choice))
-  const ending = converges(proposal, choice) ? undefined : EARLY_STOPPING
+  // A sensor's held-out samples change from round to round, so no round is the best.
+  const ending = converges(proposal, choice) || proposal.sensor ? undefined : EARLY_STOPPING
   return [proposeHoldout(proposal), ending]
     .filter((added) => added !== undefined)
     .reduce(extendCampaign, trained)

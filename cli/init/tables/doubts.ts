@@ -3,7 +3,7 @@ import { isMissing } from '#data-readers/table/missing.ts'
 import { sumBy } from '#util/sum.ts'
 import { hasCategories } from './inputs.ts'
 import { formatCells, formatNames, mayBeCode, type Profile, RARE_ROWS } from './profile.ts'
-import type { Target } from './target.ts'
+import { NO_COLUMN, type Target } from './target.ts'
 
 /** A usual marker such as NA is in doubt only among classes, where it may be a name. */
 export function warnOfMissing(columns: readonly Profile[], { label, classes }: Target): string[] {
@@ -38,7 +38,10 @@ export function describeListed(
   { label, classes }: Target,
   groups: readonly Profile[],
 ): { columns: Profile[]; notes: string[]; warnings: string[] } {
-  const listed = [...used.filter(hasCategories), ...(label && classes ? [label] : [])]
+  const listed = [
+    ...used.filter(hasCategories),
+    ...(label && classes && label.name !== NO_COLUMN ? [label] : []),
+  ]
   const rare = listed.filter((column) => countRarest(column, groups) < RARE_ROWS)
   const note = `the manifests list the values of ${formatNames(listed)}, which every node and the cluster will see`
   const warning = `some listed values of ${formatNames(rare)} occur in fewer than ${RARE_ROWS} ${groups.length > 0 ? 'rows or groups' : 'rows'} and may point to a person; before you share the manifests, merge them in the data or start again with --ignore`

@@ -4,9 +4,8 @@ import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { extendCampaign, type Proposal } from '../proposal.ts'
 import type { Request } from '../settings.ts'
 import type { Tables } from './propose.ts'
+import { NO_COLUMN } from './target.ts'
 
-/** No file has a column of this name. */
-const NO_COLUMN = '\0'
 const RARE_SHARE = 0.05
 const ROWS = 1000
 

@@ -20,6 +20,8 @@ export interface Target {
   readonly reason: string
 }
 
+/** The name of a made-up label. No file has such a column. */
+export const NO_COLUMN = '\0'
 /** An integer label with more values is a quantity. */
 const MAX_NUMBERED_CLASSES = 20
 /** Classes are weighted if the largest has this many times the rows of the smallest. */

@@ -27,27 +27,28 @@ export interface Traffic {
 
 type Key = (sighting: Sighting) => unknown
 
-const DEVICE_NAME =
+/** A last level that does not tell what the value means. */
+const ANY_VALUE = /^(?:value|val|v|state)$/i
+export const DEVICE_NAME =
   /(?:^|\.)(?:(?:device|dev|machine|asset|equipment|sensor|station|host|serial|sparkplug)[_-]?(?:id|name|no|number|eui)?|(?:unit|client|node|pump|motor)[_-]?(?:id|name|no)|bn)$/i
 /** These name a device only if they have several values, each of which repeats. */
 const VAGUE_NAME = /(?:^|\.)(?:id|name|source|pump|motor)$/i
 
-/** Replaces # by as many + as most messages have levels, so that a level can name the device. */
+/** Replaces # by the levels that most messages have, with + for those that vary, so that a level can name the device. */
 export function expandTopic(topic: string, sightings: readonly Sighting[]): string[] {
   const levels = topic.split('/')
   if (levels.at(-1) !== '#' || sightings.some(({ message }) => isSparkplugTopic(message.topic))) return levels
   const [most] = [...Map.groupBy(sightings, (each) => each.levels.length).values()].sort(
     (one, other) => other.length - one.length,
   )
-  return (most?.[0]?.levels ?? []).map((_, at) => (at < levels.length - 1 ? (levels[at] ?? '') : '+'))
+  const isConstant = (level: string, at: number): boolean =>
+    most?.every((each) => each.levels[at] === level) === true
+  return (most?.[0]?.levels ?? []).map((level, at) =>
+    at < levels.length - 1 ? (levels[at] ?? '') : isConstant(level, at) ? level : '+',
+  )
 }
 
-/** `written` has the user's levels, and `expanded` those of `expandTopic`. */
-export function findLayout(
-  written: readonly string[],
-  expanded: readonly string[],
-  traffic: Traffic,
-): Layout {
+export function findLayout(expanded: readonly string[], traffic: Traffic): Layout {
   const levels = [...expanded]
   const isSparkplug = traffic.context.has('sparkplugId')
   const atLevel =
@@ -55,15 +56,15 @@ export function findLayout(
     (each) =>
       each.levels[at]
   const count = (key: Key): number => new Set(traffic.sightings.map(key)).size
-  const listOpen = (): number[] =>
-    [...levels.keys()].filter(
-      (at) => !isSparkplug && levels[at] === '+' && (written[at] === '+' || count(atLevel(at)) > 1),
-    )
+  const listOpen = (): number[] => [...levels.keys()].filter((at) => !isSparkplug && levels[at] === '+')
   const last = listOpen().at(-1) ?? -1
-  const namesProperty = last === levels.length - 1 || listOpen().length > 1 || levels.includes('{device}')
+  const namesProperty =
+    levels.slice(last + 1).every((level) => ANY_VALUE.test(level)) ||
+    listOpen().length > 1 ||
+    levels.includes('{device}')
   if (traffic.isUnnamed && last >= 0 && namesProperty && !levels.includes('{property}'))
     levels[last] = '{property}'
-  const sharing = listOpen().filter((at) => sharesFields(atLevel(at), traffic))
+  const sharing = listOpen().filter((at) => sharesFields(atLevel(at), traffic, levels.indexOf('{property}')))
   const varying = sharing.filter((at) => count(atLevel(at)) > 1)
   const level = levels.includes('{device}') ? levels.indexOf('{device}') : (varying.at(-1) ?? sharing.at(-1))
   const device = findDeviceField(
@@ -102,12 +103,14 @@ function separate(
 }
 
 /** Devices have the same fields. A level such as `status` or `power` has its own. */
-function sharesFields(key: Key, { sightings, paths }: Traffic): boolean {
+function sharesFields(key: Key, { sightings, paths }: Traffic, propertyLevel = -1): boolean {
   if (new Set(sightings.map(key)).size === 1) return true
   const owners = new Map<string, Set<unknown>>()
   for (const each of sightings)
-    for (const path of each.values.keys())
-      if (paths.has(path)) owners.set(path, (owners.get(path) ?? new Set()).add(key(each)))
+    for (const path of [...each.values.keys()].filter((one) => paths.has(one))) {
+      const name = each.levels[propertyLevel] ?? path
+      owners.set(name, (owners.get(name) ?? new Set()).add(key(each)))
+    }
   return 2 * [...owners.values()].filter(({ size }) => size > 1).length >= owners.size
 }
 

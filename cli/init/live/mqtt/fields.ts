@@ -1,9 +1,10 @@
 // Turns the fields of the messages into properties, and proposes steps and held values if they arrive separately.
 import { listSteps } from '#data-readers/cells/table.ts'
 import { getQuantile } from '../../tables/order.ts'
-import { describeValues, type Field, listExamples, MAX_PROPERTIES, nameProperties } from '../heard.ts'
+import { describeValues, type Field, sampleValues, MAX_PROPERTIES, nameProperties } from '../heard.ts'
 import { MOST } from './roles.ts'
 import { type Sighting, VALUE_KEYS } from './sightings.ts'
+import type { Request } from '../../settings.ts'
 
 export interface Observation {
   readonly path: string
@@ -27,15 +28,22 @@ const HELD_PAUSES = 3
 const RARE_SECONDS = 3600
 const DAY_SECONDS = 86_400
 
-/** `fallback` names a single value. `step` is the user's. */
+/** `fallback` names a single value. The label comes first, so that the limit on properties does not drop it. */
 export function proposeFields(
   observations: readonly Observation[],
   fallback: string,
-  step: number | undefined,
+  {
+    label,
+    given: {
+      settings: { stepSeconds: step },
+    },
+  }: Request,
 ): Proposed {
   const groups = [...Map.groupBy(observations, ({ level, path }) => level ?? path).values()]
+  const isLabel = ([first]: readonly Observation[]): number =>
+    Number([first?.level, first?.path, shorten(first?.path ?? '')].includes(label ?? '\0'))
   const described = groups
-    .toSorted((one, other) => other.length - one.length)
+    .toSorted((one, other) => isLabel(other) - isLabel(one) || other.length - one.length)
     .map((all) => ({
       all,
       ...(all[0] as Observation),
@@ -69,7 +77,10 @@ export function proposeFields(
     }
     return {
       property,
-      examples: listExamples(all.map(({ value }) => value)),
+      ...sampleValues(
+        all.map(({ value }) => value),
+        settings?.values !== undefined,
+      ),
       intervalMs: intervals[at] ?? NaN,
       source: level ?? path,
     }

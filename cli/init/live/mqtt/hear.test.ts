@@ -169,3 +169,19 @@ describe('an address', () => {
     await expect(parseEndpoint({ data: [text] })).rejects.toThrow(/^--data: expected (?!.*hidden)/)
   })
 })
+
+it.each<[string, Publish, object]>([
+  [
+    '#',
+    (_, __, v) => ({ 'a/voltage/value': v, 'a/load/value': v, 'a/load/unit': '%' }),
+    { mqtt: { topic: 'a/{property}/value' } },
+  ],
+  ['+', (pump, _, v) => ({ [pump]: { heat: v, quality: 170 + v } }), { quality: undefined }],
+  ['+', (pump, _, v) => ({ [pump]: { heat: v, quality: v % 2 ? 'good' : 'bad' } }), { quality: undefined }],
+  ['+', (pump, ms, v) => ({ [pump]: { heat: v, minute_ts: ms - (ms % 60_000) } }), { timestamp: undefined }],
+])(
+  'is not misled by a level or field that only looks like a device, flag or time (%#)',
+  (topic, publish, sensor) => {
+    expect(hear(topic, publish).sensor.fields).toMatchObject(sensor)
+  },
+)

@@ -11,7 +11,7 @@ import type { Request } from '../../settings.ts'
 import { toName } from '../../sources.ts'
 import { formatCells } from '../../tables/profile.ts'
 import { type Heard, ONLY_NODE, toCollectorSensor, toReading } from '../heard.ts'
-import { expandTopic, findLayout, type Layout } from './devices.ts'
+import { DEVICE_NAME, expandTopic, findLayout, type Layout } from './devices.ts'
 import { type Observation, proposeFields } from './fields.ts'
 import type { Recording } from './record.ts'
 import { findClock, findQuality, groupByPath, type Values } from './roles.ts'
@@ -19,6 +19,7 @@ import { findSightings, type Sighting, VALUE_KEYS } from './sightings.ts'
 
 type Sensor = Omit<SensorFields, 'name'>
 
+const COUNTER = /(?:^|\.)(?:fCnt|seq|sequence|msg_?id|message_?id)$/i
 const MAX_NODES = 100
 const ONE_MACHINE =
   "no level or field names a device, so all messages count as one machine's; if that is wrong, put {device} into the topic, or name the field with --group"
@@ -36,38 +37,42 @@ export const toFilter = (topic: string): string => parseTopicTemplate(withoutSha
 const withoutShare = (topic: string): string => topic.replace(/^\$share\/[^/]+\//, '')
 
 export function hearMessages(address: string, topic: string, recording: Recording, request: Request): Heard {
-  const { time: { timeZone } = {}, stepSeconds: step } = request.given.settings
+  const { time: { timeZone } = {} } = request.given.settings
   const { all, batch, omitted } = findSightings(recording.messages)
   const problems = [
     ...recording.warnings,
     ...[...omitted].map(([reason, count]) => `${count} times, ${reason}`),
   ]
-  const written = withoutShare(topic).split('/')
   const numeric = all.filter(({ values }) =>
     [...values.values()].some((value) => toReading(value) !== undefined),
   )
   if (numeric.length === 0) throw explainSilence(topic, recording.messages.length, problems)
-  const expanded = expandTopic(written.join('/'), numeric)
+  const expanded = expandTopic(withoutShare(topic), numeric)
   const sightings = numeric.filter(({ message }) =>
     matchesFilter(toFilter(expanded.join('/')), message.topic),
   )
   const context = groupByPath(sightings, 'context')
   const clock = findClock(context, sightings.length, timeZone)
-  const quality = findQuality(context, request.label)
+  const quality = findQuality(context, [request.label, ...(request.ignore ?? [])])
   const paths = new Set(groupByPath(sightings, 'values').keys()).difference(
     new Set([...clock.paths, ...quality.paths]),
   )
   const isUnnamed = areUnnamed(paths, context)
-  const layout = findLayout(written, expanded, { sightings, context, paths, isUnnamed, group: request.group })
+  const layout = findLayout(expanded, { sightings, context, paths, isUnnamed, group: request.group })
   const { levels, device } = layout
   const related = all.filter(({ message }) => matchesFilter(toFilter(levels.join('/')), message.topic))
+  const identifiers = [...paths].filter(
+    (path) => path === device || (path !== request.label && (DEVICE_NAME.test(path) || COUNTER.test(path))),
+  )
   const isProperty = (path: string): boolean =>
-    levels.includes('{property}') && isUnnamed ? isValuePath(path) : path !== device && paths.has(path)
+    levels.includes('{property}') && isUnnamed
+      ? isValuePath(path)
+      : paths.has(path) && !identifiers.includes(path)
   const observations = observe(related, layout, { isProperty, timestamp: clock.timestamp, timeZone })
   const { fields, stepSeconds, unusable } = proposeFields(
     observations,
     levels.findLast((level) => !/[+#{]/.test(level)) ?? '',
-    step,
+    request,
   )
   if (fields.length === 0) throw explainSilence(topic, recording.messages.length, problems)
   const { timestamp } = clock
@@ -92,12 +97,7 @@ export function hearMessages(address: string, topic: string, recording: Recordin
     fields,
     rows,
     hasDevices,
-    notes:
-      unusable.length > 0
-        ? [
-            `the sensor leaves out ${formatCells(unusable)}: they hold no numbers or few words, or are too many`,
-          ]
-        : [],
+    notes: listNotes(topic, [...unusable, ...identifiers.filter((path) => path !== device)], quality.field),
     warnings: [
       ...(problems.length > 0 ? [`not everything was read: ${formatClauses(problems, 5)}`] : []),
       ...(others > 0
@@ -109,6 +109,20 @@ export function hearMessages(address: string, topic: string, recording: Recordin
       ...dropped,
     ],
   }
+}
+
+function listNotes(topic: string, unused: readonly string[], quality: string | undefined): string[] {
+  return [
+    ...(unused.length > 0
+      ? [`the sensor leaves out ${formatCells(unused)}: they are identifiers or free text, or too many`]
+      : []),
+    ...(quality === undefined
+      ? []
+      : [`a value is dropped unless its flag ${quality} is good; --ignore ${quality} keeps all`]),
+    ...(topic === withoutShare(topic)
+      ? []
+      : ['the sensor has no $share, because each node needs all messages of its machines']),
+  ]
 }
 
 const isValuePath = (path: string): boolean => path === '' || VALUE_KEYS.includes(path)

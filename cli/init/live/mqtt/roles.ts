@@ -3,7 +3,7 @@ import { TimestampReader } from '#edge-agent/collector/payloads/timestamps.ts'
 import { MAX_CLOCK_SKEW_MS } from '#edge-agent/collector/intake/row-builder.ts'
 import { formatDuration } from '#util/text/duration.ts'
 import { getQuantile } from '../../tables/order.ts'
-import type { Sighting } from './sightings.ts'
+import { type Sighting, VALUE_KEYS } from './sightings.ts'
 
 export interface Clock {
   readonly timestamp?: string
@@ -23,13 +23,21 @@ const ZONE_MS = 20 * 60_000
 const TIME_NAME = /time|date|seen$|origin$|(?:^|[._])(?:ts|t|at|epoch)$/i
 const FIRST_DATE_MS = Date.UTC(2000, 0)
 const QUALITY_NAME = /(?:^|\.)(q|qv|quality)$/i
-const QUALITY = /^(?:true|false|good|bad.*|uncertain.*|192)$/i
+const GOOD = /^(?:true|good|192)$/i
+/** The numbers are the bad and uncertain codes of OPC Classic. */
+const BAD = /^(?:false|bad.*|uncertain.*|0|4|8|12|16|20|24|28|32|64|68|80|84|88)$/i
 
 export function groupByPath(sightings: readonly Sighting[], part: 'values' | 'context'): Values {
   const all = sightings.flatMap((sighting) =>
     [...sighting[part]].map(([path, value]) => ({ path, value, sighting })),
   )
   return Map.groupBy(all, ({ path }) => path)
+}
+
+/** A field such as the start of the current minute would give many readings one time. */
+function ticks(all: readonly { readonly value: unknown; readonly sighting: Sighting }[]): boolean {
+  const seconds = new Set(all.map(({ sighting }) => Math.floor(sighting.message.arrivedMs / 1000)))
+  return 2 * new Set(all.map(({ value }) => value)).size >= seconds.size
 }
 
 export function findClock(context: Values, readings: number, timeZone: string | undefined): Clock {
@@ -45,7 +53,7 @@ export function findClock(context: Values, readings: number, timeZone: string | 
     if (times.length <= MOST * first.length) return []
     return {
       path,
-      isCommon: all.length >= MOST * readings,
+      isCommon: all.length >= MOST * readings && ticks(all),
       isLocal: times[0]?.isAssumedUtc === true,
       lagMs: getQuantile(times.map(({ lagMs }) => lagMs)),
     }
@@ -72,16 +80,23 @@ export function findClock(context: Values, readings: number, timeZone: string | 
   }
 }
 
-/** Returns the flag's name, and the paths that have it. */
+/** Returns the flag's name, and the paths that have it. `excluded` are the fields that the user has named otherwise. */
 export function findQuality(
   context: Values,
-  label: string | undefined,
+  excluded: readonly (string | undefined)[],
 ): { field?: string | undefined; paths: string[] } {
-  const paths = [...context]
-    .filter(
-      ([path, all]) =>
-        path !== label && QUALITY_NAME.test(path) && all.some(({ value }) => QUALITY.test(String(value))),
+  const isFlag = ([path, all]: [string, readonly { readonly value: unknown }[]]): boolean => {
+    const [, name] = QUALITY_NAME.exec(path) ?? []
+    if (name === undefined || excluded.includes(path) || excluded.includes(name)) return false
+    // Without a value beside it, the quality is that of a product.
+    const hasValue = VALUE_KEYS.some((key) => context.has(path.slice(0, -name.length) + key))
+    const texts = all.map(({ value }) => String(value))
+    return (
+      (hasValue || name.length <= 2) &&
+      texts.some((text) => GOOD.test(text)) &&
+      texts.every((text) => GOOD.test(text) || BAD.test(text))
     )
-    .map(([path]) => path)
+  }
+  const paths = [...context].filter(isFlag).map(([path]) => path)
   return { field: QUALITY_NAME.exec(paths[0] ?? '')?.[1], paths }
 }

@@ -30,7 +30,11 @@ export const LIMITS = { depth: 5, nodes: 1000 }
 const HAS_PROPERTY = resolveNodeId('HasProperty').toString()
 const ALL_FIELDS = 0x3f
 
-export async function browseMachine(session: ClientSession, wanted: string | undefined): Promise<Browsed> {
+export async function browseMachine(
+  session: ClientSession,
+  wanted: string | undefined,
+  label: string | undefined,
+): Promise<Browsed> {
   const namespaces = await readNamespaces(session)
   const root = await findRoot(session, wanted, namespaces)
   const queue = [{ nodeId: root.nodeId, path: [] as string[], isVariable: root.isVariable }]
@@ -38,9 +42,10 @@ export async function browseMachine(session: ClientSession, wanted: string | und
   let isComplete = true
   // The queue grows while it is read.
   for (const { nodeId, path } of queue) {
-    const children = (await listChildren(session, nodeId)).filter(
-      (child) => !seen.has(child.nodeId.toString()),
+    const byId = new Map(
+      (await listChildren(session, nodeId)).map((child) => [child.nodeId.toString(), child]),
     )
+    const children = [...byId].flatMap(([id, child]) => (seen.has(id) ? [] : child))
     const room = path.length < LIMITS.depth ? LIMITS.nodes - queue.length : 0
     isComplete &&= children.length <= room
     for (const child of children.slice(0, room)) {
@@ -54,6 +59,8 @@ export async function browseMachine(session: ClientSession, wanted: string | und
   }
   const variables = queue
     .filter(({ isVariable }) => isVariable)
+    // The limit on properties must not drop the label.
+    .sort((one, other) => Number(other.path.at(-1) === label) - Number(one.path.at(-1) === label))
     .map(({ nodeId, path }) => ({
       nodeId,
       path: path.length > 0 ? path : [root.name],
@@ -118,6 +125,10 @@ async function listChildren(session: ClientSession, nodeId: NodeId): Promise<Ref
     if (isEnough) break
     all.push(...(result.references ?? []))
   }
+  if (!result.statusCode.isGoodish())
+    throw new Error(
+      `--browse: the server answers ${result.statusCode.name} for the children of ${nodeId.toString()}`,
+    )
   return all.filter(({ referenceTypeId }) => referenceTypeId.toString() !== HAS_PROPERTY)
 }
 

@@ -16,7 +16,7 @@ import { formatCells } from '../../tables/profile.ts'
 import {
   describeValues,
   type Heard,
-  listExamples,
+  sampleValues,
   MAX_PROPERTIES,
   nameProperties,
   ONLY_NODE,
@@ -72,9 +72,11 @@ export async function hearServer(
   const outcome: { recording?: Recording; isConnected?: true } = {}
   const cause = await new Visit(options).visit(secret, async (session, link) => {
     outcome.isConnected = true
-    const browsed = await link.wait(browseMachine(session, browse), SETUP_MS)
+    const browsed = await link.wait(browseMachine(session, browse, request.label), SETUP_MS)
     if (browsed.variables.length === 0)
-      throw new Error(`--browse ${browse}: it has no variables within ${LIMITS.depth} levels`)
+      throw new Error(
+        `--browse ${browse}: it has no variables within ${LIMITS.depth} levels; properties do not count`,
+      )
     const samples: Recording['samples'][number][] = []
     await listenFor(address, listening, async () => {
       samples.push({ timeMs: listening.now(), values: await readValues(session, link, browsed) })
@@ -139,7 +141,11 @@ function proposeSensor(
       .filter((_, row) => row === 0 || values[row] !== values[row - 1])
       .map(({ timeMs }) => timeMs)
     const property = { name: names[at] ?? '', field, index, ...settings }
-    return { property, examples: listExamples(values), intervalMs: getQuantile(listSteps(changes)) }
+    return {
+      property,
+      ...sampleValues(values, settings?.values !== undefined),
+      intervalMs: getQuantile(listSteps(changes)),
+    }
   })
   const device = isDeviceName(machine.trim()) ? machine.trim() : 'machine'
   const { properties } = toCollectorSensor({ properties: fields.map(({ property }) => property) })
