@@ -39,7 +39,27 @@ export function profileWarnings({ sensors = [], actuators = [], datasets, link }
       ...conflictWarnings(actuator, actuators.slice(0, index)),
     ].map((text) => `spec.actuators[${index}].${text}`)
   })
-  return [...sensorWarnings, ...actuatorWarnings, ...allowanceWarnings({ datasets, link })]
+  return [
+    ...sensorWarnings,
+    ...actuatorWarnings,
+    ...allowanceWarnings({ datasets, link }),
+    ...calendarWarnings({ datasets, sensors }),
+  ]
+}
+
+/** A model is often trained on files, and then applied to a sensor. */
+function calendarWarnings({ datasets, sensors = [] }: Spec): string[] {
+  const zones = datasets.map(
+    ({ calendar, time, sensor }) =>
+      calendar &&
+      (calendar.timeZone ?? time?.timeZone ?? sensors.find(({ name }) => name === sensor)?.timeZone ?? 'UTC'),
+  )
+  const first = zones.find((zone) => zone !== undefined)
+  return zones.flatMap((zone, index) =>
+    zone === undefined || zone === first
+      ? []
+      : `spec.datasets[${index}].calendar: it uses the time zone ${zone}, and an earlier data set ${first}: if one model takes both, set timeZone`,
+  )
 }
 
 function allowanceWarnings({ datasets, link }: Spec): string[] {
@@ -171,8 +191,8 @@ function conflictWarnings(actuator: Actuator, earlier: readonly Actuator[]): str
     JSON.stringify([
       normalizeBroker(mqtt.address),
       mqtt.topic,
-      mqtt.topic.includes('{device}') && dataset,
-      switchOn?.payload,
+      `${mqtt.topic} ${(switchOn ?? setPoint)?.payload}`.includes('{device}') && dataset,
+      (switchOn ?? setPoint)?.payload,
     ])
   const key = commandKey(actuator)
   const rival = key === undefined ? undefined : earlier.find((other) => commandKey(other) === key)

@@ -15,7 +15,6 @@ import { findClassProblem, findInputKindProblem } from './model-outputs.ts'
 import type { Models, ModelUse } from './collector-config.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectionView } from './observe.ts'
-import { listCalendarColumns } from '#data-readers/time/calendar.ts'
 
 /** @param nodes the nodes that the profile selects */
 export function evaluateCollecting(
@@ -84,7 +83,8 @@ export function checkModelUse(
   if (!found.inputs?.length)
     return falseVerdict('ModelMismatch', `${user}: EdgeModel ${model} ${explainNoInputs(found)}`)
   const sensor = findSensor(use, spec)
-  const derived = listCalendarColumns(findCalendar(use, spec))
+  const { hour, weekday, weekend } = findCalendar(use, spec) ?? {}
+  const derived = [hour, weekday, weekend]
   const problem =
     findInputKindProblem(use, found, sensor) ??
     findClassProblem(use, found) ??

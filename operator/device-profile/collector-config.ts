@@ -9,13 +9,11 @@ import { mergeInputs } from '#training/data/inputs.ts'
 import type { DeviceProfile } from '../runtime/types.ts'
 import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
-import type { PlannedData } from '#training/data/data.ts'
 import { listLearned } from '#training/data/placeholders.ts'
-import { serializeDataSpec } from '../edge-model/data-spec.ts'
 import type { Dataset } from '#crds/device-profile/dataset.ts'
 import { resolveCalendar } from '#crds/device-profile/readings.ts'
-import { createCalendar } from '#data-readers/time/calendar.ts'
 import { tryCall } from '#util/attempt.ts'
+import { needsSurvey } from '#crds/edge-model/inputs.ts'
 
 /** EdgeModels in the profile's namespace, by name. */
 export type Models = ReadonlyMap<
@@ -43,8 +41,9 @@ export function findConfigError({ spec }: DeviceProfile, text: string): string |
 /** The collector could not derive the columns. */
 function findUnknownZone({ name, sensor }: Dataset, spec: DeviceProfile['spec']): string | undefined {
   const calendar = sensor === undefined ? undefined : findCalendar({ model: '', dataset: name }, spec)
-  if (tryCall(() => createCalendar(calendar))) return undefined
-  return `data set ${name}: the time zone ${calendar?.timeZone ?? ''} of its calendar is unknown: use an IANA name, such as Europe/Berlin`
+  if (!calendar || tryCall(() => new Intl.DateTimeFormat('en', { timeZone: calendar.timeZone })))
+    return undefined
+  return `data set ${name}: the time zone ${calendar.timeZone} of its calendar is unknown: use an IANA name, such as Europe/Berlin`
 }
 
 /** SQLite column names ignore case. Check here, because a CEL rule over all pairs would exceed the cost limit. */
@@ -93,7 +92,18 @@ export function buildCollectorConfig(
 /** Lists what a survey must have learned before each actuator's model may command. Undefined if none needs a survey. */
 export function serializeLearned({ namespace, spec }: DeviceProfile, models: Models): string | undefined {
   const entries = [...new Set(spec.actuators?.map(({ model }) => model))].flatMap((name) => {
-    const learned = listLearned(JSON.parse(serializeDataSpec(models.get(name) ?? {}) || '{}') as PlannedData)
+    const { inputs = [], outputs = [] } = models.get(name) ?? {}
+    const columns = inputs
+      .flatMap((input) => input.columns ?? [])
+      .filter(needsSurvey)
+      .map(
+        (column) =>
+          ({ name: column.name, part: column.scale?.type === 'Standard' ? 'scale' : 'mean' }) as const,
+      )
+    const learned = listLearned(
+      columns,
+      outputs.some(({ scale }) => needsSurvey({ scale })),
+    )
     return learned.length > 0 ? [[`${namespace}.${name}`, learned]] : []
   })
   return entries.length > 0 ? JSON.stringify(entries) : undefined

@@ -14,7 +14,9 @@ export interface Drift {
   nodes: number | undefined
 }
 
-export function buildDriftPlan({ retraining }: EdgeModelSpec): Pick<ModelPlan, 'driftPeriodSeconds' | 'driftLimit'> {
+export function buildDriftPlan({
+  retraining,
+}: EdgeModelSpec): Pick<ModelPlan, 'driftPeriodSeconds' | 'driftLimit'> {
   const { periodSeconds, limit } = retraining?.drift ?? {}
   return { ...(periodSeconds && { driftPeriodSeconds: periodSeconds }), ...(limit && { driftLimit: limit }) }
 }
@@ -31,7 +33,8 @@ export function evaluateDrift({ model, hub }: Observation, servingCount: number)
     return toDrift(needsPredictions('Unknown', 'drift is never detected: remove spec.retraining.drift'))
   if (hub.kind === 'unreachable') return toDrift(hubUnreachable(hub.message))
   const { hub: support } = CAPABILITIES.driftSettings
-  if ((driftSpec.periodSeconds ?? driftSpec.limit) && !support.has(hub.state)) return toDrift(support.condition)
+  if ((driftSpec.periodSeconds ?? driftSpec.limit) && !support.has(hub.state))
+    return toDrift(support.condition)
   const { drift } = hub.state
   if (!drift || drift.judged === 0)
     return toDrift({ status: 'Unknown', ...modelProblem('NotEnoughData') }, drift?.drifted)

@@ -65,7 +65,10 @@ export function planRetraining(observed: Observation, servingCount: number): Ret
     },
     facts: [{ type: 'RetrainingReady', ...ready }, ...(drift ? [drift.fact] : [])],
     actions,
-    requeueMs: Math.min(Math.max((nextMs ?? Infinity) - now, REQUEUE_MS.least), drift ? DRIFT_POLL_MS : REQUEUE_MS.most),
+    requeueMs: Math.min(
+      Math.max((nextMs ?? Infinity) - now, REQUEUE_MS.least),
+      drift ? DRIFT_POLL_MS : REQUEUE_MS.most,
+    ),
   }
 }
 

@@ -229,7 +229,7 @@ function checkLearned(
   { version, parameters }: Classes,
 ): Pick<Prediction, 'untrained'> {
   if (!learned?.every((name) => parameters?.placeholders?.includes(name))) return {}
-  const message = `version ${version} of ${model} has not learned its scales yet, so it commands no device: train it in a campaign`
+  const message = `version ${version} of ${model} has not learned its scales yet, so devices get only the fail-safe: train it in a campaign`
   return { untrained: { reason: 'ModelMismatch', message } }
 }
 

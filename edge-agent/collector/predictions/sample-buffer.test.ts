@@ -15,7 +15,7 @@ import { SensorDatabase } from '../store/database.ts'
 import { makeSensor } from '../testing/sensors.ts'
 import { toInputTensors } from './agent-client.ts'
 import { readRecentRows } from '../actuators/recent-rows.ts'
-import { type SampleRow, SampleBuffer } from './sample-buffer.ts'
+import { createSampleBuilder, type SampleRow, SampleBuffer } from './sample-buffer.ts'
 
 const MINUTE = 60_000
 
@@ -161,4 +161,13 @@ describe('inference input', () => {
     for (const row of known) after.add(row)
     expect(collectInputs(after, rows.slice(60))).toEqual(collectInputs(before, rows.slice(60)))
   })
+})
+
+it('derives the calendar columns of each row in local time', () => {
+  const calendar = { hour: 'hour', weekend: 'free', timeZone: 'Australia/Adelaide' }
+  const input = { columns: ['hour', 'speed', 'free'], rows: 1, calendar }
+  const sensor = { properties: [{ name: 'speed' }] } as Parameters<typeof createSampleBuilder>[1]
+  const { samples } = createSampleBuilder({ model: 'm', sensor: 's', input }, sensor)
+  const row = { sensor: 's', device: 'a', timeMs: Date.parse('2026-01-02T20:00:00Z'), values: [50] }
+  expect(samples?.add(row)?.[0]?.values).toEqual([6.5, 50, 1])
 })

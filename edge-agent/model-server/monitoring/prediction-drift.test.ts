@@ -152,7 +152,7 @@ it('includes the drift index in the hub report once it is known', () => {
 it('compares periods of the set length, each with 1,000 predictions, also after a restart', async () => {
   const predict = (value: number, count: number): void => {
     nowMs += 60_000
-    const values = Array.from({ length: count }, (_, at) => value + (at % 10))
+    const values = Float64Array.from({ length: count }, (_, at) => value + (at % 10))
     drift.add({
       manifest: V1,
       classOutput: undefined,

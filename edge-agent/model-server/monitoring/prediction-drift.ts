@@ -95,7 +95,8 @@ export class PredictionDrift {
       this.#count(state, toPredictedValue(value, state.isOrdered))
     const nowMs = this.#options.now()
     // A clock correction can jump in either direction.
-    if (state.total >= MIN_PREDICTIONS && Math.abs(nowMs - state.sinceMs) >= state.periodSeconds * 1000) endPeriod(state, nowMs)
+    if (state.total >= MIN_PREDICTIONS && Math.abs(nowMs - state.sinceMs) >= state.periodSeconds * 1000)
+      endPeriod(state, nowMs)
   }
 
   /** Returns the drift index, or undefined until the second period has ended. */

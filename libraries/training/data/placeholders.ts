@@ -2,7 +2,7 @@
 // learned, and the EdgeModel does not say what a file holds, so a collector compares the two lists.
 import type { DataDescription } from './data-description.ts'
 import { listInputs } from './inputs.ts'
-import { expandScales, type PlannedInputs } from './planned-inputs.ts'
+import { expandScales } from './planned-inputs.ts'
 import type { Scale } from './scaled-input.ts'
 import { readStoredScales } from './stored-scales.ts'
 
@@ -27,10 +27,11 @@ export function listPlaceholders(model: Uint8Array, description: DataDescription
 
 /** Lists what a survey must learn, with the names of `listPlaceholders`. */
 export function listLearned(
-  planned: PlannedInputs & { readonly labelScale?: { readonly learnt?: boolean } },
+  columns: readonly { readonly name: string; readonly part: 'scale' | 'mean' }[],
+  hasLabel: boolean,
 ): string[] {
-  const ofColumns = listInputs(planned)
-    .flatMap(({ columns = [] }) => columns)
-    .flatMap(({ name, learnt }) => (learnt ? `${learnt.scale ? 'scale' : 'mean'}:${name}` : []))
-  return [...(planned.labelScale?.learnt ? [LABEL] : []), ...ofColumns].slice(0, MAX_LEARNED)
+  return [...(hasLabel ? [LABEL] : []), ...columns.map(({ name, part }) => `${part}:${name}`)].slice(
+    0,
+    MAX_LEARNED,
+  )
 }

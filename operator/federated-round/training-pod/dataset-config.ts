@@ -15,7 +15,6 @@ import { mergeInputs } from '#training/data/inputs.ts'
 import type { WindowShape } from '#training/data/windows.ts'
 import type { Augmentation, MediaSettings } from '#training/data/media.ts'
 import { ROW_FIELDS } from '#crds/device-profile/dataset.ts'
-import { LABEL_TABLE_FIELDS } from '#data-readers/configuration.ts'
 
 type ListPadding = ResolvedPadding & { size: number }
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
@@ -181,7 +180,26 @@ export type NodeDataset = Omit<
     groupsFiles?: true
   }
 
-export type LabelTable = Pick<FileDataset, 'hostPath' | 'files' | 'log' | keyof typeof LABEL_TABLE_FIELDS>
+/** The others describe samples, or who may read them. */
+const LABEL_TABLE_FIELDS = [
+  'hostPath',
+  'files',
+  'log',
+  'csv',
+  'sqlite',
+  'sheet',
+  'missing',
+  'rename',
+  'where',
+  'time',
+  'groupBy',
+  'longForm',
+  'columns',
+  'stepSeconds',
+  'fillSteps',
+  'collected',
+] as const
+type LabelTable = Pick<FileDataset, (typeof LABEL_TABLE_FIELDS)[number]>
 
 /** Delayed labels are in another sensor's `file` in the data set's directory, or in any `table`. */
 type LabelsFrom = Omit<NonNullable<Output['later']>, 'dataset'> & { file?: string; table?: LabelTable }
@@ -245,9 +263,8 @@ function resolveLabels(
   const found = datasets.find(({ name }) => name === dataset)
   if (!found) return {}
   if (isCollected && found.collected) return { labelsFrom: { file: basename(found.hostPath), ...others } }
-  const { hostPath, files, log, reread } = found
-  const layout = Object.entries(found).filter(([field]) => field in LABEL_TABLE_FIELDS)
-  const table = { hostPath, files, log, ...Object.fromEntries(layout) }
+  const table = Object.fromEntries(LABEL_TABLE_FIELDS.map((field) => [field, found[field]])) as LabelTable
+  const { reread } = found
   // Both are read together.
   return { labelsFrom: { table, ...others }, ...(reread === 'EachRound' && { reread }) }
 }
