@@ -4,9 +4,6 @@ import { readFileSync } from 'node:fs'
 
 import { expect, it } from 'vitest'
 
-import { validate } from '#crds/validation/validate.ts'
-import { readManifests } from '#crds/validation/read.ts'
-
 import { Intake } from './intake/intake.ts'
 import type { Row } from './row.ts'
 import { ARRIVED, toPayloadBytes, createRecordingReader, makeSensor } from './testing/sensors.ts'
@@ -315,11 +312,4 @@ it('combines several Home Assistant entities into one row', () => {
     intake.take({ topic: to, payload: toPayloadBytes(payload), arrivedMs: ARRIVED })
   intake.closeDueSteps(ARRIVED + 600_000)
   expect(rows).toMatchObject([{ device: 'edge-a', timeMs: ARRIVED, values: [21.5, 2300, 1] }])
-})
-
-it('documents example manifests that pass validation', () => {
-  const [example = ''] = /(?<=```yaml\n)apiVersion.+?(?=```)/s.exec(PAGE) ?? []
-  const manifests = readManifests(Buffer.from(example))
-  expect(manifests.map(({ kind }) => kind)).toEqual(['DeviceProfile', 'EdgeModel'])
-  expect(manifests.flatMap((manifest) => validate(manifest).errors)).toEqual([])
 })

@@ -99,8 +99,12 @@ it('labels the live day late, but never wrongly', { timeout: TIMEOUT_MS }, async
     messages.push(...day.getMessages(now, END_MS + now * MINUTE_MS))
     if (now < last - 20 || (last - now) % 2 === 1) continue
     store(`live-${now}`, messages, END_MS + now * MINUTE_MS)
-    const { labels, spans = [] } = await readDataset(locate(`live-${now}`, 'incidents'))
-    const minutes = Array.from(labels, (_, index) => (spans[2 * index + 1]! - END_MS) / MINUTE_MS)
+    const { labels, spans = [], window } = await readDataset(locate(`live-${now}`, 'incidents'))
+    // A span ends with the label, which is later than the last input.
+    const minutes = Array.from(
+      labels,
+      (_, index) => (spans[2 * index]! - END_MS) / MINUTE_MS + (window?.rows ?? 1) - 1,
+    )
     const got = minutes.map((minute, index) => sample(minute, labels[index]!))
     const count = (minute: number, label: number): number =>
       got.filter((one) => one === sample(minute, label)).length

@@ -24,9 +24,10 @@ it('counts a node as drifted only if the node serves the given version', () => {
   agents.report(loaded('quiet'), ServedDetails.fromPartial({}))
   agents.report(loaded('older-release'))
   expect(agents.drift('sha256:2')).toEqual({ judged: 4, drifted: 2 })
+  expect(agents.drift('sha256:2', 1)).toEqual({ judged: 4, drifted: 1 })
 })
 
-it('does not treat a new drift value as a state change, because the operator polls drift hourly', () => {
+it('does not treat a new drift value as a state change, because the operator polls drift', () => {
   const agents = new AgentStates('/nowhere')
   const report = (drift?: number) => agents.report(loaded('a'), ServedDetails.fromPartial({ drift }))
   expect([undefined, 0.1, 0.3].map(report)).toEqual(['news', 'nothing', 'nothing'])

@@ -77,7 +77,12 @@ it('closes the loop from a broker, commands nothing untrained, and keeps the rea
   const [, worn = ''] = /switch(On|Off): \{class: worn/.exec(example) ?? []
   writeFileSync(
     profile,
-    `${before}${example.replaceAll('  # ', '  ').replace(/failSafe: .*/, 'failSafe: {afterSeconds: 1, payload: safe}')}`,
+    `${before}${example.replaceAll('  # ', '  ').replace(/failSafe: .*/, 'failSafe: {afterSeconds: 2, payload: safe}')}`,
+  )
+  const campaign = join(folder, 'manifests/federated-round.yaml')
+  writeFileSync(
+    campaign,
+    readFileSync(campaign, 'utf8').replace('rounds: 40', 'rounds: 8').replace('epochs: 1', 'epochs: 5'),
   )
   const run = new ProcessGroup(
     [

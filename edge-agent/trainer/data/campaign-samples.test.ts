@@ -120,11 +120,11 @@ const numbersIn = async (source: SampleSource) => new Set((await readAll(source,
 describe('CampaignSamples', () => {
   it('returns the same samples for a round across restarts, and rereads them for the next round', async () => {
     using node = new Node(join(folder, 'node'), '0')
-    for (let time = 0; time < 20; time++) node.addRow(0, time)
+    for (let time = 0; time < 40; time++) node.addRow(0, time)
     const first = await getContent(await node.train(1))
-    expect([first.training.count, first.heldOut.count]).toEqual([5, 2])
+    expect([first.training.count, first.heldOut.count]).toEqual([9, 8])
 
-    node.addRow(0, 20)
+    node.addRow(0, 40)
     node.label(0, 1)
     expect(await getContent(await node.train(1))).toEqual(first)
     node.samples = node.createSamples()
@@ -136,12 +136,12 @@ describe('CampaignSamples', () => {
 
   it('persists the sample record before training, but only for data that can change', async () => {
     using node = new Node(join(folder, 'node'), '0')
-    for (let time = 0; time < 20; time++) node.addRow(0, time)
+    for (let time = 0; time < 40; time++) node.addRow(0, time)
     await node.train(3)
     expect(JSON.parse(await readFile(join(folder, 'node.json'), 'utf8'))).toMatchObject({
       round: 3,
-      border: 6000,
-      extent: { ends: { rows: 20, labels: 0 } },
+      border: 20_000,
+      extent: { ends: { rows: 40, labels: 0 } },
     })
     const table = {
       featureColumns: ['a', 'b'],
@@ -160,7 +160,7 @@ describe('CampaignSamples', () => {
   it('ignores a persisted split boundary that belongs to another data set', async () => {
     using node = new Node(join(folder, 'node'), '0')
     using other = new Node(join(folder, 'other'), '0')
-    for (let time = 0; time < 20; time++) {
+    for (let time = 0; time < 40; time++) {
       node.addRow(0, 1000 + time)
       other.addRow(0, time)
     }

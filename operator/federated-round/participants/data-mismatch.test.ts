@@ -160,12 +160,14 @@ it.each<[FileDataset, unknown]>([
 })
 
 it.each<[Partial<FileDataset>, Partial<FileDataset>, unknown]>([
-  [{ columns: [{ name: 'a', scale: 2 }], where: { q: ['ok'] } }, {}, undefined],
-  [{ columns: [{ name: 'y', scale: 2 }] }, {}, expect.stringContaining('do not apply')],
-  [{}, { where: { q: ['ok'] } }, expect.stringContaining('do not apply')],
+  [{ groupBy: ['pump'] }, { groupBy: ['asset'], where: { type: ['failure'] } }, undefined],
+  [{}, { time: undefined }, expect.stringContaining('labels has no time')],
+  [{ groupBy: ['pump'] }, {}, expect.stringContaining('correct groupBy')],
+  [{}, { weightColumn: 'cost' }, expect.stringContaining('remove its weightColumn')],
 ])('checks %j with delayed labels from %j', (own, ofLabels, want) => {
+  const timed = { ...TABLE, time: { column: 'time', format: 'Auto', timeZone: 'UTC' } } as const
   const config = { labelColumns: ['y'], later: { dataset: 'labels', withinSeconds: 60 } }
-  expect(findDataMismatch({ ...TABLE, ...own }, config, [{ ...TABLE, name: 'labels', ...ofLabels }])).toEqual(
+  expect(findDataMismatch({ ...timed, ...own }, config, [{ ...timed, name: 'labels', ...ofLabels }])).toEqual(
     want,
   )
 })

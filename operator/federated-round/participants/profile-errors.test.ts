@@ -15,9 +15,9 @@ describe('findProfileError with delayed labels', () => {
   it.each([
     { name: 'a sensor', found: { name: 'findings', sensor: 'inspections' }, want: undefined },
     {
-      name: 'a file',
+      name: 'a file without times',
       found: { name: 'findings', hostPath: '/srv/findings.csv' },
-      want: { reason: 'DatasetNotFound', message: expect.stringContaining('each with a sensor') as string },
+      want: { reason: 'DataMismatch', message: expect.stringContaining('findings has no time') as string },
     },
     {
       name: 'a data set that the profile lacks',
