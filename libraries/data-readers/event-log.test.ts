@@ -105,7 +105,9 @@ describe('the period that a log covers', () => {
 
   it('may have no rows if it is stated', async () => {
     await expect(read([])).rejects.toThrow('the log is not known to be complete')
-    expect((await read([], { log: { completeUntil: 'FileTime' } })).samples).toHaveLength(200)
+    const { samples, notes } = await read([], { log: { completeUntil: 'FileTime' } })
+    expect(samples).toHaveLength(200)
+    expect(notes).toContain('the log has no rows to use')
   })
 })
 

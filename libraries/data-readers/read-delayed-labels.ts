@@ -117,6 +117,7 @@ function toReport(table: Rows, ofLog: { readonly unknown: number } | undefined):
   const { rows, notes = [], skipped, detected } = table
   const unusable = ofLog ? countUnusable(table) : 0
   const own = [
+    ...(ofLog && rows === 0 ? ['the log has no rows to use, so no sample gets its label from it'] : []),
     ...(ofLog?.unknown
       ? [`${ofLog.unknown} of ${rows} rows name a device that has no readings on this node`]
       : []),

@@ -63,7 +63,7 @@ function sharedRowsError(path: string): TrainingFailure {
   const remedy = 'set evaluation.split of the FederatedRound to Tail'
   return mismatchError(
     { path },
-    `randomly held-out windows would share rows with training windows, and so would held or delayed labels; ${remedy}`,
+    `randomly held-out windows would share rows with training windows, and so would delayed or held labels; ${remedy}`,
   )
 }
 
