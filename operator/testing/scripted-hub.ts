@@ -183,6 +183,8 @@ export class ScriptedHub implements HubClient {
   }
 
   watch(listener: HubListener, signal: AbortSignal): Promise<void> {
+    // An operator that was stopped while it started would otherwise wait for an abort that has passed.
+    if (signal.aborted) return Promise.resolve()
     this.#listener = listener
     this.#notifyAll()
     return new Promise((resolve) => {
