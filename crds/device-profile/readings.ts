@@ -44,9 +44,12 @@ export type FilesSpec = Omit<DeviceProfileSpec, 'datasets'> & { datasets: FileDa
 
 type Calendar = NonNullable<Dataset['calendar']>
 
-/** Readings are stored in UTC, so the zone must be explicit. */
-export function resolveCalendar(calendar: Calendar, sensor: Pick<Sensor, 'timeZone'> | undefined): Calendar {
-  return { ...calendar, timeZone: calendar.timeZone ?? sensor?.timeZone ?? 'UTC' }
+/** Readings are stored in UTC, so the zone must be explicit. `source` is the data set's sensor or its `time`. */
+export function resolveCalendar(
+  calendar: Calendar,
+  source: Pick<Sensor, 'timeZone'> | undefined,
+): Calendar & { timeZone: string } {
+  return { ...calendar, timeZone: calendar.timeZone ?? source?.timeZone ?? 'UTC' }
 }
 
 function resolveDatasets(

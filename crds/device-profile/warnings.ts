@@ -3,6 +3,7 @@
 import type { Actuator } from './actuators.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
 import { resolveLink } from './link.ts'
+import { resolveCalendar } from './readings.ts'
 import { type Sensor, isCamera } from './sensors.ts'
 import { getTwinsRate } from './twins.ts'
 
@@ -51,8 +52,7 @@ export function profileWarnings({ sensors = [], actuators = [], datasets, link }
 function calendarWarnings({ datasets, sensors = [] }: Spec): string[] {
   const zones = datasets.map(
     ({ calendar, time, sensor }) =>
-      calendar &&
-      (calendar.timeZone ?? time?.timeZone ?? sensors.find(({ name }) => name === sensor)?.timeZone ?? 'UTC'),
+      calendar && resolveCalendar(calendar, time ?? sensors.find(({ name }) => name === sensor)).timeZone,
   )
   const first = zones.find((zone) => zone !== undefined)
   return zones.flatMap((zone, index) =>

@@ -12,7 +12,7 @@ import type { AgentProtection } from './agent-access.ts'
 import { listLearned } from '#training/data/placeholders.ts'
 import type { Dataset } from '#crds/device-profile/dataset.ts'
 import { resolveCalendar } from '#crds/device-profile/readings.ts'
-import { tryCall } from '#util/attempt.ts'
+import { isTimeZone } from '#util/time-zone.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
 
 /** EdgeModels in the profile's namespace, by name. */
@@ -40,9 +40,8 @@ export function findConfigError({ spec }: DeviceProfile, text: string): string |
 
 /** The collector could not derive the columns. */
 function findUnknownZone({ name, sensor }: Dataset, spec: DeviceProfile['spec']): string | undefined {
-  const calendar = sensor === undefined ? undefined : findCalendar({ model: '', dataset: name }, spec)
-  if (!calendar || tryCall(() => new Intl.DateTimeFormat('en', { timeZone: calendar.timeZone })))
-    return undefined
+  const calendar = sensor === undefined ? undefined : findCalendar({ dataset: name }, spec)
+  if (!calendar || isTimeZone(calendar.timeZone)) return undefined
   return `data set ${name}: the time zone ${calendar.timeZone} of its calendar is unknown: use an IANA name, such as Europe/Berlin`
 }
 
@@ -131,7 +130,7 @@ export const needsCollectors = ({ spec }: Pick<DeviceProfile, 'spec'>): boolean 
 
 /** Finds the sensor whose readings are the model's input. */
 export function findSensor(
-  { dataset }: ModelUse,
+  { dataset }: Pick<ModelUse, 'dataset'>,
   { sensors, datasets }: Pick<DeviceProfile['spec'], 'sensors' | 'datasets'>,
 ): Sensor | undefined {
   const { sensor } = datasets.find(({ name }) => name === dataset) ?? {}
@@ -172,7 +171,10 @@ function toContext(
   }
 }
 
-export function findCalendar(use: ModelUse, spec: DeviceProfile['spec']): Dataset['calendar'] {
+export function findCalendar(
+  use: Pick<ModelUse, 'dataset'>,
+  spec: DeviceProfile['spec'],
+): ReturnType<typeof resolveCalendar> | undefined {
   const { calendar } = spec.datasets.find(({ name }) => name === use.dataset) ?? {}
   return calendar && resolveCalendar(calendar, findSensor(use, spec))
 }

@@ -3,6 +3,7 @@ import { Cron } from 'croner'
 
 import { expandSchedule } from './fields.ts'
 import { getErrorMessage } from '../errors.ts'
+import { isTimeZone } from '../time-zone.ts'
 
 const EVERY = '@every '
 const UNIT_SECONDS = { h: 3600, m: 60, s: 1, ms: 1e-3, us: 1e-6, µs: 1e-6, ns: 1e-9 }
@@ -50,14 +51,5 @@ export function validateCronRule(rule: CronRule): string | undefined {
       ? getErrorMessage(error)
       : 'unknown time zone; expected an IANA name such as Europe/Vienna'
     return `schedule "${rule.schedule}" in time zone "${rule.timeZone}": ${problem}`
-  }
-}
-
-function isTimeZone(timeZone: string): boolean {
-  try {
-    new Intl.DateTimeFormat('en', { timeZone })
-    return true
-  } catch {
-    return false
   }
 }

@@ -39,7 +39,7 @@ function getDataSource(
   return { path: splitDatasetPath(dataset).dir, type: 'DirectoryOrCreate' }
 }
 
-/** The data set, and the table of its delayed labels if that is in another directory. */
+/** The data set, and the table of its delayed labels if it has one. */
 export function listDataVolumes(config: Pick<TrainingPod, 'dataset'>, type: CampaignType): Volume[] {
   const labels = config.dataset.labelsFrom?.table
   return [
