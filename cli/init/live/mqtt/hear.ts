@@ -48,9 +48,7 @@ export function hearMessages(address: string, topic: string, recording: Recordin
   )
   if (numeric.length === 0) throw explainSilence(topic, recording.messages.length, problems)
   const expanded = expandTopic(withoutShare(topic), numeric)
-  const sightings = numeric.filter(({ message }) =>
-    matchesFilter(toFilter(expanded.join('/')), message.topic),
-  )
+  const sightings = selectByTopic(numeric, expanded)
   const context = groupByPath(sightings, 'context')
   const clock = findClock(context, sightings.length, timeZone)
   const quality = findQuality(context, [request.label, ...(request.ignore ?? [])])
@@ -60,7 +58,7 @@ export function hearMessages(address: string, topic: string, recording: Recordin
   const isUnnamed = areUnnamed(paths, context)
   const layout = findLayout(expanded, { sightings, context, paths, isUnnamed, group: request.group })
   const { levels, device } = layout
-  const related = all.filter(({ message }) => matchesFilter(toFilter(levels.join('/')), message.topic))
+  const related = selectByTopic(all, levels)
   const identifiers = [...paths].filter(
     (path) => path === device || (path !== request.label && (DEVICE_NAME.test(path) || COUNTER.test(path))),
   )
@@ -109,6 +107,11 @@ export function hearMessages(address: string, topic: string, recording: Recordin
       ...dropped,
     ],
   }
+}
+
+function selectByTopic(sightings: readonly Sighting[], levels: readonly string[]): Sighting[] {
+  const filter = toFilter(levels.join('/'))
+  return sightings.filter(({ message }) => matchesFilter(filter, message.topic))
 }
 
 function listNotes(topic: string, unused: readonly string[], quality: string | undefined): string[] {
