@@ -77,8 +77,9 @@ function encodeCategories(
   if (!categories) return derive
   return (timeMs) => {
     const value = derive(timeMs)
-    if (Number.isNaN(value) || categories.includes(value))
-      return Number.isNaN(value) ? NaN : categories.indexOf(value)
+    if (Number.isNaN(value)) return NaN
+    const index = categories.indexOf(value)
+    if (index >= 0) return index
     if (otherCategory) return categories.length
     throw new MismatchError(
       `the categories of column ${quote(name)} lack a value that calendar derives; weekday has "0" to "6", weekend "0" and "1", and hour is a number`,
