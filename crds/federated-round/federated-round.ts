@@ -17,6 +17,7 @@ import { Evaluation, Training } from './training.ts'
 import { Transfer } from './transfer.ts'
 import { metricRules, Until } from './until.ts'
 import { treeRules } from './trees.ts'
+import { evaluatorRules, Evaluators } from './evaluators.ts'
 
 const ModelRef = z
   .object({ name: ObjectName.describe('Name of the EdgeModel.') })
@@ -122,6 +123,7 @@ export const FederatedRoundSpec = z
         'If true, no new round starts and the training pods are deleted after the current one. Accepted updates are kept.',
       ),
     participants: Participants,
+    evaluators: Evaluators.optional(),
     completion: Completion,
     startDeadlineSeconds: seconds(1, 2592000)
       .default(3600)
@@ -176,6 +178,7 @@ export const FederatedRoundSpec = z
       ...metricRules,
       ...personalizationRules,
       ...participantsRules,
+      ...evaluatorRules,
       ...privacyRules,
     ),
   )

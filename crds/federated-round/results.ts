@@ -105,7 +105,12 @@ export const BestStatus = z
   .object({
     round: z.int().min(1).describe('Round number; the earliest of equally good rounds.'),
     metricName: z.string().max(63).describe('The metric that decides: until.metric, or else loss.'),
-    metrics: Metrics.describe('All scalar metrics of this round.'),
+    metrics: Metrics.describe('All scalar metrics of this round, on the held-out samples.'),
+    chosenBy: z
+      .string()
+      .max(32)
+      .optional()
+      .describe("Evaluators if the evaluators' data chose the round. Omitted if the held-out samples did."),
     metricError: MetricError,
     coverage: Coverage,
   })

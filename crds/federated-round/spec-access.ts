@@ -68,8 +68,9 @@ export function getPodLimit({ template }: FederatedRoundSpec): number | undefine
 
 export const getSeed = ({ training }: Pick<FederatedRoundSpec, 'training'>): number => training?.seed ?? 0
 
-/** Describes what a campaign does instead of ranking its rounds. Empty if no setting needs a ranking. */
-export function listUnrankedEffects({ publish, until }: FederatedRoundSpec): string[] {
+/** Describes what a campaign does instead of ranking its rounds by held-out samples. Empty if no setting needs a ranking. */
+export function listUnrankedEffects({ publish, until, evaluators }: FederatedRoundSpec): string[] {
+  if (evaluators?.chooseRound) return []
   return [
     ...(publish === 'BestRound' ? ['publish BestRound publishes the last round'] : []),
     ...(until?.patience === undefined ? [] : ['until.patience is ignored']),
@@ -80,4 +81,26 @@ export function listUnrankedEffects({ publish, until }: FederatedRoundSpec): str
 export function getBestMetric({ until, privacy }: Pick<FederatedRoundSpec, 'until' | 'privacy'>): string {
   const releasesAccuracy = privacy?.guarantee !== undefined && privacy.guarantee.maxMetric === undefined
   return until?.metric ?? (releasesAccuracy ? 'accuracy' : 'loss')
+}
+
+/** The profiles of the evaluators, and then those of the participants. A node follows the first that selects it. */
+export function listProfileNames({
+  evaluators,
+  participants,
+}: Pick<FederatedRoundSpec, 'evaluators' | 'participants'>): string[] {
+  return [...(evaluators?.profiles ?? []), ...participants.profiles]
+}
+
+/** The spec as the evaluators follow it: they read their own data set whole, and nothing protects it. */
+export function getEvaluatorSpec(spec: FederatedRoundSpec): FederatedRoundSpec | undefined {
+  const { evaluators, privacy: _privacy, training, ...shared } = spec
+  return (
+    evaluators && {
+      ...shared,
+      ...(training && { training: { ...training, augmentation: undefined } }),
+      dataset: evaluators.dataset ?? spec.dataset,
+      participants: { profiles: evaluators.profiles },
+      evaluation: { ...spec.evaluation, split: 'Tail' },
+    }
+  )
 }

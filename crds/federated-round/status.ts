@@ -11,6 +11,7 @@ import { BestStatus, EvaluationStatus, HeldOutChangedIn, InitialStatus, Outliers
 import { StatisticsStatus } from './statistics.ts'
 import { SurveyStatus } from './survey.ts'
 import { RejectionsStatus } from './rejections.ts'
+import { EvaluatorsStatus } from './evaluators.ts'
 
 const AttentionNeeded = z.object({
   node: z.string().max(253).describe('Name of the node.'),
@@ -156,6 +157,7 @@ export const FederatedRoundStatus = z
       .describe('Name of the CampaignRecord. Set once the campaign has ended and the record is final.'),
     privacy: PrivacyStatus.optional(),
     evaluation: EvaluationStatus.optional(),
+    evaluators: EvaluatorsStatus.optional(),
     initial: InitialStatus.optional(),
     best: BestStatus.optional(),
     heldOutChangedIn: HeldOutChangedIn.optional(),

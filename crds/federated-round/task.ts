@@ -39,6 +39,7 @@ type UnusedFields = Readonly<Record<string, string>>
 const UNUSED_WITHOUT_TRAINING: UnusedFields = {
   rounds: '!has(self.rounds)',
   until: '!has(self.until)',
+  evaluators: '!has(self.evaluators)',
   personalization: '!has(self.personalization)',
   publish: "self.publish in ['OnCompletion', 'Never']",
   lateUpdates: "self.lateUpdates == 'Drop'",

@@ -94,4 +94,9 @@ export const metricRules = [
     'BestRound needs a metric: set until.metric, or declare one that is reported as loss in trainer.container.metrics',
     { fieldPath: '.publish' },
   ),
+  rule(
+    `!${USES_CONTAINER} || !has(self.evaluators) || !has(self.evaluators.mustImprove) || !self.evaluators.mustImprove || has(self.until) || ${declaresMetric("'loss'")}`,
+    'evaluators.mustImprove needs a metric: set until.metric, or declare one that is reported as loss in trainer.container.metrics',
+    { fieldPath: '.evaluators.mustImprove' },
+  ),
 ]

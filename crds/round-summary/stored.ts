@@ -7,10 +7,16 @@ import { ONLY_FROM_HUB, RoundSummary } from './summary.ts'
 const roundClipping: Selection<RoundSummary>['clipping'] = (clipping) =>
   selectFields(clipping, { norm: roundValue, ...keep('clipped', 'capped') })
 
+const roundScores: Selection<RoundSummary>['evaluators'] = (scores) => ({
+  ...scores,
+  metrics: toFiniteMetrics(scores.metrics),
+})
+
 const IN_STATUS = {
   ...keep('round', 'updates', 'wanted', 'samples', 'evaluations', 'coverage'),
   metrics: toStatusMetrics,
   metricError: roundValue,
+  evaluators: roundScores,
   clipping: roundClipping,
   trainingLoss: roundValue,
   trainingMetrics: toStatusMetrics,
@@ -27,6 +33,7 @@ const IN_LOG = {
   metrics: toFiniteMetrics,
   trainingLoss: roundValue,
   metricError: roundValue,
+  evaluators: roundScores,
   clipping: roundClipping,
   baseline: ({ type, metrics }) => ({ type, metrics: toFiniteMetrics(metrics) }),
   ...keep('spread', 'startedAt', 'completedAt', 'bytesUp', 'bytesDown'),

@@ -2,9 +2,10 @@
 import * as z from 'zod'
 import { Coverage } from '../common/coverage-fields.ts'
 import type { TaskTraits } from '#federation/campaign-types.ts'
-import type { RoundState } from '#federation/wire/generated/tributary.ts'
+import type { RoundState, Scores } from '#federation/wire/generated/tributary.ts'
 import { MetricError, RoundClipping } from '../federated-round/privacy-status.ts'
 import { Baseline, count, Metrics } from '../federated-round/results.ts'
+import { EvaluatorScores } from '../federated-round/evaluators.ts'
 
 export const Late = z
   .object({
@@ -36,6 +37,7 @@ export const RoundSummary = z.object({
   metrics: Metrics.describe('Metrics of the merged model over the held-out samples.'),
   metricError: MetricError,
   coverage: Coverage,
+  evaluators: EvaluatorScores.optional(),
   clipping: RoundClipping.optional(),
   trainingLoss: z
     .number()
@@ -106,6 +108,7 @@ export function toRoundSummary(state: RoundState, { hasUpdates }: TaskTraits): R
     metrics: state.metrics,
     metricError: state.metricError,
     coverage: state.coverage,
+    evaluators: state.scores && toEvaluatorScores(state.scores),
     clipping: state.clipping,
     trainingLoss: hasUpdates && Number.isFinite(trainingLoss) ? trainingLoss : undefined,
     trainingMetrics: unlessEmpty(trainer?.training),
@@ -113,6 +116,10 @@ export function toRoundSummary(state: RoundState, { hasUpdates }: TaskTraits): R
     cutOff: cutOff > 0 ? cutOff : undefined,
     completedAt: new Date(state.closedUnixMs).toISOString(),
   } satisfies Record<keyof ReportedRound, unknown>
+}
+
+export function toEvaluatorScores({ nodes, expected, samples, metrics, basis }: Scores): EvaluatorScores {
+  return { nodes, expected, samples, metrics, ...(basis === '' && { partial: true }) }
 }
 
 const unlessEmpty = (metrics: Record<string, number> = {}) =>

@@ -153,6 +153,31 @@ export const WARNINGS = {
     ),
     note: '`BestRound` publishes the last round, and `until.patience` is ignored.',
   },
+  EvaluatorsMissing: {
+    conditions: { EvaluatorsScored: 'Warning' },
+    advice: warning(
+      "The last round lacks an evaluator's score, or the metric that the evaluators should decide by.",
+      'Check the nodes that the message names. If they are slow, recreate the campaign with a higher spec.evaluation.deadlineSeconds.',
+      DESCRIBE_CAMPAIGN,
+    ),
+    note: 'The round counts, but the evaluators can neither choose nor approve it.',
+  },
+  NotImproved: {
+    conditions: { Improved: 'Warning' },
+    advice: warning(
+      "The result does not beat the base version on the evaluators' data, so it was not published.",
+      "Check the participants' newest data and the training settings. To publish such a result, create the campaign without spec.evaluators.mustImprove.",
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
+  NotCompared: {
+    conditions: { Improved: 'Warning' },
+    advice: warning(
+      'The evaluators did not score both the result and the base version, so the result was not published.',
+      'Repair the evaluators that the message names, and create the campaign again.',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
   LocalStateLost: {
     conditions: { LocalStateIntact: 'Warning' },
     advice: warning(

@@ -90,6 +90,10 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     ...OUTDATED_POD,
     cause: 'The pod runs release 0.4.0 or older, which cannot grow trees.',
   },
+  EvaluatorNotSupported: {
+    ...OUTDATED_POD,
+    cause: 'The pod runs release 0.4.0 or older, which cannot be an evaluator.',
+  },
   ProtectionNotSupported: {
     ...OUTDATED_POD,
     cause: "The pod or its edge controller lacks the campaign's clipping or privacy settings.",

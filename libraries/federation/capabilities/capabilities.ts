@@ -18,6 +18,7 @@ const NO_DRIFT_SETTINGS = 'does not support periodSeconds and limit of spec.retr
 const NO_TASKS = "the training pod's release cannot run Evaluation or Statistics tasks"
 const NO_TRAINER = "the training pod's release cannot run a container trainer"
 const NO_TREES = "the training pod's release cannot grow trees"
+const NO_EVALUATOR = "the pod's release cannot be an evaluator"
 const NO_PRIVACY = "the training pod has not announced the campaign's privacy settings, so it gets no work"
 
 export const CAPABILITIES = {
@@ -294,6 +295,18 @@ export const CAPABILITIES = {
     feature: '`{device}` and `{value}` in payloads; no commands from an untrained version',
     agent: 'An untrained version **still commands**.',
     collector: 'The same, and it **sends the braces as they are**.',
+  },
+  evaluators: {
+    since: '0.5.0',
+    feature: '`evaluators`',
+    operator:
+      "It **ignores the field**: it publishes without their scores, and a participants' profile may train on them.",
+    hub: flag('CampaignState', 'supportsEvaluators', CAMPAIGN_WAITS),
+    pod: {
+      ...failsNode('EvaluatorNotSupported', NO_EVALUATOR),
+      without:
+        'An evaluator gets no work and is reported with `EvaluatorNotSupported`. A site refuses the campaign.',
+    },
   },
 } satisfies Record<string, Row>
 

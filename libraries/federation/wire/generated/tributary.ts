@@ -191,7 +191,11 @@ export interface ParticipantHello {
     | boolean
     | undefined;
   /** absent from pods of 0.4.0 and older */
-  growsTrees?: boolean | undefined;
+  growsTrees?:
+    | boolean
+    | undefined;
+  /** the pod was started as one of CampaignPlan.evaluators, and refuses to train */
+  isEvaluator?: boolean | undefined;
 }
 
 /** Finished updates that the pod retains in case its edge controller is lost, in ascending order. */
@@ -596,6 +600,7 @@ export interface TrainAssignment {
 }
 
 export interface EvaluateAssignment {
+  /** 0: the base version, which only CampaignPlan.evaluators score */
   round: number;
   graphs: CompiledGraphs | undefined;
   parameters:
@@ -2329,7 +2334,63 @@ export interface CampaignPlan {
     | Permit
     | undefined;
   /** see federation/revision.ts; the hub keeps that of the first plan. Absent: 0 */
-  revision?: number | undefined;
+  revision?:
+    | number
+    | undefined;
+  /** may change; only in a campaign that trains */
+  evaluators?: EvaluatorsPlan | undefined;
+}
+
+/** The nodes that only evaluate. They are not among the participants, and always connect to the hub. */
+export interface EvaluatorsPlan {
+  nodes: Participant[];
+  /** their scores select CampaignState.best */
+  chooseRound: boolean;
+  /** the operator publishes a round only with their scores */
+  mustImprove: boolean;
+}
+
+/** What the evaluators reported about one round's parameters. */
+export interface Scores {
+  /** evaluators whose samples are in `metrics` */
+  nodes: number;
+  expected: number;
+  samples: number;
+  metrics: { [key: string]: number };
+  /** of the base version, on the same samples; empty if a node lacks that score */
+  base: { [key: string]: number };
+  /**
+   * Identifies the evaluators. Only rounds with the same basis are comparable. Empty if a score is missing or a node's
+   * data has changed.
+   */
+  basis: string;
+  /** why `basis` or `base` is empty; the first 10 by node */
+  issues: EvaluatorIssue[];
+  /** see DataReport */
+  skipped: { [key: string]: number };
+  notes: string[];
+}
+
+export interface Scores_MetricsEntry {
+  key: string;
+  value: number;
+}
+
+export interface Scores_BaseEntry {
+  key: string;
+  value: number;
+}
+
+export interface Scores_SkippedEntry {
+  key: string;
+  value: number;
+}
+
+export interface EvaluatorIssue {
+  node: string;
+  /** CamelCase: a failure's reason, or NoScore */
+  reason: string;
+  message: string;
 }
 
 /** Allows one run of the hub to merge and close one round of a campaign with a Nodes guarantee. */
@@ -2591,7 +2652,15 @@ export interface CampaignState {
     | number
     | undefined;
   /** absent from hubs of 0.4.0 and older, which reject such a guarantee */
-  supportsSamplingRate?: boolean | undefined;
+  supportsSamplingRate?:
+    | boolean
+    | undefined;
+  /** absent from hubs of 0.4.0 and older, which ignore CampaignPlan.evaluators */
+  supportsEvaluators?:
+    | boolean
+    | undefined;
+  /** set if the evaluators' scores selected `best` */
+  bestByScores?: boolean | undefined;
 }
 
 /** Nodes that were asked in several finished rounds, but had no update merged, or sent no result of a task. */
@@ -2644,6 +2713,7 @@ export interface EvaluationSummary {
   /** see RoundState */
   metricError?: number | undefined;
   coverage?: Coverage | undefined;
+  scores?: Scores | undefined;
 }
 
 export interface EvaluationSummary_MetricsEntry {
@@ -2890,7 +2960,11 @@ export interface RoundState {
     | TrainerResults
     | undefined;
   /** of `metrics`; only for a finished round */
-  coverage?: Coverage | undefined;
+  coverage?:
+    | Coverage
+    | undefined;
+  /** only for a finished round of a campaign with evaluators */
+  scores?: Scores | undefined;
 }
 
 export const RoundState_Phase = {
@@ -3297,6 +3371,7 @@ function createBaseParticipantHello(): ParticipantHello {
     protection: undefined,
     retrains: undefined,
     growsTrees: undefined,
+    isEvaluator: undefined,
   };
 }
 
@@ -3331,6 +3406,9 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
     }
     if (message.growsTrees !== undefined) {
       writer.uint32(80).bool(message.growsTrees);
+    }
+    if (message.isEvaluator !== undefined) {
+      writer.uint32(88).bool(message.isEvaluator);
     }
     return writer;
   },
@@ -3428,6 +3506,14 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
             message.growsTrees = reader.bool();
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.isEvaluator = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3459,6 +3545,7 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
     message.protection = object.protection ?? undefined;
     message.retrains = object.retrains ?? undefined;
     message.growsTrees = object.growsTrees ?? undefined;
+    message.isEvaluator = object.isEvaluator ?? undefined;
     return message;
   },
 };
@@ -20352,6 +20439,7 @@ function createBaseCampaignPlan(): CampaignPlan {
     tracksNodes: undefined,
     permit: undefined,
     revision: undefined,
+    evaluators: undefined,
   };
 }
 
@@ -20419,6 +20507,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.revision !== undefined) {
       writer.uint32(168).uint32(message.revision);
+    }
+    if (message.evaluators !== undefined) {
+      EvaluatorsPlan.encode(message.evaluators, writer.uint32(178).fork()).join();
     }
     return writer;
   },
@@ -20604,6 +20695,14 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.revision = reader.uint32();
             continue;
           }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.evaluators = EvaluatorsPlan.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -20648,6 +20747,552 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
       ? Permit.fromPartial(object.permit)
       : undefined;
     message.revision = object.revision ?? undefined;
+    message.evaluators = (object.evaluators !== undefined && object.evaluators !== null)
+      ? EvaluatorsPlan.fromPartial(object.evaluators)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseEvaluatorsPlan(): EvaluatorsPlan {
+  return { nodes: [], chooseRound: false, mustImprove: false };
+}
+
+export const EvaluatorsPlan: MessageFns<EvaluatorsPlan> = {
+  encode(message: EvaluatorsPlan, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodes) {
+      Participant.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.chooseRound !== false) {
+      writer.uint32(16).bool(message.chooseRound);
+    }
+    if (message.mustImprove !== false) {
+      writer.uint32(24).bool(message.mustImprove);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EvaluatorsPlan {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEvaluatorsPlan();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodes.push(Participant.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.chooseRound = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.mustImprove = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<EvaluatorsPlan>): EvaluatorsPlan {
+    return EvaluatorsPlan.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<EvaluatorsPlan>): EvaluatorsPlan {
+    const message = createBaseEvaluatorsPlan();
+    message.nodes = object.nodes?.map((e) => Participant.fromPartial(e)) || [];
+    message.chooseRound = object.chooseRound ?? false;
+    message.mustImprove = object.mustImprove ?? false;
+    return message;
+  },
+};
+
+function createBaseScores(): Scores {
+  return { nodes: 0, expected: 0, samples: 0, metrics: {}, base: {}, basis: "", issues: [], skipped: {}, notes: [] };
+}
+
+export const Scores: MessageFns<Scores> = {
+  encode(message: Scores, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodes !== 0) {
+      writer.uint32(8).uint32(message.nodes);
+    }
+    if (message.expected !== 0) {
+      writer.uint32(16).uint32(message.expected);
+    }
+    if (message.samples !== 0) {
+      writer.uint32(24).uint64(message.samples);
+    }
+    globalThis.Object.entries(message.metrics).forEach(([key, value]: [string, number]) => {
+      Scores_MetricsEntry.encode({ key: key as any, value }, writer.uint32(34).fork()).join();
+    });
+    globalThis.Object.entries(message.base).forEach(([key, value]: [string, number]) => {
+      Scores_BaseEntry.encode({ key: key as any, value }, writer.uint32(42).fork()).join();
+    });
+    if (message.basis !== "") {
+      writer.uint32(50).string(message.basis);
+    }
+    for (const v of message.issues) {
+      EvaluatorIssue.encode(v!, writer.uint32(58).fork()).join();
+    }
+    globalThis.Object.entries(message.skipped).forEach(([key, value]: [string, number]) => {
+      Scores_SkippedEntry.encode({ key: key as any, value }, writer.uint32(66).fork()).join();
+    });
+    for (const v of message.notes) {
+      writer.uint32(74).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Scores {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScores();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.nodes = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.expected = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.samples = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            const entry4 = Scores_MetricsEntry.decode(reader, reader.uint32());
+            if (entry4.value !== undefined) {
+              message.metrics[entry4.key] = entry4.value;
+            }
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            const entry5 = Scores_BaseEntry.decode(reader, reader.uint32());
+            if (entry5.value !== undefined) {
+              message.base[entry5.key] = entry5.value;
+            }
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.basis = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.issues.push(EvaluatorIssue.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            const entry8 = Scores_SkippedEntry.decode(reader, reader.uint32());
+            if (entry8.value !== undefined) {
+              message.skipped[entry8.key] = entry8.value;
+            }
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.notes.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Scores>): Scores {
+    return Scores.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Scores>): Scores {
+    const message = createBaseScores();
+    message.nodes = object.nodes ?? 0;
+    message.expected = object.expected ?? 0;
+    message.samples = object.samples ?? 0;
+    message.metrics = (globalThis.Object.entries(object.metrics ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.base = (globalThis.Object.entries(object.base ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.basis = object.basis ?? "";
+    message.issues = object.issues?.map((e) => EvaluatorIssue.fromPartial(e)) || [];
+    message.skipped = (globalThis.Object.entries(object.skipped ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.notes = object.notes?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseScores_MetricsEntry(): Scores_MetricsEntry {
+  return { key: "", value: 0 };
+}
+
+export const Scores_MetricsEntry: MessageFns<Scores_MetricsEntry> = {
+  encode(message: Scores_MetricsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Scores_MetricsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScores_MetricsEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Scores_MetricsEntry>): Scores_MetricsEntry {
+    return Scores_MetricsEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Scores_MetricsEntry>): Scores_MetricsEntry {
+    const message = createBaseScores_MetricsEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseScores_BaseEntry(): Scores_BaseEntry {
+  return { key: "", value: 0 };
+}
+
+export const Scores_BaseEntry: MessageFns<Scores_BaseEntry> = {
+  encode(message: Scores_BaseEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Scores_BaseEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScores_BaseEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Scores_BaseEntry>): Scores_BaseEntry {
+    return Scores_BaseEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Scores_BaseEntry>): Scores_BaseEntry {
+    const message = createBaseScores_BaseEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseScores_SkippedEntry(): Scores_SkippedEntry {
+  return { key: "", value: 0 };
+}
+
+export const Scores_SkippedEntry: MessageFns<Scores_SkippedEntry> = {
+  encode(message: Scores_SkippedEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(16).uint64(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Scores_SkippedEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScores_SkippedEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.value = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Scores_SkippedEntry>): Scores_SkippedEntry {
+    return Scores_SkippedEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Scores_SkippedEntry>): Scores_SkippedEntry {
+    const message = createBaseScores_SkippedEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseEvaluatorIssue(): EvaluatorIssue {
+  return { node: "", reason: "", message: "" };
+}
+
+export const EvaluatorIssue: MessageFns<EvaluatorIssue> = {
+  encode(message: EvaluatorIssue, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    if (message.message !== "") {
+      writer.uint32(26).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EvaluatorIssue {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEvaluatorIssue();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<EvaluatorIssue>): EvaluatorIssue {
+    return EvaluatorIssue.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<EvaluatorIssue>): EvaluatorIssue {
+    const message = createBaseEvaluatorIssue();
+    message.node = object.node ?? "";
+    message.reason = object.reason ?? "";
+    message.message = object.message ?? "";
     return message;
   },
 };
@@ -21745,6 +22390,8 @@ function createBaseCampaignState(): CampaignState {
     membersChangedIn: undefined,
     maxRounds: undefined,
     supportsSamplingRate: undefined,
+    supportsEvaluators: undefined,
+    bestByScores: undefined,
   };
 }
 
@@ -21875,6 +22522,12 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.supportsSamplingRate !== undefined) {
       writer.uint32(528).bool(message.supportsSamplingRate);
+    }
+    if (message.supportsEvaluators !== undefined) {
+      writer.uint32(536).bool(message.supportsEvaluators);
+    }
+    if (message.bestByScores !== undefined) {
+      writer.uint32(544).bool(message.bestByScores);
     }
     return writer;
   },
@@ -22228,6 +22881,22 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.supportsSamplingRate = reader.bool();
             continue;
           }
+          case 67: {
+            if (tag !== 536) {
+              break;
+            }
+
+            message.supportsEvaluators = reader.bool();
+            continue;
+          }
+          case 68: {
+            if (tag !== 544) {
+              break;
+            }
+
+            message.bestByScores = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22309,6 +22978,8 @@ export const CampaignState: MessageFns<CampaignState> = {
     message.membersChangedIn = object.membersChangedIn ?? undefined;
     message.maxRounds = object.maxRounds ?? undefined;
     message.supportsSamplingRate = object.supportsSamplingRate ?? undefined;
+    message.supportsEvaluators = object.supportsEvaluators ?? undefined;
+    message.bestByScores = object.bestByScores ?? undefined;
     return message;
   },
 };
@@ -22620,7 +23291,15 @@ export const CompileWarnings: MessageFns<CompileWarnings> = {
 };
 
 function createBaseEvaluationSummary(): EvaluationSummary {
-  return { round: 0, evaluations: 0, metrics: {}, details: undefined, metricError: undefined, coverage: undefined };
+  return {
+    round: 0,
+    evaluations: 0,
+    metrics: {},
+    details: undefined,
+    metricError: undefined,
+    coverage: undefined,
+    scores: undefined,
+  };
 }
 
 export const EvaluationSummary: MessageFns<EvaluationSummary> = {
@@ -22642,6 +23321,9 @@ export const EvaluationSummary: MessageFns<EvaluationSummary> = {
     }
     if (message.coverage !== undefined) {
       Coverage.encode(message.coverage, writer.uint32(50).fork()).join();
+    }
+    if (message.scores !== undefined) {
+      Scores.encode(message.scores, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -22710,6 +23392,14 @@ export const EvaluationSummary: MessageFns<EvaluationSummary> = {
             message.coverage = Coverage.decode(reader, reader.uint32());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.scores = Scores.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22744,6 +23434,9 @@ export const EvaluationSummary: MessageFns<EvaluationSummary> = {
     message.metricError = object.metricError ?? undefined;
     message.coverage = (object.coverage !== undefined && object.coverage !== null)
       ? Coverage.fromPartial(object.coverage)
+      : undefined;
+    message.scores = (object.scores !== undefined && object.scores !== null)
+      ? Scores.fromPartial(object.scores)
       : undefined;
     return message;
   },
@@ -24685,6 +25378,7 @@ function createBaseRoundState(): RoundState {
     metricError: undefined,
     trainer: undefined,
     coverage: undefined,
+    scores: undefined,
   };
 }
 
@@ -24776,6 +25470,9 @@ export const RoundState: MessageFns<RoundState> = {
     }
     if (message.coverage !== undefined) {
       Coverage.encode(message.coverage, writer.uint32(330).fork()).join();
+    }
+    if (message.scores !== undefined) {
+      Scores.encode(message.scores, writer.uint32(338).fork()).join();
     }
     return writer;
   },
@@ -25028,6 +25725,14 @@ export const RoundState: MessageFns<RoundState> = {
             message.coverage = Coverage.decode(reader, reader.uint32());
             continue;
           }
+          case 42: {
+            if (tag !== 338) {
+              break;
+            }
+
+            message.scores = Scores.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -25095,6 +25800,9 @@ export const RoundState: MessageFns<RoundState> = {
       : undefined;
     message.coverage = (object.coverage !== undefined && object.coverage !== null)
       ? Coverage.fromPartial(object.coverage)
+      : undefined;
+    message.scores = (object.scores !== undefined && object.scores !== null)
+      ? Scores.fromPartial(object.scores)
       : undefined;
     return message;
   },
