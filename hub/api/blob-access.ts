@@ -5,6 +5,7 @@ import type { BlobServerContext } from '#federation/coordinator/server/blob-serv
 import { type ReviewedIdentity, mayReach } from '#federation/coordinator/server/identity.ts'
 import type { Campaigns } from '../campaigns/campaigns.ts'
 import type { Models } from '../models/models.ts'
+import { getScoredModel } from '../campaigns/scored-base.ts'
 
 export function createBlobAccess(
   models: Models,
@@ -29,7 +30,12 @@ export function createBlobAccess(
         .some(
           ({ plan, start }) =>
             mayReach(identity, plan) &&
-            [start?.baseDigest, start?.model?.digest, start?.graphs.manifest.digest].includes(digest),
+            [
+              start?.baseDigest,
+              start?.model?.digest,
+              getScoredModel(start)?.digest,
+              start?.graphs.manifest.digest,
+            ].includes(digest),
         ))
   return {
     mayRead: (identity, digest) =>

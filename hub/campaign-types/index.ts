@@ -1,6 +1,6 @@
 import { type CampaignTypeName, type TypedPlan, getPlanType } from '#federation/campaign-types.ts'
 import type { CompileSettings } from '#federation/coordinator/compiler.ts'
-import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
+import { type CheckedCampaignPlan, parseTraining } from '#federation/coordinator/plan/plan.ts'
 import type { Statistics } from '#federation/survey/aggregator.ts'
 import { BUILTIN_TRAINING } from './builtin.ts'
 import { CONTAINER_TRAINING, CONTAINER_EVALUATION } from './container.ts'
@@ -30,4 +30,10 @@ export function getCompileSettings(
   const { getSettings } = HUB_TYPES[name]
   if (!getSettings) throw new Error(`a campaign of type ${name} has no model`)
   return { ...getSettings(plan, base, survey), type: name }
+}
+
+/** The settings with which the base version of a campaign that replaces its model is compiled for the evaluators. */
+export function getBaseSettings({ training }: CheckedCampaignPlan): CompileSettings {
+  const configuration = JSON.stringify({ loss: parseTraining(training).loss })
+  return { type: 'Evaluation', evaluationOnly: true, configuration }
 }

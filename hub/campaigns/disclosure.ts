@@ -4,6 +4,7 @@
 //
 //   public   a setting, or who takes part, when, and with what error. No guarantee hides that.
 //   noised   computed from accounted releases only
+//   declared computed from released models and the evaluators' data, which the manifest declares as unprotected
 //
 // With Rows, all that a node sends is noised already, or follows from the settings.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
@@ -28,6 +29,7 @@ type Rules<Message> = { readonly [Field in keyof Required<Message>]: Rule<Messag
 
 const isPublic = <Value>(value: Value): Value => value
 const isNoised = isPublic
+const isDeclared = isPublic
 const withheld = (): undefined => undefined
 const onlyWithRows =
   <Value>(placeholder: Value): Rule<Value> =>
@@ -93,6 +95,7 @@ const round = apply<RoundState>({
   message: isPublic,
   late: isPublic,
   details: withheld,
+  scores: isDeclared,
   noMetrics: isPublic,
   partlyEvaluated: isPublic,
   enoughUpdates: isPublic,
@@ -110,6 +113,7 @@ const summary = apply<EvaluationSummary>({
   metrics: isNoised,
   metricError: isPublic,
   details: withheld,
+  scores: isDeclared,
 })
 
 const participant = apply<ParticipantState>({
@@ -184,6 +188,8 @@ const campaign = apply<CampaignState>({
   supportsSampleWeights: isPublic,
   supportsTrees: isPublic,
   supportsSamplingRate: isPublic,
+  supportsEvaluators: isPublic,
+  bestByScores: isPublic,
   membersChangedIn: isPublic,
   maxRounds: isPublic,
 })

@@ -45,6 +45,9 @@ import { dropMergedBytes } from '#federation/coordinator/merging/cleanup.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { awaitsSurvey, type BaseVersion, beginTraining, validateSurvey } from './survey-phase.ts'
 import { putGraphs } from './put-graphs.ts'
+import { summarizeScores } from './results/summarize-scores.ts'
+import { compileScoredBase } from './scored-base.ts'
+import { isSystemError } from './system-error.ts'
 
 export interface HubStagesContext extends MergeStepContext, GroupRunnerContext {
   readonly spares: SpareFiles
@@ -75,6 +78,7 @@ export class HubStages implements Stages {
     await dropFinalStatistics(campaign)
     await saveHistories(campaign)
     checkEnough(campaign, clock.now())
+    await compileScoredBase(campaign, this.#context)
     if (campaign.start) return beginTraining(campaign, clock)
     if (campaign.failure || plan.finished || !getPlanType(plan).needsModel) return
     const base = this.#context.baseVersion(plan.modelUid, getEvaluatedVersion(plan))
@@ -178,7 +182,9 @@ export class HubStages implements Stages {
     const sent = campaign.sent.read()
     const outliers = addRoundOutliers(campaign, round)
     const summaries = await getHubType(campaign.plan).summarize(campaign, round, this.#context.createNoiseKey)
-    const results = { ...summaries, outliers, ...trackMembers(campaign, round) }
+    const scores = await summarizeScores(campaign, round)
+    const summary = { ...summaries.summary, ...(scores && { scores }) }
+    const results = { ...summaries, summary, outliers, ...trackMembers(campaign, round) }
     await round.save('closed', { closedMs, results, sent })
     campaign.sent.subtract(sent)
     await getRoundLog(campaign, this.#context.logger).update()
@@ -232,11 +238,6 @@ async function failOnZoneOverflow(campaign: Campaign): Promise<void> {
     campaign.changed()
     return
   }
-}
-
-/** Matches transient OS errors, such as a full disk or too many processes. */
-function isSystemError(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && /^E[A-Z0-9]+$/.test(String(error.code))
 }
 
 async function recordResult(

@@ -27,6 +27,8 @@ import type { ChangeNotifier } from '../api/change-notifier.ts'
 import type { Campaigns } from '../campaigns/campaigns.ts'
 import type { Models } from '../models/models.ts'
 import type { AdmittedSite, SiteRegistry } from './registry.ts'
+import { awaitsScore, getEvaluators, recordScoreFailure } from '#federation/coordinator/nodes/evaluators.ts'
+import { getScoredModel } from '../campaigns/scored-base.ts'
 
 /** Polling is cheaper than following every change of a busy campaign. */
 const POLL_MS = 500
@@ -128,7 +130,10 @@ class SiteSession implements Listener<SiteMessage> {
     const { campaigns, models } = this.#context
     const campaign = campaigns.get(uid)
     const isParticipant = campaign?.getPod(this.#site.plan.name) !== undefined
-    if (campaign?.start) return { uid, isParticipant, ...(await this.#describeStart(campaign.start)) }
+    if (campaign?.start) {
+      const model = getEvaluators(campaign.plan).has(this.#site.plan.name) && getScoredModel(campaign.start)
+      return { uid, isParticipant, ...(await this.#describeStart(campaign.start)), ...(model && { model }) }
+    }
     const version = base && models.baseVersion(base.modelUid, base.version)
     return {
       uid,
@@ -155,6 +160,8 @@ class SiteSession implements Listener<SiteMessage> {
     if (state === 'Accepted' || !campaign?.current || !namespaces.includes(campaign.plan.namespace)) return
     const reason = state === 'Refused' ? 'SiteRefused' : state
     if (isAwaited(campaign.current, name)) await recordFailure(campaign, name, { round: 0, reason, message })
+    else if (awaitsScore(campaign, campaign.current, name))
+      await recordScoreFailure(campaign, name, { round: campaign.current.number, reason, message })
   }
 }
 

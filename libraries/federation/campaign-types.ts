@@ -284,7 +284,12 @@ export function getPlanType(plan: TypedPlan): CampaignType {
   return findType(getPlannedTask(plan), recognizeEngine(plan.training?.local))
 }
 
-/** The type of an assignment to train or evaluate. Only an Evaluation task holds out all samples. */
+/**
+ * The type of an assignment to train or evaluate. Only an Evaluation task and an evaluator hold out all samples. An
+ * engine without such a task evaluates with the module that trains.
+ */
 export function getAssignedType(local: LocalTraining): CampaignType {
-  return findType(local.holdoutFraction < 1 ? 'Training' : 'Evaluation', recognizeEngine(local))
+  const engine = recognizeEngine(local)
+  const type = findType(local.holdoutFraction < 1 ? 'Training' : 'Evaluation', engine)
+  return type.trainer === engine ? type : findType('Training', engine)
 }

@@ -19,6 +19,7 @@ export function buildCampaignResults(
   | 'initial'
   | 'best'
   | 'bestBy'
+  | 'bestByScores'
   | 'heldOutChangedIn'
   | 'divergence'
   | 'outliers'
@@ -34,6 +35,7 @@ export function buildCampaignResults(
     initial: initial && toEvaluationSummary(0, initial),
     best: best && toEvaluationSummary(best.round, best.summary),
     bestBy: campaign.plan.bestBy ?? '',
+    ...(campaign.plan.evaluators?.chooseRound && { bestByScores: true }),
     heldOutChangedIn,
     divergence: divergence && {
       sinceRound: divergence.sinceRound,

@@ -71,22 +71,27 @@ function carryRanking(
   campaign: Campaign,
   round: Round,
 ): Pick<ResultsRecord, 'earlierBest' | 'heldOutChangedIn'> {
-  const { earlierBest, heldOutChangedIn } = findNewestResults(campaign) ?? {}
-  if (heldOutChangedIn !== undefined) return { heldOutChangedIn }
-  if (hasHeldOutChanged(round, [...campaign.rounds.values()])) return { heldOutChangedIn: round.number }
-  return { earlierBest: findBestRound(campaign) ?? earlierBest }
+  const earlier = findNewestResults(campaign)
+  const heldOutChangedIn =
+    earlier?.heldOutChangedIn ??
+    (hasHeldOutChanged(round, [...campaign.rounds.values()]) ? round.number : undefined)
+  // The evaluators' ranking does not depend on the held-out samples.
+  if (heldOutChangedIn !== undefined && !campaign.plan.evaluators?.chooseRound) return { heldOutChangedIn }
+  return { earlierBest: findBestRound(campaign) ?? earlier?.earlierBest, heldOutChangedIn }
 }
 
 /** Deletes the statistics of a closed round, unless a later round may need to add to their initial evaluations. */
 export async function dropStatistics(round: Round): Promise<void> {
+  await round.scores.statistics.removeAll()
   if (!hasInitial(round)) await round.statistics.removeAll()
 }
 
 /** Deletes all statistics once the campaign has ended and no round can close any more. */
-export async function dropFinalStatistics({ plan, failure, current, rounds }: Campaign): Promise<void> {
+export async function dropFinalStatistics(campaign: Campaign): Promise<void> {
+  const { plan, failure, current, rounds, baseScores } = campaign
   const willClose = current?.commit !== undefined && !current.closed
   if (!failure && (!plan.finished || willClose)) return
-  for (const round of [...rounds.values()]) await round.statistics.removeAll()
+  for (const { statistics } of [...rounds.values(), baseScores]) await statistics.removeAll()
 }
 
 /** A slow node sends its initial evaluation in a later round. It is included as long as round 1 is retained. */
@@ -110,10 +115,7 @@ async function summarize(
   select: (record: EvaluationRecord, stored: NodeStatistics) => Parameters<EvaluationAggregator['add']>[0],
 ): Promise<SummaryRecord> {
   if (evaluations.length === 0) return { evaluations: 0, metrics: {} }
-  const total = new EvaluationAggregator(
-    readEvaluationSettings(plan.training.local.evaluation),
-    getTrainer(plan)?.metrics,
-  )
+  const total = createAggregator(plan)
   const covered = { means: 0, best: 0 }
   await forEachStored(evaluations, (record, stored) => {
     const evaluation = select(record, stored)
@@ -122,14 +124,22 @@ async function summarize(
     if (isCovered(evaluation, plan.bestBy)) covered.best += 1
   })
   const { metrics, details } = total.summarize()
-  // JSON cannot store other numbers.
-  const finite = Object.entries(metrics).filter(([, value]) => Number.isFinite(value))
   const summary = {
     evaluations: evaluations.length,
-    metrics: Object.fromEntries(finite),
+    metrics: keepFinite(metrics),
     details: encodeDetails(details),
   }
   return addCoverage(summary, (plan.bestBy ?? '') in summary.metrics ? covered.best : covered.means, attempt)
+}
+
+export function createAggregator(plan: Campaign['plan']): EvaluationAggregator {
+  const settings = readEvaluationSettings(plan.training.local.evaluation)
+  return new EvaluationAggregator(settings, getTrainer(plan)?.metrics)
+}
+
+/** JSON cannot store other numbers. */
+export function keepFinite(metrics: Readonly<Record<string, number>>): Record<string, number> {
+  return Object.fromEntries(Object.entries(metrics).filter(([, value]) => Number.isFinite(value)))
 }
 
 async function summarizeForm({ start, plan }: Campaign, round: Round): Promise<Pick<ResultsRecord, 'form'>> {

@@ -31,7 +31,15 @@ export function buildZonePlan(
   const training = { ...plan.training, local: withReleasedSplit(plan.training.local) }
   return {
     epoch: zone.epoch,
-    plan: { ...plan, training, participants, round: zoneRound, tiers: [], permit: undefined },
+    plan: {
+      ...plan,
+      training,
+      participants,
+      round: zoneRound,
+      tiers: [],
+      permit: undefined,
+      evaluators: undefined,
+    },
     start: campaign.start && toCampaignStart(campaign.start),
     basis: round && zoneRound && buildRoundBasis(campaign, round, members),
     merged: getMergedRound(campaign, members),

@@ -27,6 +27,7 @@ import { Rejections } from './rejections.ts'
 import { Round } from './round.ts'
 import { SentBytes } from './sent-bytes.ts'
 import type { Survey } from './survey.ts'
+import { ScoreFiles } from '../store/scores.ts'
 
 /** How long to wait for a participant to reconnect, including after a hub restart. */
 export const RECONNECT_GRACE_MS = 30_000
@@ -46,6 +47,8 @@ export class Campaign {
   readonly sent = new SentBytes()
   readonly rejections = new Rejections(this)
   readonly presence: Presence
+  /** The evaluators' scores of the base version. */
+  readonly baseScores: ScoreFiles
   /** With FedBuff all nodes compete for one buffer, so per-node changes must run exclusively. */
   readonly #sharesBuffer: boolean
   readonly blockers = new Blockers(() => this.changed())
@@ -66,6 +69,7 @@ export class Campaign {
 
   private constructor(directory: string, plan: CheckedCampaignPlan) {
     this.directory = directory
+    this.baseScores = new ScoreFiles(directory)
     const configuration = parseStrategy(plan.training)
     this.strategy = createStrategy(configuration)
     this.download = parseTransfer(plan.training).download.type
@@ -91,6 +95,7 @@ export class Campaign {
     campaign.#failure = await readRecord(join(directory, 'failure.json'), CampaignFailureRecord)
     await campaign.presence.controllers.load()
     await campaign.rejections.load()
+    await campaign.baseScores.load()
     for (const name of await listDirectory(join(directory, 'rounds'))) {
       const round = await Round.load(join(directory, 'rounds', name))
       if (round) campaign.add(round)
@@ -293,6 +298,6 @@ export class Campaign {
   }
 }
 
-function indexPodsByNode({ participants }: CheckedCampaignPlan): ReadonlyMap<string, string> {
-  return new Map(participants.map(({ node, pod }) => [node, pod]))
+function indexPodsByNode({ participants, evaluators }: CheckedCampaignPlan): ReadonlyMap<string, string> {
+  return new Map([...participants, ...(evaluators?.nodes ?? [])].map(({ node, pod }) => [node, pod]))
 }

@@ -37,10 +37,15 @@ function isOver({ plan, failure, current }: Facts): boolean {
 function getRunningBlobs({ start, rounds, current }: Facts): Blob[] {
   return [
     start?.parameters,
+    ...getScoredBaseBlobs(start?.scoredBase),
     findNewestResults({ rounds })?.earlierBest?.parameters,
     ...[...rounds.values()].flatMap(getParameterBlobs),
     ...(current ? getStateBlobs(current) : []),
   ]
+}
+
+function getScoredBaseBlobs(base: StartRecord['scoredBase']): Blob[] {
+  return base && 'graphs' in base ? [...Object.values(base.graphs), base.parameters, base.model] : []
 }
 
 function getFinalBlobs({ start, rounds }: Facts): Blob[] {

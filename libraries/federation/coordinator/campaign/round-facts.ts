@@ -3,6 +3,7 @@ import { type Campaign, RECONNECT_GRACE_MS } from './campaign.ts'
 import type { RoundFacts } from './decide.ts'
 import { withGroups } from './grouped-nodes.ts'
 import type { Round } from './round.ts'
+import { listScoreWaits } from '../nodes/evaluators.ts'
 
 export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
   const { presence, startedMs } = campaign
@@ -30,7 +31,10 @@ export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
     closed: round.closed !== undefined,
     evaluation: {
       deadlineMs: result?.evaluationDeadlineMs ?? 0,
-      awaitedUntilMs: round.missingEvaluations().map(awaitedUntilMs),
+      awaitedUntilMs: [
+        ...round.missingEvaluations().map(awaitedUntilMs),
+        ...listScoreWaits(campaign, round, awaitedUntilMs),
+      ],
     },
   }
   return withGroups(facts, campaign, round)

@@ -22,6 +22,7 @@ import type { SpareFiles } from '../store/spare-files.ts'
 import { StatisticsFiles } from '../store/statistics-files.ts'
 import { sumKey, toMemberUpdates } from './sum-members.ts'
 import { dropUpdateFiles, listUnaccepted, uploadDirectory } from './update-files.ts'
+import { ScoreFiles } from '../store/scores.ts'
 
 interface Spool {
   readonly directory: string
@@ -56,6 +57,8 @@ export class Round {
   readonly failures = new Map<string, FailureRecord>()
   readonly evaluations = new Map<string, EvaluationRecord>()
   readonly statistics: StatisticsFiles
+  /** From the nodes that only evaluate, which are not among `result.evaluators`. */
+  readonly scores: ScoreFiles
   /** Empty without secure aggregation. */
   readonly groups: RoundGroups
 
@@ -63,6 +66,7 @@ export class Round {
     this.number = attempt.round
     this.directory = directory
     this.statistics = new StatisticsFiles(directory)
+    this.scores = new ScoreFiles(directory)
     this.groups = new RoundGroups(directory)
     this.attempt = attempt
     this.#chosen = new Set(attempt.participants)
@@ -95,6 +99,7 @@ export class Round {
     await loadAll(join(directory, 'conflicts'), ConflictRecord, round.conflicts)
     await loadAll(join(directory, 'failures'), FailureRecord, round.failures)
     await loadAll(join(directory, 'evaluations'), EvaluationRecord, round.evaluations)
+    await round.scores.load()
     await round.groups.load()
     return round
   }

@@ -160,13 +160,14 @@ async function saveFailure(
   const { node, during } = failure
   const known = round.getFailure(node)
   if (known?.during === during) return
-  const cause = {
-    reason: failure.reason.slice(0, MAX_REASON_LENGTH),
-    message: failure.message.slice(0, MAX_MESSAGE_LENGTH),
-  }
+  const cause = limitCause(failure)
   if (known?.during !== 'training' || !getPlanType(plan).runsUserCode)
     return round.addFailure({ participant: node, attempt: round.attempt.attempt, during, ...cause })
   // The training failure stays the one that is shown. A report with an attempt is an edge controller's repeat of it.
   if (failure.attempt === undefined && round.awaitsEvaluation(node))
     await round.addFailure({ ...known, evaluation: cause })
+}
+
+export function limitCause({ reason, message }: ParticipantFailure): Omit<ParticipantFailure, 'round'> {
+  return { reason: reason.slice(0, MAX_REASON_LENGTH), message: message.slice(0, MAX_MESSAGE_LENGTH) }
 }

@@ -17,6 +17,7 @@ import { recordLateUpdates } from '../updates/accept-update.ts'
 import { computeAssignment, withholdWork } from './assignment.ts'
 import { recordEvaluation, recordFailure, recordSummary } from './node-reports.ts'
 import { lacksProtection } from './protected-pods.ts'
+import { assignScoring, getEvaluators, recordScore, recordScoreFailure } from './evaluators.ts'
 
 export interface ParticipantContext {
   readonly campaign: Campaign
@@ -41,8 +42,13 @@ export class ParticipantHandler {
     const kept = sanitizeKeptUpdates(hello.kept)
     const lacks = listLacking('ParticipantHello', hello)
     if (this.#lacksProtection) lacks.push('protection')
+    if (!hello.isEvaluator) lacks.push('evaluators')
     this.#updatePresence({ stream: this, trainsFrom: hello.round, kept, lacks, retrains: hello.retrains })
     this.#recordLeftController(hello)
+  }
+
+  get #isEvaluator(): boolean {
+    return getEvaluators(this.#campaign.plan).has(this.#node)
   }
 
   /** Records an update as dropped if its pod reconnected too late to send it, so that the status shows the loss. */
@@ -53,6 +59,12 @@ export class ParticipantHandler {
 
   async receive({ kind }: ParticipantMessage): Promise<void> {
     this.#updatePresence({})
+    if (!this.#isEvaluator) await this.#receiveFromParticipant(kind)
+    else if (kind?.$case === 'evaluation') await recordScore(this.#campaign, this.#node, kind.value)
+    else if (kind?.$case === 'failure') await recordScoreFailure(this.#campaign, this.#node, kind.value)
+  }
+
+  async #receiveFromParticipant(kind: ParticipantMessage['kind']): Promise<void> {
     switch (kind?.$case) {
       case 'progress': {
         const { round, steps, totalSteps } = kind.value
@@ -86,9 +98,7 @@ export class ParticipantHandler {
 
   /** Returns the pod's assignment, or undefined if it has not changed since the last call. */
   nextAssignment(): Assignment | undefined {
-    const assignment = this.#lacksProtection
-      ? withholdWork(this.#campaign)
-      : computeAssignment(this.#campaign, this.#node)
+    const assignment = this.#assign()
     const text = JSON.stringify(assignment)
     if (text === this.#lastAssignment) return undefined
     this.#lastAssignment = text
@@ -97,6 +107,13 @@ export class ParticipantHandler {
     const isTraining = assignment.kind?.$case === 'train'
     presence.update(this.#node, { trainsFrom, ...(isTraining && { assignedMs: this.#clock.now() }) })
     return assignment
+  }
+
+  #assign(): Assignment {
+    if (this.#isEvaluator) return assignScoring(this.#campaign, this.#node)
+    return this.#lacksProtection
+      ? withholdWork(this.#campaign)
+      : computeAssignment(this.#campaign, this.#node)
   }
 
   end(): void {

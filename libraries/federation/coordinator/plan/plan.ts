@@ -48,23 +48,25 @@ const RoundPlan = z
     error: 'contains a duplicate node',
   })
 
+const PlannedNodes = z
+  .array(
+    z.object({
+      node: name,
+      pod: name,
+      zone: z.string().max(253).optional(),
+      certificate: z.string().max(256).optional(),
+    }),
+  )
+  .max(20_000)
+  .refine((all) => new Set(all.map(({ node }) => node)).size === all.length, 'contains a duplicate node')
+
 const CampaignFields = z.object({
   uid,
   namespace: name,
   name,
   modelUid: uid,
   training: TrainingPlan,
-  participants: z
-    .array(
-      z.object({
-        node: name,
-        pod: name,
-        zone: z.string().max(253).optional(),
-        certificate: z.string().max(256).optional(),
-      }),
-    )
-    .max(20_000)
-    .refine((all) => new Set(all.map(({ node }) => node)).size === all.length, 'contains a duplicate node'),
+  participants: PlannedNodes,
   round: RoundPlan.optional(),
   finished: z.boolean(),
   finishedReason: z.string().max(1024),
@@ -85,11 +87,15 @@ const CampaignFields = z.object({
   tracksNodes: z.boolean().optional(),
   permit: z.object({ run: z.string().max(64), round: z.int().min(0) }).optional(),
   revision: z.int().min(0).optional(),
+  evaluators: z
+    .object({ nodes: PlannedNodes, chooseRound: z.boolean(), mustImprove: z.boolean() })
+    .optional(),
 })
 
 const TaskPlanSchema = CampaignFields.extend({
   modelUid: z.union([uid, z.literal('')]),
   training: TaskTraining,
+  evaluators: z.undefined('must be absent: a task has no evaluators').optional(),
   tiers: z.array(PlannedZone).max(0, 'must be empty: a task has no edge controllers').default([]),
   round: RoundPlan.refine(({ round }) => round === 1, 'must be round 1: a task has one round')
     .refine(({ enoughUpdates, probing }) => !enoughUpdates && !probing, 'cannot cut nodes off in a task')

@@ -10,6 +10,7 @@
 //   models/<uid>/publishing.json             completed and pending exports
 //   campaigns/<uid>/plan.json start.json failure.json
 //   campaigns/<uid>/nodes.json               each selected node's times, loss and samples, if the plan tracks them
+//   campaigns/<uid>/scores/                  the evaluators' scores of the base version; see scores.ts
 //   campaigns/<uid>/rounds.jsonl             a summary of every closed round; only the newest keep their directory
 //   campaigns/<uid>/rounds/<n>/plan.json     the current attempt
 //       updates/<node>/<hex>.update          an update trained from this round, maybe partial; deleted once merged
@@ -25,6 +26,7 @@
 //       noise-key.json                       the secret of the merge's noise; exists only between commit and result
 //       evaluations/<node>.json              a node's evaluation, or its response to a task
 //       statistics/<node>.bin                its statistics; deleted when no summary can need them any more
+//       scores/                              the evaluators' scores of the merged parameters
 //       closed.json                          the round's summary, and the campaign's best round and outliers so far
 //   campaigns/<uid>/controllers/<zone>.json  the edge controller's endpoint and its fenced predecessors
 //
@@ -52,25 +54,27 @@ const ColumnStatistics = z.object({
   coarseNodes: z.number().optional(),
 })
 
-/** A campaign's graphs and initial parameters. Written once, when it starts. */
+const Graphs = z.object({
+  manifest: BlobRecord,
+  /** Both are absent with a container trainer. */
+  trainingStep: BlobRecord.optional(),
+  evaluation: BlobRecord.optional(),
+  /** Graphs of each node's personal model. Either both fields are present or neither is. */
+  personalManifest: BlobRecord.optional(),
+  personalTrainingStep: BlobRecord.optional(),
+  /** The frozen weights: base weights, then the backbone. */
+  base: BlobRecord.optional(),
+  /** Absent if the campaign trains on the CPU. */
+  gpuStep: BlobRecord.optional(),
+  personalGpuStep: BlobRecord.optional(),
+  quantizedForm: BlobRecord.optional(),
+})
+
+/** A campaign's graphs and initial parameters. Written when it starts; only `scoredBase` is added later. */
 export const StartRecord = z.object({
   baseVersion: z.number(),
   baseDigest: z.string(),
-  graphs: z.object({
-    manifest: BlobRecord,
-    /** Both are absent with a container trainer. */
-    trainingStep: BlobRecord.optional(),
-    evaluation: BlobRecord.optional(),
-    /** Graphs of each node's personal model. Either both fields are present or neither is. */
-    personalManifest: BlobRecord.optional(),
-    personalTrainingStep: BlobRecord.optional(),
-    /** The frozen weights: base weights, then the backbone. */
-    base: BlobRecord.optional(),
-    /** Absent if the campaign trains on the CPU. */
-    gpuStep: BlobRecord.optional(),
-    personalGpuStep: BlobRecord.optional(),
-    quantizedForm: BlobRecord.optional(),
-  }),
+  graphs: Graphs,
   parameters: BlobRecord,
   /** Number of trainable values, which come first. The rest is running state. */
   trainableCount: z.number(),
@@ -99,6 +103,13 @@ export const StartRecord = z.object({
   podBytes: z.number().optional(),
   /** Nodes that stood out in the survey. */
   outliers: z.array(Outlier).optional(),
+  /** The base version as the evaluators score it, if `parameters` do not describe it. Or why it does not compile. */
+  scoredBase: z
+    .union([
+      z.object({ graphs: Graphs, parameters: BlobRecord, model: BlobRecord.optional() }),
+      z.object({ problem: z.string() }),
+    ])
+    .optional(),
 })
 export type StartRecord = z.infer<typeof StartRecord>
 

@@ -34,6 +34,19 @@ export const EvaluationRecord = z.object({
 })
 export type EvaluationRecord = z.infer<typeof EvaluationRecord>
 
+/** See Scores in the proto. */
+const ScoresRecord = z.object({
+  nodes: z.number(),
+  expected: z.number(),
+  samples: z.number(),
+  metrics: Metrics,
+  base: Metrics,
+  basis: z.string(),
+  issues: z.array(z.object({ node: z.string(), reason: z.string(), message: z.string() })),
+  skipped: Metrics,
+  notes: z.array(z.string()),
+})
+
 /** The combined evaluations of one set of parameters. */
 const SummaryRecord = z.object({
   evaluations: z.number(),
@@ -43,6 +56,7 @@ const SummaryRecord = z.object({
   coverage: Coverage.optional(),
   /** An encoded EvaluationDetails message. */
   details: z.base64().optional(),
+  scores: ScoresRecord.optional(),
 })
 export type SummaryRecord = z.infer<typeof SummaryRecord>
 

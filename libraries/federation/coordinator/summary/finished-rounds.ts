@@ -23,7 +23,10 @@ interface RoundRecords {
 }
 
 interface CampaignRecords {
-  readonly plan: TrainerPlan & { readonly bestBy?: string | undefined }
+  readonly plan: TrainerPlan & {
+    readonly bestBy?: string | undefined
+    readonly evaluators?: { readonly chooseRound: boolean } | undefined
+  }
   readonly rounds: ReadonlyMap<number, RoundRecords>
 }
 
@@ -65,22 +68,43 @@ export function findFinishedRound(campaign: CampaignRecords, number: number): Fi
  * have changed, because the round with the easiest samples would win.
  */
 export function findBestRound(campaign: CampaignRecords): FinishedRound | undefined {
-  const { bestBy } = campaign.plan
+  const { bestBy, evaluators } = campaign.plan
+  if (bestBy === undefined) return undefined
+  const candidates = evaluators?.chooseRound ? listScored(campaign, bestBy) : listEvaluated(campaign, bestBy)
+  const declared = getTrainer(campaign.plan)?.metrics
+  let best: Ranked | undefined
+  for (const each of candidates) if (!best || isBetter(bestBy, each.value, best.value, declared)) best = each
+  return best?.round
+}
+
+interface Ranked {
+  readonly round: FinishedRound
+  readonly value: number
+}
+
+function listEvaluated(campaign: CampaignRecords, metric: string): Ranked[] {
   const { heldOutChangedIn, ranking } = findNewestResults(campaign) ?? {}
-  if (bestBy === undefined || heldOutChangedIn !== undefined) return undefined
+  if (heldOutChangedIn !== undefined) return []
   const since = ranking?.since ?? 0
   const measured = listFinishedRounds(campaign).filter(
-    ({ round, summary }) => round >= since && Object.hasOwn(summary.metrics, bestBy),
+    ({ round, summary }) => round >= since && Object.hasOwn(summary.metrics, metric),
   )
-  const declared = getTrainer(campaign.plan)?.metrics
   const preferred = measured.filter((round) => !round.isPartlyEvaluated)
-  let best: { readonly round: FinishedRound; readonly value: number } | undefined
-  for (const round of preferred.length > 0 ? preferred : measured) {
-    const value = getRankedValue(round, bestBy)
-    if (value !== undefined && (!best || isBetter(bestBy, value, best.value, declared)))
-      best = { round, value }
-  }
-  return best?.round
+  return (preferred.length > 0 ? preferred : measured).flatMap((round) => {
+    const value = getRankedValue(round, metric)
+    return value === undefined ? [] : { round, value }
+  })
+}
+
+/** The rounds that all evaluators have scored. If the evaluators have changed, only the newest ones count. */
+function listScored(campaign: CampaignRecords, metric: string): Ranked[] {
+  const scored = listFinishedRounds(campaign).flatMap((round) => {
+    const { basis = '', metrics = {} } = round.summary.scores ?? {}
+    const value = Object.hasOwn(metrics, metric) ? metrics[metric] : undefined
+    const isDiverged = campaign.rounds.get(round.round)?.closed?.results?.divergence !== undefined
+    return basis === '' || value === undefined || isDiverged ? [] : { round, value, basis }
+  })
+  return scored.filter(({ basis }) => basis === scored.at(-1)?.basis)
 }
 
 const getRankedValue = ({ rank, summary }: FinishedRound, metric: string): number | undefined =>

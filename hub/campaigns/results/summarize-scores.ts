@@ -1,0 +1,118 @@
+// Combines the evaluators' scores of a round, and their scores of the base version on the same samples.
+import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { getEvaluators, isOutdatedEvaluator } from '#federation/coordinator/nodes/evaluators.ts'
+import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
+import type { ScoreFiles, ScoreRecord } from '#federation/coordinator/store/scores.ts'
+import type { EvaluatorIssue, Scores } from '#federation/wire/generated/tributary.ts'
+import { MAX_NOTES, sumCounts } from '#federation/wire/reports/data-report.ts'
+import { computeDigest } from '#util/digest.ts'
+import { sumBy } from '#util/sum.ts'
+import { createAggregator, keepFinite } from './summarize-round.ts'
+
+type Cause = Omit<EvaluatorIssue, 'node'>
+
+const MAX_ISSUES = 10
+const NO_SCORE = {
+  reason: 'NoScore',
+  message: 'the node was not connected, or missed evaluation.deadlineSeconds',
+}
+const CHANGED = {
+  reason: 'DataChanged',
+  message: "the node's samples differ from those of its first score, so its scores are not comparable",
+}
+const NO_SAMPLES = {
+  reason: 'NoSamples',
+  message:
+    "the node evaluated no samples, or fewer than survey.minSamples or a site's require.minCount; a trainer's log has the details",
+}
+
+export async function summarizeScores(campaign: Campaign, round: Round): Promise<Scores | undefined> {
+  const { plan, baseScores } = campaign
+  if (!plan.evaluators) return undefined
+  const expected = [...getEvaluators(plan)]
+  const records = expected.flatMap((node) => round.scores.records.get(node) ?? [])
+  const scored = records.filter(({ samples }) => samples > 0)
+  const nodes = scored.map(({ participant }) => participant)
+  const ofRound = listIssues(expected, (node) => explainRound(campaign, round, node))
+  const ofBase = listIssues(nodes, (node) => explainBase(campaign, node))
+  const { metrics, notes } = await pool(campaign, round.scores, nodes)
+  const isComparable = ofBase.length === 0 && !scored.some((record) => hasChanged(campaign, record))
+  return {
+    nodes: nodes.length,
+    expected: expected.length,
+    samples: sumBy(scored, ({ samples }) => samples),
+    metrics,
+    base: isComparable ? (await pool(campaign, baseScores, nodes)).metrics : {},
+    basis: nodes.length > 0 && ofRound.length === 0 ? computeDigest(Buffer.from(nodes.join())) : '',
+    issues: [...ofRound, ...ofBase].slice(0, MAX_ISSUES),
+    skipped: sumCounts(records.map(({ data }) => data?.skipped ?? {})),
+    notes: [...new Set([...notes, ...records.flatMap(listNotes)])].slice(0, MAX_NOTES),
+  }
+}
+
+function listIssues(
+  nodes: readonly string[],
+  explain: (node: string) => Cause | undefined,
+): EvaluatorIssue[] {
+  return nodes.flatMap((node) => {
+    const cause = explain(node)
+    return cause ? { node, reason: cause.reason, message: cause.message } : []
+  })
+}
+
+function explainRound(campaign: Campaign, round: Round, node: string): Cause | undefined {
+  const record = round.scores.records.get(node)
+  if (!record) return explainSilence(campaign, round, node)
+  if (record.samples === 0) return record.failure ?? NO_SAMPLES
+  return hasChanged(campaign, record) ? CHANGED : undefined
+}
+
+/** A trainer that hangs on the base version never gets to the round. */
+function explainSilence(campaign: Campaign, round: Round, node: string): Cause {
+  if (isOutdatedEvaluator(campaign, node)) return CAPABILITIES.evaluators.pod.failure
+  const { failure } = campaign.baseScores.records.get(node) ?? {}
+  return failure?.round === round.number ? failure : NO_SCORE
+}
+
+function explainBase({ start, baseScores }: Campaign, node: string): Cause | undefined {
+  const record = baseScores.records.get(node)
+  if (record?.samples) return undefined
+  const { reason, message } =
+    start?.scoredBase && 'problem' in start.scoredBase
+      ? { reason: 'GraphsUnusable', message: start.scoredBase.problem }
+      : (record?.failure ?? (record ? NO_SAMPLES : NO_SCORE))
+  return { reason, message: `the base version has no score: ${message}` }
+}
+
+/** A container trainer reports no change, so the numbers of samples are compared too. */
+function hasChanged({ baseScores, rounds }: Campaign, { participant, samples }: ScoreRecord): boolean {
+  return [baseScores, ...[...rounds.values()].map(({ scores }) => scores)].some(({ records }) => {
+    const other = records.get(participant)
+    return other?.hasChanged === true || ![0, samples].includes(other?.samples ?? 0)
+  })
+}
+
+function listNotes({ data, warnings = [] }: ScoreRecord): string[] {
+  return [...warnings.map((code) => `the trainer warns with ${code}`), ...(data?.notes ?? [])]
+}
+
+/** Reads one node's statistics at a time, because they can take megabytes. */
+async function pool(
+  { plan }: Campaign,
+  { records, statistics }: ScoreFiles,
+  nodes: readonly string[],
+): Promise<Pick<Scores, 'metrics' | 'notes'>> {
+  if (nodes.length === 0) return { metrics: {}, notes: [] }
+  const total = createAggregator(plan)
+  for (const record of nodes.flatMap((node) => records.get(node) ?? []))
+    total.add({ ...record, statistics: (await statistics.read(record.participant)).statistics })
+  const { metrics, details } = total.summarize()
+  // Most container trainers send no statistics at all, and need none.
+  const isUsual = getTrainer(plan) !== undefined && details.nodes === 0
+  const withheld = Object.entries(isUsual ? {} : details.withheld).map(
+    ([reason, count]) => `the metrics that need statistics leave out ${count} of the evaluators (${reason})`,
+  )
+  return { metrics: keepFinite(metrics), notes: [...withheld, ...details.notes] }
+}
