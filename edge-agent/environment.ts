@@ -83,6 +83,8 @@ export const TrainSettings = HubSettings.extend(CampaignSettings.shape)
     TRIBUTARY_HANDOVER_EVERY_ROUND: z.enum(['true', 'false'], 'expected true or false').optional(),
     /** A variable, so that older releases ignore it and keep their split. */
     TRIBUTARY_RETRAINS: z.enum(['true', 'false'], 'expected true or false').optional(),
+    /** The pod only evaluates, on all its samples. */
+    TRIBUTARY_EVALUATOR: z.enum(['true', 'false'], 'expected true or false').optional(),
     /** With secure aggregation: verifies the certificates of the other members. */
     TRIBUTARY_OPERATOR_KEY: Key.optional(),
     /** Set by a local run, whose work folders need not survive a crash of the machine. */

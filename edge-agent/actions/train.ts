@@ -36,6 +36,7 @@ export async function train(flags: TrainFlags, context: Context): Promise<string
     trainerFolder: flags.trainerFolder ?? settings.TRIBUTARY_TRAINER,
     handover: modelUid === undefined ? undefined : { folder: flags.handoverFolder, modelUid, everyRound },
     retrains: settings.TRIBUTARY_RETRAINS === 'true',
+    isEvaluator: settings.TRIBUTARY_EVALUATOR === 'true',
     ...readProtectionSettings(flags.protection, settings),
     threadEntry: entry,
     shardEntry: entry,

@@ -117,6 +117,8 @@ export interface EvaluateJob<Files = GraphFiles> extends GraphJob<Files> {
   readonly round?: number
   /** Without settings, the result has no statistics. */
   readonly evaluation?: EvaluationSettings | undefined
+  /** Tells a container trainer that the node never trains, so that it scores all its data. */
+  readonly isEvaluator?: boolean
   /** Asks the built-in engine for `heldOutDigest`. */
   readonly digestsHeldOut?: boolean
   /** Asks the built-in engine to evaluate the quantized form too, if there are a graph for it and `evaluation`. */

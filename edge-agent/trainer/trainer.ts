@@ -47,6 +47,8 @@ export interface TrainOptions extends BuiltinOptions {
   readonly protection?: Protection | undefined
   /** Whether the campaign is a retraining, which splits its newest samples in blocks. Also from the operator. */
   readonly retrains?: boolean | undefined
+  /** Whether the node only evaluates. Also from the operator, so that no hub can make it train. */
+  readonly isEvaluator?: boolean | undefined
   /** With secure aggregation: the public key that verifies the other members' certificates. */
   readonly operatorKey?: string | undefined
   /** Replaces both the built-in engine and a container trainer. */
@@ -104,7 +106,8 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   }
   const recordUpdate = async () => await privacy?.recordUpdate(outbox)
   const callbacks = { notify, reportKept, onAccepted, hasSeenController, recordUpdate }
-  const settings = { retrains: splitsInBlocks(options), minCount: options.minCount }
+  const { minCount, isEvaluator } = options
+  const settings = { retrains: splitsInBlocks(options), minCount, isEvaluator }
   const context: WorkContext = { ...shared, ...files, ...callbacks, ...settings, trainer, http: uplink }
   let isFinished = false
   try {
@@ -219,6 +222,7 @@ function createListener(
         ...announce('ParticipantHello'),
         ...(trainerFolder === undefined && { hasTrainer: undefined }),
         ...(splitsInBlocks(options) && { retrains: true }),
+        ...(options.isEvaluator && { isEvaluator: true }),
         ...(hasSeenController() && { kept: resender.listKept() }),
       }
     },

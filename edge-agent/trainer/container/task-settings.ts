@@ -23,7 +23,8 @@ export function describeJob(job: Job): { rounds: number } & Record<string, unkno
   const { round, rounds, epochs, seed } = requireField(job.container, 'training.trainer')
   const { config, training } = getSettings(job)
   const settings = training && { learningRate: job.learningRate, epochs, ...training }
-  return { kind: job.kind, round, rounds, seed: seed % SEED_RANGE, config, ...settings }
+  const role = job.kind === 'evaluate' && job.isEvaluator && { evaluator: true }
+  return { kind: job.kind, ...role, round, rounds, seed: seed % SEED_RANGE, config, ...settings }
 }
 
 export function getTimeouts(job: Job): { startTimeoutMs: number; taskTimeoutMs: number } {

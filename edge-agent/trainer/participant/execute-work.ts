@@ -29,6 +29,7 @@ import { answerQuery } from './queries.ts'
 import { isStateLost, type StateFacts, StateLossFile } from './state-loss.ts'
 import { type SendContext, submitUpdate, recoverLastUpdate } from '../outbox/submit-update.ts'
 import type { StoredUpdate, UnsettledUpdates } from '../outbox/unsettled.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 export interface WorkContext extends SendContext, DownloadContext {
   readonly trainer: Trainer<ModelFiles>
@@ -43,6 +44,8 @@ export interface WorkContext extends SendContext, DownloadContext {
   readonly retrains?: boolean | undefined
   /** See GraphJob. A site refuses a survey or a Statistics task whose own minimum is lower. */
   readonly minCount?: number | undefined
+  /** See TrainOptions. */
+  readonly isEvaluator?: boolean | undefined
   /** Sends a best-effort message. */
   readonly notify: (message: ParticipantMessage) => void
 }
@@ -53,6 +56,7 @@ export async function executeWork(
   key: string,
   signal: AbortSignal,
 ): Promise<ParticipantMessage | undefined> {
+  if (context.isEvaluator) return await score(context, work, signal)
   if (!usesModel(work)) return await answerQuery(context, work, signal)
   if (work.kind === 'evaluate') return await evaluate(context, work.value, signal)
   const campaignKey = `${context.campaign} ${key}`
@@ -193,10 +197,7 @@ async function evaluate(
   }
   const { warnings = [], heldOutDigest, ...evaluated } = await context.trainer.evaluate(job, signal)
   const report = await buildTrainerReport(context, warnings)
-  const heldOutPath = join(dirname(context.blobFolder), 'held-out.json')
-  const heldOutChanged =
-    heldOutDigest !== undefined && (await hasHeldOutChanged(heldOutPath, context.campaign, heldOutDigest))
-  const result = { ...evaluated, ...report, ...(heldOutChanged && { heldOutChanged }) }
+  const result = { ...evaluated, ...report, ...(await reportChange(context, 'held-out.json', heldOutDigest)) }
   const answer = result.data
     ? { ...result, data: await openStateLoss(context).annotate(result.data) }
     : result
@@ -212,13 +213,50 @@ async function evaluate(
   }
 }
 
+/** An evaluator scores the global model alone, even if the node has trained in this campaign before it became one. */
+async function score(context: WorkContext, work: Work, signal: AbortSignal): Promise<ParticipantMessage> {
+  if (work.kind !== 'evaluate' || work.value.training?.holdoutFraction !== 1)
+    throw new TrainingFailure('AssignmentRejected', `the node is an evaluator, but was asked to ${work.kind}`)
+  const prepared = await prepare(context, work.value, signal)
+  const { round, parametersDigest, training } = prepared
+  const job: EvaluateJob<ModelFiles> = {
+    kind: 'evaluate',
+    ...(await getCommonJobFields(context, prepared)),
+    ...getEvaluationSettings(training),
+    state: {},
+    digestsHeldOut: true,
+    isEvaluator: true,
+  }
+  const { warnings = [], heldOutDigest, ...evaluated } = await context.trainer.evaluate(job, signal)
+  const result = {
+    ...evaluated,
+    ...reportWarnings(warnings),
+    ...(await reportChange(context, 'scored.json', heldOutDigest)),
+  }
+  return { kind: { $case: 'evaluation', value: { round, parametersDigest, ...result } } }
+}
+
+async function reportChange(
+  { blobFolder, campaign }: WorkContext,
+  file: string,
+  digest: string | undefined,
+): Promise<Pick<EvaluationResult, 'heldOutChanged'>> {
+  const path = join(dirname(blobFolder), file)
+  return digest !== undefined && (await hasHeldOutChanged(path, campaign, digest))
+    ? { heldOutChanged: true }
+    : {}
+}
+
 async function buildTrainerReport(
   context: WorkContext,
   warnings: string[],
 ): Promise<Pick<EvaluationResult, 'trainer'>> {
   const update = await context.outbox.newest()
   const metrics = update && (await readMetrics(getMetricsPath(context), update))
-  if (metrics) return { trainer: { round: update.round, ...metrics, warnings } }
+  return metrics ? { trainer: { round: update.round, ...metrics, warnings } } : reportWarnings(warnings)
+}
+
+function reportWarnings(warnings: string[]): Pick<EvaluationResult, 'trainer'> {
   return warnings.length === 0 ? {} : { trainer: { round: 0, training: {}, received: {}, warnings } }
 }
 
