@@ -122,6 +122,7 @@ export const REPLIES: Rules<{ [Kind in Reply as Kind['$case']]: Kind['value'] }>
       round: plain,
       runsTasks: plain,
       growsTrees: plain,
+      isEvaluator: plain,
       hasTrainer: plain,
       protection: plain,
       retrains: plain,

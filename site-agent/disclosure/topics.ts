@@ -35,7 +35,7 @@ const TOPICS = {
   sums: describeSums,
   initial: ({ proposal }) => isPlain(proposal) && 'once: the same evaluation of the initial model',
   trainer: ({ proposal }) =>
-    `${when(proposal)}: the trainer's warnings${isPlain(proposal) ? ' and training metrics' : ''}`,
+    `${when(proposal)}: the trainer's warnings${isPlain(proposal) && !proposal.isEvaluator ? ' and training metrics' : ''}`,
   counts: ({ proposal }) =>
     isPlain(proposal) && `${when(proposal)}: the exact numbers of rows, samples and skipped rows`,
   notes: ({ proposal, policy }) =>
@@ -67,14 +67,17 @@ const EVERY_TYPE: readonly Exclude<Topic, Disclosure>[] = [
 /** Returns the text of each topic that the campaign sends. */
 export function describeTopics(facts: ReviewFacts): Map<Topic, string> {
   const described = Object.entries(TOPICS)
-    .filter(([topic]) => isSent(typeOf(facts.proposal), topic))
+    .filter(([topic]) => isSent(facts.proposal, topic))
     .map(([topic, describe]) => [topic, describe(facts)] as const)
   return new Map(described.flatMap(([topic, text]) => (text ? [[topic as Topic, text]] : [])))
 }
 
-function isSent({ sends }: CampaignType, topic: string): boolean {
+const ONLY_FROM_TRAINING: readonly Topic[] = ['update', 'histograms', 'training', 'initial']
+
+function isSent(proposal: Proposal, topic: string): boolean {
   const isListed = (list: readonly string[]): boolean => list.includes(topic)
-  return isListed(EVERY_TYPE) || isListed(sends)
+  if (proposal.isEvaluator && isListed(ONLY_FROM_TRAINING)) return false
+  return isListed(EVERY_TYPE) || isListed(typeOf(proposal).sends)
 }
 
 function fromMinCount({ dataset, proposal }: ReviewFacts): string {
@@ -106,7 +109,7 @@ function describeTraining({ proposal }: ReviewFacts): string {
 function describeMetrics(facts: ReviewFacts): string {
   const { proposal } = facts
   const { hasUpdates, words } = typeOf(proposal)
-  const start = `${when(proposal)}, on ${hasUpdates ? 'the held-out' : 'all'} samples${fromMinCount(facts)}`
+  const start = `${when(proposal)}, on ${hasUpdates && !proposal.isEvaluator ? 'the held-out' : 'all'} samples${fromMinCount(facts)}`
   if (isPlain(proposal)) return `${start}: ${words.metrics} and sample count`
   const metric = proposal.protection.guarantee?.metric.name ?? 'loss and metrics to three digits'
   return `${start}: ${metric}, unmasked and ${withNoise(proposal)}`

@@ -59,8 +59,10 @@ export function formatSections(sections: Record<string, Lines>): string[] {
   )
 }
 
-const formatActivities = ({ activities }: Proposal): string =>
-  activities.join(', ').replace(/, (?=\w+$)/, ' and ')
+const formatActivities = ({ activities, isEvaluator }: Proposal): string =>
+  isEvaluator
+    ? "Evaluation as an evaluator, of the base version and each round's model"
+    : activities.join(', ').replace(/, (?=\w+$)/, ' and ')
 
 const formatFields = (fields: object): string[] =>
   Object.entries(fields).flatMap(([name, value]) =>
@@ -79,7 +81,7 @@ function describeSettings(proposal: Proposal): Lines {
   const { local, survey, ...texts } = plan.training
   const { epochs, learningRate, evaluation } = local
   const shown = {
-    ...(hasUpdates ? texts : { training: texts.training }),
+    ...(hasUpdates && !proposal.isEvaluator ? texts : { training: texts.training }),
     evaluation,
     ...(settingsField && { [settingsField]: local[settingsField] }),
   }
@@ -104,7 +106,8 @@ function describeTreeSettings(proposal: Proposal): Lines {
 }
 
 /** @param first the settings that start the line */
-function describeSplit({ plan, retrains, rows }: Proposal, first: object): Lines {
+function describeSplit({ plan, retrains, rows, isEvaluator }: Proposal, first: object): Lines {
+  if (isEvaluator) return []
   const { seed, holdoutFraction, holdoutSplit } = plan.training.local
   const split = holdoutSplit.split('_').at(-1)?.toLowerCase()
   return [

@@ -13,7 +13,7 @@ import { listGraphBlobs } from '#federation/wire/graphs.ts'
 import { requireField } from '#federation/wire/training-failures.ts'
 import { downloadBlob } from '#federation/wire/transfer/download.ts'
 import type { HubHttp } from '#federation/wire/transfer/http.ts'
-import { getCompileSettings } from '#hub/campaign-types/index.ts'
+import { getBaseSettings, getCompileSettings } from '#hub/campaign-types/index.ts'
 import { tryParseJson } from '#util/attempt.ts'
 import { readFileBounded } from '#util/files/bounded.ts'
 import { formatVersion } from '#util/files/format-version.ts'
@@ -42,6 +42,8 @@ export interface ReviewedModel extends OwnModel {
   /** The ONNX or safetensors file, for the owner. */
   readonly file: string
   readonly dir: string
+  /** The graphs with which an evaluator scores the base version, if the campaign replaces that model. */
+  readonly base?: Pick<ReviewedModel, 'graphs' | 'dir'>
 }
 
 export interface ReviewJob {
@@ -102,14 +104,18 @@ export async function reviewModel(
         `${reason} the same graphs everywhere, but the site's release ${softwareVersion} compiles others than the hub; run the same release`,
       )
   }
-  return { ...own, file, dir }
+  if (!proposal.isEvaluator || !getPlanType(proposal.plan).replacesModel) return { ...own, file, dir }
+  const ofBase = { model: file, dir: join(root, 'base'), settings: getBaseSettings(proposal.plan) }
+  const { graphs } = await context.compilations.run(() => compileOnce(ofBase, context.entry, signal))
+  return { ...own, file, dir, base: { graphs, dir: ofBase.dir } }
 }
 
 /**
  * The members of a group prove to each other that they have trained with the same graphs. The descriptor of trees
  * defines the layout of their histograms.
  */
-function findNeedForSameGraphs({ plan, protection }: Proposal): string | undefined {
+function findNeedForSameGraphs({ plan, protection, isEvaluator }: Proposal): string | undefined {
+  if (isEvaluator) return undefined
   if (getPlanType(plan).sumsIntegers) return 'histograms need'
   return protection.secureAggregation && 'secure aggregation needs'
 }

@@ -1,7 +1,11 @@
 // Parses an assignment with the site's own schemas, and derives from it what the policy asks about. Pure.
 import * as z from 'zod'
 import { getPlanType, type CampaignType } from '#federation/campaign-types.ts'
-import { CampaignPlanSchema, type CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
+import {
+  parseTransfer,
+  CampaignPlanSchema,
+  type CheckedCampaignPlan,
+} from '#federation/coordinator/plan/plan.ts'
 import { getProtection, isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { epsilonOf } from '#federation/privacy/accountant.ts'
 import { campaignCurve } from '#federation/privacy/mechanism.ts'
@@ -12,6 +16,7 @@ import { UNCOVERED, maySkipRows } from '#federation/privacy/uncovered.ts'
 import { areSameColumns } from '#federation/privacy/unit.ts'
 import { type Activity, describeIssues } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
+import { holdOutAll } from '#federation/coordinator/nodes/evaluators.ts'
 
 export interface Proposal extends Omit<Terms, 'plan'> {
   readonly plan: CheckedCampaignPlan
@@ -43,7 +48,7 @@ export function parseSettings<Value>(schema: z.ZodType<Value>, value: unknown): 
 export function readProposal(assignment: SiteAssignment): Proposal {
   const { uid, namespace, name, base, retrains, purpose, terms: raw } = assignment
   const terms = parseSettings(Terms, raw)
-  const plan = parseSettings(CampaignPlanSchema, {
+  const planned = parseSettings(CampaignPlanSchema, {
     ...terms.plan,
     ...UNUSED,
     uid,
@@ -51,6 +56,7 @@ export function readProposal(assignment: SiteAssignment): Proposal {
     name,
     modelUid: base?.modelUid ?? '',
   })
+  const plan = terms.isEvaluator ? toEvaluatorPlan(planned) : planned
   const type = getPlanType(plan)
   if ((terms.trainer !== undefined) !== type.runsUserCode)
     throw new Refusal("a trainer's name and settings must come together")
@@ -64,11 +70,18 @@ export function readProposal(assignment: SiteAssignment): Proposal {
     protection,
     retrains,
     purpose,
-    activities: listActivities(plan, protection),
+    activities: terms.isEvaluator ? ['Evaluation'] : listActivities(plan, protection),
     sendsColumns: !isPrivate(plan) && terms.data['csv'] === undefined,
     rows: guarantee?.type === 'Rows' ? checkRows(guarantee, terms, type) : undefined,
     epsilon: guarantee && epsilonOf(campaignCurve(toMechanism(guarantee), rounds), guarantee.delta),
   }
+}
+
+/** The campaign's protection covers only the participants, so no rule or text may take it for the site's own. */
+function toEvaluatorPlan({ training, ...plan }: CheckedCampaignPlan): CheckedCampaignPlan {
+  const { survey: _survey, local, ...shared } = training
+  const transfer = JSON.stringify({ ...parseTransfer(training), protection: undefined })
+  return { ...plan, training: { ...shared, local: holdOutAll(local), transfer } }
 }
 
 function listActivities(plan: CheckedCampaignPlan, { maskedSums }: Protection): Activity[] {

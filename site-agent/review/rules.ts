@@ -36,6 +36,7 @@ export function checkRules(
   const trainer = proposal.trainer === undefined ? undefined : policy.trainers.get(proposal.trainer)
   if (proposal.trainer !== undefined && !trainer?.datasets.includes(proposal.dataset))
     throw new Refusal(`the site has no trainer ${proposal.trainer} for data set ${proposal.dataset}`)
+  if (proposal.isEvaluator) checkEvaluator(dataset, proposal)
   const missing = growsTrees(proposal)
     ? findMissingForTrees(dataset, proposal)
     : (findMissingUnit(dataset, proposal) ??
@@ -44,6 +45,17 @@ export function checkRules(
       findMissingCount(dataset, proposal))
   if (missing) throw new Refusal(`the site's policy for data set ${proposal.dataset} requires ${missing}`)
   return { dataset, trainer }
+}
+
+/** No change of the campaign's protection can meet these limits, so the message must not ask for one. */
+function checkEvaluator({ require, budget }: DatasetPolicy, { dataset }: Proposal): void {
+  const limit = budget
+    ? 'budget'
+    : (['guarantee', 'maxEpsilon', 'groupBy', 'minMembers'] as const).find((field) => require[field])
+  if (!limit) return
+  throw new Refusal(
+    `the site's policy for data set ${dataset} has ${budget ? limit : `require.${limit}`}, but no protection covers an evaluator's data`,
+  )
 }
 
 /** Of the limits, only the size of a group can be met by changing the campaign. */

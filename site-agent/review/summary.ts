@@ -28,7 +28,8 @@ export function summarizeCampaign(facts: ReviewFacts): {
     Training: `to train a model on your data, in at most ${rounds} ${rounds === 1 ? 'round' : 'rounds'}`,
     Evaluation: 'to test a model on your data',
     Statistics: 'for statistics of your data',
-  }[getPlanType(plan).task]
+    Evaluator: `your site to be an evaluator: it never trains, and tests the first model and ${rounds === 1 ? 'one more' : `up to ${rounds} more`} on all your rows`,
+  }[proposal.isEvaluator ? 'Evaluator' : getPlanType(plan).task]
   const start = formatSections({
     Who: [`The center asks ${wish}. Its campaign is ${plan.namespace}/${plan.name}.`],
     Purpose: [

@@ -52,7 +52,9 @@ async function admit(
   if (!usesModel(work)) return work
   // The survey has just ended. The site replaces this process once it has compiled the scaled model.
   if (!graphs) return await raceAbort(new Promise<never>(() => undefined), signal)
-  if (digestValue(listGraphBlobs(work.value.graphs)) !== graphs.announced)
+  const base = isBase(work) ? graphs.base : undefined
+  const { graphs: own, dir } = base ?? { graphs: graphs.own, dir: graphs.dir }
+  if (!base && digestValue(listGraphBlobs(work.value.graphs)) !== graphs.announced)
     throw new Refusal('the hub sent other graphs than it had announced')
   const { uid } = proposal.plan
   const { round, training } = work.value
@@ -63,14 +65,16 @@ async function admit(
     settings: digestSettings(proposal),
     source: graphs.source,
   }
-  await new AnsweredRounds(paths, uid).add(work.kind, question)
+  await new AnsweredRounds(paths, uid).add(isBase(work) ? 'base' : work.kind, question)
   // The trainer downloads only the blobs that it lacks.
-  for (const blob of Object.values(graphs.own)) {
+  for (const blob of Object.values(own)) {
     const target = blobFile(join(paths.campaigns, uid, 'blobs'), blob)
-    if ((await getFileSize(target)) !== blob.size) await copyFile(blobFile(graphs.dir, blob), target)
+    if ((await getFileSize(target)) !== blob.size) await copyFile(blobFile(dir, blob), target)
   }
-  return { ...work, value: { ...work.value, graphs: toCompiledGraphs(graphs.own) } } as GraphWork
+  return { ...work, value: { ...work.value, graphs: toCompiledGraphs(own) } } as GraphWork
 }
+
+const isBase = (work: Work): boolean => work.value.round === 0
 
 const digestSettings = ({ dataset, data, rounds, plan }: Proposal): string =>
   digestValue([dataset, data, rounds, plan.training, plan.task])
@@ -94,7 +98,8 @@ const NEEDS: Record<Work['kind'], Activity[]> = {
   statistics: ['Statistics'],
 }
 
-export function checkAgainstProposal(work: Work, { plan, rounds, activities }: Proposal): void {
+export function checkAgainstProposal(work: Work, { plan, rounds, activities, isEvaluator }: Proposal): void {
+  if (isBase(work) && !isEvaluator) throw new Refusal('only an evaluator has a round 0')
   if (!NEEDS[work.kind].some((activity) => activities.includes(activity)))
     throw new Refusal(`the campaign has no work of the kind ${work.kind}`)
   expectAtMost('the round', work.value.round, rounds)
@@ -104,7 +109,9 @@ export function checkAgainstProposal(work: Work, { plan, rounds, activities }: P
   }
   const training = requireField(work.value.training, 'training')
   const { local, survey, transfer } = plan.training
-  for (const field of FIXED) expectSame(field, training[field], local[field])
+  // The built-in engine scores the base version of trees.
+  const approved = isBase(work) ? { ...local, trees: undefined } : local
+  for (const field of FIXED) expectSame(field, training[field], approved[field])
   // A schedule only lowers the rate, apart from rounding.
   expectAtMost(
     'the learning rate',

@@ -10,7 +10,7 @@ import type { SiteConnection } from '../link/endpoint.ts'
 import type { RegisteredTrainer, SitePolicy } from '../policy.ts'
 import type { LocalDataset } from '../review/dataset.ts'
 import type { ReviewFacts } from '../review/facts.ts'
-import type { OwnModel } from '../review/model.ts'
+import type { OwnModel, ReviewedModel } from '../review/model.ts'
 import type { Proposal } from '../review/proposal.ts'
 import { getOwnMinCount } from '../review/rules.ts'
 import type { SitePaths } from '../state.ts'
@@ -22,7 +22,15 @@ export interface TrainingJob {
   readonly trainer: RegisteredTrainer | undefined
   readonly minCount: number | undefined
   /** Absent during a survey, and for a Statistics task. `announced` identifies the hub's graphs, and `source` their model. */
-  readonly graphs: { own: OwnModel['graphs']; dir: string; announced: string; source: string } | undefined
+  readonly graphs:
+    | {
+        own: OwnModel['graphs']
+        dir: string
+        announced: string
+        source: string
+        base?: ReviewedModel['base']
+      }
+    | undefined
 }
 
 export type SiteJob = { readonly wording: SiteWording } & (
@@ -63,6 +71,7 @@ export function toTrainingJob(
     offer.graphs && {
       own: model.graphs,
       dir: model.dir,
+      ...(model.base && { base: model.base }),
       announced: digestValue(listGraphBlobs(offer.graphs)),
       source: digestValue([offer.model, offer.classes]),
     }

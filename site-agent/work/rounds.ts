@@ -20,7 +20,7 @@ const Question = z.object({
 })
 type Question = z.infer<typeof Question>
 const Answered = Question.extend({ count: z.int() }).optional()
-const RoundsRecord = z.object({ formatVersion, train: Answered, evaluate: Answered })
+const RoundsRecord = z.object({ formatVersion, train: Answered, evaluate: Answered, base: Answered })
 const AnswerRecord = z.object({ formatVersion, settings: z.string(), message: z.base64() })
 
 const RESTORED = 'if the hub was restored from a backup, start a new campaign'
@@ -39,17 +39,17 @@ export class AnsweredRounds {
     return Math.max(train?.count ?? 0, evaluate?.count ?? 0)
   }
 
-  /** Call before the work starts. A retry of the last round is allowed. */
-  async add(kind: 'train' | 'evaluate', question: Question): Promise<void> {
+  /** Call before the work starts. A retry of the last round is allowed. `base` is an evaluator's round 0. */
+  async add(kind: 'train' | 'evaluate' | 'base', question: Question): Promise<void> {
     const record = await this.#read()
-    const { source } = record.train ?? record.evaluate ?? question
+    const { source } = record.train ?? record.evaluate ?? record.base ?? question
     if (source !== question.source)
       throw new Refusal(`the hub has changed the model during the campaign; ${RESTORED}`)
-    const last = record[kind] ?? { ...question, round: 0, input: '', count: 0 }
+    const last = record[kind] ?? { ...question, round: -1, input: '', count: 0 }
     const isNew = question.round > last.round
     if (!isNew && !isRetry(question, last))
       throw new Refusal(
-        `the hub asked to ${kind} round ${question.round} anew, but the site has answered round ${last.round}; ${RESTORED}`,
+        `the hub asked to ${kind === 'train' ? kind : 'evaluate'} round ${question.round} anew, but the site has answered round ${last.round}; ${RESTORED}`,
       )
     await writeRecord(this.#path, {
       ...record,

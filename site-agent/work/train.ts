@@ -21,11 +21,12 @@ export async function trainAtSite(
   options: Omit<TrainOptions, 'campaign' | 'workFolder'>,
 ): Promise<string> {
   const { plan, model = '', handover, protection, bytesPerSecond, downloadBytesPerSecond } = job.proposal
+  const { isEvaluator } = job.proposal
   const workFolder = join(paths.campaigns, plan.uid)
   const folder = join(paths.agent, 'personal', plan.namespace, model, plan.uid)
   if (handover) await makeDirectory(folder)
   const historyDir = join(paths.history, getHistoryName(plan.modelUid, job.proposal.dataset))
-  if (getPlanType(plan).allows.history) await makeDirectory(historyDir)
+  if (getPlanType(plan).allows.history && !isEvaluator) await makeDirectory(historyDir)
   return await withExclusiveDir(workFolder, { ...options, now: context.now }, async () => {
     await using trainer = job.trainer && (await startRegisteredTrainer(job.trainer, job.files, context))
     const restartIfHung = (error: unknown): never => {
@@ -36,7 +37,7 @@ export async function trainAtSite(
       ...options,
       campaign: plan.uid,
       workFolder,
-      historyDir,
+      ...(isEvaluator ? { isEvaluator } : { historyDir }),
       protection,
       retrains: job.proposal.retrains,
       minCount: job.minCount,

@@ -32,6 +32,8 @@ export const Terms = z.strictObject({
   /** These fields of the hub's CampaignPlan. */
   plan: z.strictObject({ training: z.unknown(), task: z.unknown(), podLimitBytes: z.unknown() }).partial(),
   model: name.optional(),
+  /** The site never trains. It scores each round's model on all its rows, without the plan's protection. */
+  isEvaluator: z.literal(true).optional(),
   /** The name of a command that the site has registered. */
   trainer: z.string().max(512).optional(),
   handover: z.strictObject({ modelUid: uid, everyRound: z.boolean() }).optional(),
