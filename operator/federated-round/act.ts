@@ -74,7 +74,7 @@ async function createTrainingPod(
 ): Promise<void> {
   const { client, certifier } = context
   const settings = { ...(await loadPodSettings(context)), revision: getRevision({ hub }) }
-  if (certifier && getSpecMasking(campaign.spec)) {
+  if (certifier && getSpecMasking(campaign.spec) && !pod.isEvaluator) {
     const operatorKey = certifier.publicKey
     await certifier.createPod(client, buildTrainingPod(campaign, pod, { ...settings, operatorKey }))
   } else await ensureCreated(client, pods, buildTrainingPod(campaign, pod, settings))

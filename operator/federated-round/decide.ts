@@ -17,7 +17,15 @@ import { buildCampaignPlan, rebuildRoundPlan, hasRequiredModel } from './plan.ts
 import { listStillTraining } from './next-round.ts'
 import { needsNewRanking } from './progress.ts'
 import { awaitsSizes } from './planner/round-cost.ts'
-import { findNode, getPoolByName, getPool, isOutdated } from './participants/pool.ts'
+import {
+  findPodCandidate,
+  getEvaluators,
+  findNode,
+  getPoolByName,
+  getPool,
+  isOutdated,
+} from './participants/pool.ts'
+import { getBlockerFinder } from './participants/availability.ts'
 import { updateRecord } from './restore/update-record.ts'
 import { describeRejection, getReportedRejection } from './training-pod/rejected-pods.ts'
 import { discardRestoredProgress, findLostProgress } from './restore/restore.ts'
@@ -169,7 +177,8 @@ function planRoundActions(
   const matching = getPoolByName(observation)
   const selected = new Set(round.participants)
   // A profile is briefly missing while it is being replaced. Its nodes must keep training during that gap.
-  const isEligible = (node: string): boolean => matching.has(node) || observation.missingProfiles.length > 0
+  const isEligible = (node: string): boolean =>
+    findPodCandidate(observation, node) !== undefined || observation.missingProfiles.length > 0
   const wanted = round.participants.flatMap((node) => matching.get(node) ?? [])
   const podNodes = observation.pods.filter((pod) => isEligible(pod.node)).map((pod) => pod.node)
   const nodes = [...new Set([...selected, ...podNodes])].sort()
@@ -200,6 +209,11 @@ function planRoundActions(
     ...(canStart ? [sendPlan] : []),
     ...createPods(observation, wanted),
     ...(canStart ? [] : [sendPlan]),
+    // These come after the plan, so that no round waits for a pod that the API server rejects.
+    ...createPods(
+      observation,
+      getEvaluators(observation).filter(({ node }) => !getBlockerFinder(observation)(node)),
+    ),
     ...deletePods(findIdlePods(observation, round), (pod) => !shouldDelete(pod)),
   ]
 }

@@ -39,6 +39,7 @@ const FIELDS = {
   sampleWeights: { 'dataset with a weightColumn': usesWeights },
   trainers: { trainer: (spec) => getCampaignType(spec).capability === 'trainers' },
   trees: { 'trainer.type': (spec) => getCampaignType(spec).capability === 'trees' },
+  evaluators: { evaluators: ({ evaluators }) => evaluators !== undefined },
 } satisfies Partial<Record<Capability, Uses>>
 
 function usesWeights(spec: FederatedRoundSpec, profiles: Observation['profiles']): boolean {
@@ -74,6 +75,7 @@ export function isHubTooOld(observed: Observation): boolean {
       'sampleWeights',
       'trainers',
       'trees',
+      'evaluators',
     ).length > 0
   )
 }

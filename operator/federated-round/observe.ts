@@ -1,6 +1,6 @@
 // Gathers the input for a FederatedRound decision. An unreachable hub is reported as a value, not thrown.
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
-import { publishesModel } from '#crds/federated-round/spec-access.ts'
+import { listProfileNames, publishesModel } from '#crds/federated-round/spec-access.ts'
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { DEFAULT_ANOMALY_QUANTILE } from '#federation/metrics/settings.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
@@ -32,6 +32,7 @@ import { countColumns, getModelDataConfig, getSurveyShape } from './training-pod
 import { identifyCampaign, parseRecord } from './restore/record.ts'
 import { toSitePod } from './participants/sites.ts'
 import { listSites } from '../runtime/sites.ts'
+import { isEvaluatorPod } from './training-pod/profile-config.ts'
 
 export interface Sources
   extends BudgetSources, Pick<Caches, 'campaigns' | 'models' | 'profiles' | 'nodes' | 'pods'> {
@@ -56,10 +57,6 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   const resource = sources.campaigns.get(ref)
   if (!resource) return undefined
   const campaign = toObserved(resource)
-  const namedProfiles = campaign.spec.participants.profiles.map((name) => ({
-    name,
-    profile: sources.profiles.get({ namespace: campaign.namespace, name }),
-  }))
   const pods = sources.pods.list((pod) => pod.metadata.labels?.[LABELS.federatedRound] === campaign.uid)
   const isEdgeController = ({ metadata }: Pod): boolean =>
     metadata.labels?.[LABELS.component] === COMPONENTS.controller
@@ -73,10 +70,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     now: sources.now(),
     campaign,
     model: model && !model.metadata.deletionTimestamp ? await fetchModelView(sources.hub, model) : undefined,
-    profiles: namedProfiles.flatMap(({ profile }) =>
-      profile ? [toDataProfile(profile, sources.readingsFolder)] : [],
-    ),
-    missingProfiles: namedProfiles.filter(({ profile }) => !profile).map(({ name }) => name),
+    ...observeProfiles(sources, campaign),
     nodes,
     pods: pods
       .filter((pod) => !isEdgeController(pod))
@@ -97,8 +91,25 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   return { ...observed, budgets: await observeBudgets(sources, observed) }
 }
 
+function observeProfiles(
+  { profiles, readingsFolder }: Sources,
+  { namespace, spec }: FederatedRound,
+): Pick<Observation, 'profiles' | 'evaluatorProfiles' | 'missingProfiles'> {
+  const read = (names: readonly string[]): Observation['profiles'] =>
+    names
+      .flatMap((name) => profiles.get({ namespace, name }) ?? [])
+      .map((profile) => toDataProfile(profile, readingsFolder))
+  return {
+    profiles: read(spec.participants.profiles),
+    ...(spec.evaluators && { evaluatorProfiles: read(spec.evaluators.profiles) }),
+    missingProfiles: listProfileNames(spec).filter((name) => !profiles.get({ namespace, name })),
+  }
+}
+
 function getPodViewer({ certifier }: Sources, { spec }: FederatedRound): typeof toTrainingPodView {
-  return certifier && getSpecMasking(spec) ? certifier.toView : toTrainingPodView
+  if (!certifier || !getSpecMasking(spec)) return toTrainingPodView
+  // An evaluator is in no masked group, so it has no key to certify.
+  return (pod) => (isEvaluatorPod(pod) ? toTrainingPodView(pod) : certifier.toView(pod))
 }
 
 /** Follows the campaign's state, so that the nodes' history includes every attempt that is seen to have ended. */

@@ -14,7 +14,7 @@ import { getOperatorType } from './campaign-types/index.ts'
 import { getRevision } from './hub-support.ts'
 import type { Observation } from './types.ts'
 import { getPodName } from './participants/participants.ts'
-import { findNode } from './participants/pool.ts'
+import { getEvaluators, findNode } from './participants/pool.ts'
 import { listPlannedFields } from './planner/facts.ts'
 
 export interface PlanParts {
@@ -31,13 +31,19 @@ export interface PlanParts {
 
 export function buildCampaignPlan(observed: Observation, parts: PlanParts): CampaignPlan {
   const { campaign } = observed
+  const evaluators = new Set(getEvaluators(observed).map(({ node }) => node.name))
+  const { chooseRound = false, mustImprove = false } = campaign.spec.evaluators ?? {}
+  const describe = (node: string): Participant => buildParticipant(observed, node)
   return {
     uid: campaign.uid,
     namespace: campaign.namespace,
     name: campaign.name,
     modelUid: observed.model?.uid ?? '',
     ...getOperatorType(campaign.spec).planWork(observed, getRevision(observed)),
-    participants: parts.nodes.map((node) => buildParticipant(observed, node)),
+    participants: parts.nodes.filter((node) => !evaluators.has(node)).map(describe),
+    ...(campaign.spec.evaluators && {
+      evaluators: { nodes: [...evaluators].map(describe), chooseRound, mustImprove },
+    }),
     round: parts.round,
     finished: parts.finished !== undefined,
     finishedReason: parts.finished ?? '',

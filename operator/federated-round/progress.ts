@@ -12,11 +12,7 @@ import type {
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { getOperatorType } from './campaign-types/index.ts'
 import type { Observation } from './types.ts'
-
-/** A trainer's metric may have the name of an inherited property, such as `constructor`. */
-export function getMetric({ metrics }: Pick<RoundState, 'metrics'>, name: string): number | undefined {
-  return Object.hasOwn(metrics, name) ? metrics[name] : undefined
-}
+import { findObjection, formatDecidingMetric, getDecidingValue } from './scores.ts'
 
 /** Returns the last round that was merged and evaluated. */
 export function findLastDoneRound(observed: Observation): RoundState | undefined {
@@ -25,10 +21,11 @@ export function findLastDoneRound(observed: Observation): RoundState | undefined
   return current?.phase === Phase.DONE ? current : history.find((round) => round.phase === Phase.DONE)
 }
 
-/** Whether the hub still ranks the rounds by another metric. It learns of a new until.metric with the next plan. */
+/** Whether the hub still ranks the rounds by another metric or other data. It learns of an edit with the next plan. */
 function isRankingOutdated({ hub, campaign }: Observation): boolean {
-  const bestBy = hub.kind === 'known' ? hub.state.bestBy : undefined
-  return bestBy !== undefined && bestBy !== getBestMetric(campaign.spec)
+  const { bestBy, bestByScores = false } = hub.kind === 'known' ? hub.state : {}
+  const { chooseRound = false } = campaign.spec.evaluators ?? {}
+  return bestBy !== undefined && (bestBy !== getBestMetric(campaign.spec) || bestByScores !== chooseRound)
 }
 
 /** Whether the hub needs the current plan before BestRound can choose a round. */
@@ -40,7 +37,7 @@ export function needsNewRanking(observed: Observation): boolean {
 export function findBestRound(observed: Observation): EvaluationSummary | undefined {
   const { hub, campaign } = observed
   const best = hub.kind === 'known' && !isRankingOutdated(observed) ? hub.state.best : undefined
-  return best && getMetric(best, getBestMetric(campaign.spec)) !== undefined ? best : undefined
+  return best && getDecidingValue(campaign.spec, best) !== undefined ? best : undefined
 }
 
 /** Returns why the campaign ends after this round; undefined if another round follows. */
@@ -61,21 +58,29 @@ function describeFullModel({ hub }: Observation, done: RoundState): Problem | un
 
 /** A round that lacks the metric or most evaluations shows nothing about progress, so it never ends the campaign. */
 function describePlateau(observed: Observation, done: RoundState): Problem | undefined {
-  const { until } = observed.campaign.spec
+  const { spec } = observed.campaign
+  const { until, evaluators } = spec
   const best = findBestRound(observed)
-  if (until?.patience === undefined || !best || getMetric(done, until.metric) === undefined) return undefined
-  if (done.partlyEvaluated || done.round - best.round < until.patience) return undefined
-  return campaignProblem('StoppedImproving', until.metric, best.round, done.round)
+  if (until?.patience === undefined || !best || getDecidingValue(spec, done) === undefined) return undefined
+  if ((done.partlyEvaluated && !evaluators?.chooseRound) || done.round - best.round < until.patience)
+    return undefined
+  return campaignProblem('StoppedImproving', formatDecidingMetric(spec), best.round, done.round)
 }
 
 /** Describes how the round met the spec.until target; undefined if it did not. */
 function describeReachedTarget(observed: Observation, round: RoundState): Problem | undefined {
-  const until = observed.campaign.spec.until
-  const value = until && getMetric(round, until.metric)
+  const { spec } = observed.campaign
+  const { until, evaluators } = spec
+  const value = getDecidingValue(spec, round)
   if (!until || value === undefined) return undefined
   const describe = (target: string): Problem => {
     const { reason, message } = campaignProblem('TargetReached', until.metric, value, target, round.round)
-    return { reason, message: appendCoverage(message, round.coverage) }
+    return {
+      reason,
+      message: evaluators?.chooseRound
+        ? `${message}, on the evaluators' data`
+        : appendCoverage(message, round.coverage),
+    }
   }
   if (until.atLeast !== undefined && value >= until.atLeast) return describe(`at least ${until.atLeast}`)
   if (until.atMost !== undefined && value <= until.atMost) return describe(`at most ${until.atMost}`)
@@ -87,11 +92,22 @@ export function findRoundToPublish(observed: Observation, done: RoundState): num
   const { spec } = observed.campaign
   if (!publishesModel(spec) || spec.publish === 'Never') return undefined
   if (spec.publish !== 'EveryRound' && !findCompletion(observed, done)) return undefined
-  return findResultRound(observed, done)?.round
+  // The result is not known until the hub has ranked the rounds again, which the caller asks it to do.
+  if (needsNewRanking(observed)) return done.round
+  return findWithheld(observed, done) ? undefined : findResultRound(observed, done)?.round
+}
+
+/** Why the campaign's result so far may not be published, although it is finite. */
+export function findWithheld(observed: Observation, done: RoundState): Problem | undefined {
+  const { campaign, hub } = observed
+  const result = findResultRound(observed, done)
+  // An edit of the campaign must not call a version unpublished that exists.
+  if (!result || hub.kind !== 'known' || hub.state.publishedRound === result.round) return undefined
+  return findObjection(campaign.spec, result, hub.state.baseVersion)
 }
 
 /** Returns the round whose model is the campaign's result so far; undefined if no round is finite. */
-function findResultRound(observed: Observation, done: RoundState): EvaluationSummary | undefined {
+export function findResultRound(observed: Observation, done: RoundState): EvaluationSummary | undefined {
   const best = observed.campaign.spec.publish === 'BestRound' ? findBestRound(observed) : undefined
   const divergence = getDivergence(observed)
   return best ?? (divergence ? divergence.lastFinite : done)
@@ -125,9 +141,11 @@ export function describeMissingResult(observed: Observation, done: RoundState): 
 }
 
 /** Explains why the published round may not be the last one, as a message suffix. */
-export function formatPublishedRound(observed: Observation): string {
+export function formatPublishedRound(observed: Observation, done: RoundState): string {
   const { hub, campaign } = observed
   if (campaign.spec.publish === 'Never' || hub.kind !== 'known') return ''
+  const withheld = findWithheld(observed, done)
+  if (withheld) return `; ${withheld.message}`
   const { publishedRound, divergence } = hub.state
   if (divergence?.lastFinite?.round === publishedRound)
     return `; published round ${publishedRound}, because the model of later rounds is not finite`
@@ -135,8 +153,9 @@ export function formatPublishedRound(observed: Observation): string {
 }
 
 function formatBestRound(observed: Observation, { publishedRound, heldOutChangedIn }: CampaignState): string {
-  const metric = getBestMetric(observed.campaign.spec)
-  if (heldOutChangedIn !== undefined)
+  const { spec } = observed.campaign
+  const metric = formatDecidingMetric(spec)
+  if (heldOutChangedIn !== undefined && !spec.evaluators?.chooseRound)
     return `; published round ${publishedRound}, because the rounds are not comparable`
   const best = findBestRound(observed)
   if (!best) return `; published round ${publishedRound}, because no round has a value for ${metric}`

@@ -135,6 +135,7 @@ function checkProtection(observed: Observation): Situation | undefined {
     'samplingRate',
     'sampleWeights',
     'trees',
+    'evaluators',
   )
   return fields.length === 0 ? undefined : (checkSuspended(observed) ?? toHubOutdated(fields.join(', ')))
 }
@@ -236,7 +237,9 @@ function checkRoundsDone(observed: Observation): Situation | undefined {
   const missing = completion && describeMissingResult(observed, done)
   if (missing !== undefined)
     return toFailed({ reason: 'ModelNotFinite', message: missing + adviseOnDivergence(observed) })
-  return completion && toComplete(completion.reason, completion.message + formatPublishedRound(observed))
+  return (
+    completion && toComplete(completion.reason, completion.message + formatPublishedRound(observed, done))
+  )
 }
 
 function checkSuspended({ campaign }: Observation): Situation | undefined {

@@ -45,6 +45,8 @@ export interface ModelView {
 export interface ObservedBudgets {
   /** Sorted by name. */
   items: Budget[]
+  /** A budget that protects the evaluators' data, which may therefore not be scored. */
+  onEvaluators?: { name: string; dataset: string }
   /** Why the API server refused to list them. */
   problem?: string
 }
@@ -53,7 +55,10 @@ export interface Observation {
   now: number
   campaign: FederatedRound
   model: ModelView | undefined
+  /** Those of the participants. */
   profiles: DataProfile[]
+  evaluatorProfiles?: DataProfile[] | undefined
+  /** Of the participants and the evaluators. */
   missingProfiles: string[]
   nodes: readonly NodeView[]
   /** Training pods. */
@@ -105,6 +110,7 @@ export interface TrainingPod extends RateLimits {
   dataset: NodeDataset
   /** The UID that the model's versions are signed for; absent without a model. */
   modelUid?: string
+  isEvaluator?: true
   /** Set if the pod replaces one whose trainer hung (stopped-trainers.ts). */
   replacedIn?: string
 }

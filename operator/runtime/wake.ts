@@ -18,6 +18,7 @@ import type { CustomResource, DeviceProfileResource, FederatedRoundResource } fr
 import { matchesSelector } from './selector.ts'
 import { hasEnded } from './views.ts'
 import { wakeOnGuarantees } from './wake-guarantees.ts'
+import { listProfileNames } from '#crds/federated-round/spec-access.ts'
 
 export interface Queues {
   campaigns: WorkQueue
@@ -64,8 +65,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
         wakeCampaigns(
           caches,
           queues,
-          ({ metadata, spec }) =>
-            metadata.namespace === namespace && spec.participants.profiles.includes(name),
+          ({ metadata, spec }) => metadata.namespace === namespace && listProfileNames(spec).includes(name),
         )
     }),
     caches.nodes.subscribe((change) => {
@@ -209,8 +209,8 @@ function dependsOnNode(
   // An edge controller can run on any node of its zone.
   const zoneLabel = getZoneSettings(spec.hierarchy)?.nodeLabel
   if (zoneLabel !== undefined && labels[zoneLabel] !== undefined) return true
-  if (!matchesSelector(spec.participants.nodeSelector, labels)) return false
-  return spec.participants.profiles.some((name) => {
+  const mayTrain = matchesSelector(spec.participants.nodeSelector, labels)
+  return (mayTrain ? listProfileNames(spec) : (spec.evaluators?.profiles ?? [])).some((name) => {
     const profile = profiles.get({ namespace: metadata.namespace, name })
     return profile !== undefined && matchesSelector(profile.spec.nodeSelector, labels)
   })

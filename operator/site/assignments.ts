@@ -1,6 +1,11 @@
 // Derives a site's assignments from the campaigns that select it. Pure, so a restarted operator sends the same ones.
 import { servesPersonalized } from '#crds/federated-round/personalization.ts'
-import { getContainerTrainer, getRounds } from '#crds/federated-round/spec-access.ts'
+import {
+  getEvaluatorSpec,
+  listProfileNames,
+  getContainerTrainer,
+  getRounds,
+} from '#crds/federated-round/spec-access.ts'
 import { findUnreachableEpsilon } from '#federation/privacy/settings-from-spec.ts'
 import {
   MAX_SITE_MESSAGE,
@@ -13,7 +18,12 @@ import { getOperatorType } from '../federated-round/campaign-types/index.ts'
 import type { PlanSubject } from '../federated-round/campaign-types/operator-type.ts'
 import type { Caches } from '../runtime/caches.ts'
 import { describeModel } from '../federated-round/observe.ts'
-import { type Candidate, compareNames, findCandidates } from '../federated-round/participants/participants.ts'
+import {
+  type Candidate,
+  compareNames,
+  findCandidates,
+  findEvaluators,
+} from '../federated-round/participants/participants.ts'
 import type { NodeDataset } from '../federated-round/training-pod/dataset-config.ts'
 import { inferRevision } from '../privacy-budget/mechanism.ts'
 import type { SiteResource } from '../runtime/custom-resources.ts'
@@ -48,14 +58,11 @@ function assign(
   const { uid, namespace, name, spec, status, retrains, purpose } = campaign
   const resource = spec.modelRef && models.get({ namespace, name: spec.modelRef.name })
   const model = resource && { ...describeModel(resource), uid: toObserved(resource).uid }
-  const offers = spec.participants.profiles.flatMap(
-    (profile) => profiles.get({ namespace, name: profile }) ?? [],
-  )
-  const [candidate] = findCandidates(
-    campaign,
-    offers.map((profile) => toDataProfile(profile)),
-    [node],
-    model?.data,
+  const offers = listProfileNames(spec)
+    .flatMap((profile) => profiles.get({ namespace, name: profile }) ?? [])
+    .map((profile) => toDataProfile(profile))
+  const [candidate] = [findEvaluators, findCandidates].flatMap((find) =>
+    find(campaign, offers, [node], model?.data),
   )
   if (!candidate || !canBePlanned({ campaign, model })) return undefined
   return {
@@ -64,7 +71,7 @@ function assign(
     name,
     base: model && { modelUid: model.uid, version: getWantedVersion(spec) },
     isSuspended: status?.phase === 'Suspended',
-    ...(retrains && { retrains }),
+    ...(retrains && !candidate.isEvaluator && { retrains }),
     ...(purpose && { purpose: truncate(purpose, MAX_SITE_MESSAGE, { wellFormed: true }) }),
     terms: buildTerms({ campaign, model }, candidate),
   }
@@ -78,20 +85,24 @@ function canBePlanned({ campaign: { spec }, model }: PlanSubject): boolean {
 
 function buildTerms(
   subject: PlanSubject,
-  { dataset, bytesPerSecond, downloadBytesPerSecond }: Candidate,
+  { dataset, bytesPerSecond, downloadBytesPerSecond, isEvaluator }: Candidate,
 ): Terms {
   const { campaign, model } = subject
   const { spec } = campaign
   const { training, task, podLimitBytes } = getOperatorType(spec).planWork(subject, inferRevision(campaign))
   const modelUid = model?.signedUid ?? model?.uid ?? ''
   return {
-    dataset: spec.dataset,
+    dataset: ((isEvaluator && getEvaluatorSpec(spec)) ?? spec).dataset,
+    ...(isEvaluator && { isEvaluator }),
     data: withoutPaths(dataset),
     rounds: getRounds(spec),
     plan: { training, task, podLimitBytes },
     model: spec.modelRef?.name,
     trainer: getContainerTrainer(spec)?.image,
-    handover: servesPersonalized(spec) ? { modelUid, everyRound: spec.publish === 'EveryRound' } : undefined,
+    handover:
+      servesPersonalized(spec) && !isEvaluator
+        ? { modelUid, everyRound: spec.publish === 'EveryRound' }
+        : undefined,
     bytesPerSecond,
     downloadBytesPerSecond,
   }

@@ -59,10 +59,15 @@ const denied = (reason: ConditionState['reason'], message: string): BudgetVerdic
 
 /** Undefined while the hub is unreachable. */
 export const assessBudgets = memoize((observed: Observation): BudgetVerdict | undefined => {
-  const { campaign, hub, budgets: { items, problem } = { items: [] } } = observed
+  const { campaign, hub, budgets: { items, problem, onEvaluators } = { items: [] } } = observed
   if (hub.kind !== 'known') return undefined
   if (problem !== undefined)
     return denied('BudgetUnreadable', `cannot tell whether the data set has a PrivacyBudget: ${problem}`)
+  if (onEvaluators)
+    return denied(
+      'GuaranteeMissing',
+      `PrivacyBudget ${onEvaluators.name} protects data set ${onEvaluators.dataset}, but no guarantee covers the evaluators: name another data set in evaluators.dataset, or remove evaluators`,
+    )
   if (items.length === 0)
     return { condition: describeUnlimited(campaign), mayProceed: true, reservations: [] }
   const newer = items.find(isTooNew)

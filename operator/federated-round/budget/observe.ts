@@ -9,6 +9,7 @@ import { findOpenRound } from '../progress.ts'
 import { discardRestoredProgress } from '../restore/restore.ts'
 import { assessSituation } from '../situation.ts'
 import type { Observation, ObservedBudgets } from '../types.ts'
+import { getEvaluatorSpec } from '#crds/federated-round/spec-access.ts'
 
 export interface BudgetSources extends ReaderSources {
   /** Both are absent in an environment without budgets. */
@@ -43,7 +44,11 @@ function needsCurrentBudgets(observed: Observation, cached: ObservedBudgets): bo
   if (hasGuarantee) return true
   if (findOpenRound(observed)) return false
   // A cached budget may have been deleted, and must not fail the campaign then.
-  return cached.items.length > 0 || assessSituation(discardRestoredProgress(observed)).kind === 'planning'
+  return (
+    cached.items.length > 0 ||
+    cached.onEvaluators !== undefined ||
+    assessSituation(discardRestoredProgress(observed)).kind === 'planning'
+  )
 }
 
 function select(
@@ -60,5 +65,10 @@ function select(
       ({ spec, account }) => datasets.includes(spec.dataset) || (account && findEntry(account, campaign.uid)),
     )
     .map((resource) => toBudget(resource, neighbors))
-  return { items: items.sort((a, b) => (a.name < b.name ? -1 : 1)) }
+  const scored = campaign.spec.evaluators && [getEvaluatorSpec(campaign.spec)?.dataset, datasets[1]]
+  const protecting = resources.find(({ spec }) => scored?.includes(spec.dataset))
+  return {
+    items: items.sort((a, b) => (a.name < b.name ? -1 : 1)),
+    ...(protecting && { onEvaluators: { name: protecting.metadata.name, dataset: protecting.spec.dataset } }),
+  }
 }

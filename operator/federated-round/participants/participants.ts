@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import type { DataProfile, FederatedRound, NodeView } from '#operator/runtime/types.ts'
 import { getRateLimits, type Link, type RateLimits } from '#crds/device-profile/link.ts'
-import { getSeed } from '#crds/federated-round/spec-access.ts'
+import { getEvaluatorSpec, getSeed } from '#crds/federated-round/spec-access.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import { selectsNode } from '#operator/runtime/nodes.ts'
 import { getOperatorType } from '../campaign-types/index.ts'
@@ -15,16 +15,21 @@ export interface Candidate extends RateLimits {
   dataset: NodeDataset
   /** The same object for all nodes of a profile. */
   link?: Link
+  /** Set if the node only evaluates. */
+  isEvaluator?: true
 }
 
-/** Lists the nodes that have the data set, sorted by name. If several profiles match a node, the first wins. */
+/**
+ * Lists the nodes that have the data set and may train, sorted by name. If several profiles match a node, the first wins.
+ * @param profiles must include those of the evaluators, whose nodes are left out
+ */
 export function findCandidates(
   campaign: FederatedRound,
   profiles: readonly DataProfile[],
   nodes: readonly NodeView[],
   data: ModelDataConfig = {},
 ): Candidate[] {
-  const { participants, dataset } = campaign.spec
+  const { participants, evaluators, dataset } = campaign.spec
   const config = getCampaignDataConfig(campaign, data)
   const { offerData } = getOperatorType(campaign.spec)
   const offers = participants.profiles
@@ -41,14 +46,26 @@ export function findCandidates(
       const isUsable = isReadable && !isLinkUnknown(campaign, profile)
       return [{ selection: profile.spec, part, isUsable }]
     })
+  const ofEvaluators = profiles.filter(({ name }) => evaluators?.profiles.includes(name))
   const found: Candidate[] = []
   for (const node of nodes) {
     if (!matchesSelector(participants.nodeSelector, node.labels)) continue
+    if (ofEvaluators.some(({ spec }) => selectsNode(spec, campaign.namespace, node))) continue
     const offer = offers.find(({ selection }) => selectsNode(selection, campaign.namespace, node))
     // A site has no sensor readings.
     if (offer?.isUsable && !(node.site && offer.part.dataset.collected)) found.push({ node, ...offer.part })
   }
   return found.sort((a, b) => compareNames(a.node.name, b.node.name))
+}
+
+/** Like `findCandidates`, for the nodes that only evaluate. */
+export function findEvaluators(
+  campaign: FederatedRound,
+  ...fleet: [profiles: readonly DataProfile[], nodes: readonly NodeView[], data?: ModelDataConfig]
+): Candidate[] {
+  const spec = getEvaluatorSpec(campaign.spec)
+  const found = spec ? findCandidates({ ...campaign, spec }, ...fleet) : []
+  return found.map((candidate) => ({ ...candidate, isEvaluator: true }))
 }
 
 export function getCampaignDataConfig({ spec }: FederatedRound, data: ModelDataConfig = {}): ModelDataConfig {

@@ -1,11 +1,11 @@
 // The nodes that match a campaign, and which of them can train. Cached until nodes, profiles or specs change.
-import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { listProfileNames, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
 import { nodesByName } from '#operator/runtime/nodes.ts'
 import { memoize, memoizeLast } from '#util/memoize.ts'
 import type { Observation } from '../types.ts'
 import { desiredConfigKey } from '../training-pod/profile-config.ts'
-import { findCandidates } from './participants.ts'
+import { findCandidates, findEvaluators } from './participants.ts'
 import type { Candidate } from './participants.ts'
 import { getBlockerFinder } from './availability.ts'
 
@@ -20,11 +20,26 @@ export const getPool = memoize((observed: Observation): readonly Candidate[] => 
 })
 
 /** A node uses the first profile that matches. A later one must not take over from a missing one, which may convert values. */
-function listDecidingProfiles({ campaign, profiles, missingProfiles }: Observation): Observation['profiles'] {
-  const names = campaign.spec.participants.profiles
+function listDecidingProfiles(observed: Observation): Observation['profiles'] {
+  const { campaign, evaluatorProfiles = [], missingProfiles } = observed
+  const profiles = [...evaluatorProfiles, ...observed.profiles]
+  const names = listProfileNames(campaign.spec)
   const missing = names.findIndex((name) => missingProfiles.includes(name))
   return missing < 0 ? profiles : profiles.filter(({ name }) => names.indexOf(name) < missing)
 }
+
+const cacheEvaluators = memoizeLast<readonly Candidate[]>()
+
+/**
+ * Returns the nodes that only evaluate, sorted by name. There are none while one of their profiles is missing, because
+ * the others would otherwise decide alone.
+ */
+export const getEvaluators = memoize((observed: Observation): readonly Candidate[] => {
+  const { campaign, nodes, model, evaluatorProfiles: profiles = [], budgets } = observed
+  if (profiles.length !== campaign.spec.evaluators?.profiles.length || budgets?.onEvaluators) return []
+  const inputs = [nodes, model?.data, ...profiles.flatMap(({ name, spec }) => [name, spec])]
+  return cacheEvaluators(campaign.spec, inputs, () => findEvaluators(campaign, profiles, nodes, model?.data))
+})
 
 const indexByName = memoize(
   (pool: readonly Candidate[]) => new Map(pool.map((each) => [each.node.name, each])),
@@ -34,9 +49,14 @@ export function getPoolByName(observed: Observation): ReadonlyMap<string, Candid
   return indexByName(getPool(observed))
 }
 
+/** Finds a node that may have a pod: a candidate or an evaluator. */
+export function findPodCandidate(observed: Observation, node: string): Candidate | undefined {
+  return getPoolByName(observed).get(node) ?? indexByName(getEvaluators(observed)).get(node)
+}
+
 /** Whether the pod's DeviceProfile has changed since the pod was created. */
 export function isOutdated(observed: Observation, { node, configKey }: PodView): boolean {
-  const candidate = getPoolByName(observed).get(node)
+  const candidate = findPodCandidate(observed, node)
   if (configKey === undefined || candidate === undefined) return false
   return configKey !== desiredConfigKey(candidate, getCampaignType(observed.campaign.spec))
 }

@@ -1,5 +1,5 @@
 // Checks that a campaign's DeviceProfiles exist and declare the data sets and link bandwidth that it needs.
-import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { getEvaluatorSpec, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import type { DataProfile } from '#operator/runtime/types.ts'
 import { formatList } from '#util/text/shorten.ts'
@@ -12,6 +12,22 @@ import { findChartDenial, findDatasetDenial } from './trainer-access.ts'
 type ProfileError = Problem | undefined
 
 export function findProfileError(observed: Observation): ProfileError {
+  return checkProfiles(observed) ?? checkEvaluatorProfiles(observed)
+}
+
+/** Each profile must be usable, or the evaluators would lack its nodes unnoticed. */
+function checkEvaluatorProfiles(observed: Observation): ProfileError {
+  const shared = getEvaluatorSpec(observed.campaign.spec)
+  if (!shared) return undefined
+  for (const profile of observed.evaluatorProfiles ?? []) {
+    const campaign = { ...observed.campaign, spec: { ...shared, participants: { profiles: [profile.name] } } }
+    const error = checkProfiles({ ...observed, campaign, profiles: [profile] })
+    if (error) return { ...error, message: `spec.evaluators: ${error.message}` }
+  }
+  return undefined
+}
+
+function checkProfiles(observed: Observation): ProfileError {
   const { campaign, profiles, missingProfiles } = observed
   const { dataset, participants } = campaign.spec
   if (missingProfiles.length > 0)

@@ -3,7 +3,7 @@ import { findSiteCampaign, listSites } from '#operator/runtime/sites.ts'
 import { type FederatedRound, type NodeView, type PodView, isReady } from '#operator/runtime/types.ts'
 import type { Certifier } from '../certificates/certifier.ts'
 import { getPodName } from './participants.ts'
-import { getPoolByName } from './pool.ts'
+import { findPodCandidate } from './pool.ts'
 import type { Observation } from '../types.ts'
 
 /** A round waits this long for a connected site to check new settings, so that the site does not miss it. */
@@ -57,7 +57,7 @@ export function listReviews(observed: Observation): { name: string; untilMs: num
     const { state = 'Offered', since } = findSiteCampaign(node, campaign) ?? {}
     const untilMs = (since ? Date.parse(since) : campaign.createdAt) + REVIEW_MS
     const isAwaited =
-      state === 'Offered' && now < untilMs && isReady(node) && getPoolByName(observed).has(node.name)
+      state === 'Offered' && now < untilMs && isReady(node) && findPodCandidate(observed, node.name)
     return isAwaited ? { name: node.name, untilMs } : []
   })
 }

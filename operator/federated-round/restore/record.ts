@@ -8,6 +8,7 @@ import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
 import { memoize } from '#util/memoize.ts'
 import { toSortedJson } from '#util/sorted-json.ts'
+import { EvaluatorsStatus } from '#crds/federated-round/evaluators.ts'
 
 /** Excludes fields that list nodes or grow with the data, because records have a size limit. */
 export const Result = FederatedRoundStatus.pick({
@@ -28,7 +29,7 @@ export const Result = FederatedRoundStatus.pick({
   initial: true,
   record: true,
   privacy: true,
-} as const)
+} as const).extend({ evaluators: EvaluatorsStatus.omit({ notes: true, skipped: true }).optional() })
 export type CampaignResult = z.output<typeof Result>
 
 /** A result that this release cannot parse still marks the campaign as complete. */

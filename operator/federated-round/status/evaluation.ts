@@ -44,6 +44,7 @@ export function buildResults(observed: Observation, state: CampaignState): Resul
         round: best.round,
         metricName,
         metrics: toStatusMetrics(best.metrics),
+        ...(state.bestByScores && { chosenBy: 'Evaluators' }),
         ...toMetricError(best),
         ...withCoverage(best.coverage),
       },
@@ -88,7 +89,7 @@ function noteFewerEvaluations(observed: Observation, { current, history }: Campa
   const { spec } = observed.campaign
   const best = findBestRound(observed)
   const isUsed = spec.publish === 'BestRound' || spec.until?.patience !== undefined
-  if (!best || !isUsed) return []
+  if (!best || !isUsed || spec.evaluators?.chooseRound) return []
   const most = Math.max(current?.evaluations ?? 0, ...history.map(({ evaluations }) => evaluations))
   if (best.evaluations >= most) return []
   return [

@@ -16,7 +16,9 @@ import { buildConditions } from './conditions.ts'
 import { buildResults } from './evaluation.ts'
 import { buildWarnings, keepWarnings } from './warnings.ts'
 import type { Observation } from '../types.ts'
-import { findLastDoneRound, findPublishedResult, getMetric } from '../progress.ts'
+import { findLastDoneRound, findPublishedResult } from '../progress.ts'
+import { getMetric } from '../scores.ts'
+import { buildEvaluatorsStatus } from './evaluators.ts'
 import { findLostProgress } from '../restore/restore.ts'
 import type { Situation } from '../situation.ts'
 import { buildPrivacyStatus } from './privacy.ts'
@@ -166,6 +168,7 @@ function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
     ...buildMetricStatus(observed, done),
     ...buildVersionStatus(observed, observed.hub.state),
     ...buildResults(observed, observed.hub.state),
+    ...buildEvaluatorsStatus(observed),
     ...buildPrivacyStatus(observed),
     ...buildSurveyStatus(observed.hub.state.survey, observed.model?.data),
     ...buildDataStatus(observed.hub.state),

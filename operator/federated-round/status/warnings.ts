@@ -34,13 +34,7 @@ import {
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import { checkMemory } from '../memory.ts'
 import { checkReleasedMetric } from '../privacy-warnings.ts'
-import {
-  describeDivergence,
-  findBestRound,
-  findLastDoneRound,
-  getMetric,
-  getParticipantStates,
-} from '../progress.ts'
+import { describeDivergence, findBestRound, findLastDoneRound, getParticipantStates } from '../progress.ts'
 import type { Observation } from '../types.ts'
 import { checkPrivateGroups } from './divided-groups.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
@@ -51,6 +45,8 @@ import { checkRetrainingSplit } from './retraining-split.ts'
 import { listFlaws } from './statistics.ts'
 import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
 import { checkUncounted } from './uncounted-nodes.ts'
+import { getMetric } from '../scores.ts'
+import { checkImproved, checkScored } from './evaluators.ts'
 
 export const listWarnings = (status: FederatedRoundStatus | undefined): Condition[] =>
   (status?.conditions ?? []).filter(({ type }) => isWarningType(type))
@@ -79,6 +75,8 @@ export function buildWarnings(
     PersonalizationServed: checkPersonalization(observed) ?? checkEvaluatedModel(observed),
     SplitRepresentative: checkSplit(observed, data),
     NodesCounted: checkUncounted(observed, isComplete),
+    EvaluatorsScored: checkScored(observed),
+    Improved: checkImproved(observed, isComplete),
     RoundsComparable: checkHeldOut(observed),
     LocalStateIntact: checkNote(data, LOCAL_STATE_LOST, 'LocalStateLost'),
     TrainerCompatible: checkTrainer(findLastDoneRound(observed)),
@@ -127,10 +125,16 @@ function checkEvaluated(observed: Observation, evaluation: EvaluationStatus | un
   const done = findLastDoneRound(observed)
   if (!done || !getCampaignType(observed.campaign.spec).hasMetrics) return undefined
   if (done.evaluations > 0 && done.noMetrics === undefined) return checkMetrics(observed, done, evaluation)
+  if (isScoredInstead(done)) return undefined
   const cause = `no node evaluated round ${done.round}: ${explainNoEvaluations(observed, done)}`
   const dropped = listTrainerMetrics(observed).flatMap(({ name }) => findDropNote(observed, name) ?? [])
   const effects = [...listBlockedSettings(observed, done), ...listBlockedThreshold(observed, undefined)]
   return { reason: 'NoEvaluations', message: [cause, ...dropped, ...effects].join('; ') }
+}
+
+/** The participants have answered that they have no samples to evaluate, and the evaluators have some. */
+function isScoredInstead({ evaluations, received, scores }: RoundState): boolean {
+  return evaluations >= received && Object.keys(scores?.metrics ?? {}).length > 0
 }
 
 function explainNoEvaluations(observed: Observation, { noMetrics }: RoundState): string {
@@ -146,7 +150,8 @@ function checkMetrics(
   evaluation: EvaluationStatus | undefined,
 ): Warning {
   const { spec } = observed.campaign
-  const declared = listDeclaredMetrics(spec).filter((name) => !listUpdateMetrics(done).includes(name))
+  const elsewhere = [...listUpdateMetrics(done), ...Object.keys(done.scores?.metrics ?? {})]
+  const declared = listDeclaredMetrics(spec).filter((name) => !elsewhere.includes(name))
   const missing = listWantedMetrics(spec, declared).filter((name) => getMetric(done, name) === undefined)
   const threshold = listBlockedThreshold(observed, evaluation)
   const causes = getDeclaredMetrics(spec) ? listTrainerCauses(evaluation, declared) : listCauses(evaluation)
@@ -163,7 +168,8 @@ function checkMetrics(
 }
 
 function listWantedMetrics(spec: FederatedRoundSpec, declared: readonly string[]): string[] {
-  const { until, evaluation, privacy } = spec
+  const { evaluation, privacy, evaluators } = spec
+  const until = evaluators?.chooseRound ? undefined : spec.until
   if (privacy?.guarantee) return [getBestMetric(spec)]
   return [...new Set([...(evaluation.metrics ?? []), ...(until ? [until.metric] : []), ...declared])]
 }
@@ -213,7 +219,7 @@ function listCauses(evaluation: Pick<EvaluationStatus, 'withheld' | 'notes'> | u
 function listBlockedSettings(observed: Observation, done: RoundState): string[] {
   const { spec } = observed.campaign
   const metric = getBestMetric(spec)
-  if (getMetric(done, metric) !== undefined) return []
+  if (spec.evaluators?.chooseRound || getMetric(done, metric) !== undefined) return []
   const lacksBest = spec.publish === 'BestRound' && !findBestRound(observed)
   return [
     ...(spec.until ? [`until cannot check ${metric}`] : []),

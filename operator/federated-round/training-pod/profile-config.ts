@@ -1,11 +1,11 @@
-// The data set location and bandwidth limit from a DeviceProfile. A training pod is replaced if they change.
+// The data set location, bandwidth limit and role from a DeviceProfile. A training pod is replaced if they change.
 import type { RateLimits } from '#crds/device-profile/link.ts'
 import { type CampaignType, getType } from '#federation/campaign-types.ts'
 import type { EnvironmentVariable, Pod, PodSpec, Volume } from '#operator/kube/resources.ts'
 import { memoize } from '#util/memoize.ts'
 import type { TrainingPod } from '../types.ts'
 
-type ProfileConfig = Pick<TrainingPod, 'dataset' | keyof RateLimits>
+type ProfileConfig = Pick<TrainingPod, 'dataset' | 'isEvaluator' | keyof RateLimits>
 
 export const DATA_DIR = '/data'
 export const DATA_VOLUME = 'data'
@@ -15,7 +15,8 @@ const HOST_VOLUMES = [DATA_VOLUME, LABELS_VOLUME]
 const DATASET = 'TRIBUTARY_DATASET'
 const BYTES_PER_SECOND = 'TRIBUTARY_BYTES_PER_SECOND'
 const DOWNLOAD_BYTES_PER_SECOND = 'TRIBUTARY_DOWNLOAD_BYTES_PER_SECOND'
-const VARIABLES = [DATASET, BYTES_PER_SECOND, DOWNLOAD_BYTES_PER_SECOND]
+const EVALUATOR = 'TRIBUTARY_EVALUATOR'
+const VARIABLES = [DATASET, BYTES_PER_SECOND, DOWNLOAD_BYTES_PER_SECOND, EVALUATOR]
 
 export type DatasetLocation = Pick<TrainingPod['dataset'], 'hostPath' | 'files'>
 
@@ -64,7 +65,8 @@ export function withLabelsPath<Settings extends Pick<TrainingPod['dataset'], 'la
 }
 
 export function buildProfileEnv(config: ProfileConfig): EnvironmentVariable[] {
-  return [{ name: DATASET, value: serializeDataset(config.dataset) }, ...buildRateLimitEnv(config)]
+  const role = config.isEvaluator ? [{ name: EVALUATOR, value: 'true' }] : []
+  return [{ name: DATASET, value: serializeDataset(config.dataset) }, ...buildRateLimitEnv(config), ...role]
 }
 
 /** Memoized, because all nodes of a profile share the same data set object. */
@@ -98,6 +100,10 @@ export function pickProfileFields({ spec }: Pod): Pick<PodSpec, 'containers' | '
     containers: container ? [{ name: container.name, image: container.image, env }] : [],
     volumes: spec?.volumes?.filter(({ name }) => HOST_VOLUMES.includes(name)),
   }
+}
+
+export function isEvaluatorPod({ spec }: Pod): boolean {
+  return spec?.containers[0]?.env?.some(({ name }) => name === EVALUATOR) === true
 }
 
 /** The pod is outdated if this key differs from `desiredConfigKey`. */

@@ -2,8 +2,8 @@
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#util/memoize.ts'
 import type { PodView } from '#operator/runtime/types.ts'
-import { getParticipantStates } from '../progress.ts'
-import { getPoolByName, isOutdated } from '../participants/pool.ts'
+import { findLastDoneRound, getParticipantStates } from '../progress.ts'
+import { findPodCandidate, isOutdated } from '../participants/pool.ts'
 import { findChartDenial } from '../participants/trainer-access.ts'
 import type { Observation } from '../types.ts'
 
@@ -14,8 +14,7 @@ import type { Observation } from '../types.ts'
 export function findTrainersToStop(observed: Observation): PodView[] {
   if (!getCampaignType(observed.campaign.spec).runsUserCode) return []
   if (findChartDenial(observed) !== undefined) return observed.pods
-  const pool = getPoolByName(observed)
-  return observed.pods.filter((pod) => !pool.has(pod.node) || isOutdated(observed, pod))
+  return observed.pods.filter((pod) => !findPodCandidate(observed, pod.node) || isOutdated(observed, pod))
 }
 
 /** Replace these only when more work is about to start. Until then, and if the campaign ends, their logs can be read. */
@@ -37,5 +36,8 @@ export function getHungAttempt(observed: Observation, node: string): string | un
 
 const getHungNodes = memoize((observed: Observation): ReadonlySet<string> => {
   const hung = getParticipantStates(observed).filter(({ failureReason }) => failureReason === 'TrainerHung')
-  return new Set(hung.map(({ node }) => node))
+  const issues = findLastDoneRound(observed)?.scores?.issues ?? []
+  return new Set(
+    [...hung, ...issues.filter(({ reason }) => reason === 'TrainerHung')].map(({ node }) => node),
+  )
 })

@@ -66,20 +66,14 @@ export function buildTrainingPod(
     ...(runtimeClassName === undefined ? {} : { runtimeClassName }),
     securityContext: podSecurity,
     initContainers: [buildPrepareContainer(campaign, settings)],
-    containers: [
-      buildContainer(
-        campaign,
-        [...buildCampaignEnv(campaign, settings), ...buildProfileEnv(pod)],
-        data,
-        settings,
-      ),
-    ],
+    containers: [buildContainer(campaign, pod, data, settings)],
     volumes: buildVolumes(campaign, data, settings),
   }
   const metadata = buildPodMetadata(campaign, pod.name, COMPONENTS.training)
   const { replacedIn, modelUid, dataset } = pod
   const target = {
-    modelUid,
+    // An evaluator has no trained rows to record, and no personal parameters to hand over.
+    modelUid: pod.isEvaluator ? undefined : modelUid,
     dataset,
     agentFolder: settings.agentFolder,
     campaignsFolder: settings.campaignsFolder,
@@ -112,16 +106,17 @@ export function buildPodMetadata(campaign: FederatedRound, name: string, compone
 
 function buildContainer(
   campaign: FederatedRound,
-  env: EnvironmentVariable[],
+  pod: TrainingPod,
   data: readonly Volume[],
   settings: PodSettings,
 ): Container {
+  const env = [...buildCampaignEnv(campaign, settings), ...buildProfileEnv(pod)]
   return {
     name: 'train',
     image: settings.image,
     imagePullPolicy: settings.imagePullPolicy,
-    args: ['train', ...buildProtectionArgs(campaign, settings)],
-    env: [...env, ...buildOperatorKeyEnv(settings), ...buildRetrainingEnv(campaign)],
+    args: ['train', ...(pod.isEvaluator ? [] : buildProtectionArgs(campaign, settings))],
+    env: pod.isEvaluator ? env : [...env, ...buildOperatorKeyEnv(settings), ...buildRetrainingEnv(campaign)],
     resources: campaign.spec.template.resources,
     // FallbackToLogsOnError would copy the log, which may contain data set values, into the pod status.
     terminationMessagePolicy: 'File',
