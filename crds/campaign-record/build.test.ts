@@ -288,3 +288,34 @@ it.each([
   const next = buildRecord(recordedCampaign({ ...shown, ...ending }), { nowMs, rounds: logOf(2, 2) }, first)
   expect([first.metricCoverage, next.metricCoverage]).toEqual(['2/3', undefined])
 })
+
+describe('evaluators', () => {
+  const choosing = minimalRound({ evaluators: { profiles: ['center'], chooseRound: true } })
+  const best = { round: 2, metricName: 'loss', metrics: {} }
+  const chosen = { ...best, chosenBy: 'Evaluators' }
+  const progress = { nowMs, rounds: logOf(1, 3) }
+
+  it('keeps the scores, but not the notes, which may name nodes', () => {
+    const scores = { nodes: 1, expected: 1, samples: 50, metrics: { loss: 0.5 } }
+    const final = { ...scores, round: 1, metricName: 'loss', base: { loss: 0.4 }, improved: false }
+    const campaign = recordedCampaign({ evaluators: { ...final, notes: ['edge-secret'] } }, choosing)
+    const record = buildRecord(campaign, { nowMs, rounds: [loggedRound(1, { evaluators: scores })] })
+    expect([record.evaluators, record.rounds[0]?.evaluators]).toEqual([final, scores])
+    expect(listErrors(record)).toEqual([])
+  })
+
+  it.each([
+    ['no round, if they have chosen none', {}, undefined],
+    ['no round that held-out samples chose', { best }, undefined],
+    ['their round', { best: chosen }, chosen],
+    ['their round, although the held-out samples changed', { best: chosen, heldOutChangedIn: 2 }, chosen],
+  ])('ranks %s', (_, status, expected) => {
+    const record = buildRecord(recordedCampaign(status, choosing), progress)
+    expect([record.best, closeRecord(record, progress).best]).toEqual([expected, expected])
+  })
+
+  it('forgets their choice once they no longer choose', () => {
+    const previous = buildRecord(recordedCampaign({ best: chosen }, choosing), progress)
+    expect(buildRecord(recordedCampaign({ best }), progress, previous).best).toEqual(best)
+  })
+})

@@ -10,7 +10,7 @@ import { toRecordedRound, type LoggedRound, type RecordedRound } from '../round-
 import type { CampaignRecordSpec } from './campaign-record.ts'
 import { MAX_SPEC_BYTES, measureJson, RECORD_FORMAT_VERSION } from './limits.ts'
 import { toRecordedSpec } from './recorded-spec.ts'
-import { rankRounds, toBestDetails, toRecordedStatistics, type Best } from './results.ts'
+import { rankRounds, toBestDetails, toRecordedScores, toRecordedStatistics, type Best } from './results.ts'
 import { thinRounds } from './thinning.ts'
 
 /** A FederatedRound. */
@@ -33,7 +33,9 @@ export interface Progress {
   /** Rounds in the log that the caller skipped, because thinning would drop them. */
   readonly skipped?: { readonly rounds: readonly number[]; readonly stride: number } | undefined
   /** The best round with its details. Default: that of the status, which has details only for one round. */
-  readonly best?: { readonly metricName: string; readonly evaluation: EvaluationStatus } | undefined
+  readonly best?:
+    | (Pick<Best, 'metricName' | 'chosenBy'> & { readonly evaluation: EvaluationStatus })
+    | undefined
   readonly heldOutChangedIn?: number | undefined
 }
 
@@ -54,6 +56,7 @@ export function buildRecord(
     startedAt: previous?.startedAt ?? described.createdAt,
     ...withoutUndefined({ metric, metricName, baseVersion, modelVersion, publishedRound, initial }),
     ...withoutUndefined({ metricCoverage: status.metricCoverage, guarantee: status.privacy?.guarantee }),
+    ...(status.evaluators && { evaluators: toRecordedScores(status.evaluators) }),
     ...(statistics && { statistics: toRecordedStatistics(statistics) }),
   }
   // The previous coverage must not outlive its metric.
@@ -112,9 +115,11 @@ interface Known {
 
 function addProgress(described: Summary, progress: Progress, known: Known): CampaignRecordSpec {
   const { previous, status } = known
-  const summary = withHeldOutChange(described, progress, status)
+  const { best: recorded, ...unranked } = described
+  const heldOutChangedIn = progress.heldOutChangedIn ?? status.heldOutChangedIn
+  const summary = { ...unranked, ...withoutUndefined({ heldOutChangedIn }) }
   const all = mergeRounds(status.history ?? [], previous?.rounds ?? [], progress.rounds)
-  const best = chooseBest(all, summary, progress, status)
+  const best = chooseBest(all, { ...summary, best: recorded }, progress, status)
   const baseline = all.findLast((round) => round.baseline)?.baseline ?? status.evaluation?.baseline
   const updated = {
     ...withLastMetric(summary, all.at(-1)),
@@ -139,14 +144,6 @@ function addProgress(described: Summary, progress: Progress, known: Known): Camp
   )
   const thinned = finished - rounds.length - missing
   return { ...updated, roundCounts: { finished, kept: rounds.length, thinned, missing, stride }, rounds }
-}
-
-/** Removes the round that was the best before the change. */
-function withHeldOutChange(summary: Summary, progress: Progress, status: FederatedRoundStatus): Summary {
-  const heldOutChangedIn = progress.heldOutChangedIn ?? status.heldOutChangedIn
-  if (heldOutChangedIn === undefined) return summary
-  const { best: _best, ...unranked } = summary
-  return { ...unranked, heldOutChangedIn }
 }
 
 /** Also leaves room for the `endedAt` of `closeRecord`. */
@@ -182,13 +179,22 @@ function chooseBest(
   progress: Progress,
   status: FederatedRoundStatus,
 ): Best | undefined {
-  if (heldOutChangedIn !== undefined) return undefined
-  const { metricName = '', evaluation } = progress.best ?? {}
-  const reported = evaluation && { round: evaluation.round, metricName, metrics: evaluation.metrics }
-  const best = reported ?? status.best ?? rankRounds(rounds, campaign.spec)
+  const ranked = [progress.best && toBest(progress.best), status.best]
+  // Only the hub knows which of the evaluators' scores are comparable, so their rounds are never ranked here.
+  const candidates = campaign.spec.evaluators?.chooseRound
+    ? [...ranked, previous].filter((each) => each?.chosenBy)
+    : heldOutChangedIn === undefined
+      ? [...ranked, rankRounds(rounds, campaign.spec), previous].filter((each) => !each?.chosenBy)
+      : []
+  const best = candidates.find((each) => each !== undefined)
   if (!best) return undefined
-  const details = [evaluation, status.evaluation].find((each) => each?.round === best.round)
-  return { ...(previous?.round === best.round && previous), ...best, ...(details && toBestDetails(details)) }
+  const details = [progress.best?.evaluation, status.evaluation].find((each) => each?.round === best.round)
+  const { chosenBy: _chosenBy, ...known } = { ...(previous?.round === best.round && previous) }
+  return { ...known, ...best, ...(details && toBestDetails(details)) }
+}
+
+function toBest({ evaluation: { round, metrics }, ...choice }: NonNullable<Progress['best']>): Best {
+  return { round, ...choice, metrics }
 }
 
 /** Adds the gaps among the new rounds. The count decreases again if earlier rounds turn up. */

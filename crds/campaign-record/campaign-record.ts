@@ -3,6 +3,7 @@
 import * as z from 'zod'
 import { CoverageColumn } from '../common/coverage-fields.ts'
 import { ObjectName } from '../common/kubernetes.ts'
+import { EvaluatorsStatus } from '../federated-round/evaluators.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
 import { GuaranteeStatus } from '../federated-round/privacy-status.ts'
 import {
@@ -99,6 +100,9 @@ export const CampaignRecordSpec = z
     baseline: Baseline.optional().describe(
       'A trivial predictor that the model should beat, as last evaluated.',
     ),
+    evaluators: EvaluatorsStatus.omit({ notes: true })
+      .optional()
+      .describe("The evaluators' scores, as in the FederatedRound's status."),
     best: Best.optional().describe('The best round.'),
     heldOutChangedIn: HeldOutChangedIn.optional(),
     statistics: Statistics.optional().describe('Result of a Statistics task over all nodes.'),

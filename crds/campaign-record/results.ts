@@ -1,6 +1,7 @@
 // Converts a campaign's results to their form in a record: without node names, and bounded. Pure.
 import { withCoverage } from '../common/coverage.ts'
 import { truncate } from '#util/text/shorten.ts'
+import type { EvaluatorsStatus } from '../federated-round/evaluators.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
 import { getMetricDirection } from '../federated-round/metric-direction.ts'
 import type { EvaluationStatus } from '../federated-round/results.ts'
@@ -57,6 +58,12 @@ export function toBestDetails({
     ...(confusion && { confusion: confusion.map((row) => ({ ...row, label: shorten(row.label) })) }),
   }
 }
+
+/** The notes may name nodes. */
+export const toRecordedScores = ({
+  notes: _notes,
+  ...scores
+}: EvaluatorsStatus): CampaignRecordSpec['evaluators'] => scores
 
 /** Drops the groups if the result is too large, and then columns from the end. */
 export function toRecordedStatistics({

@@ -6,12 +6,13 @@ import { CampaignState } from '#federation/wire/generated/tributary.ts'
 import { readProgress } from './progress.ts'
 
 /** A hub whose state shows round `last`, while its log already has one more. */
-function hubAt(last: number, best: number, bestBy = 'loss') {
+function hubAt(last: number, best: number, bestBy = 'loss', bestByScores = false) {
   const requests: number[] = []
   const state = {
     history: [{ round: last }],
     best: { ...loggedRound(best), details: { confusion: [1, 2, 3, 4] } },
     bestBy,
+    bestByScores,
   }
   return {
     requests,
@@ -71,4 +72,13 @@ it('fetches a thinned round again if it becomes the best by another metric', asy
 it('ignores a hub that was restored to an earlier round', async () => {
   const before = await record(hubAt(20, 20))
   expect(await record(hubAt(5, 4), before)).toEqual(before)
+})
+
+it("says that the evaluators' scores chose the best round", async () => {
+  const { best } = await readProgress(hubAt(3, 2, 'loss', true), {
+    uid: 'uid-1',
+    namespace: 'plant',
+    nowMs: 0,
+  })
+  expect(best).toMatchObject({ chosenBy: 'Evaluators', evaluation: { round: 2 } })
 })

@@ -27,6 +27,7 @@ export async function readProgress(hub: Hub, request: ProgressRequest): Promise<
     history,
     best,
     bestBy,
+    bestByScores,
     heldOutChangedIn,
     namespace = request.namespace,
   } = await hub.getCampaign(uid)
@@ -42,7 +43,11 @@ export async function readProgress(hub: Hub, request: ProgressRequest): Promise<
     nowMs,
     ...log,
     rounds: [...(await readThinned(hub, request, best.round, after)), ...log.rounds],
-    best: { metricName: bestBy, evaluation: toEvaluationStatus(best, request.classNames) },
+    best: {
+      metricName: bestBy,
+      ...(bestByScores && { chosenBy: 'Evaluators' }),
+      evaluation: toEvaluationStatus(best, request.classNames),
+    },
   }
 }
 
