@@ -84,6 +84,8 @@ export const CampaignNode = node.extend({
   /** Whether the current round selected the node, and whether the hub or its edge controller has its update. */
   selected: z.boolean(),
   uploaded: z.boolean(),
+  /** The node only evaluates. It is never selected, and `evaluation` covers all its rows. */
+  evaluator: z.boolean().optional(),
   /** The node's zone has an edge controller, but the node is connected to the hub itself. */
   direct: z.boolean().optional(),
   progress: z.object({ steps: count, totalSteps: count }).optional(),

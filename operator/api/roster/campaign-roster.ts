@@ -1,11 +1,16 @@
-// The roster of a campaign: every node that could take part, with the state of its training pod.
+// The roster of a campaign: every node that could train or evaluate, with the state of its training pod.
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { DEFAULT_ZONE_LABEL, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { listProfileNames } from '#crds/federated-round/spec-access.ts'
 import { classifyTrainer, classifyTrainingPod, KEYS_CHANGED } from '#crds/problems/nodes/classify.ts'
 import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { NodeCause, NodeRoster } from '#federation/wire/node-roster.ts'
 import { toSitePod } from '#operator/federated-round/participants/sites.ts'
-import { findCandidates } from '../../federated-round/participants/participants.ts'
+import {
+  type Candidate,
+  findCandidates,
+  findEvaluators,
+} from '../../federated-round/participants/participants.ts'
 import { getModelDataConfig } from '../../federated-round/training-pod/dataset-config.ts'
 import { findObstacle } from '../../pods/taints.ts'
 import type { Caches } from '../../runtime/caches.ts'
@@ -26,25 +31,26 @@ export function buildCampaignRoster(
   const zoneLabel = getZoneSettings(hierarchy)?.nodeLabel ?? task?.statistics?.zoneLabel ?? DEFAULT_ZONE_LABEL
   const pods = indexTrainingPods(caches, campaign)
   const exclusions = readExclusions(campaign.status ?? {})
-  const nodes = listCandidates(caches, campaign).map((node) => {
+  const nodes = listCandidates(caches, campaign).map(({ node, isEvaluator }) => {
     const pod = pods.get(node.name) ?? toSitePod(campaign, node)
     const cause = pod ? diagnosePod(campaign, pod, nowMs) : explainAbsence(campaign, node)
-    return { node, cause, exclusion: exclusions.find(node.name), startedMs: pod?.createdAt ?? 0 }
+    const exclusion = isEvaluator ? undefined : exclusions.find(node.name)
+    return { node, cause, exclusion, startedMs: pod?.createdAt ?? 0 }
   })
   const { groups, notes } = groupNodes(nodes, zoneLabel, nowMs)
   return { groups, notes: [...notes, ...exclusions.notes], hasEnded: hasEnded(resource) }
 }
 
-function listCandidates({ profiles, models, nodes }: CampaignCaches, campaign: FederatedRound): NodeView[] {
+function listCandidates({ profiles, models, nodes }: CampaignCaches, campaign: FederatedRound): Candidate[] {
   const { namespace, spec } = campaign
-  const found = spec.participants.profiles.flatMap((name) => profiles.get({ namespace, name }) ?? [])
+  const found = listProfileNames(spec).flatMap((name) => profiles.get({ namespace, name }) ?? [])
   const model = spec.modelRef && models.get({ namespace, name: spec.modelRef.name })
-  return findCandidates(
-    campaign,
+  const fleet = [
     found.map((profile) => toDataProfile(profile)),
     toNodeViews(nodes.list()),
     model && getModelDataConfig(model.spec),
-  ).map(({ node }) => node)
+  ] as const
+  return [...findCandidates(campaign, ...fleet), ...findEvaluators(campaign, ...fleet)]
 }
 
 function indexTrainingPods(

@@ -43,7 +43,10 @@ function list(
     nodes: aCache(nodes),
     pods: aCache(pods),
     ownPods: aCache(pods),
-    profiles: aCache([anObject('gateway', aProfile().spec)]),
+    profiles: aCache([
+      anObject('gateway', aProfile().spec),
+      anObject('center', { ...aProfile().spec, nodeSelector: {} }),
+    ]),
     models: aCache([]),
   }
   const sources = { caches, collector: { ...settings.collector, tolerations: [] }, nowMs: T0, ...changes }
@@ -65,6 +68,12 @@ it("uses only the training pods of the campaign's namespace", () => {
     'b Idle',
     expect.stringContaining('c Idle the node has the taint busy'),
   ])
+})
+
+it('lists each evaluator once, even if a profile of the participants selects it too', () => {
+  const { spec } = aCampaign({ evaluators: { profiles: ['center'] } })
+  const names = list('federatedrounds', spec, []).map((line) => line.split(' ')[0])
+  expect(names).toEqual(['a', 'b', 'c', 'far'])
 })
 
 it('gives a training pod with changed keys the same reason as the status', () => {

@@ -5,6 +5,7 @@ import { getAnswers } from '#federation/coordinator/campaign/answers.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { findColumnMismatches } from '#federation/coordinator/nodes/column-mismatch.ts'
+import { awaitsScore } from '#federation/coordinator/nodes/evaluators.ts'
 import { findTrainingRound } from '#federation/coordinator/placement.ts'
 import type { NodeCause, NodeFacts } from '#federation/wire/node-roster.ts'
 import { describeLoss } from '#federation/wire/reports/data-report.ts'
@@ -17,6 +18,12 @@ import type { ListedState } from './page.ts'
 type Warning = Pick<ListedState, 'reason' | 'message'>
 
 export const TRAINING_POD = 'the training pod'
+
+const getFailure = (
+  round: Round | undefined,
+  node: string,
+): { reason: string; message: string } | undefined =>
+  round?.getFailure(node) ?? round?.scores.records.get(node)?.failure
 
 export class CampaignActivity {
   readonly #campaign: Campaign
@@ -82,7 +89,7 @@ export class CampaignActivity {
   }
 
   #findFailure(node: string): ListedState | undefined {
-    const failure = this.#current?.getFailure(node)
+    const failure = getFailure(this.#current, node)
     return (
       failure && {
         state: 'Failed',
@@ -104,6 +111,7 @@ export class CampaignActivity {
   /** Includes a survey and a task, in which a node also reads its data without training. */
   #isEvaluating(node: string, round: Round): boolean {
     if (round.closed) return false
+    if (awaitsScore(this.#campaign, round, node)) return true
     if (!round.isCollecting()) return round.awaitsEvaluation(node)
     const isReading = round.attempt.surveys ?? !getPlanType(this.#campaign.plan).hasUpdates
     return isReading && round.isChosen(node) && !round.evaluations.has(node)
@@ -134,8 +142,9 @@ export class CampaignActivity {
   /** Without this, a node that fails in every round would look healthy at the start of each. */
   #findEarlierFailure(node: string): Warning | undefined {
     const [, previous] = this.#results.rounds
-    const failure = previous?.getFailure(node)
-    if (!previous || !failure || this.hasUploaded(node)) return undefined
+    const failure = getFailure(previous, node)
+    if (!previous || !failure || this.hasUploaded(node) || this.#current?.scores.records.has(node))
+      return undefined
     const message = `in round ${previous.number}: ${failure.message}`.slice(0, MAX_NODE_MESSAGE)
     return { reason: failure.reason, message }
   }

@@ -2,6 +2,7 @@
 import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
+import { getEvaluators } from '#federation/coordinator/nodes/evaluators.ts'
 import { findTrainingRound } from '#federation/coordinator/placement.ts'
 import { getNodesGuarantee, isPrivate } from '#federation/coordinator/plan/protection.ts'
 import {
@@ -42,11 +43,14 @@ export function listCampaignNodes(
   // Pods exit as soon as the hub knows of the end, which may be before the status has it.
   const hasEnded = roster.hasEnded === true || campaign.plan.finished
   const nodes = hasEnded ? listFormerNodes(campaign, results, request) : listCurrentNodes(campaign, request)
+  const evaluators = getEvaluators(campaign.plan)
   const entries = [...nodes].map(([name, facts]): NodeEntry => {
     const { state, reason, message } = hasEnded
       ? activity.diagnoseEnded(name)
       : withExclusion(activity.diagnose(name, facts, nowMs), facts)
-    return { name, zone: campaign.presence.getZone(name)?.name ?? facts.zone, state, reason, message }
+    // An evaluator connects to the hub, wherever it stands.
+    const zone = evaluators.has(name) ? NO_ZONE : (campaign.presence.getZone(name)?.name ?? facts.zone)
+    return { name, zone, state, reason, message }
   })
   const describe = (entry: NodeEntry): CampaignNode => {
     const { isConnected, lastSeenMs } = activity.getConnection(entry.name)
@@ -57,6 +61,7 @@ export function listCampaignNodes(
       ...(!hasEnded && { lastContact: formatTime(lastSeenMs, nowMs) }),
       selected: campaign.current?.isChosen(entry.name) ?? false,
       uploaded: activity.hasUploaded(entry.name),
+      ...(evaluators.has(entry.name) && { evaluator: true }),
       ...(!hasEnded && describeWork(campaign, entry.name)),
       ...results.describe(entry.name),
       ...describeRejections(campaign, entry.name),
@@ -129,7 +134,7 @@ function listCurrentNodes({ current }: Campaign, { roster }: NodesRequest): Map<
 }
 
 function listFormerNodes(
-  { rejections }: Campaign,
+  { rejections, plan }: Campaign,
   { rounds }: NodeResults,
   { roster }: NodesRequest,
 ): Map<string, NodeFacts> {
@@ -140,6 +145,7 @@ function listFormerNodes(
       nodes.set(name, known.get(name) ?? GONE)
   // A node that reached maxRefusals is in none of the last rounds.
   for (const name of rejections.byNode.keys()) nodes.set(name, known.get(name) ?? GONE)
+  for (const name of getEvaluators(plan)) nodes.set(name, known.get(name) ?? GONE)
   return nodes
 }
 

@@ -5,6 +5,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getPlannedMasking, isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { isMeasuredLoss } from '#federation/coordinator/plan/measured-loss.ts'
+import type { EvaluationRecord } from '#federation/coordinator/store/results.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import type { CampaignNode } from '#federation/wire/node-pages.ts'
 
@@ -14,6 +15,12 @@ const DEFAULT_MINIMUM_SAMPLES = 20
 const DIGITS = 3
 
 const round = (value: number): number => Number(value.toPrecision(DIGITS))
+
+/** A participant's evaluation, or an evaluator's score. */
+function getEvaluation({ evaluations, scores }: Round, node: string): EvaluationRecord | undefined {
+  const score = scores.records.get(node)
+  return score && !score.failure ? score : evaluations.get(node)
+}
 
 export class NodeResults {
   readonly isSuppressed: boolean
@@ -43,7 +50,7 @@ export class NodeResults {
 
   findData(node: string): CampaignNode['data'] {
     if (this.isSuppressed) return undefined
-    return this.rounds.find(({ evaluations }) => evaluations.get(node)?.data)?.evaluations.get(node)?.data
+    return this.rounds.map((each) => getEvaluation(each, node)?.data).find((data) => data !== undefined)
   }
 
   #findUpdate(node: string): CampaignNode['update'] {
@@ -57,8 +64,8 @@ export class NodeResults {
   }
 
   #findEvaluation(node: string): CampaignNode['evaluation'] {
-    const found = this.rounds.find(({ evaluations }) => evaluations.has(node))
-    const evaluation = found?.evaluations.get(node)
+    const found = this.rounds.find((each) => getEvaluation(each, node))
+    const evaluation = found && getEvaluation(found, node)
     if (!found || !evaluation) return undefined
     const { samples } = evaluation
     if (samples < this.#minimumSamples || evaluation.isBelowFloor)

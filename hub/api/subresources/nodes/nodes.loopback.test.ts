@@ -89,6 +89,45 @@ async function expectCutOff(plural: keyof NodePages, node: string): Promise<void
 }
 
 describe('the nodes of a campaign', () => {
+  it('include the evaluators, with their scores and failures', async () => {
+    const toPods = (...nodes: string[]) => nodes.map((node) => ({ node, pod: `pod-${node}` }))
+    roster.groups.push({ zone: 'north', nodes: ['x', 'y'] })
+    await scenario.modelReady()
+    await scenario.applyCampaign({
+      evaluators: { nodes: toPods('x', 'y'), chooseRound: false, mustImprove: false },
+    })
+    const connect = (node: string) =>
+      new TestParticipant(scenario.clients.participation, podToken(node), CAMPAIGN, { isEvaluator: true })
+    const x = connect('x')
+    const y = connect('y')
+    for (const pod of [x, y]) {
+      await pod.waitFor('evaluate', 0)
+      await scenario.evaluate(pod, 30, { loss: 1 })
+    }
+    for (const node of ['a', 'b']) {
+      const pod = scenario.participant(node)
+      await pod.waitFor('train', 1)
+      await patch(scenario.endpoint, await scenario.buildUpdate(pod, node, floats(1, 1, 1, 1)), {
+        token: podToken(node),
+      })
+    }
+    await x.waitFor('evaluate', 1)
+    await expectStates('federatedrounds', 'a Evaluating', 'b Evaluating', 'x Evaluating', 'y Evaluating')
+    await scenario.evaluate(x, 30, { loss: 0.5 })
+    y.send({ kind: { $case: 'failure', value: { round: 1, reason: 'DatasetUnreadable', message: 'gone' } } })
+    await expectStates(
+      'federatedrounds',
+      'y Failed DatasetUnreadable',
+      'a Evaluating',
+      'b Evaluating',
+      'x Idle',
+    )
+    roster.hasEnded = true
+    expect((await list('federatedrounds', { name: 'x' })).items).toMatchObject([
+      { evaluator: true, zone: '-', selected: false, evaluation: { round: 1, metrics: { loss: 0.5 } } },
+    ])
+  })
+
   it('say why they are not asked, also before the start, unless they are working', async () => {
     const exclusion = { reason: 'TooSlow', message: 'uploading takes 44 min' }
     roster = {
