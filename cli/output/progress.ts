@@ -1,6 +1,7 @@
-// Prints a line when a column of `kubectl get federatedrounds` changes. The line lists nodes with problems.
+// Prints a line when a column of `kubectl get federatedrounds` changes. The line lists the evaluators' score and nodes with problems.
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { describeScores } from '#insights/evaluators.ts'
 import { describeExclusions, isExclusionReason, isShortageReason } from '#insights/participation.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
@@ -29,8 +30,9 @@ export class ProgressPrinter {
   }
 
   show(round: Round): void {
-    const problems = listProblems(round.status ?? {}).map((problem) => `  ${sanitize(problem)}`)
-    const line = this.#formatLine(getProgressCells(round).map(({ text }) => text)) + problems.join('')
+    const { status = {} } = round
+    const remarks = [...describeScores(status), ...listProblems(status)].map((text) => `  ${sanitize(text)}`)
+    const line = this.#formatLine(getProgressCells(round).map(({ text }) => text)) + remarks.join('')
     const { name } = round.metadata
     const { legend } = splitMetricName(getCells(round, 0))
     if (legend !== undefined && this.#legends.get(name) !== legend) {

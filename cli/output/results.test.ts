@@ -12,6 +12,26 @@ describe('formatResults', () => {
     expect(format({ phase: 'Completed' })).toEqual([])
   })
 
+  it("prints the evaluators' metrics, and what they have decided", () => {
+    const scores = { nodes: 1, expected: 1, samples: 50, metrics: { loss: 0.5 }, base: { loss: 0.4 } }
+    const status: FederatedRoundStatus = {
+      phase: 'Completed',
+      best: { round: 2, metricName: 'loss', metrics: {}, chosenBy: 'Evaluators' },
+      evaluators: { ...scores, round: 2, metricName: 'loss', improved: false, choseRound: true },
+    }
+    const spec = { evaluators: { mustImprove: true } } as never
+    expect(formatResults({ metadata: { name: 'fraud' }, spec, status }).slice(1)).toMatchInlineSnapshot(`
+      [
+        "  metric   evaluators   evaluators, base version",
+        "  loss     0.500        0.400",
+        "  best round 2 (by loss on the evaluators' data)",
+        "  evaluators: round 2 on 50 samples of 1 evaluator",
+        "  The evaluators' data chose the round.",
+        "  The result was not published, because it does not beat the base version on the evaluators' data.",
+      ]
+    `)
+  })
+
   it('says which model the metrics of the last updates describe', () => {
     const counts = { updates: 1, wanted: 1, samples: 1, evaluations: 1, metrics: {}, completedAt: '' }
     const last = {

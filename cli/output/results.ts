@@ -5,8 +5,11 @@ import { formatWithError } from '#crds/common/with-error.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import { getCampaignType, getTrees } from '#crds/federated-round/spec-access.ts'
 import { METRIC_NAMES } from '#federation/metrics/settings.ts'
+import { describeScored } from '#insights/evaluators.ts'
 import { describeProtection } from '#insights/protection.ts'
 import { formatBaselineType } from '#insights/verdict/describe.ts'
+import { describeDecisions } from '#insights/verdict/describe-evaluators.ts'
+import { summarizeEvaluators } from '#insights/verdict/from-campaign.ts'
 import { listWarnings } from '#operator/federated-round/status/warnings.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { formatNumber } from '#simulation/report/units.ts'
@@ -32,6 +35,7 @@ export function formatResults(campaign: Campaign, test?: EvaluationStatus, omits
     ...(evaluation && !omitsClasses ? formatClasses(evaluation, 'class') : []),
     ...(test ? formatClasses(test, 'class, test set') : []),
     ...formatFacts(campaign),
+    ...formatEvaluators(campaign),
     ...formatUpdateMetrics(status),
     ...describeProtection(status, campaign.spec),
     ...formatWarnings(status, test),
@@ -101,9 +105,12 @@ function orderMetrics(metrics: Readonly<Record<string, number>>): string[] {
 }
 
 function formatMetrics({ spec, status = {} }: Campaign, test: EvaluationStatus | undefined): string[] {
-  const names = orderMetrics({ ...status.evaluation?.metrics, ...test?.metrics })
+  const { metrics: scored, base } = { ...status.evaluators }
+  const names = orderMetrics({ ...status.evaluation?.metrics, ...scored, ...test?.metrics })
   const columns = [
     ...listHeldOutColumns(spec, status),
+    toColumn('evaluators', scored),
+    toColumn('evaluators, base version', base),
     toColumn(spec.personalization ? 'test set, global model' : 'test set', test?.metrics),
   ].filter(({ getCell }) => names.some((name) => getCell(name) !== ''))
   if (columns.length === 0) return []
@@ -111,6 +118,25 @@ function formatMetrics({ spec, status = {} }: Campaign, test: EvaluationStatus |
     ['metric', ...columns.map(({ title }) => title)],
     ...names.map((name) => [name, ...columns.map(({ getCell }) => getCell(name))]),
   ]).split('\n')
+}
+
+function formatEvaluators(campaign: Campaign): string[] {
+  const scores = campaign.status?.evaluators
+  const model = campaign.spec.personalization ? 'the global model of ' : ''
+  return [
+    ...(scores ? [`evaluators: ${model}round ${scores.round} on ${describeScored(scores)}`] : []),
+    ...describeDecisions(summarizeEvaluators({ campaign }).evaluators),
+    ...(scores?.notes ?? []).map((note) => `note: evaluators: ${note}`),
+  ]
+}
+
+function formatBest({ best, heldOutChangedIn }: FederatedRoundStatus): string[] {
+  if (best?.chosenBy) return [`best round ${best.round} (by ${best.metricName} on the evaluators' data)`]
+  if (heldOutChangedIn !== undefined)
+    return ['no best round, because the held-out samples can differ between rounds']
+  if (!best) return []
+  const value = formatValue(best.metrics[best.metricName], best.metricError)
+  return [`best round ${best.round} (${best.metricName} ${appendCoverage(value, best.coverage)})`]
 }
 
 function formatTrainingLoss(
@@ -141,19 +167,12 @@ function formatUpdateMetrics({ history: [last] = [] }: FederatedRoundStatus): st
 }
 
 function formatFacts({ spec, status = {} }: Campaign): string[] {
-  const { evaluation, initial, best, heldOutChangedIn } = status
+  const { evaluation, initial } = status
   const { anomalyThreshold } = evaluation ?? {}
   const facts = [
     ...formatTrainingLoss(spec, status),
     ...(initial?.coverage ? [appendCoverage('evaluated before round 1', initial.coverage)] : []),
-    ...(best
-      ? [
-          `best round ${best.round} (${best.metricName} ${appendCoverage(formatValue(best.metrics[best.metricName], best.metricError), best.coverage)})`,
-        ]
-      : []),
-    ...(heldOutChangedIn === undefined
-      ? []
-      : ['no best round, because the held-out samples can differ between rounds']),
+    ...formatBest(status),
     ...(anomalyThreshold === undefined ? [] : [`anomaly threshold ${formatNumber(anomalyThreshold)}`]),
   ]
   return facts.length === 0 ? [] : [facts.join('; ')]

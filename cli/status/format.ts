@@ -2,6 +2,7 @@
 import { SHARED_NODES_LABEL } from '#crds/common/names.ts'
 import { refersToMessage } from '#crds/problems/advice.ts'
 import { countOf } from '#insights/diagnosis/symptom.ts'
+import { describeScores } from '#insights/evaluators.ts'
 import { type Finding, SEVERITIES } from '#insights/finding.ts'
 import { describeParticipation } from '#insights/participation.ts'
 import { sanitize } from '#insights/sanitize.ts'
@@ -132,7 +133,9 @@ function formatObjects(title: string, rows: readonly ObjectRow[], view: View, li
     sanitize(`${title}: ${counts}${omitted}`),
     alignColumns([header.map((text) => text.toUpperCase()), ...cells]),
     ...rows.slice(0, limit).flatMap((row) => {
-      const facts = [...describeParticipation(row), ...(row.protection ?? [])].join('; ')
+      const facts = [...describeScores(row), ...describeParticipation(row), ...(row.protection ?? [])].join(
+        '; ',
+      )
       return facts ? sanitize(`${[...scope(row.namespace), row.name].join('/')}: ${facts}`) : []
     }),
   ]

@@ -9,8 +9,8 @@ import type { Fleet } from '../cluster/fleet.ts'
 import { getCells } from '../output/columns.ts'
 import type { InstallationFacts } from './installation.ts'
 
-/** Only campaigns have `nextStart` and `excluded`. */
-export interface ObjectRow extends Pick<FederatedRoundStatus, 'nextStart' | 'excluded'> {
+/** Only campaigns have `nextStart`, `excluded` and `evaluators`. */
+export interface ObjectRow extends Pick<FederatedRoundStatus, 'nextStart' | 'excluded' | 'evaluators'> {
   namespace: string
   name: string
   /** The columns of `kubectl get`, by lower-case name. */
@@ -49,7 +49,7 @@ export function summarizeFleet(fleet: Fleet, namespace: string | undefined): Fle
         const ref = { namespace: object.metadata.namespace ?? '', name: object.metadata.name }
         const cells = getCells(object, fleet.now).slice(1)
         const [worst] = index.get(toSubjectKey({ kind, ...ref })) ?? []
-        const { nextStart, excluded }: Pick<ObjectRow, 'nextStart' | 'excluded'> = object.status ?? {}
+        const { nextStart, excluded, evaluators }: Partial<ObjectRow> = object.status ?? {}
         const protection =
           kind === 'FederatedRound' ? describeProtection(object.status ?? {}, object.spec) : []
         return {
@@ -57,6 +57,7 @@ export function summarizeFleet(fleet: Fleet, namespace: string | undefined): Fle
           ...(protection.length > 0 && { protection }),
           ...(nextStart && { nextStart }),
           ...(excluded && { excluded }),
+          ...(evaluators && { evaluators }),
           columns: Object.fromEntries(cells.map(({ column, text }) => [column.toLowerCase(), text])),
           finding: worst && { id: worst.id, severity: worst.severity, reason: worst.reason },
         }

@@ -2,6 +2,7 @@
 // because no status mentions them.
 import { listNamedSites } from '#local/folder/sites.ts'
 import { SITE_LABEL } from '#crds/common/names.ts'
+import { listProfileNames } from '#crds/federated-round/spec-access.ts'
 import type { FleetSnapshot } from '#insights/snapshot.ts'
 import type { SiteResource } from '#operator/runtime/custom-resources.ts'
 import { selectsNode } from '#operator/runtime/nodes.ts'
@@ -20,7 +21,7 @@ export function listUnselectedSites(
     objects.some((object) => object.kind === kind && object.name === name)
   const used = campaigns
     .filter(({ metadata }) => isExplained('FederatedRound', metadata.name))
-    .flatMap(({ spec }) => spec.participants.profiles)
+    .flatMap(({ spec }) => listProfileNames(spec))
   const profiles = all.filter(
     ({ metadata: { name } }) => used.includes(name) || isExplained('DeviceProfile', name),
   )

@@ -5,7 +5,7 @@ import type { CampaignSource } from './campaign-source.ts'
 
 const IN_CURVE = {
   ...keep('round', 'metrics', 'trainingLoss', 'updates', 'wanted', 'samples', 'completedAt', 'partialTotals'),
-  ...keep('evaluations', 'coverage', 'metricError', 'clipping'),
+  ...keep('evaluations', 'coverage', 'metricError', 'clipping', 'evaluators'),
   ...omit(
     'bytes and totalBytes add up both directions.',
     'bytesUp',
@@ -41,7 +41,7 @@ export interface Curve {
   pending: number
   /** The metrics before round 1. */
   initial?: Record<string, number> | undefined
-  /** The first round that was evaluated on other samples. If set, no round is the best. */
+  /** The first round that was evaluated on other samples. If set, only evaluators can choose a best round. */
   heldOutChangedIn?: number | undefined
 }
 

@@ -1,5 +1,6 @@
 // Turns learning curves into chart series.
 import type { Curve, CurvePoint } from '#insights/curve.ts'
+import { getRoundMetric, isEvaluatorMetric } from '#insights/evaluators.ts'
 import type { Axis, Series } from './chart.ts'
 
 export const X_AXES = {
@@ -36,8 +37,8 @@ export function listMetricPoints(curve: Curve, metric: string, axis: AxisName = 
   // A guarantee releases only one metric, so a round's error is that of whichever metric it has.
   const points = curve.points.flatMap((point) => {
     const x = X_AXES[axis].read(point)
-    const y = readMetric(point.metrics, metric)
-    const error = point.metricError
+    const y = getRoundMetric(point, metric)
+    const error = isEvaluatorMetric(metric) ? undefined : point.metricError
     return x === undefined || y === undefined ? [] : [{ x, y, ...(error !== undefined && { error }) }]
   })
   return initial === undefined ? points : [{ x: 0, y: initial }, ...points]

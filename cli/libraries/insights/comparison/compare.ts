@@ -10,8 +10,9 @@ import {
   getFinalPhase,
   identifyCampaign,
 } from '../campaign-source.ts'
-import { buildCurve, type Curve, getMetric, getStartTime } from '../curve.ts'
-import { summarizeCampaign } from '../verdict/from-campaign.ts'
+import { buildCurve, type Curve, getStartTime } from '../curve.ts'
+import { getRoundMetric, isEvaluatorMetric, listRoundMetrics, toPlainMetric } from '../evaluators.ts'
+import { summarizeCampaign, summarizeEvaluators } from '../verdict/from-campaign.ts'
 import type { ComparedCampaign, ComparedMetric, Comparison, MetricSummary } from './comparison.ts'
 import { listNotes } from './notes.ts'
 import { type ComparableSpec, getComparableSpec, listDifferingSettings } from './settings.ts'
@@ -56,6 +57,7 @@ function describeCampaign(
     task: getCampaignType(spec).task,
     ...state,
     publishedRound: state.phase === 'Completed' ? findEarlierResult(source, curve) : undefined,
+    ...(spec.evaluators && describeChoice(source, spec.evaluators)),
     model: spec.modelRef?.name,
     startedAt: getStartTime(source),
     plannedRounds: getRounds(spec),
@@ -65,6 +67,15 @@ function describeCampaign(
     verdict: source.verdict ?? summarizeCampaign(source),
     confusion: findConfusion(source),
   }
+}
+
+function describeChoice(
+  source: CampaignSource,
+  { chooseRound }: { chooseRound?: boolean | undefined },
+): Pick<ComparedCampaign, 'best' | 'withheld'> {
+  const { round } = { ...(source.campaign?.status?.best ?? source.record?.spec.best) }
+  const { gate = 'Approved' } = { ...summarizeEvaluators(source).evaluators }
+  return { best: { round, chosenBy: chooseRound ? 'Evaluators' : 'HeldOut' }, withheld: gate !== 'Approved' }
 }
 
 /** The same matrix as on the campaign's page. A record keeps only that of the best round. */
@@ -108,12 +119,13 @@ function listMetricNames(
   const shown = new Set(
     sources.map(({ campaign, record }) => campaign?.status?.metricName ?? record?.spec.metricName),
   )
-  const names = campaigns.flatMap(({ curve }) => [
-    ...new Set(curve.points.flatMap(({ metrics }) => Object.keys(metrics))),
-  ])
+  const names = campaigns.flatMap(({ curve }) => [...new Set(curve.points.flatMap(listRoundMetrics))])
   return [...Map.groupBy(names.sort(), (name) => name)]
     .sort(
-      ([a, withA], [b, withB]) => withB.length - withA.length || Number(shown.has(b)) - Number(shown.has(a)),
+      ([a, withA], [b, withB]) =>
+        withB.length - withA.length ||
+        Number(shown.has(b)) - Number(shown.has(a)) ||
+        Number(isEvaluatorMetric(a)) - Number(isEvaluatorMetric(b)),
     )
     .map(([name]) => name)
 }
@@ -123,19 +135,19 @@ function compareMetric(
   campaigns: readonly ComparedCampaign[],
   specs: readonly ComparableSpec[],
 ): ComparedMetric {
-  const directions = specs.map(({ spec }) => getMetricDirection(spec, name))
+  const directions = specs.map(({ spec }) => getMetricDirection(spec, toPlainMetric(name)))
   const [better, other] = new Set(directions.filter((direction) => direction !== undefined))
   const values = campaigns.map((campaign, index) => summarize(campaign, name, directions[index]))
   return { name, better: other === undefined ? better : undefined, values }
 }
 
 function summarize(
-  { curve: { points, heldOutChangedIn }, publishedRound }: ComparedCampaign,
+  { curve: { points, heldOutChangedIn }, publishedRound, best }: ComparedCampaign,
   name: string,
   better: ComparedMetric['better'],
 ): MetricSummary | null {
   const known = points.flatMap((point) => {
-    const value = getMetric(point, name)
+    const value = getRoundMetric(point, name)
     return value === undefined ? [] : { round: point.round, value }
   })
   const last = known.at(-1)
@@ -145,8 +157,9 @@ function summarize(
     last: last.value,
     lastRound: last.round === points.at(-1)?.round ? undefined : last.round,
     published: known.find(({ round }) => round === publishedRound),
-    best:
-      better && heldOutChangedIn === undefined
+    best: best
+      ? known.find(({ round }) => round === best.round)
+      : better && heldOutChangedIn === undefined
         ? known.reduce((a, b) => (sign * b.value > sign * a.value ? b : a))
         : undefined,
   }

@@ -24,6 +24,10 @@ export interface ComparedCampaign {
   modelVersion?: string | undefined
   /** Set if a completed campaign has published another round than its last. */
   publishedRound?: number | undefined
+  /** Set only for a campaign with evaluators: the round that it has ranked best so far, and by which data. */
+  best?: { round?: number | undefined; chosenBy: 'Evaluators' | 'HeldOut' } | undefined
+  /** True if evaluators.mustImprove has kept the result from being published. */
+  withheld?: boolean | undefined
   /** RFC 3339. */
   startedAt?: string | undefined
   plannedRounds: number
@@ -48,11 +52,15 @@ export interface MetricSummary {
   lastRound?: number | undefined
   /** The value in the campaign's `publishedRound`, which is then its result. */
   published?: { round: number; value: number } | undefined
-  /** Among the curve's points. Absent if the metric's direction is unknown, or if the held-out samples changed. */
+  /**
+   * Among the curve's points. Absent if the metric's direction is unknown, or if the held-out samples changed. With
+   * evaluators, it is the value in the campaign's own `best` round.
+   */
   best?: { round: number; value: number } | undefined
 }
 
 export interface ComparedMetric {
+  /** Those on the evaluators' data begin with `evaluators:`. */
   name: string
   better?: 'Higher' | 'Lower' | undefined
   /** Null for a campaign without this metric. */

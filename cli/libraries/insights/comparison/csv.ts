@@ -2,7 +2,8 @@
 import { toCoverageCells } from '#crds/common/coverage.ts'
 import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
 import { formatText } from '../csv-text.ts'
-import { getMetric, type CurvePoint } from '../curve.ts'
+import type { CurvePoint } from '../curve.ts'
+import { getRoundMetric, isEvaluatorMetric, toPlainMetric } from '../evaluators.ts'
 import { sanitize } from '../sanitize.ts'
 import type { ComparedCampaign, Comparison } from './comparison.ts'
 
@@ -16,6 +17,7 @@ export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): s
     curve.points.some((point) => point.metricError !== undefined),
   )
   const isPartial = campaigns.some(({ curve }) => curve.points.some(({ coverage }) => coverage))
+  const isScored = campaigns.some(({ curve }) => curve.points.some(({ evaluators }) => evaluators))
   const toCells = ({ index = 0, metrics: measured = {}, ...row }: Partial<Row>) =>
     toColumns<Row, Cell>(row, {
       namespace: true,
@@ -23,13 +25,17 @@ export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): s
       ...keep('uid', 'round', 'completedAt', 'seconds', 'bytes', 'totalBytes'),
       ...keep('updates', 'wanted', 'samples', 'evaluations', 'trainingLoss', 'baseVersion'),
       metrics: Object.fromEntries(
-        metrics.map(({ name }) => [`metrics.${name}`, getMetric({ metrics: measured }, name)]),
+        metrics.map(({ name }) => [
+          isEvaluatorMetric(name) ? `evaluators.${toPlainMetric(name)}` : `metrics.${name}`,
+          getRoundMetric({ ...row, metrics: measured }, name),
+        ]),
       ),
       index: Object.fromEntries(
         settings.map(({ path, values }) => [`spec.${path}`, values[index] ?? undefined]),
       ),
       metricError: isNoised ? true : {},
       coverage: isPartial ? toCoverageCells(row.coverage) : {},
+      evaluators: isScored ? toEvaluatorCells(row.evaluators) : {},
       ...omit('Only the JSON output has these so far.', 'clipping', 'partialTotals'),
     })
   const header = Object.keys(toCells({}))
@@ -39,6 +45,12 @@ export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): s
     ),
   )
   return [header, ...rows].map((cells) => `${cells.map(formatCell).join(',')}\r\n`).join('')
+}
+
+function toEvaluatorCells(scores: CurvePoint['evaluators']): Record<string, Cell> {
+  const { nodes, expected, samples, partial = false } = { ...scores }
+  const evaluatorsPartial = scores && String(partial)
+  return { evaluators: nodes, evaluatorsExpected: expected, evaluatorSamples: samples, evaluatorsPartial }
 }
 
 function formatCell(cell: Cell = ''): string {

@@ -2,12 +2,14 @@
 import { appendCoverage } from '#crds/common/coverage.ts'
 import { getTrees } from '#crds/federated-round/spec-access.ts'
 import { getTask } from '#federation/campaign-types.ts'
+import { formatList } from '#util/text/shorten.ts'
 import type { Curve } from '../curve.ts'
 import type { ComparedCampaign, ComparedMetric } from './comparison.ts'
 import type { ComparableSpec } from './settings.ts'
 
 /** In a large fleet, a few nodes are missing from every round. */
 const COMPARABLE_SHARE = 0.9
+const MAX_NAMED_ROUNDS = 5
 
 const differ = (values: unknown[]): boolean => values.some((value) => value !== values[0])
 
@@ -89,11 +91,27 @@ function describeGaps(
     omitted > 0 ? `${label} shows ${points.length} of ${rounds} rounds; ${explainOmitted(curve)}.` : [],
     describeCoverage(campaign, shown),
     describeEvaluations(campaign) ?? [],
-    curve.heldOutChangedIn === undefined
+    describeEvaluators(campaign),
+    curve.heldOutChangedIn === undefined || campaign.best?.chosenBy === 'Evaluators'
       ? []
       : `The held-out samples of ${label} can differ between rounds, so it has no best round.`,
     describeNoise(campaign) ?? [],
     describeBytes(campaign) ?? [],
+  ].flat()
+}
+
+function describeEvaluators({ label, best, withheld, curve: { points } }: ComparedCampaign): string[] {
+  const partial = points.filter(({ evaluators }) => evaluators?.partial).map(({ round }) => String(round))
+  const data =
+    best?.chosenBy === 'Evaluators'
+      ? "its evaluators' data, whose scores are then slightly optimistic"
+      : 'its held-out samples'
+  return [
+    best?.round === undefined ? [] : `The best round of ${label} is ${best.round}, chosen by ${data}.`,
+    withheld ? `${label} did not publish its result, because of evaluators.mustImprove.` : [],
+    partial.length > 0
+      ? `The evaluators' scores of ${label} are partial, and so not comparable, in round ${formatList(partial, MAX_NAMED_ROUNDS)}.`
+      : [],
   ].flat()
 }
 

@@ -64,8 +64,10 @@ const getDetails = ({ details, message = '' }: Problem): ProblemDetails =>
 
 function findEmptyProfile(problem: Problem, { campaign, scope, context }: Case): Finding | undefined {
   const { matchingNodes = Infinity, requiredUpdates = 0 } = getDetails(problem)
-  if (matchingNodes >= requiredUpdates) return undefined
-  return campaign.spec.participants.profiles
+  const { participants, evaluators } = campaign.spec
+  const lacksScores = problem.reason === 'EvaluatorsMissing'
+  if (!lacksScores && matchingNodes >= requiredUpdates) return undefined
+  return (lacksScores ? (evaluators?.profiles ?? []) : participants.profiles)
     .map((name) => findRoot(context, toNeighborKey(scope, 'DeviceProfile', name), ['NoNodesMatched']))
     .find((root) => root !== undefined)
 }
@@ -114,7 +116,8 @@ export function findProfileCause(problem: NodeProblem, subject: Case): Finding |
   const { campaign, scope, context } = subject
   const { reason, advice, nodes } = problem
   const [profile, ...others] = listProfiles(subject)
-  if (!profile || others.length > 0) return undefined
+  // The status does not tell which profile a node follows, and evaluators have their own.
+  if (!profile || others.length > 0 || campaign.spec.evaluators) return undefined
   const { name } = profile.metadata
   const { message = '', details = parseParticipantDetails(message) } =
     campaign.status?.participants?.find((each) => each.reason === reason) ?? {}

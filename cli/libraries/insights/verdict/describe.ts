@@ -1,6 +1,7 @@
 // Makes the sentence and the table of a verdict, for the terminal, the dashboard and the report. Pure.
 import { appendCoverage, type Coverage } from '#crds/common/coverage.ts'
 import { formatList } from '#util/text/shorten.ts'
+import { describeDecisions, listEvaluatorNotes } from './describe-evaluators.ts'
 import { formatDifference, formatResult, formatScore, formatValue, SAMPLES } from './format.ts'
 import type { Difference, NodeScores, NotCompared, Scores, ShownVerdict } from './verdict.ts'
 
@@ -103,8 +104,9 @@ export function describeVerdict(stored: ShownVerdict): VerdictText {
     return { cells: formatCells(verdict, scores, effect), effect, scores }
   })
   const samples = (hasOwnScores(verdict) ? "each node's held-out samples and on " : '') + SAMPLES[scoredOn]
+  const result = notCompared ? describeResult(verdict, notCompared) : describeComparison(verdict)
   return {
-    sentence: `${notCompared ? describeResult(verdict, notCompared) : describeComparison(verdict)}.`,
+    sentence: [`${result}.`, ...describeDecisions(verdict.evaluators)].join(' '),
     caption: `${verdict.weights ? 'weighted ' : ''}${metric}${direction} on ${samples}`,
     columns: COLUMNS.filter((key) => rows.some(({ cells }) => cells[key] !== '')).map((key) => ({
       key,
@@ -148,7 +150,8 @@ function describeResult(verdict: ShownVerdict, reason: NotCompared): string {
   // A baseline that knows the scored labels can beat a useful model, for example if the labels have a trend.
   const shortfall = verdict.baselineType === 'NoChange' ? describeShortfall(verdict) : undefined
   const against = baseline === undefined ? '' : `, ${shortfall ?? 'against'} ${nameBaseline(verdict)}`
-  return `${result}${describeMean(verdict)}${against}; ${NOT_COMPARED[reason]}`
+  const scope = verdict.scoredOn === 'Evaluators' ? ` on ${SAMPLES.Evaluators}` : ''
+  return `${result}${scope}${describeMean(verdict)}${against}; ${NOT_COMPARED[reason]}`
 }
 
 /** Returns undefined if the model beats the baseline, or if that is not known. */
@@ -247,6 +250,7 @@ function listNotes(verdict: ShownVerdict): string[] {
     ...listSeedNotes(verdict),
     ...listTestSetNotes(verdict),
     ...listSampleNotes(verdict),
+    ...listEvaluatorNotes(verdict),
     verdict.isPersonal &&
       "Federated is each node's personal model, which is meant for its own data. Only agents serve it, with personalization.serve: Personalized; a saved file is the global model.",
     verdict.isReconstruction && 'To compare how well anomalies are found, mark some in a test set.',

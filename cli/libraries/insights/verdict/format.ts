@@ -8,6 +8,7 @@ export const SAMPLES = {
   TestSet: 'the test set',
   HeldOut: "the nodes' held-out samples",
   Nodes: "the nodes' samples",
+  Evaluators: "the evaluators' data",
 }
 
 export function formatResult(verdict: ShownVerdict, value: number | undefined): string {

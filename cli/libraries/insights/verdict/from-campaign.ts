@@ -6,6 +6,7 @@ import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import { sum } from '#util/sum.ts'
 import type { CampaignSource } from '../campaign-source.ts'
 import { getMetric } from '../curve.ts'
+import { findScores } from '../evaluators.ts'
 import type { NotCompared, ShownVerdict, FederationVerdict } from './verdict.ts'
 
 type Spec = Partial<FederatedRoundSpec>
@@ -29,8 +30,59 @@ export function summarizeCampaign(
   source: CampaignSource,
   notCompared: NotCompared = 'Cluster',
 ): FederationVerdict | undefined {
+  const spec = getSpec(source)
+  const verdict = summarizeHeldOut(source, spec, notCompared) ?? summarizeScores(source, spec, notCompared)
+  return verdict && { ...verdict, ...summarizeEvaluators(source) }
+}
+
+const getSpec = ({ campaign, record }: CampaignSource): Spec =>
+  campaign?.spec ?? record?.spec.campaign.spec ?? {}
+
+/** Belongs in every verdict of the campaign, whichever samples that is scored on. Empty without evaluators. */
+export function summarizeEvaluators(source: CampaignSource): Pick<FederationVerdict, 'evaluators'> {
+  const { evaluators } = getSpec(source)
+  if (!evaluators) return {}
+  const { choseRound, partial: isPartial } = { ...findScores(source) }
+  return {
+    evaluators: { choseRound, gate: evaluators.mustImprove ? findGate(source) : undefined, isPartial },
+  }
+}
+
+function findGate(source: CampaignSource): NonNullable<FederationVerdict['evaluators']>['gate'] {
   const { campaign, record } = source
-  const spec = campaign?.spec ?? record?.spec.campaign.spec ?? {}
+  if ((campaign?.status?.phase ?? record?.spec.outcome) !== 'Completed') return undefined
+  const { improved } = { ...findScores(source) }
+  if (improved === undefined) return 'NotCompared'
+  return improved ? 'Approved' : 'NotImproved'
+}
+
+/** For a campaign that only its evaluators evaluate. They score the global model, and no noise is added. */
+function summarizeScores(
+  source: CampaignSource,
+  spec: Spec,
+  notCompared: NotCompared,
+): FederationVerdict | undefined {
+  const scores = findScores(source)
+  const metric = chooseMetric(spec, Object.keys(scores?.metrics ?? {}))
+  if (!scores || metric === undefined) return undefined
+  const start = getMetric({ metrics: scores.base ?? {} }, metric)
+  return {
+    formatVersion: 1,
+    isStorable: true,
+    metric,
+    better: getMetricDirection(spec, metric),
+    scoredOn: 'Evaluators',
+    notCompared: describeTask(spec, notCompared).notCompared,
+    overall: { samples: scores.samples, start, federated: getMetric(scores, metric) },
+    nodes: [],
+  }
+}
+
+function summarizeHeldOut(
+  source: CampaignSource,
+  spec: Spec,
+  notCompared: NotCompared,
+): FederationVerdict | undefined {
   const result = findResult(source)
   const metric = chooseMetric(spec, Object.keys(result?.metrics ?? {}))
   if (!result || metric === undefined) return undefined
@@ -82,7 +134,7 @@ function describeTask(
 
 function findResult({ campaign, record }: CampaignSource): Result | undefined {
   if (campaign?.status?.evaluation) return campaign.status.evaluation
-  const { rounds = [], publishedRound, baseline } = record?.spec ?? {}
+  const { rounds = [], evaluators, publishedRound = evaluators?.round, baseline } = record?.spec ?? {}
   const evaluated = rounds.filter(({ metrics }) => Object.keys(metrics).length > 0)
   const result = evaluated.find(({ round }) => round === publishedRound) ?? evaluated.at(-1)
   return (

@@ -64,7 +64,15 @@ export const FederationVerdict = z.object({
   /** Absent for a container trainer's metric that declares no direction. */
   better: z.enum(['Higher', 'Lower']).optional(),
   /** HeldOut: each node's own held-out samples. Nodes: those that a trainer or an Evaluation task chose. */
-  scoredOn: z.enum(['TestSet', 'HeldOut', 'Nodes']),
+  scoredOn: z.enum(['TestSet', 'HeldOut', 'Nodes', 'Evaluators']),
+  /** What the evaluators have decided. `gate` is the outcome of evaluators.mustImprove in a completed campaign. */
+  evaluators: z
+    .object({
+      choseRound: z.boolean().optional(),
+      gate: z.enum(['Approved', 'NotImproved', 'NotCompared']).optional(),
+      isPartial: z.boolean().optional(),
+    })
+    .optional(),
   /** MostFrequentClass, NoChange, Mean, or Chance for anomaly scores. */
   baselineType: z.string().max(63).optional(),
   /** With `personalization`, the federated score is that of each node's personal model. */

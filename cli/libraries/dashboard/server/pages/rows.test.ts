@@ -45,3 +45,15 @@ it('reads the metric from the rounds, whatever the METRIC column says', () => {
   for (const source of [{ campaign: live }, { record: record(live, ROUNDS) }])
     expect(toCampaignRow(source).metric).toEqual({ name: 'loss', value: 0.456, error: 0.031 })
 })
+
+it("shows the evaluators' metric if there is no held-out one", () => {
+  const scores = (loss: number) => ({ nodes: 1, expected: 1, samples: 50, metrics: { loss } })
+  const rounds = [0.5, 0.25].map((loss, index) => round(index + 1, { metrics: {}, evaluators: scores(loss) }))
+  const evaluators = { ...scores(0.25), round: 2, metricName: 'loss' }
+  const live = campaign({ evaluators, history: rounds.toReversed() })
+  for (const source of [{ campaign: live }, { record: record(live, rounds) }])
+    expect(toCampaignRow(source)).toMatchObject({
+      metric: { name: 'evaluators:loss', value: 0.25 },
+      trend: [0.5, 0.25],
+    })
+})

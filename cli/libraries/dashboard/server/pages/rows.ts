@@ -5,8 +5,10 @@ import { parseMetricColumn } from '#crds/campaign-record/released-messages.ts'
 import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { RoundSummary } from '#crds/round-summary/summary.ts'
 import { type CampaignSource, getFinalPhase } from '#insights/campaign-source.ts'
-import { getMetric } from '#insights/curve.ts'
+import { buildCurve, getMetric } from '#insights/curve.ts'
+import { findScores, getRoundMetric, toEvaluatorMetric } from '#insights/evaluators.ts'
 import type { Campaign, Metadata, Model, Profile } from '#insights/snapshot.ts'
+import { chooseMetric } from '#insights/verdict/from-campaign.ts'
 import type { CampaignRow, ModelRow, ProfileRow, Ref } from '../../api.ts'
 
 const TREND_ROUNDS = 10
@@ -25,7 +27,20 @@ export function compareRefs(a: Ref, b: Ref): number {
   return a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)
 }
 
+/** Without a held-out metric, the row shows one of the evaluators. */
 export function toCampaignRow(source: CampaignSource): CampaignRow {
+  const row = toHeldOutRow(source)
+  const scores = findScores(source)
+  if (row.metric || !scores) return row
+  const spec = source.campaign?.spec ?? source.record?.spec.campaign.spec ?? {}
+  const chosen = chooseMetric(spec, Object.keys(scores.metrics)) ?? ''
+  const value = getMetric(scores, chosen)
+  if (value === undefined) return row
+  const name = toEvaluatorMetric(chosen)
+  return { ...row, metric: { name, value }, trend: listTrend(buildCurve(source).points, name) }
+}
+
+function toHeldOutRow(source: CampaignSource): CampaignRow {
   const { campaign, record, run } = source
   if (campaign) return toLiveRow(campaign)
   if (!record) throw new Error('unreachable: a campaign has a FederatedRound or a record')
@@ -68,7 +83,7 @@ function toLiveRow({ metadata, spec, status = {} }: Campaign): CampaignRow {
   }
 }
 
-type Measured = Pick<RoundSummary, 'metrics' | 'metricError' | 'coverage'>
+type Measured = Pick<RoundSummary, 'metrics' | 'metricError' | 'coverage' | 'evaluators'>
 
 function readMetric(round: Measured | undefined, name = ''): CampaignRow['metric'] {
   const value = round && getMetric(round, name)
@@ -88,7 +103,7 @@ function findRecordedMetric(spec: CampaignRecordSpec): CampaignRow['metric'] {
 }
 
 const listTrend = (oldestFirst: readonly Measured[], name = ''): number[] =>
-  oldestFirst.slice(-TREND_ROUNDS).flatMap((round) => getMetric(round, name) ?? [])
+  oldestFirst.slice(-TREND_ROUNDS).flatMap((round) => getRoundMetric(round, name) ?? [])
 
 export function toModelRow({ metadata, status = {} }: Model): ModelRow {
   return {

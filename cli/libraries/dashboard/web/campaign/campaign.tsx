@@ -4,6 +4,7 @@ import type { ReactNode } from 'react'
 import { Link } from 'wouter'
 import { type CampaignPage, type CampaignRef, ROUTES } from '#dashboard/api.ts'
 import { getTask } from '#federation/campaign-types.ts'
+import { toPlainMetric } from '#insights/evaluators.ts'
 import { Details, Events } from '../components/activity.tsx'
 import { ModelLink } from '../components/campaign-table.tsx'
 import { Findings } from '../components/findings.tsx'
@@ -49,7 +50,7 @@ function Content({ page }: { page: CampaignPage }): ReactNode {
       {campaign && (
         <>
           <Tree campaign={campaign} />
-          <Nodes campaign={campaign} metric={row.metric?.name} />
+          <Nodes campaign={campaign} metric={row.metric && toPlainMetric(row.metric.name)} />
           <Columns>
             {!campaign.spec.privacy && <Data data={campaign.status?.data} />}
             <Remarks status={campaign.status ?? {}} />

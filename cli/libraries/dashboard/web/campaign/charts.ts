@@ -4,6 +4,7 @@ import { type ChartSpec, createReference, type Series } from '#dashboard/display
 import { listMetricPoints, listPoints, readMetric, X_AXES } from '#dashboard/display/curves.ts'
 import { formatCount, toWords } from '#dashboard/display/format.ts'
 import type { Curve } from '#insights/curve.ts'
+import { toEvaluatorMetric } from '#insights/evaluators.ts'
 import { findEvaluation } from './results.ts'
 
 /** More bars than this would be too thin to see. */
@@ -16,7 +17,12 @@ function createLineChart(y: ChartSpec['y'], series: Series[]): ChartSpec {
 }
 
 export function createLearningCurve(page: CampaignPage, metric: string): ChartSpec {
-  const model: Series = { label: 'Model', style: 0, points: listMetricPoints(page.curve, metric) }
+  const scored = listMetricPoints(page.curve, toEvaluatorMetric(metric))
+  const model: Series = {
+    label: scored.length > 0 ? 'Held-out samples' : 'Model',
+    style: 0,
+    points: listMetricPoints(page.curve, metric),
+  }
   const nodes = (side: 'worst' | 'best'): Series['points'] =>
     (page.record?.spec.rounds ?? []).flatMap(({ round, spread }) => {
       const found = spread?.find((each) => each.metric === metric)
@@ -28,6 +34,7 @@ export function createLearningCurve(page: CampaignPage, metric: string): ChartSp
     { title: metric, unit: 'number' },
     withPoints([
       model,
+      { label: 'Evaluators', style: 2, points: scored },
       { label: 'Best node', style: 7, points: nodes('best') },
       { label: 'Worst node', style: 6, points: nodes('worst') },
       ...createReference(label, readMetric(baseline?.metrics, metric), [model]),
@@ -40,6 +47,7 @@ export function createLossCurve(curve: Curve): ChartSpec {
     { title: 'Loss', unit: 'number' },
     withPoints([
       { label: 'Held-out loss', style: 0, points: listMetricPoints(curve, 'loss') },
+      { label: "Evaluators' loss", style: 2, points: listMetricPoints(curve, toEvaluatorMetric('loss')) },
       { label: 'Training loss', style: 1, points: listPoints(curve, (point) => point.trainingLoss) },
     ]),
   )

@@ -36,6 +36,11 @@ function describeOmitted({
   return `${shown}; ${causes.join(', ')}.`
 }
 
+function describePartial({ curve }: CampaignPage): string | undefined {
+  const last = curve.points.findLast(({ evaluators }) => evaluators?.partial)
+  return last && `Partial scores of the evaluators decide nothing. The last are those of round ${last.round}.`
+}
+
 export function Curves({ page }: { page: CampaignPage }): ReactNode {
   const names = listMetricNames(page)
   const wanted = useQuery('metric')
@@ -57,7 +62,7 @@ export function Curves({ page }: { page: CampaignPage }): ReactNode {
           spec={createLearningCurve(page, metric)}
           empty={hasRounds ? 'No round has metrics.' : NO_ROUND}
         />
-        <Notes notes={[isNoised && ERROR_BARS, covered, describeOmitted(page)]} />
+        <Notes notes={[isNoised && ERROR_BARS, covered, describePartial(page), describeOmitted(page)]} />
       </Card>
       <Card title="Loss">
         <Chart spec={createLossCurve(page.curve)} empty={hasRounds ? noLoss : NO_ROUND} />

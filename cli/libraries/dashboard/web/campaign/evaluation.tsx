@@ -13,6 +13,8 @@ import {
 } from '#dashboard/display/format.ts'
 import { createMatrix, MATRIX_LEGEND } from '#dashboard/display/matrix.ts'
 import { getTask } from '#federation/campaign-types.ts'
+import type { EvaluatorsStatus } from '#crds/federated-round/evaluators.ts'
+import { describeScored, findScores } from '#insights/evaluators.ts'
 import { type Column, DataTable } from '../components/data-table.tsx'
 import { Card, Columns, Disclosure, EmptyCard, Lines, Notes } from '../components/layout.tsx'
 import { toReact } from '../components/markup.ts'
@@ -22,6 +24,8 @@ import { type Evaluation, findEvaluation } from './results.ts'
 export function EvaluationCards({ page }: { page: CampaignPage }): ReactNode {
   const evaluation = findEvaluation(page)
   const { hasUpdates } = getTask(page.row.task)
+  const scores = findScores(page)
+  if (scores && Object.keys(evaluation?.metrics ?? {}).length === 0) return <Scores scores={scores} />
   if (!evaluation) {
     return !hasUpdates && <EmptyCard title="Metrics">No node has sent its evaluation.</EmptyCard>
   }
@@ -33,8 +37,39 @@ export function EvaluationCards({ page }: { page: CampaignPage }): ReactNode {
   return (
     <Columns>
       <Metrics evaluation={{ metricError: point?.metricError, ...evaluation }} round={round} />
+      {scores && <Scores scores={scores} />}
       {(evaluation.confusion ?? evaluation.classes) && <Classes evaluation={evaluation} round={round} />}
     </Columns>
+  )
+}
+
+function Scores({ scores }: { scores: EvaluatorsStatus }): ReactNode {
+  const { round, metrics, base, choseRound, notes = [] } = scores
+  const skipped = describeCounts(scores.skipped)
+  return (
+    <Card title="Evaluators" description={`Round ${formatCount(round)}, on ${describeScored(scores)}.`}>
+      <DataTable
+        label="Evaluators' metrics"
+        rows={Object.keys(metrics)}
+        rowKey={String}
+        empty="No evaluator has scored this round."
+        columns={[
+          { title: 'Metric', cell: (name) => <Lines>{name}</Lines> },
+          { title: 'Model', cell: (name) => <b>{formatNumber(metrics[name])}</b> },
+          base !== undefined && {
+            title: 'Base version',
+            cell: (name) => formatNumber(readMetric(base, name)),
+          },
+        ]}
+      />
+      <Notes
+        notes={[
+          choseRound && 'This data chose the round, so its metrics are slightly optimistic.',
+          skipped && `Skipped: ${skipped}.`,
+          ...notes,
+        ]}
+      />
+    </Card>
   )
 }
 

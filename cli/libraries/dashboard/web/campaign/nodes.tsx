@@ -46,7 +46,8 @@ export function Nodes({ campaign, metric }: { campaign: Campaign; metric: string
   )
 }
 
-function Update({ node: { update, progress, state } }: { node: CampaignNode }): ReactNode {
+function Update({ node: { update, progress, state, evaluator } }: { node: CampaignNode }): ReactNode {
+  if (evaluator) return <Lines>only evaluates</Lines>
   const loss = update?.loss !== undefined && `loss ${formatNumber(update.loss)}`
   const note =
     state === 'Training' && progress

@@ -1,6 +1,7 @@
 // What a campaign has measured. Its status has the most detail; after deletion, its record has what remains.
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import type { CampaignPage } from '#dashboard/api.ts'
+import { listRoundMetrics, toPlainMetric } from '#insights/evaluators.ts'
 
 interface NodeValue {
   value: number
@@ -58,8 +59,8 @@ export function findEvaluation({ campaign, record, curve }: CampaignPage): Evalu
 /** The campaign's main metric comes first. */
 export function listMetricNames({ curve, row }: CampaignPage): string[] {
   const names = new Set(
-    [curve.initial ?? {}, ...curve.points.map(({ metrics }) => metrics)].flatMap(Object.keys),
+    [{ metrics: curve.initial ?? {} }, ...curve.points].flatMap(listRoundMetrics).map(toPlainMetric),
   )
-  const main = row.metric?.name
+  const main = toPlainMetric(row.metric?.name ?? '')
   return [...names].sort((a, b) => Number(b === main) - Number(a === main) || a.localeCompare(b))
 }

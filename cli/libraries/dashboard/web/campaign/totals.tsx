@@ -1,6 +1,7 @@
 // The figures at the top of the campaign page.
 import type { ReactNode } from 'react'
 import { appendCoverage } from '#crds/common/coverage.ts'
+import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
 import type { CampaignPage } from '#dashboard/api.ts'
 import { readMetric } from '#dashboard/display/curves.ts'
 import {
@@ -12,6 +13,7 @@ import {
   NONE,
 } from '#dashboard/display/format.ts'
 import { getTask } from '#federation/campaign-types.ts'
+import type { Curve } from '#insights/curve.ts'
 import { sum } from '#util/sum.ts'
 import { Fraction, Stat, Stats } from '../components/layout.tsx'
 import { describeCounts } from '../components/reasons.tsx'
@@ -84,23 +86,19 @@ function Metric({ page }: { page: CampaignPage }): ReactNode {
 }
 
 function Best({ page: { campaign, record, curve } }: { page: CampaignPage }): ReactNode {
-  if (curve.heldOutChangedIn !== undefined)
-    return <Stat label="Best round" value={NONE} note="Held-out samples can differ between rounds" />
   const best = campaign?.status?.best ?? record?.spec.best
-  const error = best?.metricError ?? curve.points.find(({ round }) => round === best?.round)?.metricError
-  return (
-    <Stat
-      label="Best round"
-      value={formatCount(best?.round)}
-      note={
-        best &&
-        appendCoverage(
-          `${best.metricName} ${formatNoisy(readMetric(best.metrics, best.metricName), error)}`,
-          best.coverage,
-        )
-      }
-    />
-  )
+  if (curve.heldOutChangedIn !== undefined && !best?.chosenBy)
+    return <Stat label="Best round" value={NONE} note="Held-out samples can differ between rounds" />
+  return <Stat label="Best round" value={formatCount(best?.round)} note={best && describeBest(best, curve)} />
+}
+
+function describeBest(best: NonNullable<FederatedRoundStatus['best']>, { points }: Curve): string {
+  const { metricName, metrics, chosenBy, coverage } = best
+  const { evaluators, metricError } = { ...points.find(({ round }) => round === best.round) }
+  if (chosenBy)
+    return `${metricName} ${formatNumber(readMetric(evaluators?.metrics, metricName))} on the evaluators' data`
+  const value = formatNoisy(readMetric(metrics, metricName), best.metricError ?? metricError)
+  return appendCoverage(`${metricName} ${value}${evaluators ? ' on held-out samples' : ''}`, coverage)
 }
 
 function Version({ page: { row, campaign, record } }: { page: CampaignPage }): ReactNode {
