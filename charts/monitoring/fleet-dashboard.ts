@@ -83,6 +83,14 @@ const campaigns = () => [
     `${OBJECT} {{state}}`,
     byObject(select('tributary_campaign_metric_nodes'), 'state'),
   ]).span(8),
+  graph("Metrics on the evaluators' data", 'short', [
+    `${OBJECT} {{metric}}`,
+    byObject(select('tributary_campaign_evaluator_metric'), 'metric'),
+  ]),
+  graph('Evaluators', 'short', [
+    `${OBJECT} {{state}}`,
+    byObject(select('tributary_campaign_evaluators'), 'state'),
+  ]),
 ]
 
 const models = () => [

@@ -41,7 +41,7 @@ it.each(Object.entries(ROUND_CASES))('the %s round keeps its form in every outpu
   const written = summarizeForLog(onHub, round, undefined)
   const logged = LoggedRound.parse(JSON.parse(JSON.stringify(written)))
   const campaign = reconciled({ campaign: aCampaign(stored.spec), hub: { kind: 'known', state } })
-  const { history, metric, metricName, metricCoverage, evaluation, best } = campaign.status ?? {}
+  const { history, metric, metricName, metricCoverage, evaluation, evaluators, best } = campaign.status ?? {}
   const spec = buildRecord(campaign, { nowMs: NOW, rounds: [logged] })
   const source = { campaign, record: { metadata: metadata('record'), spec } }
   const { points } = planRun('city', { ...spec, outcome: 'Completed' }).run
@@ -50,7 +50,7 @@ it.each(Object.entries(ROUND_CASES))('the %s round keeps its form in every outpu
     'log, as written': written,
     'log, as read': logged,
     'status.history': history,
-    status: { metric, metricName, metricCoverage, best, evaluation },
+    status: { metric, metricName, metricCoverage, best, evaluation, evaluators },
     gauges: listResultSamples(campaign as FederatedRoundResource),
     'record, from the log': {
       metric: spec.metric,
@@ -58,6 +58,7 @@ it.each(Object.entries(ROUND_CASES))('the %s round keeps its form in every outpu
       rounds: spec.rounds,
       best: spec.best,
       baseline: spec.baseline,
+      evaluators: spec.evaluators,
     },
     'record, from the status': buildRecord(campaign, { nowMs: NOW, rounds: [] }).rounds,
     'curve, from the record': buildCurve(source),

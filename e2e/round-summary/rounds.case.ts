@@ -11,7 +11,7 @@ import {
   NODES_GUARANTEE,
   protectedTraining,
 } from '#federation/coordinator/testing/protection.ts'
-import { EvaluationDetails, type CampaignPlan } from '#federation/wire/generated/tributary.ts'
+import { EvaluationDetails, Scores, type CampaignPlan } from '#federation/wire/generated/tributary.ts'
 import { T0 } from '#operator/testing/builders.ts'
 
 export interface RoundCase {
@@ -40,6 +40,14 @@ const details = encodeDetails(
   }),
 )
 const coverage = { nodes: 2, eligible: 4 }
+const scores = Scores.fromPartial({
+  nodes: 1,
+  expected: 1,
+  samples: 500,
+  metrics,
+  base: { loss: 2 / 3 },
+  basis: 'e',
+})
 const trainer = { training: { iou: 1 / 3, dice: 2 / 3 }, received: { score: 1 / 7 }, warnings: {} }
 const clipping = { type: 'Fixed', fixed: { maximumNorm: NORM } }
 
@@ -59,6 +67,16 @@ export const ROUND_CASES: Record<string, RoundCase> = {
     spec: { task: { type: 'Evaluation' }, rounds: undefined },
     results: { summary: { evaluations: 2, metrics, details } },
     sent: { bytes: 4096, isPartial: true },
+  },
+  // Only the evaluators evaluate, and they choose the round.
+  scored: {
+    plan: {
+      bestBy: 'loss',
+      evaluators: { nodes: [{ node: 'e', pod: 'e' }], chooseRound: true, mustImprove: false },
+    },
+    spec: { evaluators: { profiles: ['center'], chooseRound: true }, publish: 'BestRound' },
+    results: { summary: { evaluations: 0, metrics: {}, scores } },
+    sent: { bytes: 4096 },
   },
   private: {
     plan: {

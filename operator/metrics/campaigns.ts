@@ -1,5 +1,6 @@
 // The metrics of a FederatedRound. Pure.
 import { findCondition } from '#crds/common/find-condition.ts'
+import type { EvaluatorScores } from '#crds/federated-round/evaluators.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { getRounds } from '#crds/federated-round/spec-access.ts'
 import { omit, toColumns } from '#crds/round-summary/rules.ts'
@@ -49,7 +50,7 @@ export function listResultSamples({ status }: FederatedRoundResource): ObjectSam
   const results = toColumns<StatusRound, number | undefined>(round, {
     trainingLoss: true,
     metrics: round.metrics ?? {},
-    ...omit('These have their own gauges.', 'metricError', 'coverage'),
+    ...omit('These have their own gauges.', 'metricError', 'coverage', 'evaluators'),
     ...omit('Other gauges report the progress.', 'round', 'updates', 'wanted', 'completedAt'),
     ...omit('These do not measure a model.', 'samples', 'evaluations', 'late', 'cutOff', 'clipping'),
     ...omit('Their names can equal those of metrics.', 'trainingMetrics', 'receivedMetrics'),
@@ -63,6 +64,19 @@ export function listResultSamples({ status }: FederatedRoundResource): ObjectSam
     ['tributary_campaign_metric_noise', round.metricError],
     ['tributary_campaign_metric_nodes', round.coverage?.nodes, { state: 'covered' }],
     ['tributary_campaign_metric_nodes', round.coverage?.eligible, { state: 'eligible' }],
+    ...(round.evaluators ? listEvaluatorSamples(round.evaluators) : []),
+  ]
+}
+
+function listEvaluatorSamples({ metrics, nodes, expected }: EvaluatorScores): ObjectSample[] {
+  return [
+    ...Object.entries(metrics).map(([metric, value]): ObjectSample => [
+      'tributary_campaign_evaluator_metric',
+      value,
+      { metric },
+    ]),
+    ['tributary_campaign_evaluators', nodes, { state: 'scored' }],
+    ['tributary_campaign_evaluators', expected, { state: 'expected' }],
   ]
 }
 

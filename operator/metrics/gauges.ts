@@ -39,6 +39,14 @@ export const OBJECT_GAUGES = {
     help: 'Nodes behind the metrics of the last completed round, by state: covered, eligible. Absent if the metrics cover all.',
     labels: ['state'],
   },
+  tributary_campaign_evaluator_metric: {
+    help: "Metrics of the last completed round on the evaluators' data.",
+    labels: ['metric'],
+  },
+  tributary_campaign_evaluators: {
+    help: 'Evaluators of the last completed round, by state: scored, expected.',
+    labels: ['state'],
+  },
   tributary_model_info: {
     help: 'Always 1. The phase of an EdgeModel and the reason of its Ready condition.',
     labels: ['phase', 'reason'],

@@ -85,6 +85,7 @@ function flatten(value: unknown, path: string): [string, string][] {
 function describeTags(namespace: string, record: CampaignRecordSpec): object {
   const { name, uid, task, model, copyOf, omittedFields } = record.campaign
   const { outcome, reason, baseVersion, modelVersion, publishedRound, baseline, best, roundCounts } = record
+  const { evaluators } = record
   return {
     formatVersion: FORMAT_VERSION,
     namespace,
@@ -100,7 +101,12 @@ function describeTags(namespace: string, record: CampaignRecordSpec): object {
     modelVersion,
     publishedRound,
     rounds: { finished: roundCounts.finished, thinned: roundCounts.thinned, missing: roundCounts.missing },
-    best: best && { round: best.round, metric: best.metricName },
+    best: best && { round: best.round, metric: best.metricName, chosenBy: best.chosenBy },
+    evaluators: evaluators && {
+      round: evaluators.round,
+      choseRound: evaluators.choseRound,
+      improved: evaluators.improved,
+    },
     baseline: baseline?.type,
     partialTotals: record.rounds.at(-1)?.partialTotals,
   }
@@ -150,6 +156,7 @@ function listRoundValues(round: RecordedRound): Values {
     samples: { '_round/samples': getKnownSamples(round) },
     evaluations: '_round/evaluations',
     coverage: prefix('round', toCoverageCells(round.coverage)),
+    evaluators: listScores(round.evaluators),
     attempts: { '_round/attempts': attempts },
     late: { '_round/lateCounted': late?.counted ?? 0, '_round/lateDropped': late?.dropped ?? 0 },
     bytesUp: '_round/bytesUp',
@@ -168,8 +175,16 @@ function listRoundValues(round: RecordedRound): Values {
   })
 }
 
-function listResults({ best, baseline, statistics, rounds }: CampaignRecordSpec): Values {
-  const bestError = best?.metricError ?? rounds.find(({ round }) => round === best?.round)?.metricError
+function listScores(scores: RecordedRound['evaluators']): Values {
+  if (!scores) return {}
+  const { metrics, nodes, expected, samples, partial = false } = scores
+  const counts = { _nodes: nodes, _expected: expected, _samples: samples, _partial: Number(partial) }
+  return prefix('evaluators', { ...metrics, ...counts })
+}
+
+function listResults({ best, baseline, statistics, rounds, evaluators }: CampaignRecordSpec): Values {
+  const inBest = { ...rounds.find(({ round }) => round === best?.round) }
+  const bestError = best?.metricError ?? inBest.metricError
   const { nodes, rows, suppressedRows, columns = [] } = { ...statistics }
   return Object.assign(
     prefix('best', { ...best?.metrics, [`${OWN}metricError`]: bestError }),
@@ -177,6 +192,8 @@ function listResults({ best, baseline, statistics, rounds }: CampaignRecordSpec)
       [`${OWN}coveredNodes`]: best?.coverage?.nodes,
       [`${OWN}eligibleNodes`]: best?.coverage?.eligible,
     }),
+    prefix('best/_evaluators', { ...inBest.evaluators?.metrics }),
+    prefix('evaluators/_base', { ...evaluators?.base }),
     prefix('baseline', baseline?.metrics ?? {}),
     prefix('statistics', { nodes, rows, suppressedRows }),
     ...columns.map(({ name, count, missing, mean, deviation }) =>

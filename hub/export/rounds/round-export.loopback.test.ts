@@ -93,21 +93,26 @@ it('gives DuckDB one table of all campaigns, days and metrics', async () => {
   expect(await queryDuckDb(s3, inferred)).toEqual([{ n: 1502, type: 'TIMESTAMP' }])
 })
 
-it('gives DuckDB one table of noised rounds and of the rows of 0.3.0', async () => {
+it('gives DuckDB one table of noised and scored rounds and of the rows of 0.3.0', async () => {
   const uri = 's3://models/mixed'
   const { signal } = new AbortController()
   const campaign = { uid: 'a', namespace: 'city', name: 'a', task: 'Training' } as const
-  const old = toLine(campaign, aRound(1, { samples: 7 })).replace(',"metric_error":null', '')
+  const old = toLine(campaign, aRound(1, { samples: 7 })).replace(/,"(metric_error|evaluators)":null/g, '')
   expect(old).not.toContain('metric_error')
   const send = createSend({})
   const settings = parseS3Variables(s3.variables)
   const bucket = openBucket('models', { settings, send, now: Date.now, logger, secretValue: '' })
   const key = `mixed/${getFileKey(campaign, aRound(1))}`
   await bucket.putObject(key, bytesContent(Buffer.from(old)), { type: 'application/x-ndjson', signal })
-  await openTable(uri).append(campaign, [aRound(2, { samples: 0, metricError: 0.03 })], signal)
-  expect(await query(uri, 'SELECT samples, metric_error FROM rounds ORDER BY round')).toEqual([
-    { samples: 7, metric_error: null },
-    { samples: null, metric_error: 0.03 },
+  const evaluators = { nodes: 1, expected: 2, samples: 50, metrics: { loss: 0.5 }, partial: true }
+  await openTable(uri).append(campaign, [aRound(2, { samples: 0, metricError: 0.03, evaluators })], signal)
+  expect(await query(uri, 'SELECT samples, metric_error, evaluators FROM rounds ORDER BY round')).toEqual([
+    { samples: 7, metric_error: null, evaluators: null },
+    {
+      samples: null,
+      metric_error: 0.03,
+      evaluators: { ...evaluators, metrics: [{ name: 'loss', value: 0.5 }] },
+    },
   ])
   const inferred = `SELECT count(*) AS n FROM '${uri}/campaign_rounds/**/*.jsonl' WHERE round > 0`
   expect(await queryDuckDb(s3, inferred)).toEqual([{ n: 2 }])

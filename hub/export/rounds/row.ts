@@ -1,6 +1,7 @@
 // The row of one round. Every row has the same columns, so that engines which infer a schema agree on it. Names are
 // lowercase for Athena, and differ from the partition keys. Metric names are values, because users choose them.
 import * as z from 'zod'
+import type { EvaluatorScores } from '#crds/federated-round/evaluators.ts'
 import { keep, omit, toColumns } from '#crds/round-summary/rules.ts'
 import type { LoggedRound } from '#crds/round-summary/stored.ts'
 import { getKnownSamples } from '#crds/round-summary/summary.ts'
@@ -41,6 +42,7 @@ export function toLine(campaign: ExportedCampaign, round: LoggedRound): string {
       metrics: { metrics: listMetrics(round) },
       metricError: 'metric_error',
       coverage: { covered_nodes: round.coverage?.nodes, eligible_nodes: round.coverage?.eligible },
+      evaluators: { evaluators: round.evaluators && toScores(round.evaluators) },
       ...omit('Each entry of metrics has its own.', 'spread'),
       ...omit('A query adds up the rows.', 'totalBytesUp', 'totalBytesDown', 'totalSeconds', 'partialTotals'),
       ...omit('The table has no column for it yet.', 'clipping'),
@@ -55,6 +57,11 @@ function listMetrics({ metrics, baseline, spread = [] }: LoggedRound): object[] 
     const { worst, median, best } = { ...spread.find(({ metric }) => metric === name) }
     return { name, value, baseline: baselines.get(name), worst, median, best }
   })
+}
+
+function toScores({ nodes, expected, samples, partial = false, metrics }: EvaluatorScores): object {
+  const list = Object.entries(metrics).map(([name, value]) => ({ name, value }))
+  return { nodes, expected, samples, partial, metrics: list }
 }
 
 /** In UTC. Athena's TIMESTAMP has no "T" and no zone. */
