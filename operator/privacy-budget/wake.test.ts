@@ -32,6 +32,7 @@ it('wakes only the campaigns that read the data set or have rounds to return', (
     campaigns: createCache({
       rows: { spec: { dataset: 'scans' } },
       labels: { spec: { dataset: 'other', modelRef: { name: 'delayed' } } },
+      scores: { spec: { dataset: 'other', evaluators: { dataset: 'scans' } } },
       unrelated: { spec: { dataset: 'other' } },
       settled: ended,
       unsettled: ended,
@@ -41,5 +42,5 @@ it('wakes only the campaigns that read the data set or have rounds to return', (
   const toQueue = (keys: string[]) =>
     ({ add: (key: string) => void keys.push(key) }) as Partial<WorkQueue> as WorkQueue
   wakeOnBudgets(caches as unknown as Caches, { budgets: toQueue([]), campaigns: toQueue(woken) })
-  expect(woken.sort()).toEqual(['city/labels', 'city/rows', 'city/unsettled'])
+  expect(woken.sort()).toEqual(['city/labels', 'city/rows', 'city/scores', 'city/unsettled'])
 })

@@ -55,5 +55,5 @@ const listVersions = ({ status }: EdgeModelResource): string | undefined =>
 /** With outputs.later, the labels come from a second data set. */
 function reads({ models }: Caches, { metadata, spec }: FederatedRoundResource, dataset: string): boolean {
   const model = spec.modelRef && models.get({ ...metadata, name: spec.modelRef.name })
-  return spec.dataset === dataset || model?.spec.outputs?.[0]?.later?.dataset === dataset
+  return [spec.dataset, spec.evaluators?.dataset, model?.spec.outputs?.[0]?.later?.dataset].includes(dataset)
 }
