@@ -1,5 +1,6 @@
 // FederatedRounds with invalid spec.participants.
 import { evaluationRound, minimalRound, type InvalidManifest } from './manifests.ts'
+import { PROTECTIONS } from './invalid-privacy.ts'
 
 const withFields = (fields: object) => ({ participants: { profiles: ['gateway'], perRound: 4, ...fields } })
 
@@ -41,5 +42,25 @@ export const participants: InvalidManifest[] = [
     name: 'a window with a time instead of a schedule',
     manifest: minimalRound(withFields({ windows: [{ schedule: '22:00', durationSeconds: 3600 }] })),
     says: ['spec.participants.windows[0].schedule', 'a schedule of five fields'],
+  },
+  {
+    name: 'a profile that both trains and only evaluates',
+    manifest: minimalRound({ evaluators: { profiles: ['gateway'] } }),
+    says: ['spec.evaluators.profiles', 'cannot both train and only evaluate'],
+  },
+  {
+    name: 'evaluators beside privacy that are not declared as unprotected',
+    manifest: minimalRound({ ...PROTECTIONS.Rows, evaluators: { profiles: ['rig'] } }),
+    says: ['spec.evaluators', 'set evaluators.unprotected to true'],
+  },
+  {
+    name: 'mustImprove in a campaign that never publishes',
+    manifest: minimalRound({ publish: 'Never', evaluators: { profiles: ['rig'], mustImprove: true } }),
+    says: ['spec.evaluators.mustImprove', 'remove it, or change publish'],
+  },
+  {
+    name: 'evaluators of an Evaluation task',
+    manifest: evaluationRound({ evaluators: { profiles: ['rig'] } }),
+    says: ['spec.evaluators', 'does not use evaluators'],
   },
 ]

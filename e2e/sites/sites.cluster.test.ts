@@ -267,6 +267,38 @@ it('grows masked trees only where a policy names them, and logs the bytes that t
   await Promise.all(guests.map(({ program }) => program.kill()))
 })
 
+it('lets a site that only evaluates keep worse trees from replacing the ensemble', async () => {
+  const allow = ['Training', 'Survey', 'Trees', 'PlainHistograms']
+  await south.setPolicy({ datasets: { visits: { allow } } })
+  const judge = { ...wardProfile({ matchLabels: { [SITE_LABEL]: 'north' } }), metadata: { name: 'judge' } }
+  await apply(
+    judge,
+    wardCampaign('stump', 'forest', 1, {
+      rounds: 1,
+      trainer: { type: 'Trees', trees: { depth: 1, histograms: 'Plain' } },
+      training: { loss: WARD_TRAINING.loss },
+      evaluators: { profiles: ['judge'], mustImprove: true },
+    }),
+  )
+  for (const site of [north, south]) {
+    const { id, summary } = await site.reach('stump', 'AwaitingApproval')
+    expect(JSON.stringify(summary).includes('to be an evaluator')).toBe(site === north)
+    await site.command('approve', id!)
+  }
+  const status = await waitForCampaign('stump', 'Improved', 'NotImproved')
+  expect(status).toMatchObject({
+    baseVersion: 2,
+    history: [{ updates: 1 }],
+    evaluators: { samples: 220, improved: false },
+  })
+  expect(status.modelVersion).toBeUndefined()
+  expect(status.evaluators?.base?.['accuracy']).toBeGreaterThan(0.7)
+  const sent = (await readSent(north)).filter(({ campaign }) => campaign === 'default/stump')
+  expect(sent.filter(({ kind }) => kind !== 'hello')).toMatchObject(
+    [0, 1].map((round) => ({ kind: 'evaluation', round })),
+  )
+})
+
 /** Downloads a model's newest version with north's key. */
 async function download(
   model: { namespace: string; name: string },

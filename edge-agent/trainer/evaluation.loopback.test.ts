@@ -34,7 +34,7 @@ afterEach(async () => {
   await rm(dir, { recursive: true })
 })
 
-function startPod(work = 'work'): void {
+function startPod(work = 'work', isEvaluator = false): void {
   const stop = new AbortController()
   const pod = runTraining({
     hub: campaign.hub.endpoint,
@@ -47,6 +47,7 @@ function startPod(work = 'work'): void {
     threadEntry: ENTRY,
     shardEntry: ENTRY,
     log: pino({ level: 'silent' }),
+    isEvaluator,
     random: () => 0,
     signal: stop.signal,
   }).catch(() => undefined)
@@ -168,4 +169,16 @@ describe('a training pod', () => {
       ) as string,
     })
   })
+})
+
+it("scores all rows as an evaluator, and rejects a hub's request to train", async () => {
+  startPod('work', true)
+  expect(await evaluate({ round: 0, training: { ...TRAINING, holdoutFraction: 1 } })).toMatchObject({
+    round: 0,
+    samples: 40,
+  })
+  expect(campaign.received('hello')).toMatchObject([{ isEvaluator: true }])
+  campaign.assignTraining({ training: TRAINING })
+  await expect.poll(() => campaign.received('failure')).toMatchObject([{ reason: 'AssignmentRejected' }])
+  expect(campaign.hub.uploads.size).toBe(0)
 })
