@@ -20,7 +20,7 @@ export function validateTrainers(
 ): (string | Finding)[] {
   return rounds.filter(runsUserCode).flatMap((round): (string | Finding)[] => {
     const command = getContainerTrainer(round.spec)?.command
-    const closed = findClosedDatasets(round, profiles).map((text) => locate(round, 'spec.dataset', text))
+    const closed = findClosedDatasets(round, profiles)
     const unset =
       "spec.trainer.container.command is not set, and a local run cannot use the image's entrypoint; set it, such as [python, train.py]"
     if (!command) return [...closed, locate(round, 'spec.trainer.container', unset)]

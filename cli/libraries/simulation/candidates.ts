@@ -5,6 +5,8 @@ import { getRowsSettings } from '#data-readers/row-protection.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { getCampaignDataConfig } from '#local/folder/dataset.ts'
 import { type Finding, locate } from '#local/folder/finding.ts'
+import { type CampaignRole, listProfiles, listRoles, toEvaluatorRole } from '#local/folder/roles.ts'
+import { isTestDevice } from '#local/folder/test-set.ts'
 import {
   findAugmentationMismatch,
   findDataMismatch,
@@ -21,13 +23,17 @@ export function validateCandidates(
   const mismatches = findMismatches(folder, round)
   if (mismatches.length > 0) return mismatches
   if (!getCampaignType(round.spec).usesReaders) return []
+  return listRoles(round).flatMap((role) => validateSettings(folder, role))
+}
+
+function validateSettings(folder: Parameters<typeof getCandidates>[0], round: CampaignRole): Finding[] {
   let problem: string | undefined
   for (const { dataset } of getCandidates(folder, round).values()) {
     problem = validateDataset(dataset)
     if (problem === undefined) return []
   }
   const subject = `data set ${JSON.stringify(round.spec.dataset)}`
-  return problem === undefined ? [] : [locate(round, 'spec.dataset', `${subject}: ${problem}`)]
+  return problem === undefined ? [] : [locate(round, round.fields.dataset, `${subject}: ${problem}`)]
 }
 
 /** Finds a data set or an augmentation that does not fit the model's kind of input. */
@@ -37,23 +43,22 @@ export function findMismatches(
 ): Finding[] {
   // A container trainer reads the data in its own way.
   if (!getCampaignType(round.spec).usesReaders) return []
-  const { metadata, spec } = round
+  return listRoles(round).flatMap((role) => findRoleMismatches(folder, role))
+}
+
+function findRoleMismatches(folder: Parameters<typeof findMismatches>[0], round: CampaignRole): Finding[] {
+  const { spec, fields } = round
   const config = getCampaignDataConfig(folder, round)
-  const ofProfiles = folder.profiles
-    .filter(
-      ({ metadata: { name, namespace } }) =>
-        namespace === metadata.namespace && spec.participants.profiles.includes(name),
-    )
-    .map((profile) => {
-      const { datasets } = toDataProfile(profile).spec
-      const dataset = datasets.find(({ name }) => name === spec.dataset)
-      const problem = dataset && findDataMismatch(dataset, config, datasets)
-      return problem && `DeviceProfile ${JSON.stringify(profile.metadata.name)}: ${problem}`
-    })
+  const ofProfiles = listProfiles(round, folder.profiles).map((profile) => {
+    const { datasets } = toDataProfile(profile).spec
+    const dataset = datasets.find(({ name }) => name === spec.dataset)
+    const problem = dataset && findDataMismatch(dataset, config, datasets)
+    return problem && `DeviceProfile ${JSON.stringify(profile.metadata.name)}: ${problem}`
+  })
   const augmentation = findAugmentationMismatch(config)
   return [
     ...(augmentation ? [locate(round, 'spec.training.augmentation', augmentation)] : []),
-    ...ofProfiles.flatMap((problem) => (problem ? [locate(round, 'spec.dataset', problem)] : [])),
+    ...ofProfiles.flatMap((problem) => (problem ? [locate(round, fields.dataset, problem)] : [])),
   ]
 }
 
@@ -74,4 +79,18 @@ export function getCandidates(
     },
   )
   return new Map(found.map((candidate) => [candidate.node.name, candidate]))
+}
+
+export function getEvaluators(
+  ...[folder, round]: Parameters<typeof getCandidates>
+): ReadonlyMap<string, Candidate> {
+  const role = toEvaluatorRole(round)
+  return role ? getCandidates(folder, role) : new Map()
+}
+
+/** If the test set is one of the campaign's evaluators, returns the settings that read it. Its columns may differ. */
+export function findTestEvaluator(
+  ...campaign: Parameters<typeof getCandidates>
+): Candidate['dataset'] | undefined {
+  return [...getEvaluators(...campaign).values()].find(({ node }) => isTestDevice(node))?.dataset
 }

@@ -12,12 +12,13 @@ import type { Fields } from '#crds/validation/schema.ts'
 import type { ConfigMap, Node } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
 import { DATA_DIR, findManifests, readAndValidate } from './manifests.ts'
-import { type Finding, formatKindAndName, locate } from './finding.ts'
+import { buildFleet, findMissingEvaluators, type FolderFleet, setEvaluatorsApart } from './evaluators.ts'
+import { type Finding, formatFinding, formatKindAndName, locate } from './finding.ts'
 import { findModelFiles, type ModelFiles } from './model-files.ts'
-import { isServedBy, buildNodes } from './nodes.ts'
+import { isServedBy } from './nodes.ts'
 import { validateReferences } from './references.ts'
 import { listNamedSites, NO_SITE_DATA } from './sites.ts'
-import { InvalidFolderError, SelectorConflictError } from './errors.ts'
+import { InvalidFolderError } from './errors.ts'
 
 export interface Manifest<Spec> extends KubeObject {
   spec: Spec
@@ -63,21 +64,28 @@ export async function readCampaignFolder(
   const errors = [...duplicates, ...validateReferences(folder, found, serve)]
   if (errors.length > 0) throw new InvalidFolderError(errors)
   const data = listDataDirs(folder)
-  const nodeManifests = virtual ? [] : (others.filter(({ kind }) => kind === 'Node') as unknown as Node[])
+  const written = others.filter(({ kind }) => kind === 'Node') as unknown as Node[]
+  const nodeManifests = virtual ? [] : written
+  const unshared = virtual ? [...data.keys()].filter((name) => !virtual.includes(name)) : []
+  const apart = setEvaluatorsApart(found, written, unshared)
+  const isReplaced = ({ metadata }: Fields): boolean =>
+    virtual !== undefined && !apart.some((node) => node.metadata.name === (metadata as Fields)['name'])
   const byName = new Map([...nodeManifests, ...given].map((node) => [node.metadata.name, node]))
-  const nodes = resolveNodes(folder, [...byName.values()], virtual ?? [...data.keys()], found)
-  const sources = await readModelSources(found.models, others, [place, folder])
+  const devices = virtual ?? [...data.keys()]
+  const fleet = resolveFleet(folder, found, { manifests: [...byName.values()], devices, apart })
+  const missing = findMissingEvaluators(folder, fleet).map((finding) => formatFinding(finding, 'warning'))
+  const sources = await readModelSources(fleet.models, others, [place, folder])
   return {
     ...found,
+    ...fleet,
     ...sources,
     path: folder,
-    warnings: [...warnings, ...sources.warnings],
+    warnings: [...warnings, ...sources.warnings, ...missing],
     manifests: place,
-    nodes,
     hasNodeManifests: nodeManifests.length > 0,
     data,
     ignored: others
-      .filter(({ kind }) => kind !== 'ConfigMap' && (kind !== 'Node' || virtual))
+      .filter((other) => other['kind'] !== 'ConfigMap' && (other['kind'] !== 'Node' || isReplaced(other)))
       .map(formatKindAndName),
   }
 }
@@ -130,16 +138,15 @@ export async function readFolderManifests(folder: string): Promise<FolderManifes
   return { place, found, others, duplicates, warnings }
 }
 
-function resolveNodes(
-  folder: string,
-  nodeManifests: readonly Node[],
-  names: readonly string[],
-  found: Pick<CampaignFolder, 'profiles' | 'models' | 'rounds'>,
-): Node[] {
+function resolveFleet(...[folder, found, own]: Parameters<typeof buildFleet>): FolderFleet {
   const onlyServes = found.rounds.length === 0
-  const isUnnamed = nodeManifests.length + names.length === 0
-  const nodes = buildNodes(nodeManifests, onlyServes && isUnnamed ? [DEFAULT_DEVICE] : names, found)
-  if (!nodes) throw new SelectorConflictError()
+  const isUnnamed = own.manifests.length + own.devices.length === 0
+  const fleet = buildFleet(
+    folder,
+    found,
+    onlyServes && isUnnamed ? { ...own, devices: [DEFAULT_DEVICE] } : own,
+  )
+  const { nodes } = fleet
   if (nodes.length === 0) {
     throw new InvalidFolderError([
       {
@@ -160,7 +167,7 @@ function resolveNodes(
       },
     ])
   }
-  return nodes
+  return fleet
 }
 
 function withDefaultNamespace(manifest: Fields): KubeObject {

@@ -21,17 +21,22 @@ export function generateLabels(
   return selectors.every((selector) => matchesSelector(selector, labels)) ? labels : undefined
 }
 
-/** Whether the selector names some of the devices by their hostname, in a way that leaves this one out. */
-export function excludesDevice(
-  { matchLabels = {}, matchExpressions = [] }: LabelSelector,
-  device: string,
-  devices: readonly string[],
-): boolean {
+function listHostRequirements({ matchLabels = {}, matchExpressions = [] }: LabelSelector) {
   const host = matchLabels[HOST_NAME]
-  const ofHosts = [
+  return [
     ...matchExpressions.filter(({ key }) => key === HOST_NAME),
     ...(host === undefined ? [] : [{ key: HOST_NAME, operator: 'In' as const, values: [host] }]),
   ]
-  const namesDevices = ofHosts.some(({ values = [] }) => values.some((value) => devices.includes(value)))
-  return namesDevices && !matchesSelector({ matchExpressions: ofHosts }, { [HOST_NAME]: device })
+}
+
+/** The hostnames that the selector includes or excludes. */
+export function listHostNames(selector: LabelSelector): string[] {
+  return listHostRequirements(selector).flatMap(({ values = [] }) => values)
+}
+
+/** Whether the selector names some of the devices by their hostname, in a way that leaves this one out. */
+export function excludesDevice(selector: LabelSelector, device: string, devices: readonly string[]): boolean {
+  const namesDevices = listHostNames(selector).some((name) => devices.includes(name))
+  const matchExpressions = listHostRequirements(selector)
+  return namesDevices && !matchesSelector({ matchExpressions }, { [HOST_NAME]: device })
 }

@@ -2,7 +2,7 @@
 import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import type { Node } from '#operator/kube/resources.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
-import { excludesDevice, generateLabels } from './node-labels.ts'
+import { excludesDevice, generateLabels, listHostNames } from './node-labels.ts'
 
 interface SelectorSources {
   readonly profiles: readonly { spec: { nodeSelector?: LabelSelector | undefined } }[]
@@ -22,21 +22,32 @@ export function listSelectors({ profiles, models, rounds }: SelectorSources): La
   ].filter((selector) => selector !== undefined)
 }
 
-/** Returns undefined if the selectors conflict, in which case the user must write Node manifests. */
+/**
+ * Returns undefined if the selectors conflict, in which case the user must write Node manifests.
+ * @param evaluating profiles that select a device only by its hostname
+ */
 export function buildNodes(
   manifests: readonly Node[],
   devices: readonly string[],
   sources: SelectorSources,
+  evaluating: SelectorSources['profiles'] = [],
 ): Node[] | undefined {
   const named = new Set(manifests.map(({ metadata }) => metadata.name))
+  const training = sources.profiles.filter((profile) => !evaluating.includes(profile))
   const generated = devices
     .filter((device) => !named.has(device))
     .map((name) => {
       // One of several profiles may be meant for certain devices, as when it converts their values.
-      const profiles = sources.profiles.filter(
+      const profiles = training.filter(
         ({ spec }, _, all) => all.length === 1 || !excludesDevice(spec.nodeSelector ?? {}, name, devices),
       )
-      const labels = generateLabels(name, listSelectors({ ...sources, profiles }))
+      const own = evaluating
+        .map(({ spec }) => spec.nodeSelector ?? {})
+        .filter((each) => listHostNames(each).some((host) => devices.includes(host)))
+        .filter((each) => !excludesDevice(each, name, devices))
+      const labels =
+        generateLabels(name, [...listSelectors({ ...sources, profiles }), ...own]) ??
+        (own.length > 0 ? generateLabels(name, own) : undefined)
       return labels && { apiVersion: 'v1', kind: 'Node', metadata: { name, labels } }
     })
   return generated.includes(undefined)

@@ -9,11 +9,15 @@ import { hasLabels } from '#operator/federated-round/participants/profile-errors
 import type { KubeObject } from '#operator/kube/types.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
 import { type Finding, inField } from './finding.ts'
+import { listRoles } from './roles.ts'
 
-interface Parts {
+export interface CampaignManifests {
   readonly profiles: readonly (KubeObject & { spec: DeviceProfileSpec })[]
   readonly models: readonly (KubeObject & { spec: EdgeModelSpec })[]
   readonly rounds: readonly (KubeObject & { spec: FederatedRoundSpec })[]
+}
+
+interface Parts extends CampaignManifests {
   readonly budgets?: readonly (KubeObject & { spec: PrivacyBudgetSpec })[]
 }
 
@@ -71,8 +75,8 @@ function validateRetrainingRefs(
 }
 
 export function validateCampaignRefs(folder: string, { profiles, models, rounds }: Parts): Finding[] {
-  return rounds.flatMap((round) => {
-    const { metadata, spec } = round
+  const findings = rounds.flatMap(listRoles).flatMap((round) => {
+    const { metadata, spec, fields } = round
     const inNamespace = <Object extends KubeObject>(objects: readonly Object[]): Object[] =>
       objects.filter((object) => object.metadata.namespace === metadata.namespace)
     const toError = (field: string, text: string): Finding => inField(round, field, text)
@@ -92,24 +96,24 @@ export function validateCampaignRefs(folder: string, { profiles, models, rounds 
     const known = inNamespace(profiles).filter((profile) => wanted.includes(profile.metadata.name))
     for (const name of wanted) {
       if (!known.some((profile) => profile.metadata.name === name))
-        errors.push(
-          toError('spec.participants.profiles', missing('DeviceProfile', name, inNamespace(profiles))),
-        )
+        errors.push(toError(fields.profiles, missing('DeviceProfile', name, inNamespace(profiles))))
     }
     const datasets = known.flatMap((profile) => profile.spec.datasets.map(({ name }) => name))
     if (errors.length === 0 && !datasets.includes(spec.dataset)) {
       const text = `none of its profiles has data set ${JSON.stringify(spec.dataset)}; ${formatAvailable(spec.dataset, datasets)}`
-      errors.push(toError('spec.dataset', text))
+      errors.push(toError(fields.dataset, text))
     }
     const model = inNamespace(models).find((object) => object.metadata.name === spec.modelRef?.name)
     const source = model?.spec.outputs?.[0]?.later?.dataset
     const files = known.map((profile) => toDataProfile(profile))
     if (errors.length === 0 && source !== undefined && !hasLabels(files, spec.dataset, source)) {
       const text = `labels come from data set ${JSON.stringify(source)}; one profile must define both data sets`
-      errors.push(toError('spec.dataset', text))
+      errors.push(toError(fields.dataset, text))
     }
     return errors
   })
+  // Both roles name the model.
+  return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()]
 }
 
 /** Rejects a suspended campaign: a local run cannot resume it and would wait forever. */

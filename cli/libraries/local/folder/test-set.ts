@@ -1,10 +1,21 @@
 // Finds a folder's test set: a file `test.<extension>` next to data/, or a directory `test/` laid out like a device's.
-import { existsSync, globSync, readdirSync, statSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { copyFileSync, existsSync, globSync, mkdirSync, readdirSync, statSync, symlinkSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
 import type { FileDataset } from '#crds/device-profile/readings.ts'
-import { resolveDatasetPath } from '../device-data.ts'
+import { linkDatasets, resolveDatasetPath } from '../device-data.ts'
+import { DATA_DIR } from './manifests.ts'
 
-type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files' | 'collected'>
+type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files' | 'collected' | 'labels' | 'frames'>
+type Labeled = { readonly labels?: Readonly<Record<string, string>> | undefined }
+
+/** The evaluator whose data is the test set. */
+export const TEST_DEVICE = 'test'
+/** Marks an evaluator that stands apart from the folder's other devices. The value says where its data is. */
+export const APART_LABEL = 'tributary.dev/local-evaluator'
+export const TEST_SET_DATA = 'TestSet'
+
+export const isApart = ({ labels }: Labeled): boolean => labels?.[APART_LABEL] !== undefined
+export const isTestDevice = ({ labels }: Labeled): boolean => labels?.[APART_LABEL] === TEST_SET_DATA
 
 /** The reader detects the format from the content. The extension only tells a test set from test.py or test.yaml. */
 const TEST_FILE =
@@ -75,4 +86,50 @@ function findInDirectory(dir: string, dataset: DatasetLocation): TestSetLocation
     path: undefined,
     warnings: [`test/: not used as the test set; it has no ${files ?? basename(hostPath)}`],
   }
+}
+
+/** Returns the test device's data, in the form that readTable accepts. Only a table may be a file next to data/. */
+export function findTestData(
+  folder: string,
+  dataset: DatasetLocation,
+  usesReaders = true,
+): string | undefined {
+  const dir = join(folder, 'test')
+  const path = resolveDatasetPath(dir, dataset)
+  const isTable = usesReaders && !dataset.labels && !dataset.frames
+  if (!isTable && dataset.files !== undefined) return existsSync(dir) ? path : undefined
+  return !isTable && existsSync(path) ? path : findTestSet(folder, dataset).path
+}
+
+/** Returns the path at which a device of the folder has the data set, or should have it. */
+export function locateDeviceData(
+  folder: string,
+  node: Labeled & { name: string },
+  dataset: DatasetLocation,
+): string {
+  if (!isTestDevice(node)) return resolveDatasetPath(join(folder, DATA_DIR, node.name), dataset)
+  return findTestData(folder, dataset) ?? resolveDatasetPath(join(folder, 'test'), dataset)
+}
+
+/** Puts the test set, and the table of its delayed labels, where the test device's pod expects the data set. */
+export function linkTestData(
+  disk: string,
+  folder: string,
+  dataset: DatasetLocation & { labelsFrom?: { table?: DatasetLocation | undefined } | undefined },
+  usesReaders: boolean,
+): void {
+  const { hostPath, files = '', labelsFrom: { table } = {} } = dataset
+  const path = findTestData(folder, dataset, usesReaders)
+  if (path === undefined) return
+  const suffix = files && join('/', files)
+  const isWhole = path.endsWith(suffix)
+  const name = isWhole ? '' : files.replaceAll('**/', '').replaceAll(/[*?]/g, '0')
+  const target = join(disk, hostPath, name)
+  if (!existsSync(target)) {
+    mkdirSync(dirname(target), { recursive: true })
+    if (isWhole) symlinkSync(resolve(path.slice(0, path.length - suffix.length)), target)
+    // The reader refuses a link that matches a pattern but leads out of the directory.
+    else copyFileSync(path, target)
+  }
+  if (table) for (const dir of [join(folder, 'test'), folder]) linkDatasets(disk, dir, [table])
 }

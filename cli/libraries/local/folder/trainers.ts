@@ -4,6 +4,8 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { getContainerTrainer, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { Manifest } from './campaign-folder.ts'
 import { escapeControlChars } from './escape.ts'
+import { type Finding, inField } from './finding.ts'
+import { listProfiles, listRoles } from './roles.ts'
 
 export const NO_GRAPH =
   'the model is a safetensors file, which has no graph for the built-in engine; set spec.trainer, or use an ONNX file'
@@ -18,24 +20,23 @@ export function formatCommand(command: readonly string[]): string {
   return escapeControlChars(command.map(quote).join(' '))
 }
 
-/** Returns a message for each of the campaign's profiles whose data set is closed to its trainer. */
+/** Returns an error for each of the campaign's profiles whose data set is closed to its trainer. */
 export function findClosedDatasets(
   round: Manifest<FederatedRoundSpec>,
   profiles: readonly Manifest<DeviceProfileSpec>[],
-): string[] {
+): Finding[] {
   if (!runsUserCode(round)) return []
-  const { dataset, participants } = round.spec
-  return profiles
-    .filter(({ metadata }) => metadata.namespace === round.metadata.namespace)
-    .filter(({ metadata }) => participants.profiles.includes(metadata.name))
-    .flatMap(({ metadata, spec }) => {
+  return listRoles(round).flatMap((role) =>
+    listProfiles(role, profiles).flatMap(({ metadata, spec }) => {
+      const { dataset } = role.spec
       const found = spec.datasets.find(({ name }) => name === dataset)
       if (!found || found.allowTrainers) return []
       const remedy =
         found.sensor === undefined ? 'set allowTrainers: true on it' : 'use files instead of a sensor'
       const subject = `data set ${JSON.stringify(dataset)} of DeviceProfile ${JSON.stringify(metadata.name)}`
-      return [`spec.dataset: ${subject} does not allow container trainers; ${remedy}`]
-    })
+      return [inField(role, role.fields.dataset, `${subject} does not allow container trainers; ${remedy}`)]
+    }),
+  )
 }
 
 /** Returns the chart's value, in YAML, that allows these campaigns' trainers. */
