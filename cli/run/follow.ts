@@ -1,11 +1,13 @@
 // Follows the campaigns of a run until they end.
 import { getErrorMessage } from '#util/errors.ts'
 import { ProgressPrinter } from '../output/progress.ts'
+import { createScoreReporter } from './evaluators.ts'
 import { type LocalCampaign } from './local-campaign.ts'
 import { MetricHistory } from './metric-history.ts'
 import { describeTimeouts, waitForOutcome, type Outcome } from './outcome.ts'
 import { omitStartingPods, ProgressLine } from './progress-line.ts'
 import { getLatestVersion, saveResults } from './results.ts'
+import { printDetail } from './screen.ts'
 import { cannotStart, createCrashLoopReporter, formatTrainerFailures } from './trainer-failures.ts'
 import { createWaitReporter } from './waits.ts'
 import type { RunContext } from './context.ts'
@@ -23,9 +25,11 @@ export async function followCampaigns(
   const progress = screen ? new ProgressLine(screen) : new ProgressPrinter(print, names)
   const showCrashLoops = createCrashLoopReporter(print)
   const showWait = createWaitReporter(print)
+  const showScores = createScoreReporter((line) => printDetail(context, line))
   let lastOutageMs = -Infinity
   const unsubscribe = caches.campaigns.subscribe(({ object }) => {
     history.add(object)
+    showScores(object)
     context.incidents.add(object)
   })
   try {
@@ -41,7 +45,9 @@ export async function followCampaigns(
         for (const round of caches.campaigns.list(
           ({ spec, status }) => !spec.suspend && status?.phase !== 'Suspended',
         )) {
-          progress.show(screen ? round : { ...round, status: omitStartingPods(round.status) })
+          // Without a screen, the evaluators' scores have their own lines.
+          const status = { ...omitStartingPods(round.status), evaluators: undefined }
+          progress.show(screen ? round : { ...round, status })
           showWait(round)
           showCrashLoops(round, campaign.listTrainers())
         }

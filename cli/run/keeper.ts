@@ -9,6 +9,7 @@ import { formatList } from '#util/text/shorten.ts'
 import type { KeptCampaign, KeptRun } from '#local/runs/format.ts'
 import { closeCampaign } from '#local/runs/kept-campaign.ts'
 import { getRunsDir, MAX_KEPT_RUNS, saveRun } from '#local/runs/store.ts'
+import { isWithheld } from '#local/withheld.ts'
 import { toKey } from '#operator/kube/types.ts'
 import { printNote } from '../output/print.ts'
 import { listResultWarnings } from '../output/results.ts'
@@ -46,6 +47,7 @@ export class RunKeeper implements AsyncDisposable {
   readonly findVerdict = (source: CampaignSource): FederationVerdict | undefined => {
     const verdict = source.campaign && this.#verdicts.get(toKey(source.campaign.metadata))
     if (verdict) return toStorable(verdict, source)
+    if (source.campaign && isWithheld(source.campaign)) return undefined
     const isCutShort = this.#options.signal.aborted && source.campaign?.status?.phase === 'Completed'
     return summarizeCampaign(source, isCutShort ? 'Interrupted' : 'Unfinished')
   }

@@ -9,6 +9,9 @@ import { runDaemonSets, type CollectorOptions } from '#local/collectors/daemon-s
 import { startControlPlane, type ControlPlane, type ControlPlaneOptions } from '#local/control-plane.ts'
 import { linkDatasets } from '#local/device-data.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { isTestDevice, linkTestData } from '#local/folder/test-set.ts'
+import { runsUserCode } from '#local/folder/trainers.ts'
+import { getEvaluators } from '#simulation/candidates.ts'
 import { MergeLog } from '#local/merge-log.ts'
 import { getDiskDir, LocalNodes } from '#local/pods/nodes.ts'
 import { LocalTrainers, type LocalTrainersOptions, type TrainerRecord } from '#local/pods/trainers.ts'
@@ -87,6 +90,7 @@ export async function startLocalCampaign(
 ): Promise<LocalCampaign> {
   const devices = join(root, 'devices')
   const missing = await linkAllDatasets(folder, devices, live)
+  linkTestDevice(folder, devices)
   await live?.afterLinking()
   const { clock, random, log, entry, program, environment } = runtime
   const shared = { clock, random, log }
@@ -175,6 +179,13 @@ async function linkAllDatasets(
     if (missingPaths.length > 0) missing.set(name, missingPaths)
   }
   return missing
+}
+
+function linkTestDevice(folder: CampaignFolder, root: string): void {
+  for (const round of folder.rounds)
+    for (const { node, dataset } of getEvaluators(folder, round).values())
+      if (isTestDevice(node))
+        linkTestData(getDiskDir(root, node.name), folder.path, dataset, !runsUserCode(round))
 }
 
 function listCollectedPaths(

@@ -1,4 +1,5 @@
 // Records each campaign's metrics per round for --plot. A status keeps only the last rounds.
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { toKey } from '#operator/kube/types.ts'
@@ -22,6 +23,20 @@ export class MetricHistory {
     const better = getMetricDirection(spec, status.metricName)
     const coverage = status.history?.[0]?.coverage
     this.#campaigns.set(key, { name: metadata.name, metricName: status.metricName, better, coverage, rounds })
+    if (status.evaluators)
+      this.#addScores(
+        `${key} evaluators`,
+        { name: `${metadata.name}, evaluators`, metricName: status.metricName, better },
+        status,
+      )
+  }
+
+  #addScores(key: string, line: Omit<History, 'rounds'>, status: FederatedRoundStatus): void {
+    const rounds = this.#campaigns.get(key)?.rounds ?? new Map<number, Readonly<Record<string, number>>>()
+    if (status.evaluators?.base) rounds.set(0, status.evaluators.base)
+    for (const { round, evaluators } of status.history ?? [])
+      if (evaluators && !evaluators.partial) rounds.set(round, evaluators.metrics)
+    this.#campaigns.set(key, { ...line, rounds })
   }
 
   renderPlot(): string {

@@ -1,6 +1,7 @@
 // Shows the progress of all campaigns in one line of a terminal.
 import { appendCoverage } from '#crds/common/coverage.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { describeScores } from '#insights/evaluators.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { listProblems, type Round } from '../output/progress.ts'
 import type { Screen } from './screen.ts'
@@ -30,6 +31,7 @@ export class ProgressLine {
       roundProgress && `round ${roundProgress}`,
       updatesProgress && `${updatesProgress} updates`,
       metric && appendCoverage(`${metricName ?? 'metric'} ${metric}`, metricCoverage),
+      ...describeScores(status),
       ...problems,
     ]
     this.#texts.set(name, parts.filter(Boolean).join(', '))

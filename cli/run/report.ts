@@ -12,6 +12,7 @@ import { formatClusterCommands, formatMissingData, CLUSTER_DIFFERENCES } from '.
 import { formatDataReports } from './data-reports.ts'
 import { toNodePaths } from './ended-campaigns.ts'
 import { type Ending, formatEnding, formatNextStep } from './ending.ts'
+import { describeResult, describeWithheld } from './evaluators.ts'
 import { type LocalCampaign } from './local-campaign.ts'
 import { MetricHistory } from './metric-history.ts'
 import { type Outcome } from './outcome.ts'
@@ -78,10 +79,14 @@ async function printVerdicts(
 ): Promise<void> {
   const { screen, runtime, out, print } = context
   const verdicts = await judgeCampaigns(campaign, { ...context, entry: runtime.entry })
-  const ending = screen && formatEnding({ ...others, verdicts, warnings: [...screen.warnings] }, screen.width)
+  const rounds = campaign.caches.campaigns.list()
+  const facts = [...rounds.flatMap(describeResult), ...others.facts]
+  const ending =
+    screen && formatEnding({ ...others, facts, verdicts, warnings: [...screen.warnings] }, screen.width)
   for (const line of ending ?? []) print(line)
-  // This line is not among the facts, which a full screen omits.
-  if (out === undefined && campaign.caches.campaigns.list().some(({ status }) => status?.modelVersion))
+  // These lines are not among the facts, which a full screen omits.
+  for (const line of rounds.flatMap(describeWithheld)) print(line)
+  if (out === undefined && rounds.some(({ status }) => status?.modelVersion))
     print('The model was not saved; to save it, run again with --out DIR.')
 }
 

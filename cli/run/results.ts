@@ -8,6 +8,7 @@ import { describeQuantizedForm, extractTflite } from '#federation/artifact/tflit
 import { withFileErrors } from '#util/files/bounded.ts'
 import { MODELS_DIR } from '#local/agent-pod.ts'
 import { findPublishedFiles } from '#local/published-model.ts'
+import { isWithheld } from '#local/withheld.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { events, nodes, pods } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
@@ -60,10 +61,16 @@ export async function saveResults(
         .map((object) => stringify(object))
         .join('---\n'),
     )
+    const unchanged = listUnchanged(campaign)
     const [agent] = campaign.agents.keys()
     // Otherwise an agent may still have the untrained model, which must not replace an earlier run's result.
     if (agent !== undefined && isCompleted)
-      await copyModels(join(getDiskDir(join(root, 'devices'), agent), MODELS_DIR, 'models'), out, saved)
+      await copyModels(
+        join(getDiskDir(join(root, 'devices'), agent), MODELS_DIR, 'models'),
+        out,
+        saved,
+        unchanged,
+      )
     await copyUnservedModels(campaign, join(root, 'hub'), out, saved)
     const forms = await saveTfliteForms(out, saved)
     const earlier = await keepEarlierKeys(out, saved)
@@ -74,13 +81,22 @@ export async function saveResults(
     }
     const unsaved = campaign.caches.models
       .list()
-      .filter(({ metadata }) => !isCompleted && !saved.includes(`${metadata.name}${MANIFEST_SUFFIX}`))
+      .filter(({ metadata }) => !isCompleted || unchanged.includes(metadata.name))
+      .filter(({ metadata }) => !saved.includes(`${metadata.name}${MANIFEST_SUFFIX}`))
       .map(
         ({ metadata }) =>
           `No model was saved for EdgeModel ${metadata.name}: no trained version was published.`,
       )
     return [`\nSaved to ${out}: ${saved.join(', ')}`, ...forms, ...unsaved, ...unrecorded, ...earlier]
   })
+}
+
+/** Names the models whose agents still have the user's own file, because mustImprove withheld the result. */
+function listUnchanged({ caches }: LocalCampaign): string[] {
+  const names = caches.campaigns.list(isWithheld).map(({ spec }) => spec.modelRef?.name)
+  return caches.models
+    .list((model) => names.includes(model.metadata.name) && getLatestVersion(caches, model) < 2)
+    .map(({ metadata }) => metadata.name)
 }
 
 /** The operator finishes a record just after its campaign. Returns a line for each that it did not finish in time. */
@@ -154,13 +170,18 @@ async function copyUnservedModels(
 }
 
 /** Copies the verified models from an agent's disk: <namespace>/<name>/<version>/{manifest.json,model.<format>}. */
-export async function copyModels(models: string, out: string, saved: string[]): Promise<void> {
+export async function copyModels(
+  models: string,
+  out: string,
+  saved: string[],
+  omitted: readonly string[] = [],
+): Promise<void> {
   // An agent has no such directory until it receives a version, which it never does if the hub refuses the model.
   if (!existsSync(models)) return
   for (const namespace of await readdir(models)) {
     for (const name of await readdir(join(models, namespace))) {
       const dir = join(models, namespace, name)
-      if (!existsSync(join(dir, 'current'))) continue
+      if (omitted.includes(name) || !existsSync(join(dir, 'current'))) continue
       const current = join(dir, await readFile(join(dir, 'current'), 'utf8'))
       const format = existsSync(join(current, 'model.safetensors')) ? 'safetensors' : 'onnx'
       await cp(join(current, `model.${format}`), join(out, `${name}.${format}`))

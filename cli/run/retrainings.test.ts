@@ -29,6 +29,15 @@ it('prints the drift, the campaign and the new version, each once', () => {
     conditions: [holds('Complete', 'published v3')],
     initial: { metrics: { loss: 2 } },
     evaluation: { metrics: { loss: 1 } },
+    evaluators: {
+      round: 3,
+      nodes: 1,
+      expected: 1,
+      samples: 9,
+      metricName: 'loss',
+      metrics: { loss: 4 },
+      base: { loss: 5 },
+    },
   }
   for (const change of [
     () => status.conditions.push(holds('Drifted', 'predictions have drifted')),
@@ -43,6 +52,7 @@ it('prints the drift, the campaign and the new version, each once', () => {
     'wear: predictions have drifted',
     'copy started: drift',
     'copy completed: published v3; the held-out loss was 2.00 at its start and 1.00 at its end',
+    'copy: round 3 has loss 4 on 9 samples of 1 evaluator; the base version has 5',
     'wear: all serve v3',
   ])
 })

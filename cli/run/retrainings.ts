@@ -4,6 +4,7 @@ import { COPY_OF_LABEL, REASON_ANNOTATION } from '#crds/common/names.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import type { Caches } from '#operator/runtime/caches.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { describeResult } from './evaluators.ts'
 
 type Watched = Pick<Caches, 'models' | 'campaigns'>
 
@@ -39,6 +40,7 @@ function describeCopy(round: FederatedRoundResource): string[] {
   return [
     started,
     `${metadata.name} completed: ${findCondition(round, 'Complete')?.message ?? ''}${describeGain(round)}`,
+    ...describeResult(round),
   ]
 }
 

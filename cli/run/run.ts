@@ -8,6 +8,7 @@ import { readCampaignFolder, type CampaignFolder } from '#local/folder/campaign-
 import { downloadModels } from '#local/folder/download-models.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { readPrograms } from '#local/folder/programs.ts'
+import { isTestDevice } from '#local/folder/test-set.ts'
 import { keepOpen, openDashboard } from '../dashboard/open.ts'
 import { validateOutDir } from '../output/files.ts'
 import { formatMemoryNote } from './notes.ts'
@@ -114,7 +115,9 @@ async function showRun(
 }
 
 function formatIntro({ data, nodes, ignored, warnings }: CampaignFolder): string {
-  const names = nodes.map(({ metadata }) => metadata.name)
+  const names = nodes.map(
+    ({ metadata }) => metadata.name + (isTestDevice(metadata) ? ' (only evaluates)' : ''),
+  )
   return [
     `${names.length} ${names.length === 1 ? 'device' : 'devices'} on this machine: ${formatList(names, 8, '…')}`,
     ...formatMemoryNote(names.length, data.size),

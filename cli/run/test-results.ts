@@ -9,6 +9,7 @@ import { findCampaignModel, getCampaignModel, getClassNames } from '#local/folde
 import { resolveDataset } from '#local/folder/dataset.ts'
 import { runsUserCode } from '#local/folder/trainers.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { findTestEvaluator } from '#simulation/candidates.ts'
 import { openTestSamples, type TestSamples } from '#simulation/test-samples.ts'
 import { describeUndecoded, readTestSet, type TestSet } from '#simulation/test-set.ts'
 import { getServingAgents, printAgentResults } from './agent-results.ts'
@@ -35,11 +36,10 @@ function hasTestSet({ spec }: Round): boolean {
 /** Throws InvalidFolderError. */
 export async function readTestSets(folder: CampaignFolder): Promise<TestSets> {
   const tests = new Map<Round, TestSet>()
-  for (const round of folder.rounds.filter(hasTestSet))
-    tests.set(
-      round,
-      await readTestSet(folder.path, resolveDataset(folder, round), getCampaignModel(folder, round).spec),
-    )
+  for (const round of folder.rounds.filter(hasTestSet)) {
+    const dataset = findTestEvaluator(folder, round) ?? resolveDataset(folder, round)
+    tests.set(round, await readTestSet(folder.path, dataset, getCampaignModel(folder, round).spec))
+  }
   return tests
 }
 
@@ -57,10 +57,12 @@ export async function printTestResults(campaign: LocalCampaign, context: TestCon
     if (!(await printAgentResults(campaign, { folder, model, publisher, test, print, screen, signal })))
       allServeLatest = false
   }
-  if (folder.rounds.some(runsUserCode))
+  const trainers = folder.rounds.filter(runsUserCode)
+  const unscored = trainers.some(({ spec }) => !spec.evaluators) ? 'no test set is scored and ' : ''
+  if (trainers.length > 0)
     printDetail(
       context,
-      '\nnote: with a container trainer, no test set is scored and no device is trained alone for comparison',
+      `\nnote: with a container trainer, ${unscored}no device is trained alone for comparison`,
     )
   return allServeLatest
 }

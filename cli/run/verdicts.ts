@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
+import { isWithheld } from '#local/withheld.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { getCandidates } from '#simulation/candidates.ts'
@@ -61,7 +62,7 @@ function describeCampaign(
   { folder, root, tests, isLive }: VerdictContext,
 ): CompletedCampaign | undefined {
   const resource = caches.campaigns.get(round.metadata)
-  if (resource?.status?.phase !== 'Completed') return undefined
+  if (resource?.status?.phase !== 'Completed' || isWithheld(resource)) return undefined
   const nodes = getCandidates(folder, round)
   return {
     round: resource,

@@ -8,6 +8,7 @@ import { getErrorMessage } from '#util/errors.ts'
 import { sleepUnlessAborted } from '#util/sleep.ts'
 import { startBroker, type Broker } from '#local/collectors/broker.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { isTestDevice } from '#local/folder/test-set.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { startProgram } from '#local/programs/programs.ts'
@@ -172,7 +173,7 @@ async function runPrograms({ twinsUrl }: LocalCampaign, context: Context): Promi
     TWINS_CA_FILE: resolve(twins.caFile),
     TWINS_TOKEN_FILE: resolve(twins.tokenFile),
     TWINS_NAMESPACE: getNamespace(folder),
-    NODES: folder.nodes.map(({ metadata }) => metadata.name).join(','),
+    NODES: folder.nodes.flatMap(({ metadata }) => (isTestDevice(metadata) ? [] : metadata.name)).join(','),
   }
   const aliases = new Map([
     ['node', [process.execPath]],

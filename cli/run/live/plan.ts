@@ -5,6 +5,7 @@ import { canActuate, canCollect, listLiveSensors, type Connect } from '#local/co
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { RUN_FILE } from '#local/folder/manifests.ts'
 import type { Program } from '#local/folder/programs.ts'
+import { isTestDevice } from '#local/folder/test-set.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { findSensor } from '#operator/device-profile/collector-config.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
@@ -36,6 +37,7 @@ export function planLive(
   const collectors = folder.profiles.flatMap((profile) => {
     const sensors = listLiveSensors(profile.spec, connect)
     return folder.nodes
+      .filter(({ metadata }) => !isTestDevice(metadata))
       .filter(({ metadata }) => matchesSelector(profile.spec.nodeSelector, metadata.labels ?? {}))
       .flatMap(({ metadata }) => (sensors.length > 0 ? [{ node: metadata.name, profile, sensors }] : []))
   })
