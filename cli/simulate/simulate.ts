@@ -7,12 +7,15 @@ import type { Dashboard } from '#dashboard/server/http/server.ts'
 import { describeQuantizedForm, extractTflite } from '#federation/artifact/tflite-form.ts'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import { formatList } from '#util/text/shorten.ts'
 import { raceAbort } from '#util/sleep.ts'
 import { withFileErrors, FileError } from '#util/files/bounded.ts'
 import { createFetch } from '#federation/storage/http/client.ts'
 import { withRetries } from '#federation/storage/http/retry.ts'
 import type { Downloader } from '#local/folder/download-models.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
+import { isApart } from '#local/folder/test-set.ts'
+import { isWithheld } from '#local/withheld.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { addComparisons, type Comparisons } from '#simulation/comparisons.ts'
 import { FleetError } from '#simulation/fleet/fleet.ts'
@@ -32,6 +35,7 @@ import { toJson, validateOutDir } from '../output/files.ts'
 import { getOutputWidth } from '../output/findings.ts'
 import { ignoreClosedPipe } from '../output/print.ts'
 import { formatVerdictSection } from '../output/verdict.ts'
+import { describeWithheld } from '../run/evaluators.ts'
 import type { RunKeeper } from '../run/keeper.ts'
 import { explainFailedStarts } from './explain-start.ts'
 import { createSimulationKeeper } from './keeper.ts'
@@ -174,6 +178,7 @@ async function reportResults(
     print('\nOnly the verdicts cover all seeds. The other results and the files are those of the first.')
   for (const line of [...formatSummary(runs), ...formatPrivacy(runs, comparisons)]) print(line)
   for (const [name, verdict] of verdicts) print(formatVerdictSection(verdict, name, getOutputWidth()))
+  for (const line of runs.flatMap(({ round }) => describeWithheld(round))) print(line)
   await writeFiles(runs, flags)
   const failed = runs.filter(({ round }) => round.status?.phase !== 'Completed')
   const failures = [
@@ -199,7 +204,7 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
   if (csv !== undefined) await withFileErrors(csv, 'write', () => writeFile(csv, formatResultsCsv(runs)))
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, renderPlot(runs)))
   if (out === undefined) {
-    if (runs.some(({ round, final }) => final && publishesModel(round.spec)))
+    if (runs.some(({ round, final }) => final && publishesModel(round.spec) && !isWithheld(round)))
       print('\nNo model was saved. To save it for `tributary predict`, add --out DIRECTORY.')
     return
   }
@@ -254,7 +259,10 @@ async function simulateWithProgress(
 
 function formatIntro({ campaign: { nodes, rounds, budgets, ignored, warnings } }: SimulationInput): string {
   const names = rounds.map(({ metadata }) => metadata.name)
-  const devices = `${nodes.length} virtual ${nodes.length === 1 ? 'device' : 'devices'}`
+  const apart = nodes.flatMap(({ metadata }) => (isApart(metadata) ? metadata.name : []))
+  const count = nodes.length - apart.length
+  const evaluators = apart.length > 0 ? `, evaluated on ${formatList(apart, 8)}` : ''
+  const devices = `${count} virtual ${count === 1 ? 'device' : 'devices'}${evaluators}`
   return [
     `Simulating ${names.join(', ')} on ${devices}`,
     ...(ignored.length > 0 ? [`ignored manifests: ${ignored.join(', ')}`] : []),

@@ -5,12 +5,14 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { Random } from '#training/random.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
 import { readCampaignFolder, readFolderManifests } from '#local/folder/campaign-folder.ts'
+import { listEvaluatorProfiles } from '#local/folder/evaluators.ts'
 import { listSelectors } from '#local/folder/nodes.ts'
+import { isApart, locateDeviceData } from '#local/folder/test-set.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { getCandidates } from './candidates.ts'
 import { readByDevice } from './fleet/split-by-column.ts'
 import type { DeviceParts } from './engine/device.ts'
-import { createOutageSchedule, drawSpeeds } from './fleet/speeds-and-outages.ts'
+import { createOutageSchedule, drawSpeeds, NO_OUTAGE } from './fleet/speeds-and-outages.ts'
 import { assignGroups, buildGroupNodes } from './fleet/groups.ts'
 import { resolveDeviceLink } from './fleet/links.ts'
 import { drawBattery } from './fleet/battery.ts'
@@ -74,7 +76,12 @@ async function readDeviceNames(
 
 /** If a selector lists devices by hostname, the placeholder must use one of those names. */
 async function choosePlaceholderName(folder: string): Promise<string> {
-  const byName = listSelectors((await readFolderManifests(folder)).found)
+  const { found } = await readFolderManifests(folder)
+  const evaluating = listEvaluatorProfiles(found)
+  const byName = listSelectors({
+    ...found,
+    profiles: found.profiles.filter((each) => !evaluating.includes(each)),
+  })
     .flatMap((selector) => selector.matchExpressions ?? [])
     .find(({ key, operator }) => key === 'kubernetes.io/hostname' && operator === 'In')
   return byName?.values?.[0] ?? 'stand-in'
@@ -86,14 +93,12 @@ export async function loadDeviceData(
   prepared: SimulationInput,
   candidates: Candidates,
 ): Promise<Map<string, DeviceData>> {
-  const { folder, fleet, campaign } = prepared
+  const { folder, fleet } = prepared
   const parts = new Map<string, DeviceData>()
-  if (fleet.data.split.type === 'Folders') {
-    for (const [name, { dataset }] of candidates)
-      parts.set(name, await readDeviceData(campaign.data.get(name) ?? resolve(folder, 'data', name), dataset))
-    return parts
-  }
-  const [first] = candidates.values()
+  for (const [name, { node, dataset }] of candidates)
+    if (fleet.data.split.type === 'Folders' || isApart(node))
+      parts.set(name, await readDeviceData(locateDeviceData(resolve(folder), node, dataset), dataset))
+  const first = [...candidates.values()].find(({ node }) => !parts.has(node.name))
   if (!first) return parts
   const { table, rows } = await partitionSharedData(prepared, first.dataset)
   for (const [name, deviceData] of rows) parts.set(name, { table, rows: deviceData })
@@ -109,9 +114,12 @@ async function partitionSharedData(
   if (split.type === 'Column') return await rethrowAsFleetError(readByDevice(path, dataset, split.column))
   if (split.type === 'Folders') throw new Error('unreachable: the Folders split has no shared rows')
   if (file === undefined) assertOneConversion(split, campaign)
+  const apart = listApart(campaign)
   const paths =
     file === undefined
-      ? [...campaign.data.values()].map((dir) => resolveDatasetPath(dir, dataset))
+      ? [...campaign.data].flatMap(([name, dir]) =>
+          apart.includes(name) ? [] : resolveDatasetPath(dir, dataset),
+        )
       : [dataset.labels ? join(path, dataset.files ?? '') : path]
   const table = await rethrowAsFleetError(readSharedData(paths, dataset))
   if (split.type !== 'Even') assertOneLabel(split, 'folders' in table ? table : dataset, hasFiles(dataset))
@@ -123,8 +131,11 @@ async function partitionSharedData(
 }
 
 /** Pooled directories are read with one profile's settings, which would convert the values of the wrong nodes. */
-function assertOneConversion({ type }: Split, { profiles }: SimulationInput['campaign']): void {
-  const datasets = profiles.flatMap(({ spec }) => spec.datasets)
+function assertOneConversion({ type }: Split, campaign: SimulationInput['campaign']): void {
+  const evaluating = listEvaluatorProfiles(campaign)
+  const datasets = campaign.profiles
+    .filter((each) => !evaluating.includes(each))
+    .flatMap(({ spec }) => spec.datasets)
   for (const [name, same] of Map.groupBy(datasets, (dataset) => dataset.name)) {
     if (new Set(same.map((each) => hasConversions(each) && JSON.stringify(each.columns))).size === 1) continue
     const problem = `the profiles convert data set ${name} differently, so its directories cannot be pooled`
@@ -165,7 +176,16 @@ export function buildDevices(
   const settings = names.map((name) => ({ ...fleet, ...groups.get(name) }))
   const speeds = drawSpeeds(fleet.seed, settings)
   const selects = campaign.rounds.some(({ spec }) => spec.participants.selection)
-  return names.flatMap((name, index) => {
+  // fleet.yaml does not describe these evaluators, so they compute at once and are never offline.
+  const apart = listApart(campaign).flatMap((name) => {
+    const deviceData = data.get(name)
+    const speed = { secondsPerStep: 0, bytesPerSecond: undefined, uploadBytesPerSecond: undefined }
+    const link = resolveDeviceLink(speed, candidates.get(name) ?? {}, selects)
+    return deviceData
+      ? [{ name, secondsPerStep: 0, link, rows: countRows(deviceData), absences: () => NO_OUTAGE }]
+      : []
+  })
+  const others = names.flatMap((name, index) => {
     const deviceData = data.get(name)
     const speed = speeds[index]
     if (!deviceData || !speed) return []
@@ -180,8 +200,13 @@ export function buildDevices(
       },
     ]
   })
+  return [...others, ...apart]
 }
 
 function getNodeNames({ nodes }: SimulationInput['campaign']): string[] {
-  return nodes.map(({ metadata }) => metadata.name).sort()
+  return nodes.flatMap(({ metadata }) => (isApart(metadata) ? [] : metadata.name)).sort()
+}
+
+function listApart({ nodes }: SimulationInput['campaign']): string[] {
+  return nodes.flatMap(({ metadata }) => (isApart(metadata) ? metadata.name : []))
 }

@@ -11,13 +11,14 @@ import { raceAbort } from '#util/sleep.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { chooseTestDataset } from '#local/folder/dataset.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
+import { isWithheld } from '#local/withheld.ts'
 import { MergeLog } from '#local/merge-log.ts'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { FinishedRound } from './engine/simulation-run.ts'
 import { TrainerPool, type TrainerPoolOptions } from './engine/trainer-pool.ts'
 import { isBrief } from './brief-work.ts'
-import { getCandidates } from './candidates.ts'
+import { findTestEvaluator, getCandidates, getEvaluators } from './candidates.ts'
 import { loadDeviceData, buildDevices } from './fleet-data.ts'
 import type { SimulationInput } from './input.ts'
 import { simulateCampaign, type RunResult, type RunPlan } from './engine/engine.ts'
@@ -83,16 +84,22 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
 
 async function judgeRun(
   { round, final }: RunResult,
-  { directory, data, test, model }: Pick<RunPlan, 'directory' | 'model'> & LoadedPool,
+  {
+    directory,
+    data,
+    test,
+    model,
+    evaluators,
+  }: Pick<RunPlan, 'directory' | 'model' | 'evaluators'> & LoadedPool,
   merges: MergeLog,
   { judge, signal, onWarning }: SimulationOptions,
 ): Promise<void> {
-  if (!judge || !final) return
+  if (!judge || !final || isWithheld(round)) return
   const completed: CompletedCampaign = {
     round,
     merges: merges.get(round.metadata.uid),
     hubDir: join(directory, 'hub'),
-    nodes: [...data.keys()],
+    nodes: [...data.keys()].filter((node) => !evaluators.has(node)),
     getData: (node) => data.get(node) ?? { reason: 'DatasetUnreadable', message: 'it has no data' },
     // A test set that does not fit has been reported already.
     test: final.testStatus && test,
@@ -122,6 +129,7 @@ function collectDataWarnings(data: readonly DeviceData[]): string[] {
 }
 
 interface LoadedPool {
+  /** Of the participants and the evaluators. */
   readonly data: ReadonlyMap<string, DeviceData>
   readonly pool: TrainerPool
   readonly test: TestSet | undefined
@@ -141,22 +149,30 @@ class TrainerPoolCache {
     this.#options = options
   }
 
-  async acquire(round: Round): Promise<LoadedPool & Pick<RunPlan, 'devices'>> {
+  async acquire(round: Round): Promise<LoadedPool & Pick<RunPlan, 'devices' | 'evaluators'>> {
     const candidates = getCandidates(this.#prepared.campaign, round)
-    const dataset = JSON.stringify([...candidates].map(([name, candidate]) => [name, candidate.dataset]))
+    const evaluators = getEvaluators(this.#prepared.campaign, round)
+    const dataset = JSON.stringify(
+      [candidates, evaluators].map((role) => [...role].map(([name, candidate]) => [name, candidate.dataset])),
+    )
     if (this.#last?.dataset !== dataset) {
       await this.close()
       const { signal } = this.#options
       const data = await raceAbort(loadDeviceData(this.#prepared, candidates), signal)
-      const ofTest = chooseTestDataset([...candidates.values()].map((candidate) => candidate.dataset))
+      const ofTest =
+        findTestEvaluator(this.#prepared.campaign, round) ??
+        chooseTestDataset([...candidates.values()].map((candidate) => candidate.dataset))
       const test = await raceAbort(this.#readTestSet(round, ofTest), signal)
       for (const warning of [...collectDataWarnings([...data.values()]), ...(test?.warnings ?? [])])
         this.#options.onWarning?.(warning)
+      const scored = await raceAbort(loadDeviceData(this.#prepared, evaluators), signal)
+      for (const [name, own] of scored) if (evaluators.has(name)) data.set(name, own)
       const pool = new TrainerPool(this.#choosePool(data), data, test?.table)
       this.#last = { dataset, data, test, pool }
     }
     const { data, pool, test } = this.#last
-    return { data, pool, test, devices: buildDevices(this.#prepared, candidates, data) }
+    const devices = buildDevices(this.#prepared, new Map([...candidates, ...evaluators]), data)
+    return { data, pool, test, devices, evaluators: new Set(evaluators.keys()) }
   }
 
   #choosePool(data: LoadedPool['data']): ConstructorParameters<typeof TrainerPool>[0] {

@@ -33,6 +33,7 @@ export interface WorkContext {
   readonly updateFolder: string
   /** Set only for a campaign with `privacy`. Clipping and maxSamples alone need nothing from a device. */
   readonly protection: Protection | undefined
+  readonly isEvaluator?: boolean
   readonly secrets: SimulatedSecrets
   /** The device's evaluation from before round 1, until it is sent with the first regular evaluation. */
   readonly unsent: { initial?: InitialEvaluation | undefined }
@@ -54,7 +55,7 @@ export async function executeWork(
 
 async function runGraphs(
   { kind, value }: GraphWork,
-  { device, pool, blobs, state, updateFolder, unsent, protection, secrets }: WorkContext,
+  { device, pool, blobs, state, updateFolder, unsent, protection, secrets, isEvaluator }: WorkContext,
   signal: AbortSignal,
 ): Promise<WorkAnswer> {
   // As on a pod, `privacy` rules out the statistics of metrics and the evaluation before round 1.
@@ -77,7 +78,8 @@ async function runGraphs(
   }
   const settings = getEvaluationSettings(training)
   if (kind === 'evaluate') {
-    const job = { kind, ...parts, ...settings, form: { ranges: value.ranges?.values } }
+    const ofRole = isEvaluator ? { isEvaluator } : { form: { ranges: value.ranges?.values } }
+    const job = { kind, ...parts, ...settings, ...ofRole }
     const result = { ...(await pool.evaluate(job, signal)), initial: unsent.initial }
     unsent.initial = undefined
     return { kind: { $case: 'evaluation', value: { round: value.round, parametersDigest, ...result } } }

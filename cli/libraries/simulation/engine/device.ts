@@ -36,7 +36,7 @@ import { DeviceLink, type LinkParts, type Traffic } from './device-link.ts'
 import { DeviceMasking } from './device-masking.ts'
 import type { DeviceReports } from './device-reports.ts'
 
-export interface DeviceContext extends Pick<WorkContext, 'protection' | 'secrets'> {
+export interface DeviceContext extends Pick<WorkContext, 'protection' | 'secrets' | 'isEvaluator'> {
   /** What a device announces and masks with: `protection`, or else the settings of masked histograms. */
   readonly announced: Protection | undefined
   readonly eventQueue: EventQueue
@@ -117,12 +117,12 @@ export class Device {
   }
 
   /** Call for each new connection. Returns what the device tells the hub about itself. */
-  greet(): Pick<ParticipantHello, 'round' | 'protection'> {
-    const { announced } = this.#context
+  greet(): Pick<ParticipantHello, 'round' | 'protection' | 'isEvaluator'> {
+    const { announced, isEvaluator } = this.#context
     const work = this.#running?.work
     this.#masking?.reconnect()
     const round = (work?.kind === 'train' ? work.value.round : undefined) ?? this.#trainedRound
-    return { round, protection: announced && serializeProtection(announced) }
+    return { round, isEvaluator, protection: announced && serializeProtection(announced) }
   }
 
   async handleAssignment(assignment: Assignment): Promise<void> {
@@ -249,7 +249,9 @@ export class Device {
     this.#running = undefined
     this.#answered = { key, deadlineUnixMs: work.value.deadlineUnixMs, ...(message && { message }) }
     if (message) {
-      this.#context.reports.add(this.name, message)
+      // The status has the evaluators' reports on their data, apart from those of the participants.
+      if (!this.#context.isEvaluator || message.kind?.$case === 'failure')
+        this.#context.reports.add(this.name, message)
       await this.#sendMessage(message)
     }
     await this.#context.onChange(this)

@@ -21,6 +21,7 @@ import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { getClassNames } from '#local/folder/campaign-model.ts'
 import { createLocalKubeClient } from '#local/kube/client.ts'
 import { ObjectStore } from '#local/kube/store.ts'
+import { isWithheld } from '#local/withheld.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
 import { toEvaluationStatus } from '#operator/federated-round/status/evaluation.ts'
 import type { Event } from '#operator/kube/resources.ts'
@@ -56,6 +57,8 @@ export interface RunPlan {
   /** The virtual time at which the campaign is created. */
   readonly startTime?: string | undefined
   readonly devices: readonly DeviceParts[]
+  /** The names of the devices that only evaluate. */
+  readonly evaluators: ReadonlySet<string>
   readonly pool: TrainerPool
   readonly compiler: ModelCompiler
   readonly kernels: Kernels
@@ -200,7 +203,7 @@ async function runToCompletion(
     destination: () => ({ campaign: hub.campaign(), kernels: plan.kernels, clock: eventQueue }),
     onChange: (device) => run.settle(device),
   }
-  const devices = new Map(plan.devices.map((parts) => [parts.name, new Device(parts, deviceContext)]))
+  const devices = createDevices(plan, deviceContext)
   const rounds: FinishedRound[] = []
   const onRound = (finished: FinishedRound): void => {
     rounds.push(finished)
@@ -236,9 +239,22 @@ async function runToCompletion(
     notes: reports.listNotes(),
     skipped: reports.sumSkipped(),
     gradientNorms: reports.gradientNorms,
-    mostSamples: plan.devices.reduce((most, { rows }) => Math.max(most, rows), 0),
+    mostSamples: countMostSamples(plan),
     planning: log.summarize(),
   }
+}
+
+const countMostSamples = ({ devices, evaluators }: RunPlan): number =>
+  devices.reduce((most, { name, rows }) => (evaluators.has(name) ? most : Math.max(most, rows)), 0)
+
+function createDevices({ devices, evaluators }: RunPlan, context: DeviceContext): Map<string, Device> {
+  const ofEvaluator = { ...context, isEvaluator: true, protection: undefined, announced: undefined }
+  return new Map(
+    devices.map((parts) => [
+      parts.name,
+      new Device(parts, evaluators.has(parts.name) ? ofEvaluator : context),
+    ]),
+  )
 }
 
 /** The operator fails a campaign whose epsilon is unreachable before any device works. */
@@ -262,9 +278,10 @@ async function buildFinalResult(
   const testStatus =
     test &&
     toEvaluationStatus({ ...test, round, evaluations: 1 }, plan.model && getClassNames(plan.model.spec))
-  const products = publishesModel(spec)
-    ? await buildProducts({ ...plan, test: test && plan.test }, hub, round)
-    : {}
+  const products =
+    publishesModel(spec) && !isWithheld({ spec, status })
+      ? await buildProducts({ ...plan, test: test && plan.test }, hub, round)
+      : {}
   return { ...final, test: test?.metrics, testStatus, ...products }
 }
 
@@ -285,7 +302,8 @@ async function createObjects(store: ObjectStore, { campaign, model, round }: Run
   const client = createLocalKubeClient(store)
   for (const profile of campaign.profiles) await client.create(deviceProfiles, profile)
   if (model) await client.create(edgeModels, model)
-  // A simulation has no agents to publish for. BestRound stays, because it selects the final result.
-  const publish = round.spec.publish === 'BestRound' ? 'BestRound' : 'Never'
+  // A simulation has no agents to publish for. BestRound and mustImprove select the final result.
+  const selects = round.spec.publish === 'BestRound' || round.spec.evaluators?.mustImprove
+  const publish = selects ? round.spec.publish : 'Never'
   await client.create(federatedRounds, { ...round, spec: { ...round.spec, publish } })
 }

@@ -1,6 +1,8 @@
 // Assigns virtual devices to the groups of fleet.yaml, and gives them the labels of their group's DeviceProfile.
+import { listProfileNames } from '#crds/federated-round/spec-access.ts'
 import { readFolderManifests, type CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { generateLabels } from '#local/folder/node-labels.ts'
+import { isApart } from '#local/folder/test-set.ts'
 import type { Node } from '#operator/kube/resources.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import { FleetError, type Fleet, type Group } from './fleet.ts'
@@ -56,13 +58,13 @@ export async function buildGroupNodes(
 export function validateGroups(fleet: Groups, { nodes, profiles, rounds }: CampaignFolder): void {
   const groups = assignGroups(
     fleet,
-    nodes.map(({ metadata }) => metadata.name),
+    nodes.flatMap(({ metadata }) => (isApart(metadata) ? [] : metadata.name)),
   )
   const selectors = new Map(profiles.map(({ metadata, spec }) => [metadata.name, spec.nodeSelector]))
   for (const { name, labels = {} } of nodes.map(({ metadata }) => metadata)) {
     const { profile, index } = groups.get(name) ?? {}
     if (profile === undefined) continue
-    for (const listed of rounds.map(({ spec }) => spec.participants.profiles)) {
+    for (const listed of rounds.map(({ spec }) => listProfileNames(spec))) {
       const first = listed.find((each) => matchesSelector(selectors.get(each), labels))
       if (first === profile || !listed.includes(profile)) continue
       const message = `DeviceProfile ${first} matches ${name} first; give the two profiles different nodeSelectors`

@@ -12,7 +12,7 @@ import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { concat } from '#util/typed-arrays.ts'
 import { sumBy } from '#util/sum.ts'
-import { resolveDatasetPath, resolveLabelsPath } from '#local/device-data.ts'
+import { resolveLabelsPath } from '#local/device-data.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { type ListedFiles, listFolders } from './listed-files.ts'
 import { withLabelsPath } from '#operator/federated-round/training-pod/profile-config.ts'
@@ -153,9 +153,9 @@ function concatenateRows(
 }
 
 /** Reads one device's data. A read error fails only that device, as on a cluster. */
-export async function readDeviceData(folder: string, dataset: Candidate['dataset']): Promise<DeviceData> {
+export async function readDeviceData(path: string, dataset: Candidate['dataset']): Promise<DeviceData> {
   try {
-    return { table: await readSharedData([resolveDatasetPath(folder, dataset)], dataset) }
+    return { table: await readSharedData([path], dataset) }
   } catch (error) {
     if (error instanceof TrainingFailure) return { reason: error.reason, message: error.message }
     throw error

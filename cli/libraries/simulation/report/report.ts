@@ -97,6 +97,7 @@ export function formatResultsCsv(runs: readonly RunResult[]): string {
     [...new Set(all.flatMap((round) => Object.keys(round[field] ?? {})))].sort()
   const metrics = listNames('metrics')
   const tests = listNames('test')
+  const scores = [...new Set(all.flatMap((round) => Object.keys(round.evaluators?.metrics ?? {})))].sort()
   const toCells = (round: Partial<FinishedRound>, run?: RunResult) => ({
     campaign: run?.name,
     ...toColumns<FinishedRound, string | number | undefined>(round, {
@@ -116,6 +117,7 @@ export function formatResultsCsv(runs: readonly RunResult[]): string {
       cutOff: showsCutOff ? { cutOff: round.cutOff ?? 0 } : {},
       metricError: hasGuarantee ? { metricError: round.metricError, notice: run && getNotice(run) } : {},
       coverage: isPartial ? toCoverageCells(round.coverage) : {},
+      evaluators: toScoreCells(scores, round.evaluators),
       ...omit('seconds has the virtual time.', 'completedAt'),
       ...omit('A container trainer cannot be simulated.', 'trainingMetrics', 'receivedMetrics'),
       ...omit(
@@ -131,6 +133,13 @@ export function formatResultsCsv(runs: readonly RunResult[]): string {
   })
   const rows = runs.flatMap((run) => run.rounds.map((round) => Object.values(toCells(round, run))))
   return [Object.keys(toCells({})), ...rows].map((line) => `${line.join(',')}\n`).join('')
+}
+
+/** A partial score has other samples than the rest of its column, so it is left out. */
+function toScoreCells(names: readonly string[], scores: FinishedRound['evaluators']) {
+  return Object.fromEntries(
+    names.map((name) => [`evaluators ${name}`, scores?.partial ? undefined : scores?.metrics[name]]),
+  )
 }
 
 /** Left-aligns the first column and right-aligns the others. */
