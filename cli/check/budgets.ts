@@ -1,6 +1,6 @@
 // Warns about campaigns that a checked PrivacyBudget would stop, even with an empty account.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getRounds } from '#crds/federated-round/spec-access.ts'
+import { getEvaluatorSpec, getRounds } from '#crds/federated-round/spec-access.ts'
 import {
   describeAdmitted,
   entryCurve,
@@ -18,10 +18,14 @@ export function listBudgetConflicts(
   { metadata: { namespace = 'default' }, spec }: Manifest<FederatedRoundSpec>,
   budgets: readonly Manifest<PrivacyBudgetSpec>[],
 ): string[] {
-  const applying = budgets
-    .filter(
-      (each) => (each.metadata.namespace ?? 'default') === namespace && each.spec.dataset === spec.dataset,
-    )
+  const own = budgets.filter((each) => (each.metadata.namespace ?? 'default') === namespace)
+  const scored = own.find((each) => each.spec.dataset === getEvaluatorSpec(spec)?.dataset)
+  if (scored)
+    return [
+      `PrivacyBudget ${scored.metadata.name} protects data set ${scored.spec.dataset}, but no guarantee covers the evaluators: name another data set in evaluators.dataset, or remove evaluators`,
+    ]
+  const applying = own
+    .filter((each) => each.spec.dataset === spec.dataset)
     .map((each) => ({ name: each.metadata.name, spec: each.spec }))
   const units = findUnitConflict(applying)
   if (units !== undefined) return [`PrivacyBudget ${units}`]

@@ -2,6 +2,7 @@
 import { getErrorMessage } from '#util/errors.ts'
 import {
   type CampaignFolder,
+  type FolderManifests,
   listDataDirs,
   readCampaignFolder,
   readFolderManifests,
@@ -10,6 +11,7 @@ import {
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { listMissingStandIns } from '#local/folder/download-models.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
+import { findMissingEvaluators, listEvaluatorProfiles } from '#local/folder/evaluators.ts'
 import { readPrograms } from '#local/folder/programs.ts'
 import { validateReferences } from '#local/folder/references.ts'
 import { listNamedSites } from '#local/folder/sites.ts'
@@ -52,12 +54,14 @@ export async function checkFolder(
   const hasPrograms = ((await attempt(() => readPrograms(path))) ?? []).length > 0
   findings.push(...[...duplicates, ...validateReferences(path, found, hasPrograms)].map(toBlocker))
   for (const model of found.models) await attempt(() => readModelSources([model], others, [place, path]))
-  const sites = await attempt(() => Promise.resolve().then(() => findRemoteSites(path, found.profiles)))
+  const sites = await attempt(() => Promise.resolve().then(() => findRemoteSites(path, found)))
   const reading = { serve: hasPrograms, virtual: sites }
   const folder = findings.length > 0 ? undefined : await attempt(() => readCampaignFolder(path, reading))
   const withoutData = known ?? explainMissingData(sites, hasPrograms)
   const starting =
     folder && (await attempt(() => checkCampaigns(folder, { now, withoutData, isQuick, onJudged }, findings)))
+  // A folder for sites is not run locally.
+  if (folder && !sites) findings.push(...findMissingEvaluators(path, folder).map(toAdvice))
   const outdated = await attempt(() => Promise.resolve().then(() => describeOutdatedSchema(path)))
   if (outdated !== undefined) findings.push({ kind: 'Advice', file: path, message: outdated })
   const flags = [
@@ -77,8 +81,9 @@ export async function checkFolder(
 }
 
 /** Returns the selected sites, unless the folder has data of its own. */
-function findRemoteSites(path: string, profiles: Parameters<typeof listNamedSites>[0]): string[] | undefined {
-  const sites = listNamedSites(profiles)
+function findRemoteSites(path: string, found: FolderManifests['found']): string[] | undefined {
+  const evaluating = listEvaluatorProfiles(found)
+  const sites = listNamedSites(found.profiles.filter((profile) => !evaluating.includes(profile)))
   return sites.length > 0 && listDataDirs(path).size === 0 ? sites : undefined
 }
 

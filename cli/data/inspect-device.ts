@@ -134,8 +134,8 @@ export async function inspectDevice(target: Target, examples: number, signs?: Si
   }
 }
 
-function buildDatasetConfig({ folder, dataset }: Target): DatasetConfiguration {
-  const path = resolve(resolveDatasetPath(folder, dataset))
+function buildDatasetConfig({ folder, dataset, path: known }: Target): DatasetConfiguration {
+  const path = resolve(known ?? resolveDatasetPath(folder, dataset))
   const {
     hostPath: _hostPath,
     files: _files,

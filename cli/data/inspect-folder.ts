@@ -66,8 +66,8 @@ async function inspectTargets(
 }
 
 /** The devices that read one data set for one campaign's model are compared with each other. */
-const toReader = ({ datasetName, model, training }: Target): string =>
-  JSON.stringify([datasetName, model?.metadata, training?.spec.evaluation, training?.spec.task])
+const toReader = ({ datasetName, model, training, isEvaluator }: Target): string =>
+  JSON.stringify([datasetName, model?.metadata, training?.spec.evaluation, training?.spec.task, isEvaluator])
 
 async function inspectTarget(
   target: Target,

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import {
   type FolderManifests,
   listDataDirs,
@@ -13,9 +14,11 @@ import {
 } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
-import { buildNodes } from '#local/folder/nodes.ts'
+import { buildFleet, findMissingEvaluators } from '#local/folder/evaluators.ts'
+import { formatFinding } from '#local/folder/finding.ts'
+import { isTestDevice, locateDeviceData } from '#local/folder/test-set.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
-import { InvalidFolderError, SelectorConflictError } from '#local/folder/errors.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
 import {
   type NodeDataset,
   buildNodeDataset,
@@ -24,7 +27,7 @@ import {
 import type { Node } from '#operator/kube/resources.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
-import { findMismatches, getCandidates } from '#simulation/candidates.ts'
+import { findMismatches, getCandidates, getEvaluators } from '#simulation/candidates.ts'
 import { hasFiles } from '#simulation/fleet/tables.ts'
 import { getTestSettings, TEST_DIR } from '#simulation/test-set.ts'
 import type { Training } from './model-manifest.ts'
@@ -33,6 +36,8 @@ export interface Target {
   readonly device: string
   /** The device's directory under data/, or test/. */
   readonly folder: string
+  /** Set if the data set need not be in `folder`, as with test.csv. */
+  readonly path?: string
   readonly datasetName: string
   readonly dataset: NodeDataset
   readonly model: Manifest<EdgeModelSpec> | undefined
@@ -40,6 +45,7 @@ export interface Target {
   readonly training?: Training
   /** The test set is not split, and has no cache on a node. */
   readonly isTest?: true
+  readonly isEvaluator?: true
 }
 
 export interface Plan {
@@ -74,10 +80,15 @@ export async function planInspection(path: string, device?: string): Promise<Pla
   if (errors.length === 0) errors.push(...found.rounds.flatMap((round) => findMismatches(found, round)))
   if (errors.length > 0) throw new InvalidFolderError(errors)
   const skipped = listTrainerNotes(found)
+  const nodeManifests = manifests.others.filter(({ kind }) => kind === 'Node') as unknown as Node[]
+  // Ignore the models: their serving selectors do not affect which devices read data.
+  const devices = [...listDataDirs(path).keys()]
+  const fleet = buildFleet(path, { ...found, models: [] }, { manifests: nodeManifests, devices })
   const folder = {
     ...manifests,
+    found: { ...found, profiles: fleet.profiles },
     path,
-    nodes: findNodes(path, manifests, device === TEST_SET ? undefined : device),
+    nodes: selectNodes(path, fleet.nodes, device === TEST_SET ? undefined : device),
   }
   const { targets, tests, notes } = found.rounds.length > 0 ? await planRounds(folder) : planProfiles(folder)
   if (device === TEST_SET) return { targets: requireTestSet(path, tests), notes }
@@ -93,9 +104,16 @@ export async function planInspection(path: string, device?: string): Promise<Pla
   return {
     targets: [
       ...targets.toSorted((a, b) => a.device.localeCompare(b.device, 'en')),
-      ...(device === undefined ? planTestSet(path, tests) : []),
+      ...(device === undefined && !fleet.nodes.some(({ metadata }) => isTestDevice(metadata))
+        ? planTestSet(path, tests)
+        : []),
     ],
-    notes: [...notes, ...skipped, ...idle],
+    notes: [
+      ...notes,
+      ...skipped,
+      ...idle,
+      ...findMissingEvaluators(path, fleet).map((each) => formatFinding(each)),
+    ],
   }
 }
 
@@ -139,11 +157,7 @@ function lacksLabelColumn({ dataset }: Target): boolean {
   )
 }
 
-function findNodes(path: string, { found, others }: FolderManifests, device?: string): Node[] {
-  const nodeManifests = others.filter(({ kind }) => kind === 'Node') as unknown as Node[]
-  // Ignore the models: their serving selectors do not affect which devices read data.
-  const nodes = buildNodes(nodeManifests, [...listDataDirs(path).keys()], { ...found, models: [] })
-  if (!nodes) throw new SelectorConflictError()
+function selectNodes(path: string, nodes: readonly Node[], device?: string): readonly Node[] {
   const names = nodes.map(({ metadata }) => metadata.name)
   if (names.length === 0)
     throw new InvalidFolderError([
@@ -174,8 +188,33 @@ async function planRounds(folder: Folder): Promise<FolderPlan> {
       const place = { device, folder: join(path, 'data', device) }
       targets.set(key, { ...place, datasetName: spec.dataset, dataset, model, ...training })
     }
+    for (const target of planEvaluators(folder, round, { model, ...training }))
+      targets.set(
+        JSON.stringify([target.device, target.dataset, target.datasetName, model?.metadata]),
+        target,
+      )
   }
   return { targets: [...targets.values()], tests, notes: [...notes] }
+}
+
+function planEvaluators(
+  { found, nodes, path }: Folder,
+  round: Manifest<FederatedRoundSpec>,
+  { model, training }: Pick<Target, 'model' | 'training'>,
+): Target[] {
+  const { evaluators, dataset: name } = round.spec
+  return [...getEvaluators({ ...found, nodes }, round)].map(([device, { node, dataset }]) => ({
+    device,
+    folder: isTestDevice(node) ? join(path, TEST_DIR) : join(path, 'data', device),
+    path: locateDeviceData(path, node, dataset),
+    datasetName: evaluators?.dataset ?? name,
+    dataset,
+    model,
+    ...(training && {
+      training: { ...training, holdout: { ...training.holdout, fraction: 1, kind: HoldoutSplit.TAIL } },
+    }),
+    isEvaluator: true,
+  }))
 }
 
 function listModelNotes(compiled: Training | { readonly problem: string }): readonly string[] {

@@ -15,6 +15,7 @@ import {
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
+import { listProfiles } from '#local/folder/roles.ts'
 import { checkMaskingRange } from '#operator/federated-round/masking-range.ts'
 import { checkNoise, estimateNoise, type NoiseEstimate } from '#operator/federated-round/privacy-warnings.ts'
 import { loadSourceBytes } from '#simulation/model-bytes.ts'
@@ -39,6 +40,8 @@ export interface CampaignPlan {
   readonly stepsPerRound?: number
   /** Only the profiles that have the campaign's data set. */
   readonly profiles: readonly ProfilePlan[]
+  /** The profiles whose nodes only evaluate. */
+  readonly evaluators?: readonly string[]
   /** About the model's file, such as that a local file stands in for its source. */
   readonly warnings?: readonly string[]
   readonly error?: string
@@ -71,6 +74,7 @@ async function planCampaign(folder: Folder, campaign: Manifest<FederatedRoundSpe
     task: getCampaignType(spec).task,
     deadlineSeconds,
     ...(linkFraction && { linkFraction }),
+    ...(spec.evaluators && { evaluators: spec.evaluators.profiles }),
   }
   const conflicts = listPrivacyConflicts(campaign, folder.found)
   if (conflicts.length > 0) return { ...plan, profiles: [], error: conflicts.join('; ') }
@@ -78,11 +82,7 @@ async function planCampaign(folder: Folder, campaign: Manifest<FederatedRoundSpe
     const measured = await findModelSize(folder, campaign)
     if (!measured) return { ...plan, profiles: [] }
     const { model } = measured
-    const profiles = folder.found.profiles
-      .filter(
-        (each) =>
-          each.metadata.namespace === namespace && spec.participants.profiles.includes(each.metadata.name),
-      )
+    const profiles = listProfiles(campaign, folder.found.profiles)
       .filter((each) => each.spec.datasets.some((dataset) => dataset.name === spec.dataset))
       .map((each) => planProfile(each.metadata.name, each.spec.link, { spec, model, deadlineSeconds }))
     return { ...plan, model, profiles, ...planNoise(spec, measured) }

@@ -31,6 +31,10 @@ export function formatPlans(plans: readonly CampaignPlan[]): string {
     sanitize(`FederatedRound ${hasNamespaces ? `${plan.namespace}/` : ''}${plan.name}: ${summarize(plan)}`),
     ...(plan.warnings ?? []).map(sanitize),
     ...plan.profiles.map(formatProfile),
+    ...(plan.evaluators ?? []).map(
+      (name) =>
+        `DeviceProfile ${name}: its nodes only evaluate; they download the model of each round, and upload no update`,
+    ),
   ])
   const hasTable = plans.some(({ profiles }) => profiles.length > 0)
   return `${[...blocks, ...(hasTable ? [LEGEND] : [])].join('\n\n')}\n`

@@ -1,30 +1,32 @@
 // Finds the nodes that cannot use their data, and whether the others suffice for the survey and the quorum.
 import { existsSync, lstatSync, readdirSync, readlinkSync, statSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { DatasetFailure, findAbsentColumn } from '#data-readers/dataset-failure.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import { SurveyAggregator } from '#federation/survey/aggregator.ts'
 import type { Summary } from '#federation/survey/summary.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { validateSurvey } from '#hub/campaigns/survey-phase.ts'
 import { suggestNames } from '#util/text/close-matches.ts'
 import { formatList } from '#util/text/shorten.ts'
-import { resolveDatasetPath } from '#local/device-data.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { type Finding, findField, inField, locate } from '#local/folder/finding.ts'
-import { DATA_DIR } from '#local/folder/manifests.ts'
+import { type CampaignRole, listProfiles, toEvaluatorRole, toParticipantRole } from '#local/folder/roles.ts'
+import { locateDeviceData } from '#local/folder/test-set.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { assessNodes } from '#operator/federated-round/planner/exclusions.ts'
 import type { Observation } from '#operator/federated-round/types.ts'
 import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
 import type { TrainingManifest } from '#training/index.ts'
+import { getCandidates } from '#simulation/candidates.ts'
 import { hasFiles } from '#simulation/fleet/tables.ts'
 import { type Round, type StartFinding, toAdvice, toBlocker, toUnchecked } from './finding.ts'
 import { DataJudge, type Judgment } from './judge-data.ts'
 import { planCampaign } from './model.ts'
-import { measureTable, readAsPod } from './read-data.ts'
+import { measureTable, type NodeData, readAsPod } from './read-data.ts'
 
 /** A quick check reads this much of a campaign's tables, which takes about half a second. */
 const QUICK_TABLE_BYTES = 16 * 2 ** 20
@@ -67,7 +69,7 @@ export async function checkData(
   let tableBytes = 0
   for (const candidate of eligible) {
     const { node, dataset } = candidate
-    const path = resolveDatasetPath(join(folder.path, DATA_DIR, node.name), dataset)
+    const path = locateDeviceData(folder.path, node, dataset)
     if (isQuick && !hasFiles(dataset)) tableBytes += await measureTable(path)
     if (tableBytes > QUICK_TABLE_BYTES) break
     try {
@@ -82,6 +84,43 @@ export async function checkData(
   }
   const ofStart = judge(campaign, failures, tableBytes > QUICK_TABLE_BYTES ? undefined : survey)
   return [...ofStart, ...(judged?.finish() ?? [])]
+}
+
+/** An evaluator that cannot use its data fails no round, so these findings are only advice. */
+export async function checkEvaluatorData(
+  campaign: Campaign,
+  { isQuick }: DataOptions,
+): Promise<StartFinding[]> {
+  const { folder, round, observed, manifest } = campaign
+  const role = toEvaluatorRole(round)
+  if (!role) return []
+  const shared = planCampaign(observed)
+  const local = { ...shared.training.local, holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL }
+  const plan = { ...shared, training: { ...shared.training, local, survey: undefined } }
+  const failures: Failure[] = []
+  let tableBytes = 0
+  for (const candidate of getCandidates(folder, role).values()) {
+    const { node, dataset } = candidate
+    const path = locateDeviceData(folder.path, node, dataset)
+    if (isQuick && !hasFiles(dataset)) tableBytes += await measureTable(path)
+    if (tableBytes > QUICK_TABLE_BYTES) break
+    const job = { plan, guarantee: undefined, manifest: isQuick && hasFiles(dataset) ? undefined : manifest }
+    try {
+      requireScorable(await readAsPod(path, dataset, job), round)
+    } catch (error) {
+      if (!(error instanceof TrainingFailure)) throw error
+      failures.push({ candidate, path, error })
+    }
+  }
+  return describeGroups(folder, role, failures).map(toAdvice)
+}
+
+function requireScorable({ data }: NodeData, { spec: { survey } }: Round): void {
+  if (!data) return
+  const samples = 'divide' in data ? data.getReport().samples : data.rows
+  if (samples >= survey.minSamples) return
+  const message = `it has ${samples} samples, but an evaluator needs ${survey.minSamples}; add samples, or lower survey.minSamples`
+  throw new TrainingFailure('DatasetTooSmall', message)
 }
 
 function addSummary(survey: SurveyAggregator, summary: Summary | undefined): void {
@@ -100,8 +139,7 @@ function judge(
   const { round, observed } = campaign
   const { length } = assessNodes(observed).eligible
   const { minUpdates } = round.spec.completion
-  const groups = Map.groupBy(failures, ({ error }) => getProblem(error))
-  const findings = [...groups.values()].flatMap((group) => describeFailures(campaign, group))
+  const findings = describeGroups(campaign.folder, toParticipantRole(round), failures)
   const able = length - failures.length
   if (able < minUpdates) {
     const text = `${able} of ${length} nodes can use their data, but a round needs ${minUpdates}`
@@ -126,14 +164,15 @@ function checkSurvey({ folder, round, observed }: Campaign, survey: SurveyAggreg
 const getProblem = (error: TrainingFailure): string =>
   error instanceof DatasetFailure ? error.problem : error.message
 
+function describeGroups(folder: CampaignFolder, role: CampaignRole, failures: readonly Failure[]): Finding[] {
+  const groups = Map.groupBy(failures, ({ error }) => getProblem(error))
+  return [...groups.values()].flatMap((group) => describeFailures(folder, role, group))
+}
+
 /** The nodes of a group have the same problem. The finding points at the misspelled column, or else at the data set. */
-function describeFailures({ folder, round }: Campaign, group: readonly Failure[]): Finding[] {
+function describeFailures(folder: CampaignFolder, round: CampaignRole, group: readonly Failure[]): Finding[] {
   const nodes = group.map(({ candidate }) => candidate.node.name)
-  const { namespace } = round.metadata
-  const profiles = folder.profiles.filter(
-    ({ metadata }) =>
-      metadata.namespace === namespace && round.spec.participants.profiles.includes(metadata.name),
-  )
+  const profiles = listProfiles(round, folder.profiles)
   return group.slice(0, 1).map((failure) => {
     const { candidate, path, error } = failure
     const { name: column, hint = advisePath(failure) } = findAbsentColumn(error) ?? {}
@@ -141,11 +180,13 @@ function describeFailures({ folder, round }: Campaign, group: readonly Failure[]
     const manifests = [findCampaignModel(folder, round), ...profiles, round].filter(
       (each) => each !== undefined,
     )
-    const [place = locate(round, 'spec.dataset', message)] = [column, candidate.dataset.hostPath].flatMap(
-      (value) =>
-        manifests.flatMap((manifest) =>
-          findField(manifest.spec, value, 'spec').map((field) => locate(manifest, field, message)),
-        ),
+    const [place = locate(round, round.fields.dataset, message)] = [
+      column,
+      candidate.dataset.hostPath,
+    ].flatMap((value) =>
+      manifests.flatMap((manifest) =>
+        findField(manifest.spec, value, 'spec').map((field) => locate(manifest, field, message)),
+      ),
     )
     return { ...place, reason: error.reason, nodes }
   })

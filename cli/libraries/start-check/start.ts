@@ -12,7 +12,7 @@ import { checkRowsNoise } from '#operator/federated-round/privacy-warnings.ts'
 import { assessSituation } from '#operator/federated-round/situation.ts'
 import type { Observation } from '#operator/federated-round/types.ts'
 import { sum } from '#util/sum.ts'
-import { checkData, type DataOptions } from './data.ts'
+import { checkData, checkEvaluatorData, type DataOptions } from './data.ts'
 import { isBlocker, type Round, type StartFinding, toAdvice, toBlocker, toUnchecked } from './finding.ts'
 import { checkModel } from './check-model.ts'
 import type { Judgment } from './judge-data.ts'
@@ -59,9 +59,13 @@ export async function checkStart(
   const { manifest, podBytes } = compiled ?? {}
   let judgment: Judgment | undefined
   const onJudged = options.onJudged && ((found: Judgment) => options.onJudged?.((judgment = found)))
+  const campaign = { folder, round, observed, manifest, podBytes }
   const data =
     cause === undefined
-      ? await checkData({ folder, round, observed, manifest, podBytes }, { isQuick, onJudged })
+      ? [
+          ...(await checkData(campaign, { isQuick, onJudged })),
+          ...(await checkEvaluatorData(campaign, options)),
+        ]
       : [toUnchecked(locate(round, 'spec.dataset', `the data was not checked, because ${cause}`))]
   // A run gets this warning from the operator.
   const noise =
