@@ -1,10 +1,16 @@
 // Selects the nodes of one campaign, and checks each of them.
 import { randomUUID } from 'node:crypto'
 import { findCondition } from '#crds/common/find-condition.ts'
+import { getEvaluatorSpec } from '#crds/federated-round/spec-access.ts'
 import { allowPrivileged } from '#crds/problems/preflight.ts'
 import { describePinnedVolume } from '#insights/diagnosis/hub-volume.ts'
 import { forEachConcurrent } from '#util/for-each-concurrent.ts'
-import { findCandidates, sampleParticipants } from '#operator/federated-round/participants/participants.ts'
+import {
+  type Candidate,
+  findCandidates,
+  findEvaluators,
+  sampleParticipants,
+} from '#operator/federated-round/participants/participants.ts'
 import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { type Node, nodes } from '#operator/kube/resources.ts'
 import { toDataProfile, toNodeViews, toNodeView } from '#operator/runtime/views.ts'
@@ -19,31 +25,22 @@ export interface CampaignReport extends Pick<Plan, 'memoryBytes' | 'diskBytes' |
   readonly namespace: string
   readonly name: string
   readonly leftOut: number
-  readonly nodes: { name: string; checks: Row }[]
+  readonly nodes: { name: string; isEvaluator?: true; checks: Row }[]
   readonly notes: string[]
 }
 
 const SAMPLE = 20
 
 export async function checkCampaign(input: Input, session: Session): Promise<CampaignReport> {
-  const { round, profiles, model, protection } = input
+  const { round, protection } = input
   const { items: own, problem } = await session.reader.listIfAvailable(nodes, {})
   const outside = await listSiteNodes(input, own, session)
   const items = [...own, ...outside.items]
   const plan = await planProbes(input, problem ? undefined : items, session)
-  const { campaign, memoryBytes, diskBytes } = plan
-  const offers = profiles.map((profile) => toDataProfile(profile, session.readingsDir))
-  const selected = findCandidates(campaign, offers, toNodeViews(items), getModelDataConfig(model?.spec ?? {}))
-  // A sample has the nodes that the campaign's status complains about.
-  const keep = [...new Set(round.status?.participants?.map(({ node }) => node))].slice(0, SAMPLE)
-  const places = session.all ? Infinity : SAMPLE
-  const names = new Set(sampleParticipants(campaign, selected, { round: 0, attempt: 0, keep, places }))
-  const byName = new Map(items.map((node) => [node.metadata.name, node]))
-  const subjects = selected
-    .filter(({ node }) => names.has(node.name))
-    .map(({ node, dataset }) => ({ ...plan, dataset, node: byName.get(node.name) as Node }))
+  const { memoryBytes, diskBytes } = plan
+  const { subjects, total } = selectSubjects(input, plan, items, session)
   const { namespace = '', name } = round.metadata
-  const leftOut = selected.length - subjects.length
+  const leftOut = total - subjects.length
   // The hub needs the ConfigMap only until it has admitted the model.
   const needsSource = findCondition(round, 'ModelReady')?.status === 'False'
   const blockers = [
@@ -55,7 +52,7 @@ export async function checkCampaign(input: Input, session: Session): Promise<Cam
     ...input.notes,
     outside.note,
     !needsSource && input.missingSource,
-    leftOut > 0 && `${leftOut} of ${selected.length} nodes were left out; --all checks them too`,
+    leftOut > 0 && `${leftOut} of ${total} nodes were left out; --all checks them too`,
     protection &&
       `only permissions and column names are checked, and not the memory for a table's rows, because ${protection}`,
     plan.request.depth === 'Access' && "the container trainer's own image and resources are not checked",
@@ -65,6 +62,35 @@ export async function checkCampaign(input: Input, session: Session): Promise<Cam
   ].filter((note) => typeof note === 'string')
   const rows = await checkNodes(plan, subjects, session)
   return { namespace, name, memoryBytes, diskBytes, leftOut, nodes: rows, blockers, notes }
+}
+
+/** The participants and the evaluators are sampled separately, so that a large fleet does not hide the evaluators. */
+export function selectSubjects(
+  { round, profiles, model }: Pick<Input, 'round' | 'profiles' | 'model'>,
+  plan: Plan,
+  items: readonly Node[],
+  session: Pick<Session, 'all' | 'readingsDir'>,
+): { subjects: Subject[]; total: number } {
+  const { campaign } = plan
+  const offers = profiles.map((profile) => toDataProfile(profile, session.readingsDir))
+  const fleet = [offers, toNodeViews(items), getModelDataConfig(model?.spec ?? {})] as const
+  const roles = [findCandidates(campaign, ...fleet), findEvaluators(campaign, ...fleet)]
+  // A sample has the nodes that the campaign's status complains about.
+  const keep = [...new Set(round.status?.participants?.map(({ node }) => node))].slice(0, SAMPLE)
+  const places = session.all ? Infinity : SAMPLE
+  const sample = (selected: Candidate[]): Candidate[] => {
+    const names = new Set(sampleParticipants(campaign, selected, { round: 0, attempt: 0, keep, places }))
+    return selected.filter(({ node }) => names.has(node.name))
+  }
+  const byName = new Map(items.map((node) => [node.metadata.name, node]))
+  const ofEvaluators = { ...campaign, spec: getEvaluatorSpec(campaign.spec) ?? campaign.spec }
+  const subjects = roles.flatMap(sample).map(({ node, dataset, isEvaluator }) => ({
+    ...plan,
+    ...(isEvaluator && { isEvaluator, campaign: ofEvaluators }),
+    dataset,
+    node: byName.get(node.name) as Node,
+  }))
+  return { subjects, total: roles.flat().length }
 }
 
 async function checkNodes({ campaign, settings }: Plan, subjects: readonly Subject[], session: Session) {
@@ -83,7 +109,9 @@ async function checkNodes({ campaign, settings }: Plan, subjects: readonly Subje
   }
   const rows: CampaignReport['nodes'] = []
   const check = async ([index, subject]: [number, Subject]): Promise<void> => {
-    rows[index] = { name: subject.node.metadata.name, checks: judgeNode(subject, await probe(subject)) }
+    const { node, isEvaluator } = subject
+    const checks = judgeNode(subject, await probe(subject))
+    rows[index] = { name: node.metadata.name, ...(isEvaluator && { isEvaluator }), checks }
   }
   const shouldStop = (): boolean => signal.aborted
   await forEachConcurrent([...subjects.entries()], check, { concurrency: SAMPLE, shouldStop })

@@ -14,7 +14,10 @@ const formatNeed = (bytes?: number): string => (bytes === undefined ? 'unknown' 
 export function formatReport(report: CampaignReport, width: number): string {
   const { namespace, name, memoryBytes, diskBytes, nodes, blockers, notes } = report
   const title = `fr/${name} in ${namespace} needs per node: memory ${formatNeed(memoryBytes)}, disk ${formatNeed(diskBytes)}`
-  const rows = nodes.map((node) => [node.name, ...CHECKS.map((check) => formatCell(node.checks[check]))])
+  const rows = nodes.map((node) => [
+    node.isEvaluator ? `${node.name} (evaluator)` : node.name,
+    ...CHECKS.map((check) => formatCell(node.checks[check])),
+  ])
   const table = alignColumns([['NAME', ...CHECKS.map((check) => check.toUpperCase())], ...rows])
   const cells = nodes.flatMap((node) => CHECKS.map((check) => ({ node, check, outcome: node.checks[check] })))
   const failures: string[][] = []

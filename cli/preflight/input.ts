@@ -1,6 +1,7 @@
 // Finds the campaigns to check and what they refer to. The manifests take precedence over the cluster's objects.
 import { existsSync } from 'node:fs'
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
+import { listProfileNames } from '#crds/federated-round/spec-access.ts'
 import { formatClauses } from '#util/text/shorten.ts'
 import { locate } from '#local/folder/finding.ts'
 import { readAndValidate } from '#local/folder/manifests.ts'
@@ -47,11 +48,13 @@ export async function resolveInput(
     objects.filter((each) => each.kind === kind && each.metadata.namespace === namespace) as T[]
   const find = async <T extends KubeObject>(type: ResourceType<T>, name: string): Promise<T> =>
     given(type).find((each) => each.metadata.name === name) ?? fetchObject(reader, type, { namespace, name })
-  const { modelRef, participants, dataset, privacy } = round.spec
-  const profiles = await Promise.all(participants.profiles.map((name) => find(kinds.deviceProfiles, name)))
+  const { modelRef, evaluators, dataset, privacy } = round.spec
+  const profiles = await Promise.all(
+    listProfileNames(round.spec).map((name) => find(kinds.deviceProfiles, name)),
+  )
   const model = modelRef && (await find(kinds.edgeModels, modelRef.name))
   const { items, problem } = await reader.listIfAvailable(kinds.privacyBudgets, { namespace })
-  const datasets = [dataset, model?.spec.outputs?.[0]?.later?.dataset]
+  const datasets = [dataset, evaluators?.dataset, model?.spec.outputs?.[0]?.later?.dataset]
   const budgets = [...given(kinds.privacyBudgets), ...items]
   const budget = budgets.find(({ spec }) => datasets.includes(spec.dataset))
   const protection = [

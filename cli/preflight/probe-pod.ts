@@ -10,12 +10,16 @@ import type { Subject } from './types.ts'
 const uid = 'preflight'
 
 export function buildProbePod(subject: Subject, settings: training.PodSettings, run: string): Pod {
-  const { campaign, request, isRunning, timeout } = subject
+  const { campaign, request, isRunning, isEvaluator, timeout } = subject
   const node = subject.node.metadata.name
   const name = getPodName({ name: `preflight-${campaign.name}`, uid: run }, node)
   // A container trainer's data set names no labels.
   const dataset = { ...subject.dataset, ...(request.depth === 'Access' && { unlabeled: true as const }) }
-  const pod = training.buildTrainingPod({ ...campaign, uid }, { name, node, dataset }, settings) as Pod
+  const pod = training.buildTrainingPod(
+    { ...campaign, uid },
+    { name, node, dataset, ...(isEvaluator && { isEvaluator }) },
+    settings,
+  ) as Pod
   // Without the campaign's priority, a probe preempts no pod.
   const { initContainers: inits = [], containers, priorityClassName: _, ...spec } = pod.spec as PodSpec
   // The user's trainer never runs. The probe gets its mount instead.

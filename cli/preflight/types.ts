@@ -46,4 +46,8 @@ export interface Plan extends Installation, Pick<Session, 'timeout'> {
   readonly edit: Record<'campaign' | 'profile' | 'data', string>
 }
 
-export type Subject = Plan & { readonly node: Node; readonly dataset: NodeDataset }
+export type Subject = Plan & {
+  readonly node: Node
+  readonly dataset: NodeDataset
+  readonly isEvaluator?: true | undefined
+}
