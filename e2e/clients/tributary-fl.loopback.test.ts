@@ -42,7 +42,7 @@ it('passes the tests in python/tests', () => {
 it("passes the Flower adapter's tests with the oldest Flower that the package accepts", async () => {
   const packages = await ensureOldestFlower()
   expect(packages).toHaveLength(1)
-  const { status, stdout, stderr } = runPytest(['test_flower.py'], packages)
+  const { status, stdout, stderr } = runPytest(['test_flower.py', 'test_flower_server.py'], packages)
   expect(status, stdout + stderr).toBe(0)
 })
 

@@ -36,6 +36,8 @@ class Task:
         self.kind: Literal["train", "evaluate"] = fields["kind"]
         self.round: int = fields["round"]
         self.rounds: int = fields["rounds"]
+        # True on a node that only evaluates. Round 0 is then the starting model.
+        self.evaluator: bool = fields.get("evaluator", False)
         self.node: str = fields["node"]
         self.seed: int = fields["seed"]
         self.config: dict[str, str] = fields.get("config", {})

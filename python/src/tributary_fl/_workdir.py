@@ -5,6 +5,7 @@ from __future__ import annotations
 import atexit
 import os
 import shutil
+import sys
 import tempfile
 from collections import deque
 from itertools import islice
@@ -13,6 +14,14 @@ from pathlib import Path
 from ._process import log
 
 MAX_ENTRIES = 10_000
+
+
+def enter_app_directory(folder: Path) -> None:
+    """An app imports its modules and opens its files relative to its own directory."""
+    if not folder.is_dir():
+        raise SystemExit(f"tributary: the app's directory {folder} is not in {Path.cwd()}: start there")
+    os.chdir(folder)
+    sys.path.insert(0, os.getcwd())
 
 
 def enter_writable_directory(earlier: str | None = None) -> None:

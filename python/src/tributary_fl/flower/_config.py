@@ -39,7 +39,7 @@ def read_defaults(pyproject: Path | None, module_file: Path) -> dict[str, Any]:
 
 def make_configs(defaults: dict[str, Any], task: Task) -> tuple[dict[str, Any], dict[str, Any]]:
     """Returns the run config and the message's config. The second stands in for what a ServerApp would send."""
-    given = {key: _parse(key, text, defaults.get(key)) for key, text in task.config.items()}
+    given = {key: parse_value(key, text, defaults.get(key)) for key, text in task.config.items()}
     run_config, sent = {**defaults, **given}, {}
     for keys, field, planned in (
         (LEARNING_RATE_KEYS, "training.optimizer.learningRate", task.learning_rate and float(task.learning_rate)),
@@ -60,7 +60,7 @@ def make_configs(defaults: dict[str, Any], task: Task) -> tuple[dict[str, Any], 
     return run_config, {**run_config, **sent, "server-round": task.round}
 
 
-def _parse(key: str, text: str, default: Any) -> Any:
+def parse_value(key: str, text: str, default: Any) -> Any:
     """A value has the type of its default. Without one, it is a number or boolean if it is written as one."""
     number = NUMBER.fullmatch(text)
     if isinstance(default, str) or (default is None and not number and text not in BOOLEANS):

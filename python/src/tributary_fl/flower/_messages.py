@@ -18,6 +18,8 @@ except ImportError:
     # Older releases of Flower have the module here.
     from flwr.common import recorddict_compat as compat
 
+__all__ = ["STEPS_KEY", "compat", "make_content", "make_legacy_content", "read_legacy_reply", "read_reply"]
+
 STEPS_KEY = "num-steps"
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import time
 from argparse import Namespace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from flwr.app import Context, Message, Metadata, RecordDict
 from flwr.clientapp import ClientApp
@@ -19,6 +19,10 @@ from ._config import make_configs
 from ._content import watch_content
 from ._messages import STEPS_KEY, make_content, make_legacy_content, read_legacy_reply, read_reply
 from ._node_config import make_node_config
+from ._recording import Recording
+
+if TYPE_CHECKING:
+    from ._central import CentralEvaluation
 
 RUN_ID = 1
 SERVER_NODE_ID = 1
@@ -27,20 +31,43 @@ TTL_SECONDS = 365 * 86400.0
 
 
 class Node:
-    def __init__(self, app: ClientApp, defaults: dict[str, Any], options: Namespace) -> None:
+    def __init__(
+        self, app: ClientApp, defaults: dict[str, Any], options: Namespace, recording: Recording | None = None
+    ) -> None:
         self._app, self._defaults, self._options = app, defaults, options
+        self._recording = recording
+        self._central: CentralEvaluation | None = None
         self._is_legacy = app._call is not None
         self._types = {kind: self._find_type(kind) for kind in ("train", "evaluate")}
         # Only an update can store state. What `evaluate` changes waits here, with the stored state that it is based on.
         self._evaluated: tuple[bytes | None, bytes] | None = None
 
     def run(self, task: Task) -> None:
+        run_config, config = make_configs(self._defaults, task)
+        node_config = make_node_config(task, self._options.node_config)
+        if self._recording is None:
+            return self._run_client(task, watch(run_config), config, node_config)
+        recorded = self._recording.make_config(task, run_config)
+        if task.evaluator and self._recording.evaluating_app:
+            # Only this node needs Flower's server.
+            from ._central import CentralEvaluation
+
+            self._central = self._central or CentralEvaluation(self._recording.evaluating_app, self._options.weight_key)
+            self._central.run(task, run_config, node_config)
+        elif recorded is None and not task.evaluator:
+            log_once("the ServerApp did not ask the nodes to evaluate a round, so this node skips that round too")
+            task.done(samples=0)
+        else:
+            self._run_client(task, run_config, config if recorded is None else recorded, node_config)
+
+    def _run_client(
+        self, task: Task, run_config: dict[str, Any], config: dict[str, Any], node_config: dict[str, Any]
+    ) -> None:
         if task.kind == "evaluate" and not self._is_legacy and not self._has(self._types["evaluate"]):
             return _skip_evaluation(task)
-        run_config, config = make_configs(self._defaults, task)
         stored = task.state()
         state = self._evaluated[1] if self._evaluated and self._evaluated[0] == stored else stored
-        context = _make_context(task, watch(run_config), make_node_config(task, self._options.node_config), state)
+        context = _make_context(task, run_config, node_config, state)
         content = self._call(task, config, context)
         reply = read_legacy_reply(task, content) if self._is_legacy else read_reply(task, content, self._options)
         if reply is None:
@@ -48,7 +75,8 @@ class Node:
         state = recorddict_to_proto(context.state).SerializeToString()
         steps = reply.metrics.pop(STEPS_KEY, None)
         if task.kind == "evaluate":
-            self._evaluated = stored, state
+            # An evaluator scores each model as it is, whichever rounds it has seen.
+            self._evaluated = None if task.evaluator else (stored, state)
             task.done(samples=reply.samples, metrics=reply.metrics)
         else:
             changed = None if state == (stored or b"") else state
@@ -79,8 +107,10 @@ class Node:
             ttl=TTL_SECONDS,
             message_type=self._types[task.kind],
         )
+        # A key that a recording lacks is one that the ServerApp does not send either.
+        content = content if self._recording else watch_content(content)
         # The public constructor works only in a process that Flower has started.
-        reply = self._app(Message(content=watch_content(content), metadata=metadata), context)
+        reply = self._app(Message(content=content, metadata=metadata), context)
         if not isinstance(reply, Message):
             raise TypeError(f"the app's {task.kind} function returned a {type(reply).__name__}: return a Message")
         if reply.has_error():
