@@ -2,7 +2,9 @@ import { Command, Option } from 'commander'
 import { runAndReportErrors } from '../errors.ts'
 import { print } from '../output/print.ts'
 import {
+  type FlowerFlags,
   type InitFlags,
+  DEFAULT_DRY_RUN_SECONDS,
   DEFAULT_LISTEN_SECONDS,
   parseCount,
   parseDuration,
@@ -12,12 +14,69 @@ import {
 import { TASKS } from './proposal.ts'
 import type { Dependencies } from '../dependencies.ts'
 
+const DATA_OPTION = '--data <path...>'
+const ONLY_FLOWER = new Set(['allowTrainer', 'metric', 'timeout'])
+const ALSO_FLOWER = new Set(['flower', 'data', 'test'])
+
 export function createInitCommand({ now }: Pick<Dependencies, 'now'>): Command {
+  return addFlowerOptions(createDataCommand())
+    .hook('preAction', checkFlags)
+    .action((folder: string, flags: InitFlags | FlowerFlags) =>
+      runAndReportErrors(async () => {
+        const lines =
+          'flower' in flags
+            ? await (await import('./flower/init.ts')).initFlower(folder, flags)
+            : await initFromData(folder, flags, now)
+        await print(`${lines.join('\n')}\n`)
+      }),
+    )
+}
+
+async function initFromData(folder: string, flags: InitFlags, now: Dependencies['now']): Promise<string[]> {
+  const [{ init }, { askOnTerminal }] = await Promise.all([import('./init.ts'), import('./question.ts')])
+  const ask = process.stdin.isTTY && process.stderr.isTTY ? askOnTerminal : undefined
+  const show = (text: string): void => void process.stderr.write(text)
+  return await init(folder, flags, ask, { show, now, isTerminal: process.stderr.isTTY })
+}
+
+function checkFlags(command: Command): void {
+  const given = command.opts()
+  const isFlower = 'flower' in given
+  if (!isFlower && !('data' in given)) command.error(`error: required option '${DATA_OPTION}' not specified`)
+  const stray = command.options.find((option) => {
+    const name = option.attributeName()
+    return name in given && !ALSO_FLOWER.has(name) && ONLY_FLOWER.has(name) !== isFlower
+  })
+  if (stray)
+    command.error(
+      `error: ${stray.long} ${isFlower ? 'does not apply' : 'applies only'} to --flower; remove it`,
+    )
+}
+
+function addFlowerOptions(command: Command): Command {
+  return command
+    .option(
+      '--flower <app>',
+      'directory of a Flower app, whose ServerApp becomes the campaign; --data is then optional',
+    )
+    .option('--allow-trainer', "Flower: run the app's code on this machine, with your permissions")
+    .option(
+      '--metric <name...>',
+      'Flower: metrics of the ClientApp that init does not find; NAME=VALUE is one that always has this value',
+    )
+    .option(
+      '--timeout <time>',
+      `Flower: limit of each dry run (default: ${DEFAULT_DRY_RUN_SECONDS}s)`,
+      parseDuration,
+    )
+}
+
+function createDataCommand(): Command {
   return new Command('init')
-    .description('create a campaign folder from your own data, with manifests and a model')
+    .description('create a campaign folder from your own data or Flower app, with manifests and a model')
     .argument('<folder>', 'folder to create')
-    .requiredOption(
-      '--data <path...>',
+    .option(
+      DATA_OPTION,
       "one file or directory per node, one table to split, the sites' descriptions, mqtt://HOST/TOPIC or opc.tcp://HOST",
     )
     .option('--label <column>', 'column to predict')
@@ -74,16 +133,4 @@ export function createInitCommand({ now }: Pick<Dependencies, 'now'>): Command {
       'directory with any of the files username, password, ca.crt, tls.crt and tls.key',
     )
     .option('--draft', 'write the proposed folder even if its check fails, so that you can correct it')
-    .action((folder: string, flags: InitFlags) =>
-      runAndReportErrors(async () => {
-        const [{ init }, { askOnTerminal }] = await Promise.all([
-          import('./init.ts'),
-          import('./question.ts'),
-        ])
-        const ask = process.stdin.isTTY && process.stderr.isTTY ? askOnTerminal : undefined
-        const show = (text: string): void => void process.stderr.write(text)
-        const context = { show, now, isTerminal: process.stderr.isTTY }
-        await print(`${(await init(folder, flags, ask, context)).join('\n')}\n`)
-      }),
-    )
 }

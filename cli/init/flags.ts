@@ -27,6 +27,15 @@ export interface InitFlags {
   readonly secret?: string
 }
 
+export interface FlowerFlags extends Partial<Pick<InitFlags, 'data' | 'test'>> {
+  readonly flower: string
+  readonly allowTrainer?: boolean
+  readonly metric?: readonly string[]
+  /** In seconds. */
+  readonly timeout?: number
+}
+
+export const DEFAULT_DRY_RUN_SECONDS = 600
 export const SECURITY_MODES = ['SignAndEncrypt', 'Sign', 'None'] as const
 export const DEFAULT_LISTEN_SECONDS = 30
 

@@ -6,11 +6,11 @@ import type { Commented, Proposal } from './proposal.ts'
 
 export const MODEL_FILE = 'model.onnx'
 
-const EDGE_NODES = { matchExpressions: [{ key: 'node-role.kubernetes.io/edge', operator: 'Exists' }] }
+export const EDGE_NODES = { matchExpressions: [{ key: 'node-role.kubernetes.io/edge', operator: 'Exists' }] }
 /** Other strings are quoted, because YAML parsers disagree on what looks like a number or a date. */
 const PLAIN = /^[A-Za-z/][\w./-]*$/
 /** The entries of these lists take one line each. */
-const ONE_LINE_ITEMS = new Set<unknown>(['columns', 'matchExpressions', 'properties', 'values'])
+const ONE_LINE_ITEMS = new Set<unknown>(['columns', 'matchExpressions', 'metrics', 'properties', 'values'])
 
 /** Returns the text of each manifest by its file name. `name` must be a valid Kubernetes name. */
 export function renderManifests(name: string, proposal: Proposal): Map<string, string> {
@@ -24,8 +24,8 @@ export function renderManifests(name: string, proposal: Proposal): Map<string, s
   ])
 }
 
-export function renderKustomization(name: string, resources: readonly string[]): string {
-  const configMap = { name: `${name}-model`, files: [MODEL_FILE], options: { disableNameSuffixHash: true } }
+export function renderKustomization(name: string, resources: readonly string[], model = MODEL_FILE): string {
+  const configMap = { name: `${name}-model`, files: [model], options: { disableNameSuffixHash: true } }
   const comment =
     '# `kubectl apply -k` on this directory applies the listed manifests, and puts the model into a ConfigMap.'
   return `${comment}\n${stringify({ resources, configMapGenerator: [configMap] })}`
@@ -99,7 +99,12 @@ function describeCampaign(name: string, { campaign, rows, siteDataset }: Proposa
 }
 
 /** Follows YAML 1.1, as kubectl does, so that strings such as `on` and `No` are quoted. */
-function render(kind: string, name: string, { fields, comments }: Commented<object>, maps?: 'flow'): string {
+export function render(
+  kind: string,
+  name: string,
+  { fields, comments }: Commented<object>,
+  maps?: 'flow',
+): string {
   const manifest = { apiVersion: API_VERSION, kind, metadata: { name }, spec: fields }
   const document = new Document(manifest, { compat: 'yaml-1.1', aliasDuplicateObjects: false })
   visit(document, {
