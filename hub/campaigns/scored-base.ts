@@ -6,11 +6,14 @@ import type { StartRecord } from '#federation/coordinator/store/records.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { raceAbort } from '#util/sleep.ts'
 import { getBaseSettings } from '../campaign-types/index.ts'
-import type { HubStagesContext } from './hub-stages.ts'
 import { putGraphs } from './put-graphs.ts'
 import { isSystemError } from './system-error.ts'
+import type { BaseVersion } from './survey-phase.ts'
+import type { MergeStepContext } from '../campaign-types/hub-type.ts'
 
-type Context = Pick<HubStagesContext, 'blobs' | 'compiler' | 'baseVersion'>
+interface Context extends Pick<MergeStepContext, 'blobs' | 'compiler'> {
+  readonly baseVersion: (modelUid: string, wanted: number) => BaseVersion | undefined
+}
 
 /** A version that does not compile only lacks its score, and never fails the campaign. */
 export async function compileScoredBase(campaign: Campaign, context: Context): Promise<void> {

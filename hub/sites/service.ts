@@ -27,7 +27,8 @@ import type { ChangeNotifier } from '../api/change-notifier.ts'
 import type { Campaigns } from '../campaigns/campaigns.ts'
 import type { Models } from '../models/models.ts'
 import type { AdmittedSite, SiteRegistry } from './registry.ts'
-import { awaitsScore, getEvaluators, recordScoreFailure } from '#federation/coordinator/nodes/evaluators.ts'
+import { awaitsScore, getEvaluators } from '#federation/coordinator/campaign/awaited-scores.ts'
+import { recordScoreFailure } from '#federation/coordinator/nodes/evaluators.ts'
 import { getScoredModel } from '../campaigns/scored-base.ts'
 
 /** Polling is cheaper than following every change of a busy campaign. */

@@ -2,7 +2,7 @@
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
-import { getEvaluators, isOutdatedEvaluator } from '#federation/coordinator/nodes/evaluators.ts'
+import { getEvaluators, isOutdatedEvaluator } from '#federation/coordinator/campaign/awaited-scores.ts'
 import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { ScoreFiles, ScoreRecord } from '#federation/coordinator/store/scores.ts'
 import type { EvaluatorIssue, Scores } from '#federation/wire/generated/tributary.ts'

@@ -2,7 +2,7 @@
 import { toApiCause } from '#crds/problems/nodes/describe.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import { getEvaluators } from '#federation/coordinator/nodes/evaluators.ts'
+import { getEvaluators } from '#federation/coordinator/campaign/awaited-scores.ts'
 import { findTrainingRound } from '#federation/coordinator/placement.ts'
 import { getNodesGuarantee, isPrivate } from '#federation/coordinator/plan/protection.ts'
 import {

@@ -3,7 +3,7 @@ import { type Campaign, RECONNECT_GRACE_MS } from './campaign.ts'
 import type { RoundFacts } from './decide.ts'
 import { withGroups } from './grouped-nodes.ts'
 import type { Round } from './round.ts'
-import { listScoreWaits } from '../nodes/evaluators.ts'
+import { listScoreWaits } from './awaited-scores.ts'
 
 export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
   const { presence, startedMs } = campaign

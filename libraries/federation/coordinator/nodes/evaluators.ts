@@ -1,6 +1,5 @@
 // The nodes that only evaluate. Each scores the base version once, and then every merged round on all its samples.
 // They are in no round's list of participants, so no update, survey or masked group can include them.
-import { memoize } from '#util/memoize.ts'
 import { getPlanType } from '../../campaign-types.ts'
 import {
   type Assignment,
@@ -13,10 +12,10 @@ import {
 import { toCompiledGraphs } from '../../wire/graphs.ts'
 import { DataReport } from '../../wire/reports/data-report.ts'
 import { TrainerReport } from '../../trainer/report.ts'
+import { awaitsScore, isOutdatedEvaluator } from '../campaign/awaited-scores.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { getKeptParameters } from '../campaign/training-settings.ts'
-import { type CheckedCampaignPlan, isLastRound } from '../plan/plan.ts'
 import { withLimits } from '../plan/trainer-limits.ts'
 import { getTrainer } from '../planned-trainer.ts'
 import type { StartRecord } from '../store/records.ts'
@@ -25,18 +24,9 @@ import { limitCause } from './node-reports.ts'
 import { idle } from './round-kind.ts'
 import { validateEvaluation } from './validate-evaluation.ts'
 
-export const getEvaluators = memoize(
-  ({ evaluators }: CheckedCampaignPlan): ReadonlySet<string> =>
-    new Set(evaluators?.nodes.map(({ node }) => node).sort()),
-)
-
 export function holdOutAll<Local extends LocalTraining>(local: Local): Local {
   return { ...local, holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL }
 }
-
-/** Whether the node's pod does not know its role, so that its trainer would evaluate as a participant's does. */
-export const isOutdatedEvaluator = ({ presence }: Campaign, node: string): boolean =>
-  presence.get(node).lacks.includes('evaluators')
 
 export function assignScoring(campaign: Campaign, node: string): Assignment {
   const { start, current, plan, failure } = campaign
@@ -55,10 +45,6 @@ export function assignScoring(campaign: Campaign, node: string): Assignment {
 function awaitsBaseScore({ baseScores, current }: Campaign, node: string): boolean {
   const record = baseScores.records.get(node)
   return !record || (record.failure?.round ?? Infinity) < (current?.number ?? 0)
-}
-
-export function awaitsScore({ plan }: Campaign, round: Round, node: string): boolean {
-  return getEvaluators(plan).has(node) && !!round.result && !round.closed && !round.scores.records.has(node)
 }
 
 function describeBase(
@@ -91,28 +77,6 @@ function describeRound(campaign: Campaign, start: StartRecord, round: Round): Ev
     deltas: round.result?.deltas ?? [],
     ...getKeptParameters(campaign, start),
   }
-}
-
-/**
- * Until when a round waits for each missing score. Where the scores decide, it waits until the evaluation deadline, so
- * that a pod can restart. A node that is gone delays only one round, and then only the last.
- * @param asParticipant how long the round would wait for a participant
- */
-export function listScoreWaits(
-  campaign: Campaign,
-  round: Round,
-  asParticipant: (node: string) => number,
-): number[] {
-  const { plan, presence, rounds } = campaign
-  const decides = plan.evaluators?.chooseRound === true || plan.evaluators?.mustImprove === true
-  const previous = decides && isLastRound(plan, round.number) ? undefined : rounds.get(round.number - 1)
-  const isGone = (node: string): boolean =>
-    !presence.isConnected(node) && previous?.scores.records.has(node) === false
-  return [...getEvaluators(plan)]
-    .filter(
-      (node) => awaitsScore(campaign, round, node) && !isGone(node) && !isOutdatedEvaluator(campaign, node),
-    )
-    .map((node) => (decides ? Number.POSITIVE_INFINITY : asParticipant(node)))
 }
 
 /** Returns where an answer belongs, and the parameters that it must describe. Undefined if it is not awaited. */

@@ -17,7 +17,8 @@ import { recordLateUpdates } from '../updates/accept-update.ts'
 import { computeAssignment, withholdWork } from './assignment.ts'
 import { recordEvaluation, recordFailure, recordSummary } from './node-reports.ts'
 import { lacksProtection } from './protected-pods.ts'
-import { assignScoring, getEvaluators, recordScore, recordScoreFailure } from './evaluators.ts'
+import { getEvaluators } from '../campaign/awaited-scores.ts'
+import { assignScoring, recordScore, recordScoreFailure } from './evaluators.ts'
 
 export interface ParticipantContext {
   readonly campaign: Campaign
