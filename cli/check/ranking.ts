@@ -2,7 +2,7 @@
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getEvaluatorSpec, listUnrankedEffects } from '#crds/federated-round/spec-access.ts'
+import { listUnrankedEffects } from '#crds/federated-round/spec-access.ts'
 import { formatWarning } from '#local/folder/manifests.ts'
 import { type Checked, listOfKind } from './checked.ts'
 
@@ -15,8 +15,7 @@ export function checkRanking(valid: readonly Checked[]): string[] {
       .map((dataset) => ({ namespace, profile: name, dataset: dataset.name }))
   })
   return listOfKind<FederatedRoundSpec>(valid, 'FederatedRound').flatMap((round) => {
-    const { metadata } = round
-    const spec = (round.spec.evaluators?.chooseRound ? getEvaluatorSpec(round.spec) : undefined) ?? round.spec
+    const { metadata, spec } = round
     if (listUnrankedEffects(spec).length === 0) return []
     const found = reread.find(
       ({ namespace, profile, dataset }) =>
