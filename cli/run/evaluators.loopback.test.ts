@@ -1,5 +1,5 @@
 // Runs folders whose test set is an evaluator, and compares the scores with those of a simulation and of the test's own.
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
@@ -143,4 +143,15 @@ it("scores a container trainer's model on test.csv", async () => {
   expect(listScores('run', 'mean')?.map((scores) => scores?.metrics['loss'])).toEqual([81, 72.25])
   expect(readStatus('run', 'mean')).toMatchObject({ modelVersion: 'v2', evaluators: { base: { loss: 100 } } })
   expect(output).toMatch(/^mean: round 1 has loss 81 /m)
+})
+
+it('says in the verdict against training alone that the test set chose the round', async () => {
+  const evaluators = { profiles: ['center'], chooseRound: true }
+  const rounds = { chosen: { ...train('MeanSquaredError', 0.1), publish: 'BestRound', evaluators } }
+  writeEvaluatedJob(join(folder, 'job'), { model, rounds })
+  // A comparison needs two devices that train.
+  renameSync(join(folder, 'job/data/b'), join(folder, 'job/data/c'))
+  const output = (await complete('simulate')).replaceAll(/\s+/g, ' ')
+  expect(output).toContain("The evaluators' data chose the round.")
+  expect(output).toContain("If the test set is the evaluators' data, its scores are slightly optimistic")
 })

@@ -6,7 +6,7 @@ import { findFinishedRound, findNewestResults } from '#federation/coordinator/su
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
-import { summarizeCampaign } from '#insights/verdict/from-campaign.ts'
+import { summarizeEvaluators, summarizeCampaign } from '#insights/verdict/from-campaign.ts'
 import {
   MAX_NODES_ALONE,
   type NodeScores,
@@ -219,6 +219,7 @@ function buildVerdict(
     nodes,
     ...(spec.personalization && { isPersonal: true }),
     ...chooseRemedy(spec),
+    ...summarizeEvaluators({ campaign: round }),
     ...(all.length > nodes.length && { omittedNodes: all.length - nodes.length }),
     ...(isAutoencoder && comparison.metric !== 'auc' && { isReconstruction: true }),
     ...(hasGrown && { hasGrown }),
