@@ -311,6 +311,36 @@ spec:
                         required:
                           - nodes
                           - eligible
+                      evaluators:
+                        type: object
+                        properties:
+                          nodes:
+                            type: integer
+                            minimum: 0
+                            description: Evaluators whose samples are in the metrics.
+                          expected:
+                            type: integer
+                            minimum: 0
+                            description: Evaluators that the campaign had.
+                          samples:
+                            type: integer
+                            minimum: 0
+                            description: Samples behind the metrics.
+                          metrics:
+                            type: object
+                            additionalProperties:
+                              type: number
+                            maxProperties: 64
+                            description: Metrics of the merged model over all of these evaluators' samples.
+                          partial:
+                            description: True if an evaluator's score is missing or its data has changed. These metrics then decide nothing.
+                            type: boolean
+                        required:
+                          - nodes
+                          - expected
+                          - samples
+                          - metrics
+                        description: The scores of the nodes that only evaluate.
                       clipping:
                         type: object
                         properties:
@@ -483,6 +513,65 @@ spec:
                   required:
                     - type
                     - metrics
+                evaluators:
+                  description: The evaluators' scores, as in the FederatedRound's status.
+                  type: object
+                  properties:
+                    nodes:
+                      type: integer
+                      minimum: 0
+                      description: Evaluators whose samples are in the metrics.
+                    expected:
+                      type: integer
+                      minimum: 0
+                      description: Evaluators that the campaign had.
+                    samples:
+                      type: integer
+                      minimum: 0
+                      description: Samples behind the metrics.
+                    metrics:
+                      type: object
+                      additionalProperties:
+                        type: number
+                      maxProperties: 64
+                      description: Metrics of the merged model over all of these evaluators' samples.
+                    partial:
+                      description: True if an evaluator's score is missing or its data has changed. These metrics then decide nothing.
+                      type: boolean
+                    round:
+                      type: integer
+                      minimum: 0
+                      description: The round that was scored.
+                    metricName:
+                      type: string
+                      maxLength: 63
+                      description: "The metric that decides: until.metric, or else loss."
+                    base:
+                      description: Metrics of the base version on the same samples.
+                      type: object
+                      additionalProperties:
+                        type: number
+                      maxProperties: 64
+                    improved:
+                      description: Whether the round beats the base version in metricName. Unset without both scores.
+                      type: boolean
+                    choseRound:
+                      description: True if until or BestRound used these samples, which makes the metrics slightly optimistic.
+                      type: boolean
+                    skipped:
+                      description: Rows or samples that the evaluators left out, by reason, as in status.data.
+                      type: object
+                      additionalProperties:
+                        type: integer
+                        minimum: 0
+                      maxProperties: 64
+                  required:
+                    - nodes
+                    - expected
+                    - samples
+                    - metrics
+                    - round
+                    - metricName
                 best:
                   description: The best round.
                   type: object
@@ -500,7 +589,11 @@ spec:
                       additionalProperties:
                         type: number
                       maxProperties: 64
-                      description: All scalar metrics of this round.
+                      description: All scalar metrics of this round, on the held-out samples.
+                    chosenBy:
+                      description: Evaluators if the evaluators' data chose the round. Omitted if the held-out samples did.
+                      type: string
+                      maxLength: 32
                     metricError:
                       description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
                       type: number

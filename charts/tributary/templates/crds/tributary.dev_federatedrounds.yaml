@@ -502,6 +502,42 @@ spec:
                       message: readmit has no effect without maxRefusals; remove it
                       fieldPath: .readmit
                   description: Selects the participating nodes.
+                evaluators:
+                  type: object
+                  properties:
+                    profiles:
+                      minItems: 1
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            message: "must be a name: lower-case letters, digits, - and ."
+                            messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                      x-kubernetes-list-type: set
+                      description: DeviceProfiles in the same namespace. Their nodes and sites never train in this campaign, even if a participants' profile selects them too.
+                    dataset:
+                      description: "Name of the data set in these profiles. It must have no PrivacyBudget. Default: spec.dataset."
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                          message: "must be a name: lower-case letters, digits, - and ."
+                          messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                    chooseRound:
+                      description: If true, until and BestRound use the evaluators' metrics instead of the held-out ones.
+                      type: boolean
+                    mustImprove:
+                      description: If true, a round is published only if its until.metric, or else its loss, beats that of the base version on the evaluators' data. Without both scores, it is not published.
+                      type: boolean
+                    unprotected:
+                      description: Must be true with spec.privacy. It confirms that no protection covers the evaluators' data.
+                      type: boolean
+                  required:
+                    - profiles
+                  description: Nodes that never train, and score each round's model on all their rows.
                 completion:
                   description: When a round is complete.
                   default: {}
@@ -2501,6 +2537,10 @@ spec:
                   message: "this task.type does not use until: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use until: remove it'"
                   fieldPath: .until
+                - rule: "!has(self.task) || self.task.type == 'Training' || (!has(self.evaluators))"
+                  message: "this task.type does not use evaluators: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluators: remove it'"
+                  fieldPath: .evaluators
                 - rule: "!has(self.task) || self.task.type == 'Training' || (!has(self.personalization))"
                   message: "this task.type does not use personalization: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use personalization: remove it'"
@@ -2825,6 +2865,9 @@ spec:
                 - rule: "!has(self.trainer) || !has(self.trainer.container) || self.publish != 'BestRound' || has(self.until) || self.trainer.container.metrics.exists(m, ((has(m.reportAs) && m.reportAs == 'loss') || (!has(m.reportAs) && m.name == 'loss')) && true)"
                   message: "BestRound needs a metric: set until.metric, or declare one that is reported as loss in trainer.container.metrics"
                   fieldPath: .publish
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || !has(self.evaluators) || !has(self.evaluators.mustImprove) || !self.evaluators.mustImprove || has(self.until) || self.trainer.container.metrics.exists(m, ((has(m.reportAs) && m.reportAs == 'loss') || (!has(m.reportAs) && m.name == 'loss')) && true)"
+                  message: "evaluators.mustImprove needs a metric: set until.metric, or declare one that is reported as loss in trainer.container.metrics"
+                  fieldPath: .evaluators.mustImprove
                 - rule: "!has(self.personalization) || !has(self.personalization.serve) || self.personalization.serve != 'Personalized' || self.publish != 'Never'"
                   message: "personalization.serve Personalized needs a published version: remove it, or change publish"
                   messageExpression: "'\"' + self.publish + '\": personalization.serve Personalized needs a published version: remove it, or change publish'"
@@ -2835,6 +2878,16 @@ spec:
                 - rule: "!has(self.participants.overProvision) || self.aggregation.strategy.type != 'FedBuff'"
                   message: "FedBuff already closes a round with fedBuff.bufferSize updates: remove participants.overProvision and raise participants.perRound"
                   fieldPath: .participants.overProvision
+                - rule: "!has(self.evaluators) || !self.evaluators.profiles.exists(p, p in self.participants.profiles)"
+                  message: "a profile cannot both train and only evaluate: remove it from participants.profiles or from evaluators.profiles"
+                  fieldPath: .evaluators.profiles
+                - rule: "!has(self.evaluators) || !has(self.privacy) || (has(self.evaluators.unprotected) && self.evaluators.unprotected)"
+                  message: "privacy does not cover the evaluators' data, whose exact metrics reach the hub: set evaluators.unprotected to true, or remove evaluators"
+                  fieldPath: .evaluators
+                - rule: "!has(self.evaluators) || !(has(self.evaluators.mustImprove) && self.evaluators.mustImprove) || self.publish != 'Never'"
+                  message: "evaluators.mustImprove decides whether a round is published: remove it, or change publish"
+                  messageExpression: "'\"' + self.publish + '\": evaluators.mustImprove decides whether a round is published: remove it, or change publish'"
+                  fieldPath: .evaluators.mustImprove
                 - rule: "!has(self.aggregation.clipping) || (self.aggregation.strategy.type in ['FedAvg', 'FedAvgM', 'FedAdagrad', 'FedAdam', 'FedYogi', 'FedProx'])"
                   message: "aggregation.clipping needs a strategy that averages the updates: use FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx"
                   messageExpression: "'\"' + self.aggregation.strategy.type + '\": aggregation.clipping needs a strategy that averages the updates: use FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx'"
@@ -3137,6 +3190,36 @@ spec:
                         required:
                           - nodes
                           - eligible
+                      evaluators:
+                        type: object
+                        properties:
+                          nodes:
+                            type: integer
+                            minimum: 0
+                            description: Evaluators whose samples are in the metrics.
+                          expected:
+                            type: integer
+                            minimum: 0
+                            description: Evaluators that the campaign had.
+                          samples:
+                            type: integer
+                            minimum: 0
+                            description: Samples behind the metrics.
+                          metrics:
+                            type: object
+                            additionalProperties:
+                              type: number
+                            maxProperties: 64
+                            description: Metrics of the merged model over all of these evaluators' samples.
+                          partial:
+                            description: True if an evaluator's score is missing or its data has changed. These metrics then decide nothing.
+                            type: boolean
+                        required:
+                          - nodes
+                          - expected
+                          - samples
+                          - metrics
+                        description: The scores of the nodes that only evaluate.
                       clipping:
                         type: object
                         properties:
@@ -3457,6 +3540,72 @@ spec:
                     - nodes
                     - samples
                   description: Details of the newest evaluated round; once the best or last finite round is published, of that round.
+                evaluators:
+                  type: object
+                  properties:
+                    nodes:
+                      type: integer
+                      minimum: 0
+                      description: Evaluators whose samples are in the metrics.
+                    expected:
+                      type: integer
+                      minimum: 0
+                      description: Evaluators that the campaign had.
+                    samples:
+                      type: integer
+                      minimum: 0
+                      description: Samples behind the metrics.
+                    metrics:
+                      type: object
+                      additionalProperties:
+                        type: number
+                      maxProperties: 64
+                      description: Metrics of the merged model over all of these evaluators' samples.
+                    partial:
+                      description: True if an evaluator's score is missing or its data has changed. These metrics then decide nothing.
+                      type: boolean
+                    round:
+                      type: integer
+                      minimum: 0
+                      description: The round that was scored.
+                    metricName:
+                      type: string
+                      maxLength: 63
+                      description: "The metric that decides: until.metric, or else loss."
+                    base:
+                      description: Metrics of the base version on the same samples.
+                      type: object
+                      additionalProperties:
+                        type: number
+                      maxProperties: 64
+                    improved:
+                      description: Whether the round beats the base version in metricName. Unset without both scores.
+                      type: boolean
+                    choseRound:
+                      description: True if until or BestRound used these samples, which makes the metrics slightly optimistic.
+                      type: boolean
+                    skipped:
+                      description: Rows or samples that the evaluators left out, by reason, as in status.data.
+                      type: object
+                      additionalProperties:
+                        type: integer
+                        minimum: 0
+                      maxProperties: 64
+                    notes:
+                      description: Metrics that are undefined, and notes on the evaluators' data.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 512
+                  required:
+                    - nodes
+                    - expected
+                    - samples
+                    - metrics
+                    - round
+                    - metricName
+                  description: The evaluators' scores of the newest finished round; once the campaign has chosen an earlier one as its result, of that round.
                 initial:
                   type: object
                   properties:
@@ -3505,7 +3654,11 @@ spec:
                       additionalProperties:
                         type: number
                       maxProperties: 64
-                      description: All scalar metrics of this round.
+                      description: All scalar metrics of this round, on the held-out samples.
+                    chosenBy:
+                      description: Evaluators if the evaluators' data chose the round. Omitted if the held-out samples did.
+                      type: string
+                      maxLength: 32
                     metricError:
                       description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
                       type: number
