@@ -40,7 +40,7 @@ it("runs an app with its server's schedule and central evaluation", async () => 
   // The mean of the nodes is 16, so the weight becomes 8, 12 and then 13, which is 7 from the test set.
   const weights = readFileSync(join(dir, 'out/job.safetensors'))
   expect(weights.readFloatLE(weights.length - 4)).toBe(13)
-  expect(run.text).toMatch(/evaluator.*loss 7\b/i)
+  expect(run.text).toContain('round 3 has loss 7 ')
 })
 
 it.each([
