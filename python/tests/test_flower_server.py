@@ -146,6 +146,22 @@ def test_takes_the_weights_of_an_older_app_from_its_client_and_evaluates(tributa
     assert tributary.results == [{"samples": 1, "metrics": {"accuracy": 0.5, "loss": 3}}]
 
 
+def test_sends_an_older_app_only_the_arrays_that_it_has_returned(tributary: Tributary, app: App) -> None:
+    received = []
+
+    class Client(NumPyClient):
+        def fit(self, parameters: Any, config: Any) -> Any:
+            received.append(len(parameters))
+            return [parameters[0] + 1], 4, {}
+
+    app.client = ClientApp(lambda context: Client().to_client())
+    tributary.offer("train")
+    tributary.offer("train", state="state-1")
+    record_and_run()
+    assert received == [3, 1]
+    assert tributary.output(2) == {"w": [2, 3], "b": [10, 20], "count": 7}
+
+
 def test_names_a_metric_that_the_server_misses_and_sends_fixed_values(app: App) -> None:
     seen = types.SimpleNamespace()
 

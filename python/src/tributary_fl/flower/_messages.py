@@ -71,9 +71,9 @@ def _find_arrays(content: RecordDict, preferred: str) -> str:
     return keys[0]
 
 
-def make_legacy_content(task: Task, config: dict[str, Any]) -> RecordDict:
+def make_legacy_content(task: Task, config: dict[str, Any], count: int | None = None) -> RecordDict:
     require_order(task)
-    parameters = ndarrays_to_parameters(list(task.parameters().values()))
+    parameters = ndarrays_to_parameters(list(task.parameters().values())[:count])
     if task.kind == "train":
         return compat.fitins_to_recorddict(FitIns(parameters, config), keep_input=False)
     return compat.evaluateins_to_recorddict(EvaluateIns(parameters, config), keep_input=False)

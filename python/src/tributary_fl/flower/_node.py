@@ -7,7 +7,7 @@ import time
 from argparse import Namespace
 from typing import TYPE_CHECKING, Any
 
-from flwr.app import Context, Message, Metadata, RecordDict
+from flwr.app import ConfigRecord, Context, Message, Metadata, RecordDict
 from flwr.clientapp import ClientApp
 from flwr.common.serde import recorddict_from_proto, recorddict_to_proto
 from flwr.proto.recorddict_pb2 import RecordDict as ProtoRecordDict
@@ -28,6 +28,8 @@ RUN_ID = 1
 SERVER_NODE_ID = 1
 # Tributary enforces the round's deadline, so messages need not expire.
 TTL_SECONDS = 365 * 86400.0
+# The record of the local state that counts the arrays of a shortened model. The app does not see it.
+SHORTENED = "tributary.shortened"
 
 
 class Node:
@@ -68,10 +70,19 @@ class Node:
         stored = task.state()
         state = self._evaluated[1] if self._evaluated and self._evaluated[0] == stored else stored
         context = _make_context(task, run_config, node_config, state)
-        content = self._call(task, config, context)
+        count = context.state.pop(SHORTENED, {}).get("arrays")
+        content = self._call(task, config, context, count)
         reply = read_legacy_reply(task, content) if self._is_legacy else read_reply(task, content, self._options)
         if reply is None:
             return _skip_evaluation(task)
+        if self._recording and self._is_legacy and 0 < len(reply.parameters or []) < len(task.names):
+            # Flower's model shrinks to what the clients return, as when FedRep keeps its head. A campaign's cannot.
+            returned = list(reply.parameters or [])
+            count = len(returned)
+            log_once(f"the app returns only {count} arrays, so it now gets only those, and the others never change")
+            reply = reply._replace(parameters=[*returned, *list(task.parameters().values())[count:]])
+        if count is not None:
+            context.state[SHORTENED] = ConfigRecord({"arrays": count})
         state = recorddict_to_proto(context.state).SerializeToString()
         steps = reply.metrics.pop(STEPS_KEY, None)
         if task.kind == "evaluate":
@@ -94,8 +105,11 @@ class Node:
             raise SystemExit(f"tributary: the app has no {message_type}, only {others}: choose with --{kind}-action")
         return message_type
 
-    def _call(self, task: Task, config: dict[str, Any], context: Context) -> RecordDict:
-        content = make_legacy_content(task, config) if self._is_legacy else make_content(task, config, self._options)
+    def _call(self, task: Task, config: dict[str, Any], context: Context, count: int | None) -> RecordDict:
+        if self._is_legacy:
+            content = make_legacy_content(task, config, count)
+        else:
+            content = make_content(task, config, self._options)
         metadata = Metadata(
             run_id=RUN_ID,
             message_id=f"{task.kind}-{task.round}",
