@@ -20,7 +20,7 @@ export async function compareConfigs(
   const differing = listDiffering(first, contrary)
   if (differing.length === 0) return []
   const drawnOnce = listDiffering(first, await repeat()).filter(
-    (key) => isConstant(first, key) && isConstant(contrary, key),
+    (key) => isText(first, key) || (isConstant(first, key) && isConstant(contrary, key)),
   )
   const dependent = differing.find((key) => !drawnOnce.includes(key))
   if (dependent !== undefined)
@@ -28,7 +28,8 @@ export async function compareConfigs(
       `sends a config that depends on the metrics, the updates or chance (${dependent}), so it cannot be recorded; compute the value from the round alone`,
     )
   return drawnOnce.map(
-    (key) => `the config differs in each run, but the nodes always get ${key} = ${first.configs[0]?.[key]}`,
+    (key) =>
+      `the config differs in each run, but the nodes get the recorded ${key}, such as ${first.configs[0]?.[key]}`,
   )
 }
 
@@ -41,6 +42,10 @@ const listKeys = ({ configs }: Configs): string[] => [...new Set(configs.flatMap
 
 const isConstant = ({ configs }: Configs, key: string): boolean =>
   configs.every((config) => config[key] === configs[0]?.[key])
+
+/** Such as a path with a time stamp and the round. */
+const isText = ({ configs }: Configs, key: string): boolean =>
+  configs.every((config) => config[key]?.startsWith('"') === true)
 
 function listDiffering(one: Configs, other: Configs): string[] {
   return [...new Set([one, other].flatMap(listKeys))].filter((key) =>

@@ -80,8 +80,10 @@ it('refuses early stopping, and warns of a value that is drawn once for each run
   const repeat = () => Promise.resolve(run('c', 'c'))
   await expect(compareConfigs(run('a', 'a'), run('a'), repeat)).rejects.toThrow('runs 2 or 1 rounds')
   expect(await compareConfigs(run('a', 'a'), run('b', 'b'), repeat)).toEqual([
-    'the config differs in each run, but the nodes always get train path = a',
+    'the config differs in each run, but the nodes get the recorded train path, such as a',
   ])
+  expect(await compareConfigs(run('"a/1"', '"a/2"'), run('"b/1"', '"b/2"'), repeat)).toHaveLength(1)
+  await expect(compareConfigs(run('1', '2'), run('3', '4'), repeat)).rejects.toThrow('or chance')
 })
 
 it('maps a share of the nodes if their number is known, and otherwise says that it does not', async () => {
