@@ -13,7 +13,9 @@ import { Scenario, until } from '../testing/scenario.ts'
 let nowMs: number
 let scenario: Scenario
 let trainer: TestParticipant
+let vacantProfiles: string[]
 beforeEach(async () => {
+  vacantProfiles = []
   nowMs = 1_800_000_000_000
   scenario = await Scenario.start({ clock: { now: () => nowMs } })
   await scenario.modelReady()
@@ -25,7 +27,7 @@ const toPods = (nodes: string[]) => nodes.map((node) => ({ node, pod: `pod-${nod
 async function plan(round: number, evaluators = ['x'], attempt = 1): Promise<void> {
   await scenario.applyCampaign({
     participants: toPods(['a']),
-    evaluators: { nodes: toPods(evaluators), chooseRound: true, mustImprove: false },
+    evaluators: { nodes: toPods(evaluators), chooseRound: true, mustImprove: false, vacantProfiles },
     round: {
       round,
       attempt,
@@ -199,4 +201,25 @@ it('gives no work to a pod that does not know its role', async () => {
   await connect('x', false).waitForIdle('FailedInThisRound')
   await train(1)
   expect((await finish(1)).current?.scores?.issues).toMatchObject([{ reason: 'EvaluatorNotSupported' }])
+})
+
+it('leaves out a metric that one evaluator lacks, which would be compared with that of both', async () => {
+  await train(1, ['x', 'y'])
+  const x = connect('x')
+  const y = connect('y')
+  for (const pod of [x, y]) await score(pod, 0, 5, { metrics: { loss: 5, accuracy: 0.5 } })
+  await score(x, 1, 1, { metrics: { loss: 1, accuracy: 0.7 } })
+  await score(y, 1, 1, { metrics: { accuracy: 0.9 } })
+  const { current, best } = await finish(1)
+  expect([current?.scores?.metrics, best]).toEqual([{ accuracy: 0.8 }, undefined])
+  expect(current?.scores?.notes[0]).toContain('not every evaluator reported loss')
+})
+
+it('lets the other evaluators decide nothing while a profile has no node', async () => {
+  vacantProfiles = ['hospital']
+  await train(1)
+  const x = connect('x')
+  for (const round of [0, 1]) await score(x, round, 5)
+  const issues = [{ node: 'hospital', reason: 'NoNode' }]
+  expect((await finish(1)).current?.scores).toMatchObject({ metrics: { loss: 5 }, basis: '', issues })
 })

@@ -115,6 +115,8 @@ describe('planning', () => {
   it('trains without any evaluator, and warns', () => {
     const decision = decide(observe({}, {}, { nodes: anObservation().nodes }))
     expect(listCreated(decision)).toHaveLength(3)
+    const plan = decision.actions.find((each) => each.kind === 'applyCampaign')?.plan
+    expect(plan?.evaluators).toMatchObject({ nodes: [], vacantProfiles: ['rig'] })
     expect(findCondition(decision, 'EvaluatorsScored')?.message).toContain('no node or site can evaluate')
   })
 })

@@ -14,7 +14,7 @@ import { getOperatorType } from './campaign-types/index.ts'
 import { getRevision } from './hub-support.ts'
 import type { Observation } from './types.ts'
 import { getPodName } from './participants/participants.ts'
-import { getEvaluators, findNode } from './participants/pool.ts'
+import { getEvaluators, listVacantProfiles, findNode } from './participants/pool.ts'
 import { listPlannedFields } from './planner/facts.ts'
 
 export interface PlanParts {
@@ -42,7 +42,12 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     ...getOperatorType(campaign.spec).planWork(observed, getRevision(observed)),
     participants: parts.nodes.filter((node) => !evaluators.has(node)).map(describe),
     ...(campaign.spec.evaluators && {
-      evaluators: { nodes: [...evaluators].map(describe), chooseRound, mustImprove },
+      evaluators: {
+        nodes: [...evaluators].map(describe),
+        chooseRound,
+        mustImprove,
+        vacantProfiles: listVacantProfiles(observed),
+      },
     }),
     round: parts.round,
     finished: parts.finished !== undefined,

@@ -3,13 +3,16 @@ import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getEvaluators, isOutdatedEvaluator } from '#federation/coordinator/campaign/awaited-scores.ts'
-import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { ScoreFiles, ScoreRecord } from '#federation/coordinator/store/scores.ts'
 import type { EvaluatorIssue, Scores } from '#federation/wire/generated/tributary.ts'
 import { MAX_NOTES, sumCounts } from '#federation/wire/reports/data-report.ts'
 import { computeDigest } from '#util/digest.ts'
 import { sumBy } from '#util/sum.ts'
 import { createAggregator, keepFinite } from './summarize-round.ts'
+import { formatList } from '#util/text/shorten.ts'
+import { isCovered } from './coverage.ts'
+import { MEAN_METRICS, METRIC_NAMES } from '#federation/metrics/settings.ts'
+import type { NodeEvaluation } from '#federation/metrics/summarize.ts'
 
 type Cause = Omit<EvaluatorIssue, 'node'>
 
@@ -18,6 +21,7 @@ const NO_SCORE = {
   reason: 'NoScore',
   message: 'the node was not connected, or missed evaluation.deadlineSeconds',
 }
+const VACANT = { reason: 'NoNode', message: 'this profile selects no node or site' }
 const CHANGED = {
   reason: 'DataChanged',
   message: "the node's samples differ from those of its first score, so its scores are not comparable",
@@ -25,7 +29,7 @@ const CHANGED = {
 const NO_SAMPLES = {
   reason: 'NoSamples',
   message:
-    "the node evaluated no samples, or fewer than survey.minSamples or a site's require.minCount; a trainer's log has the details",
+    "the node's trainer returned no result, or its samples are fewer than survey.minSamples or a site's require.minCount",
 }
 
 export async function summarizeScores(campaign: Campaign, round: Round): Promise<Scores | undefined> {
@@ -35,7 +39,10 @@ export async function summarizeScores(campaign: Campaign, round: Round): Promise
   const records = expected.flatMap((node) => round.scores.records.get(node) ?? [])
   const scored = records.filter(({ samples }) => samples > 0)
   const nodes = scored.map(({ participant }) => participant)
-  const ofRound = listIssues(expected, (node) => explainRound(campaign, round, node))
+  const ofRound = [
+    ...listIssues(plan.evaluators.vacantProfiles, () => VACANT),
+    ...listIssues(expected, (node) => explainRound(campaign, round, node)),
+  ]
   const ofBase = listIssues(nodes, (node) => explainBase(campaign, node))
   const { metrics, notes } = await pool(campaign, round.scores, nodes)
   const isComparable = ofBase.length === 0 && !scored.some((record) => hasChanged(campaign, record))
@@ -98,7 +105,10 @@ function listNotes({ data, warnings = [] }: ScoreRecord): string[] {
   return [...warnings.map((code) => `the trainer warns with ${code}`), ...(data?.notes ?? [])]
 }
 
-/** Reads one node's statistics at a time, because they can take megabytes. */
+/**
+ * Reads one node's statistics at a time, because they can take megabytes. A metric that a node lacks is left out: it
+ * would seem to cover all of them, and would be compared with a value that does.
+ */
 async function pool(
   { plan }: Campaign,
   { records, statistics }: ScoreFiles,
@@ -106,13 +116,29 @@ async function pool(
 ): Promise<Pick<Scores, 'metrics' | 'notes'>> {
   if (nodes.length === 0) return { metrics: {}, notes: [] }
   const total = createAggregator(plan)
-  for (const record of nodes.flatMap((node) => records.get(node) ?? []))
-    total.add({ ...record, statistics: (await statistics.read(record.participant)).statistics })
+  const reported: string[] = []
+  for (const record of nodes.flatMap((node) => records.get(node) ?? [])) {
+    const evaluation = { ...record, statistics: (await statistics.read(record.participant)).statistics }
+    total.add(evaluation)
+    reported.push(...listReported(plan, evaluation))
+  }
   const { metrics, details } = total.summarize()
-  // Most container trainers send no statistics at all, and need none.
-  const isUsual = getTrainer(plan) !== undefined && details.nodes === 0
-  const withheld = Object.entries(isUsual ? {} : details.withheld).map(
-    ([reason, count]) => `the metrics that need statistics leave out ${count} of the evaluators (${reason})`,
+  const byName = Map.groupBy(reported, (name) => name)
+  const lacking = Object.keys(metrics).filter((name) => byName.get(name)?.length !== nodes.length)
+  const complete = Object.entries(keepFinite(metrics)).filter(([name]) => !lacking.includes(name))
+  const note = `not every evaluator reported ${formatList(lacking, MAX_NOTES)}, so these metrics are left out`
+  return {
+    metrics: Object.fromEntries(complete),
+    notes: [...(lacking.length > 0 ? [note] : []), ...details.notes],
+  }
+}
+
+/** A node's statistics count in a metric even if that is undefined for the node alone, as auc is for one class. */
+function listReported(plan: Campaign['plan'], evaluation: NodeEvaluation): ReadonlySet<string> {
+  const alone = createAggregator(plan)
+  alone.add(evaluation)
+  const pooled = METRIC_NAMES.filter(
+    (name) => !MEAN_METRICS.some((mean) => mean === name) && isCovered(evaluation, name),
   )
-  return { metrics: keepFinite(metrics), notes: [...withheld, ...details.notes] }
+  return new Set([...Object.keys(alone.summarize().metrics), ...pooled])
 }

@@ -1,7 +1,7 @@
 // The nodes that match a campaign, and which of them can train. Cached until nodes, profiles or specs change.
 import { listProfileNames, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
-import { nodesByName } from '#operator/runtime/nodes.ts'
+import { selectsNode, nodesByName } from '#operator/runtime/nodes.ts'
 import { memoize, memoizeLast } from '#util/memoize.ts'
 import type { Observation } from '../types.ts'
 import { desiredConfigKey } from '../training-pod/profile-config.ts'
@@ -40,6 +40,16 @@ export const getEvaluators = memoize((observed: Observation): readonly Candidate
   const inputs = [nodes, model?.data, ...profiles.flatMap(({ name, spec }) => [name, spec])]
   return cacheEvaluators(campaign.spec, inputs, () => findEvaluators(campaign, profiles, nodes, model?.data))
 })
+
+/** Without this, the other evaluators would decide alone as soon as a profile's last node is deleted. */
+export function listVacantProfiles(observed: Observation): string[] {
+  const { campaign, evaluatorProfiles = [] } = observed
+  return evaluatorProfiles
+    .filter(
+      ({ spec }) => !getEvaluators(observed).some(({ node }) => selectsNode(spec, campaign.namespace, node)),
+    )
+    .map(({ name }) => name)
+}
 
 const indexByName = memoize(
   (pool: readonly Candidate[]) => new Map(pool.map((each) => [each.node.name, each])),

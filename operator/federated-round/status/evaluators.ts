@@ -9,7 +9,7 @@ import { toEvaluatorScores } from '#crds/round-summary/summary.ts'
 import type { EvaluationSummary, EvaluatorIssue, RoundState } from '#federation/wire/generated/tributary.ts'
 import { formatList, truncate } from '#util/text/shorten.ts'
 import { getBlockerFinder } from '../participants/availability.ts'
-import { findNode, getEvaluators } from '../participants/pool.ts'
+import { findNode, listVacantProfiles } from '../participants/pool.ts'
 import { checkConsent } from '../participants/sites.ts'
 import { findCompletion, findLastDoneRound, findResultRound, findWithheld } from '../progress.ts'
 import { compareWithBase, explainNoScore, getMetric, getScore } from '../scores.ts'
@@ -56,9 +56,10 @@ export function checkScored(observed: Observation): Problem | undefined {
   const { evaluators } = observed.campaign.spec
   if (!evaluators || observed.missingProfiles.length > 0 || observed.budgets?.onEvaluators) return undefined
   const done = findLastDoneRound(observed)
+  const vacant = listVacantProfiles(observed)
   const message =
-    getEvaluators(observed).length === 0
-      ? `no node or site can evaluate for evaluators.profiles ${formatList(evaluators.profiles, MAX_NAMED_ISSUES)}: check their nodeSelector and includeSites`
+    vacant.length > 0
+      ? `no node or site can evaluate for evaluators.profiles ${formatList(vacant, MAX_NAMED_ISSUES)}: check their nodeSelector and includeSites`
       : done && describeGaps(observed, done)
   return message === undefined ? undefined : { reason: 'EvaluatorsMissing', message }
 }

@@ -94,7 +94,7 @@ describe('the nodes of a campaign', () => {
     roster.groups.push({ zone: 'north', nodes: ['x', 'y'] })
     await scenario.modelReady()
     await scenario.applyCampaign({
-      evaluators: { nodes: toPods('x', 'y'), chooseRound: false, mustImprove: false },
+      evaluators: { nodes: toPods('x', 'y'), chooseRound: false, mustImprove: false, vacantProfiles: [] },
     })
     const connect = (node: string) =>
       new TestParticipant(scenario.clients.participation, podToken(node), CAMPAIGN, { isEvaluator: true })

@@ -88,7 +88,12 @@ const CampaignFields = z.object({
   permit: z.object({ run: z.string().max(64), round: z.int().min(0) }).optional(),
   revision: z.int().min(0).optional(),
   evaluators: z
-    .object({ nodes: PlannedNodes, chooseRound: z.boolean(), mustImprove: z.boolean() })
+    .object({
+      nodes: PlannedNodes,
+      chooseRound: z.boolean(),
+      mustImprove: z.boolean(),
+      vacantProfiles: z.array(name).max(32),
+    })
     .optional(),
 })
 

@@ -2348,6 +2348,8 @@ export interface EvaluatorsPlan {
   chooseRound: boolean;
   /** the operator publishes a round only with their scores */
   mustImprove: boolean;
+  /** the evaluators' profiles that select no node; each counts as a missing score */
+  vacantProfiles: string[];
 }
 
 /** What the evaluators reported about one round's parameters. */
@@ -2387,6 +2389,7 @@ export interface Scores_SkippedEntry {
 }
 
 export interface EvaluatorIssue {
+  /** or a vacant profile */
   node: string;
   /** CamelCase: a failure's reason, or NoScore */
   reason: string;
@@ -20755,7 +20758,7 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
 };
 
 function createBaseEvaluatorsPlan(): EvaluatorsPlan {
-  return { nodes: [], chooseRound: false, mustImprove: false };
+  return { nodes: [], chooseRound: false, mustImprove: false, vacantProfiles: [] };
 }
 
 export const EvaluatorsPlan: MessageFns<EvaluatorsPlan> = {
@@ -20768,6 +20771,9 @@ export const EvaluatorsPlan: MessageFns<EvaluatorsPlan> = {
     }
     if (message.mustImprove !== false) {
       writer.uint32(24).bool(message.mustImprove);
+    }
+    for (const v of message.vacantProfiles) {
+      writer.uint32(34).string(v!);
     }
     return writer;
   },
@@ -20809,6 +20815,14 @@ export const EvaluatorsPlan: MessageFns<EvaluatorsPlan> = {
             message.mustImprove = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.vacantProfiles.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -20829,6 +20843,7 @@ export const EvaluatorsPlan: MessageFns<EvaluatorsPlan> = {
     message.nodes = object.nodes?.map((e) => Participant.fromPartial(e)) || [];
     message.chooseRound = object.chooseRound ?? false;
     message.mustImprove = object.mustImprove ?? false;
+    message.vacantProfiles = object.vacantProfiles?.map((e) => e) || [];
     return message;
   },
 };
