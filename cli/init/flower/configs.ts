@@ -25,7 +25,7 @@ export async function compareConfigs(
   const dependent = differing.find((key) => !drawnOnce.includes(key))
   if (dependent !== undefined)
     throw refuse(
-      `sends a config that depends on the metrics, the updates or chance (${dependent}), so it cannot be recorded; compute the value from the round alone`,
+      `sends a config that depends on the metrics, the updates, the number of nodes or chance (${dependent}), so it cannot be recorded; compute the value from the round alone`,
     )
   return drawnOnce.map(
     (key) =>

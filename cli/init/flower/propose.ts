@@ -50,10 +50,11 @@ export function propose(
     (a, b) => rank(a) - rank(b),
   )
   const metrics = names.slice(0, MAX_DECLARED_METRICS)
+  const hidden = listHidden(report)
   const container = {
     image: `registry.example/${name}-trainer:1`,
     command,
-    metrics: metrics.map(declareMetric),
+    metrics: metrics.map((each) => declareMetric(each, !hidden.has(each))),
     ...(type !== 'FedAvg' && { runningState: [] }),
   }
   const deadline = Math.ceil(report.timeout ?? DEFAULT_DEADLINE_SECONDS)
@@ -84,8 +85,24 @@ export function propose(
 /** Of several names for the loss in one result, the first counts. That of training should be `train_loss`. */
 const rank = (name: string): number => (COMMON_METRIC.test(name) ? Number(!name.startsWith('train')) : 2)
 
-function declareMetric(name: string): { name: string; reportAs?: string } {
-  const common = COMMON_METRIC.exec(name)
+const PREFERRED = [/^(loss|accuracy)$/, /^(loss|acc|accuracy)$/i, /^test/i, /^central/i, /^(?!train)/i, /^/]
+
+/** The names that would share `loss` or `accuracy` with a better one in the same result. They keep their own. */
+function listHidden({ centralMetrics, nodeMetrics }: DryRunReport): ReadonlySet<string> {
+  // The nodes' names may come from training or from evaluation, so only those of the latter are sure to meet.
+  const evaluating = nodeMetrics.filter(
+    (name) => /^(eval|val|test)/i.test(name) && !centralMetrics.includes(name),
+  )
+  const place = (name: string): number => PREFERRED.findIndex((pattern) => pattern.test(name))
+  const groups = [centralMetrics, evaluating].flatMap((names) => {
+    const common = names.filter((name) => COMMON_METRIC.test(name))
+    return [...Map.groupBy(common, (name) => /loss$/i.test(name)).values()]
+  })
+  return new Set(groups.flatMap((names) => names.toSorted((a, b) => place(a) - place(b)).slice(1)))
+}
+
+function declareMetric(name: string, mayRename: boolean): { name: string; reportAs?: string } {
+  const common = mayRename ? COMMON_METRIC.exec(name) : null
   const plain = name.replaceAll(/[^\w./@-]+/g, '_')
   const valid = (METRIC_NAME.test(plain) ? plain : `metric_${plain}`).slice(0, MAX_METRIC_NAME_LENGTH)
   const known = common?.[1] === undefined ? 'accuracy' : 'loss'
@@ -133,7 +150,9 @@ function listNotes({ evaluatedRounds, centralMetrics, integerTensors }: DryRunRe
     ...(evaluatedRounds === 0
       ? ['the ServerApp never asks the nodes to evaluate, so they report only the metrics of training']
       : []),
-    ...(isCentral ? [] : ['no strategy has an evaluate_fn that returns metrics, so there is no evaluator']),
+    isCentral
+      ? 'the dry runs gave evaluate_fn only the initial weights, so a schedule or a stop that this function decides by a threshold is not recorded'
+      : 'no strategy has an evaluate_fn that returns metrics, so there is no evaluator',
     ...(integerTensors.length > 0
       ? [
           `integer tensors keep their initial values, whereas Flower merges them: ${formatList(integerTensors, 3)}`,

@@ -59,8 +59,11 @@ it.each([
   ['noise', 'set spec.privacy instead'],
   ['late change', 'merges in a way that Tributary lacks'],
   ['clipping', 'merges in a way that Tributary lacks'],
-  ['plateau', 'depends on the metrics, the updates or chance (train lr)'],
-  ['side effect', 'depends on the metrics, the updates or chance (train lr)'],
+  ['capped', 'merges in a way that Tributary lacks'],
+  ['filtered', 'merges in a way that Tributary lacks'],
+  ['by count', 'the number of nodes or chance (train lr)'],
+  ['plateau', 'the number of nodes or chance (train lr)'],
+  ['side effect', 'the number of nodes or chance (train lr)'],
 ])('refuses the server "%s"', async (server, reason) => {
   await expect(judge(server)).rejects.toThrow(reason)
 })
@@ -68,8 +71,9 @@ it.each([
 it.each([
   ['by node', "'region' differs by node to train in round 1"],
   ['query', "sends 'query' messages"],
+  ['stateful', "computes 'loss' in its central evaluation from the state of its strategy"],
 ])('ends the dry run of the server "%s"', (server, reason) => {
-  expect(reports[server]?.[0]).toEqual({
+  expect(reports[server]?.[1]).toEqual({
     problem: 'Refused',
     message: expect.stringContaining(reason) as string,
   })
@@ -111,4 +115,18 @@ it("declares metrics under Tributary's names, or under valid ones", async () => 
     { name: 'mAP50(B)', reportAs: 'mAP50_B_' },
   ]
   expect(campaign.fields).toMatchObject({ trainer: { container: { metrics } } })
+})
+
+it('reports the test loss as loss if the central evaluation has a training loss too', async () => {
+  const names = { centralMetrics: ['train_loss', 'test_loss'], nodeMetrics: ['val_acc', 'test_acc'] }
+  const metrics = [
+    { name: 'train_loss' },
+    { name: 'test_loss', reportAs: 'loss' },
+    { name: 'val_acc' },
+    { name: 'test_acc', reportAs: 'accuracy' },
+  ]
+  expect((await judge('FedAvg', 8, names)).campaign.fields).toHaveProperty(
+    'trainer.container.metrics',
+    metrics,
+  )
 })

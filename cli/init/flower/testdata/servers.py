@@ -84,6 +84,33 @@ def halve_in_evaluation(grid: Any) -> None:
     new.FedAvg().start(grid, ArrayRecord(MODEL), ROUNDS, train_config=config, evaluate_fn=evaluate)
 
 
+class Capped(new.FedAvg):
+    def aggregate_train(self, server_round: int, replies: Any) -> Any:
+        replies = list(replies)
+        for reply in replies:
+            reply.content["metrics"]["num-examples"] = min(1000, reply.content["metrics"]["num-examples"])
+        return super().aggregate_train(server_round, replies)
+
+
+class Filtered(new.FedAvg):
+    def aggregate_train(self, server_round: int, replies: Any) -> Any:
+        replies = list(replies)
+        kept = [reply for reply in replies if reply.content["metrics"]["loss"] < 0.5]
+        return super().aggregate_train(server_round, kept or replies)
+
+
+def evaluate_state(grid: Any) -> None:
+    config = ConfigRecord({"server-round": 0})
+    scores = lambda _round, _arrays: MetricRecord({"loss": config["server-round"]})  # noqa: E731
+    new.FedAvg().start(grid, ArrayRecord(MODEL), ROUNDS, train_config=config, evaluate_fn=scores)
+
+
+class ByCount(new.FedAvg):
+    def configure_train(self, server_round: int, arrays: Any, config: Any, grid: Any) -> Any:
+        config["lr"] = 1 / len(grid.get_node_ids())
+        return super().configure_train(server_round, arrays, config, grid)
+
+
 SERVERS = {
     "FedAvg": start(new.FedAvg, fraction_train=0.5, min_train_nodes=3, min_available_nodes=4),
     "float16": start(new.FedAvg, model=[MODEL[0].astype(np.float16), np.array([7])]),
@@ -110,6 +137,9 @@ SERVERS = {
     "by node": loop(mean, lambda node: {"region": node}),
     "query": loop(mean, kind="query"),
     "plateau": start(Plateau),
+    "capped": start(Capped),
+    "filtered": start(Filtered),
+    "stateful": with_main(evaluate_state),
     "side effect": with_main(halve_in_evaluation),
 }
 
@@ -126,4 +156,5 @@ logging.disable()
 Path("app.py").touch()
 Path("pyproject.toml").write_text('tool.flwr.app.components = { serverapp = "app:server", clientapp = "app:client" }')
 reports = {name: [run(server), run(server, "--contrary")] for name, server in SERVERS.items()}
+reports["by count"] = [run(start(ByCount), "--nodes=2", *flags) for flags in ([], ["--contrary"])]
 Path("reports.json").write_text(json.dumps(to_json(reports)))

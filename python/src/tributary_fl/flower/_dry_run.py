@@ -27,6 +27,10 @@ MIN_PROBES = 128
 PERIOD = 31
 # More than the usual patience of a schedule that waits for progress.
 MAX_REAL_ROUNDS = 12
+# The metrics of the nodes in round 1. They lie on both sides of the usual thresholds for dropping an update.
+SPREAD = (0.05, 0.35, 0.65, 0.95, 70.0)
+# The samples of the nodes in the contrary run, which reveal a lower or an upper limit on a node's weight.
+SIZES = (1, 300_000, 20, 1_000_000, 5000)
 
 
 class Refusal(Exception):
@@ -85,6 +89,7 @@ class DryRun(StandIn):
         self.central: dict[str, Any] | None = None
         self.failure: str | None = None
         self._evaluated: Arrays = {}
+        self._first: tuple[int, dict[str, Any]] | None = None
         self._batch: object = None
         self._sent: list[bytes] = []
         self._model: Arrays = {}
@@ -108,7 +113,9 @@ class DryRun(StandIn):
         updates = max(MIN_UPDATES, 4 * byzantine + 3, byzantine + selected)
         evaluating = self.setting(1, "min_evaluate_nodes", "min_evaluate_clients")
         enough = math.ceil(updates / fraction) if fraction and minimums[0] < updates else 0
-        return int(max(self._nodes, enough, evaluating, *minimums))
+        known = int(max(self._nodes, evaluating, *minimums))
+        # A made-up number differs between the runs, so that a config which follows it is noticed.
+        return enough + self._is_contrary if enough > known else known
 
     def answer(self, message: Message, batch: int) -> RecordDict:
         message_type = message.metadata.message_type
@@ -162,8 +169,10 @@ class DryRun(StandIn):
         source = min(len(self.rounds[-1].updates), byzantine or 0) if is_bulyan else node
         random = np.random.default_rng([number, source])
         # Robust strategies differ from Flower's in how they weigh, which init reports. Equal weights confirm the rest.
-        samples = int(random.integers(10, 1000)) if byzantine is None else 100
-        made_up = self._make_up(number) * (1 + node % 5 / 20)
+        drawn = int(random.integers(10, 1000))
+        samples = 100 if byzantine is not None else SIZES[node % 5] if self._is_contrary and number == 1 else drawn
+        is_spread = number == 1 and not self._is_contrary
+        made_up = SPREAD[node % 5] if is_spread else self._make_up(number) * (1 + node % 5 / 20)
         metrics = {name: made_up if value is None else value for name, value in self._metrics.items()}
         model: Arrays = {}
         if kind == "train":
@@ -201,6 +210,8 @@ class DryRun(StandIn):
             # One run needs only the names of its metrics. The other shows whether further calls change the config.
             if not self.failure and (not self.central or (self._is_contrary and number <= MAX_REAL_ROUNDS)):
                 self._try_evaluation(evaluate, number)
+            if self._is_contrary and self.central and not self.failure and number <= MAX_REAL_ROUNDS:
+                self._check_state(evaluate, number)
             if self.central and number != len(self.rounds):
                 raise Refusal(f"evaluates round {number} after {len(self.rounds)} rounds, but a campaign counts once")
             made_up = self._make_up(number)
@@ -209,6 +220,21 @@ class DryRun(StandIn):
             }
 
         return replaced
+
+    def _check_state(self, evaluate: Evaluate, number: int) -> None:
+        """The evaluator's copy of the app never merges, so a metric must not change with the merges alone."""
+        if self._first is None:
+            # A metric that differs between two calls in a row is random, or a duration.
+            self._first = number, _keep_equal(self.central or {}, evaluate(number, self._evaluated))
+            return
+        earlier, stable = self._first
+        changed = stable and stable.keys() - _keep_equal(stable, evaluate(earlier, self._evaluated)).keys()
+        self._first = earlier, {}
+        if changed:
+            raise Refusal(
+                f"computes {min(changed)!r} in its central evaluation from the state of its strategy, which the "
+                "evaluator lacks; compute it from the given weights alone"
+            )
 
     def _try_evaluation(self, evaluate: Evaluate, number: int) -> None:
         """The test set may not be on this machine. The run then goes on with the names that it knows."""
@@ -219,3 +245,12 @@ class DryRun(StandIn):
             self.failure = f"{type(error).__name__}: {error}"
             metrics = {"loss": 0.0, **{name: 0.0 for name, value in self._metrics.items() if value is None}}
         self.central = self.central or metrics
+
+
+def _keep_equal(metrics: dict[str, Any], others: dict[str, Any] | None) -> dict[str, Any]:
+    numeric = {name: value for name, value in (others or {}).items() if isinstance(value, numbers.Real)}
+    return {
+        name: value
+        for name, value in metrics.items()
+        if name in numeric and math.isclose(value, numeric[name], rel_tol=1e-3, abs_tol=1e-9)
+    }
