@@ -72,7 +72,12 @@ export const ROUND_CASES: Record<string, RoundCase> = {
   scored: {
     plan: {
       bestBy: 'loss',
-      evaluators: { nodes: [{ node: 'e', pod: 'e' }], chooseRound: true, mustImprove: false },
+      evaluators: {
+        nodes: [{ node: 'e', pod: 'e' }],
+        chooseRound: true,
+        mustImprove: false,
+        vacantProfiles: [],
+      },
     },
     spec: { evaluators: { profiles: ['center'], chooseRound: true }, publish: 'BestRound' },
     results: { summary: { evaluations: 0, metrics: {}, scores } },
