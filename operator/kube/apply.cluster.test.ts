@@ -9,7 +9,7 @@ import type { Applied, KubeObject } from './types.ts'
 
 interface Thing extends KubeObject {
   spec?: { size?: number }
-  status?: { phase?: string; conditions?: { type: string; status: string }[] }
+  status?: { phase?: string; conditions?: { type: string; status: string }[]; scores?: object }
 }
 interface Definition extends KubeObject {
   spec: object
@@ -37,7 +37,12 @@ describe('idempotent writes', () => {
 
   beforeAll(async () => {
     cluster = await startFaultyCluster()
-    const schema = { openAPIV3Schema: { type: 'object', properties: { spec: open, status: open } } }
+    const metrics = { type: 'object', additionalProperties: { type: 'number' } }
+    const status = {
+      ...open,
+      properties: { scores: { ...open, properties: { metrics }, required: ['metrics'] } },
+    }
+    const schema = { openAPIV3Schema: { type: 'object', properties: { spec: open, status } } }
     const version = { name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }
     const names = { kind: 'Thing', plural: 'things', singular: 'thing' }
     await cluster.direct.create(definitions, {
@@ -167,6 +172,16 @@ describe('idempotent writes', () => {
     expect((await thing())?.status).toEqual({ conditions })
     expect((await thing())?.spec).toEqual({ size: 1 })
     expect(cluster.proxy.writes()).toHaveLength(2)
+  })
+
+  it('writes a status in which a map has lost all its entries', async () => {
+    let observed = await cluster.direct.create(things, aThing(1))
+    for (const [round, metrics] of [{ loss: 1 }, {}, {}, { loss: 2 }, { accuracy: 1 }].entries()) {
+      const status = { phase: 'Training', scores: { round, metrics } }
+      observed = await ensureStatus(cluster.client, things, observed, status)
+      expect((await thing())?.status).toEqual(status)
+    }
+    expect(cluster.proxy.writes()).toHaveLength(6)
   })
 
   it('does not write a status to a recreated object with the same name', async () => {

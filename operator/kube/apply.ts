@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto'
 import { toSortedJson } from '#util/sorted-json.ts'
 import type { KubeClient } from './api.ts'
-import { equalValues, findDifference } from './compare.ts'
+import { emptiesMap, equalValues, findDifference } from './compare.ts'
 import { ApiError } from './errors.ts'
 import type { Applied, KubeObject, ResourceType } from './types.ts'
 
@@ -69,7 +69,22 @@ export async function ensureStatus<T extends WithStatus>(
   observed: T,
   status: NonNullable<T['status']>,
 ): Promise<T> {
-  if (equalValues(status, observed.status ?? {})) return observed
+  const old = observed.status ?? {}
+  if (equalValues(status, old)) return observed
+  // The server turns a map into null when an apply removes all its entries, and then rejects the status. It accepts
+  // an empty map that is new.
+  const kept = Object.entries(old).filter(([key, value]) => !emptiesMap(value, Reflect.get(status, key)))
+  const isEmptying = kept.length < Object.keys(old).length
+  const current = isEmptying ? await applyStatus(client, type, observed, Object.fromEntries(kept)) : observed
+  return applyStatus(client, type, current, status)
+}
+
+function applyStatus<T extends WithStatus>(
+  client: KubeClient,
+  type: ResourceType<T>,
+  observed: T,
+  status: object,
+): Promise<T> {
   const { name, namespace, uid, resourceVersion } = observed.metadata
   const metadata = { name, namespace, uid, resourceVersion }
   const expected = { apiVersion: type.apiVersion, kind: type.kind, metadata, status } as unknown as Applied<T>

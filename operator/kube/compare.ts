@@ -18,6 +18,14 @@ export function equalValues(a: unknown, b: unknown): boolean {
 const isPlain = (value: unknown): value is Record<string, unknown> =>
   isRecord(value) && Object.getPrototypeOf(value) === Object.prototype
 
+/** Whether `desired` has an empty object where `observed` has one with entries. Lists are not searched. */
+export function emptiesMap(observed: unknown, desired: unknown): boolean {
+  if (!isRecord(observed) || !isRecord(desired)) return false
+  const entries = Object.entries(desired).filter(([, value]) => value !== undefined)
+  if (entries.length === 0) return Object.keys(observed).length > 0
+  return entries.some(([key, value]) => emptiesMap(observed[key], value))
+}
+
 /** Returns the path of the first desired field that differs. Extra fields and extra named list items are OK. */
 export function findDifference(desired: unknown, observed: unknown, path = ''): string | undefined {
   if (desired === undefined) return undefined
