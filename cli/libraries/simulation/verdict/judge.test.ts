@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { expect, it } from 'vitest'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { minimalRound } from '#crds/testing/manifests.ts'
+import { containerRound, minimalRound } from '#crds/testing/manifests.ts'
 import { toStorable } from '#insights/verdict/from-campaign.ts'
 import { type ShownVerdict, FederationVerdict } from '#insights/verdict/verdict.ts'
 import { sum } from '#util/sum.ts'
@@ -181,4 +181,15 @@ it('compares trees with those that each node grows on its own weighted rows', as
   ])
   expect(explanation?.inputs?.ranked[0]?.name).toBe('a')
   expect(explanation?.twoClasses).toBeDefined()
+})
+
+it('does not say that a comparison has failed if a container trainer reports no evaluation', async () => {
+  const round = { metadata: { name: 'own' }, spec: FederatedRoundSpec.parse(containerRound().spec) }
+  const completed = { round, nodes: [] } as unknown as CompletedCampaign
+  const { verdict } = await judgeCampaign(completed, {
+    entry: THREAD_ENTRY,
+    threads: 1,
+    signal: new AbortController().signal,
+  })
+  expect(verdict?.notCompared).toBe('ContainerTrainer')
 })

@@ -63,8 +63,11 @@ export async function judgeCampaign(completed: CompletedCampaign, options: Judge
     ? { obstacle: 'Skipped' as const }
     : findObstacle(completed)
   const work = planWork(completed, obstacle, options)
-  if (!work || !merges || getCampaignType(spec).notCompared)
-    return { verdict: withoutComparison(round, obstacle ?? 'Failed'), alone: new Map(), warnings: why }
+  const { notCompared } = getCampaignType(spec)
+  if (!work || !merges || notCompared) {
+    const verdict = withoutComparison(round, obstacle ?? notCompared ?? 'Failed')
+    return { verdict, alone: new Map(), warnings: why }
+  }
   const settings = getSettings(completed, merges, options.entry)
   const { names, worst } = chooseNodes(round, [...merges.rounds.keys()])
   await using threads = await startAloneThreads(listJobs(names, completed, merges, work), settings, options)
