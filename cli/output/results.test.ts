@@ -32,6 +32,16 @@ describe('formatResults', () => {
     `)
   })
 
+  it('does not say that the participants have evaluated if only the evaluators have', () => {
+    const scores = { round: 2, nodes: 1, expected: 1, samples: 1, metrics: { loss: 0.5 }, metricName: 'loss' }
+    const evaluation = { round: 2, evaluations: 3, nodes: 0, samples: 0, metrics: {} }
+    const lines = format({ evaluation, evaluators: scores })
+    expect([lines[0], lines.at(-1)]).toEqual([
+      '\nResults of fraud, round 2:',
+      '  evaluators: round 2 on 1 sample of 1 evaluator',
+    ])
+  })
+
   it('says which model the metrics of the last updates describe', () => {
     const counts = { updates: 1, wanted: 1, samples: 1, evaluations: 1, metrics: {}, completedAt: '' }
     const last = {

@@ -46,10 +46,11 @@ export function formatResults(campaign: Campaign, test?: EvaluationStatus, omits
 
 function describeSubject({ spec, status = {} }: Campaign): string {
   if (!status.evaluation) return ''
-  const { round, evaluations, coverage } = status.evaluation
+  const { round, evaluations, coverage, metrics } = status.evaluation
   const nodes = coverage ? formatCoverage(coverage) : `${evaluations} ${evaluations === 1 ? 'node' : 'nodes'}`
   const { hasUpdates, usesReaders } = getCampaignType(spec)
   const model = hasUpdates ? `round ${round}` : `version ${status.baseVersion ?? 0}`
+  if (status.evaluators && Object.keys(metrics).length === 0) return `, round ${status.evaluators.round}`
   // The trainer chooses the samples, which need not be held out.
   if (!usesReaders) return `, ${model} as evaluated by the trainer on ${nodes}`
   if (!hasUpdates) return `, ${model} on all samples of ${nodes}`

@@ -32,7 +32,7 @@ export const findScores = ({ campaign, record }: CampaignSource): EvaluatorsStat
 /** Such as "600 samples of 2 of 3 evaluators (partial)". */
 export function describeScored({ nodes, expected, samples, partial }: EvaluatorScores): string {
   const count = nodes === expected ? nodes : `${nodes} of ${expected}`
-  return `${samples} samples of ${count} evaluator${expected === 1 ? '' : 's'}${partial ? ' (partial)' : ''}`
+  return `${samples} sample${samples === 1 ? '' : 's'} of ${count} evaluator${expected === 1 ? '' : 's'}${partial ? ' (partial)' : ''}`
 }
 
 /** For one line of progress. Empty without scores. */
