@@ -27,7 +27,7 @@ export const PREREQUISITES = {
       `DeviceProfile ${profiles.join(', ')} not found in namespace ${namespace}`,
     advice: critical(
       'A DeviceProfile that the campaign names does not exist in this namespace.',
-      'Create it, or correct spec.participants.profiles.',
+      'Create it, or correct spec.participants.profiles or spec.evaluators.profiles.',
       'kubectl get devprof -n {namespace}',
     ),
   },
