@@ -150,9 +150,12 @@ function listNotes({ evaluatedRounds, centralMetrics, integerTensors }: DryRunRe
     ...(evaluatedRounds === 0
       ? ['the ServerApp never asks the nodes to evaluate, so they report only the metrics of training']
       : []),
-    isCentral
-      ? 'the dry runs gave evaluate_fn only the initial weights, so a schedule or a stop that this function decides by a threshold is not recorded'
-      : 'no strategy has an evaluate_fn that returns metrics, so there is no evaluator',
+    ...(isCentral
+      ? [
+          'the dry runs gave evaluate_fn only the initial weights, so a schedule or a stop that this function decides by a threshold is not recorded',
+          "the evaluator's test set counts as one sample, unless evaluate_fn returns num-examples",
+        ]
+      : ['no strategy has an evaluate_fn that returns metrics, so there is no evaluator']),
     ...(integerTensors.length > 0
       ? [
           `integer tensors keep their initial values, whereas Flower merges them: ${formatList(integerTensors, 3)}`,
@@ -177,7 +180,7 @@ function listWarnings(report: DryRunReport, { difference }: FoundStrategy, omitt
       : ["the ClientApp's source shows no names of metrics; add them to trainer.container.metrics"]),
     ...(omitted.length > 0
       ? [
-          `a campaign has at most ${MAX_DECLARED_METRICS} metrics, so these stay on the nodes: ${formatList(omitted, 10)}`,
+          `a campaign has at most ${MAX_DECLARED_METRICS} metrics, so these stay on the nodes: ${formatList(omitted, 100)}`,
         ]
       : []),
   ]
