@@ -134,6 +134,11 @@ def test_hides_the_partition_and_warns_an_app_that_reads_it(
     assert tributary.warnings == [["SamePartition"] if warned else []] * 2
 
 
+def test_lets_an_app_fall_back_from_the_node_config_to_the_run_config(tributary: Tributary, run: Run) -> None:
+    assert read_node_config(tributary, run, lambda config: config.get("num-server-rounds", 7)) == [7]
+    assert tributary.warnings == [[], []]
+
+
 def test_takes_the_node_config_from_pairs_and_files(tributary: Tributary, run: Run, tmp_path: Path) -> None:
     (tmp_path / "data").mkdir()
     (tmp_path / "data" / "edge-a.toml").write_text("partition-id = 3\nnum-partitions = 4")

@@ -46,7 +46,7 @@ class Node:
 
     def run(self, task: Task) -> None:
         run_config, config = make_configs(self._defaults, task)
-        node_config = make_node_config(task, self._options.node_config)
+        node_config = make_node_config(task, self._options.node_config, run_config)
         if self._recording is None:
             return self._run_client(task, watch(run_config), config, node_config)
         recorded = self._recording.make_config(task, run_config)

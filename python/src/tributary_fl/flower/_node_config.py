@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Container
 from typing import Any
 
 from flwr.common.config import parse_config_args
@@ -21,6 +22,8 @@ class NodeConfig(WatchedDict):
     """
 
     remedy = "set it with --node-config"
+    # The keys of the run config. An app looks for one of these here only to let a node override it.
+    shared: Container[object] = ()
 
     def __missing__(self, key: str) -> int:
         if key not in PARTITION:
@@ -39,13 +42,14 @@ class NodeConfig(WatchedDict):
 
     def _report(self, key: object) -> None:
         # An app that tests for these keys gets the right answer: this is no simulation.
-        if key not in PARTITION:
+        if key not in PARTITION and key not in self.shared:
             super()._report(key)
 
 
-def make_node_config(task: Task, options: list[str]) -> NodeConfig:
+def make_node_config(task: Task, options: list[str], run_config: dict[str, Any]) -> NodeConfig:
     """All nodes run the same command, so `{node}` and `{data}` stand for what differs between them."""
     config = NodeConfig({"data-path": str(task.data)} if os.environ.get("TRIBUTARY_DATA") else {})
+    config.shared = frozenset(run_config)
 
     def expand(text: str) -> str:
         text = text.replace("{node}", task.node)
