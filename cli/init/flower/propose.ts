@@ -126,11 +126,11 @@ function planSampling({ sampling }: DryRunReport, found: FoundStrategy, nodes: n
 
 function describeSampling({ sampling, settings }: DryRunReport, perRound: number | undefined, nodes: number) {
   const { fraction, minAsked, minAvailable } = sampling
-  const share = `the ServerApp trains a share of ${fraction} of the nodes in each round`
+  const share = `the ServerApp trains a share of ${fraction} of the nodes in each round, and at least ${minAsked}`
   const mapped =
     perRound === undefined
       ? 'but the campaign asks all; set participants.perRound'
-      : `which is participants.perRound: ${perRound} for ${nodes} nodes`
+      : `which is participants.perRound: ${perRound}`
   const evaluating = settings['fraction_evaluate'] ?? 1
   return [
     ...(fraction < 1 ? [`${share}, ${mapped}`] : []),
@@ -138,7 +138,9 @@ function describeSampling({ sampling, settings }: DryRunReport, perRound: number
       ? [`the ServerApp waits for ${minAvailable} nodes, but a round starts with completion.minUpdates`]
       : []),
     ...(evaluating > 0 && Math.min(evaluating, fraction) < 1
-      ? [`the ServerApp draws a share of ${evaluating} of the nodes to evaluate, which the campaign does not`]
+      ? [
+          "the ServerApp draws the nodes that evaluate separately, whereas the campaign asks the round's participants",
+        ]
       : []),
   ]
 }
@@ -161,7 +163,7 @@ function listNotes({ evaluatedRounds, centralMetrics, integerTensors }: DryRunRe
           `integer tensors keep their initial values, whereas Flower merges them: ${formatList(integerTensors, 3)}`,
         ]
       : []),
-    `the ServerApp's checkpoints, logs and summaries of metrics are not kept. The campaign averages metrics by samples, and publishes the last round; for the best one, set ${best}`,
+    `whatever else the ServerApp does, such as checkpoints, summaries of metrics or tests of single updates, does not run. The campaign averages metrics by samples, and publishes the last round; for the best one, set ${best}`,
   ]
 }
 

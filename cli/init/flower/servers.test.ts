@@ -90,6 +90,12 @@ it('refuses early stopping, and warns of a value that is drawn once for each run
   await expect(compareConfigs(run('1', '2'), run('3', '4'), repeat)).rejects.toThrow('or chance')
 })
 
+it("finds metrics that only the last round has, and records a path in the app's directory as a relative one", () => {
+  const { centralMetrics, configs } = DryRunReport.parse(reports['final test']?.[0])
+  expect(centralMetrics).toEqual(['val_loss', 'test_loss'])
+  expect(configs[0]?.['train save_path']).toBe('"./results"')
+})
+
 it('maps a share of the nodes if their number is known, and otherwise says that it does not', async () => {
   expect((await judge('FedAvg', 10)).campaign.fields).toMatchObject({
     participants: { perRound: 5 },

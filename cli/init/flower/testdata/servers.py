@@ -105,6 +105,14 @@ def evaluate_state(grid: Any) -> None:
     new.FedAvg().start(grid, ArrayRecord(MODEL), ROUNDS, train_config=config, evaluate_fn=scores)
 
 
+def save_and_test(grid: Any) -> None:
+    def scores(server_round: int, _arrays: Any) -> MetricRecord:
+        return MetricRecord({"test_loss" if server_round == ROUNDS else "val_loss": 1.0})
+
+    config = ConfigRecord({"save_path": str(Path.cwd() / "results")})
+    new.FedAvg().start(grid, ArrayRecord(MODEL), ROUNDS, train_config=config, evaluate_fn=scores)
+
+
 class ByCount(new.FedAvg):
     def configure_train(self, server_round: int, arrays: Any, config: Any, grid: Any) -> Any:
         config["lr"] = 1 / len(grid.get_node_ids())
@@ -139,6 +147,7 @@ SERVERS = {
     "plateau": start(Plateau),
     "capped": start(Capped),
     "filtered": start(Filtered),
+    "final test": with_main(save_and_test),
     "stateful": with_main(evaluate_state),
     "side effect": with_main(halve_in_evaluation),
 }

@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import math
 import numbers
+import os
 import traceback
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -83,11 +85,13 @@ class DryRun(StandIn):
     ) -> None:
         super().__init__()
         self._metrics, self._nodes, self._is_contrary, self._ask_client = metrics, nodes, is_contrary, ask_client
+        self._directory = os.getcwd()
         self.rounds: list[Round] = []
         self.initial: Arrays = {}
         self.keys: dict[str, str] = {}
         self.central: dict[str, Any] | None = None
         self.failure: str | None = None
+        self._evaluate: Evaluate | None = None
         self._evaluated: Arrays = {}
         self._first: tuple[int, dict[str, Any]] | None = None
         self._batch: object = None
@@ -129,12 +133,17 @@ class DryRun(StandIn):
             raise Refusal(f"sends the records {list(content)} to {kind}, but nodes get only one model and one config")
         arrays_key, config_key = next(iter(content.array_records)), next(iter(content.config_records), "")
         is_legacy = arrays_key in ("fitins.parameters", "evaluateins.parameters")
-        config = dict(content.config_records[config_key]) if config_key else {}
+        config = {key: self._to_portable(value) for key, value in content.config_records.get(config_key, {}).items()}
         if not is_legacy:
             self._keep_keys({"arrays-key": arrays_key, f"{kind}-action": action})
             self._keep_keys({"config-key": config_key} if config_key else {})
         self._record(kind, (kind, message.metadata.group_id if is_legacy else batch), content[arrays_key], config)
         return self._reply(kind, message.metadata.dst_node_id, None if is_legacy else arrays_key)
+
+    def _to_portable(self, value: Any) -> Any:
+        """The app's temporary copy will be gone, and a node runs in the directory of its own copy."""
+        is_inside = isinstance(value, str) and f"{value}/".startswith(f"{self._directory}/")
+        return f".{value.removeprefix(self._directory)}" if is_inside else value
 
     def _keep_keys(self, keys: dict[str, str]) -> None:
         for flag, value in keys.items():
@@ -203,6 +212,8 @@ class DryRun(StandIn):
         last.merged = values
 
     def replace_evaluation(self, evaluate: Evaluate) -> Evaluate:
+        self._evaluate = evaluate
+
         def replaced(number: int, arrays: Arrays) -> dict[str, Any] | None:
             self.see_model(arrays)
             # Made-up updates may break the function, so it always gets the first weights.
@@ -220,6 +231,14 @@ class DryRun(StandIn):
             }
 
         return replaced
+
+    def add_final_metrics(self) -> None:
+        """Some apps evaluate their last round on other data, and give those metrics other names."""
+        if self._evaluate is None or not self.central or self.failure or self._is_contrary:
+            return
+        # The app has ended, and may have closed what the function needs. A run still counts undeclared metrics.
+        with suppress(Exception):
+            self.central = {**self.central, **(self._evaluate(len(self.rounds), self._evaluated) or {})}
 
     def _check_state(self, evaluate: Evaluate, number: int) -> None:
         """The evaluator's copy of the app never merges, so a metric must not change with the merges alone."""

@@ -94,6 +94,7 @@ def record(options: argparse.Namespace) -> dict[str, Any]:
     run, watched = DryRun(metrics, options.nodes, options.contrary, ask_client), ReadKeys(defaults)
     # OmegaConf rejects a subclass of dict, so all keys count as read.
     run.launch(server, dict(watched) if "omegaconf" in sys.modules else watched, server_data)
+    run.add_final_metrics()
     report = _describe(run, metrics)
     configs = [one.configs for one in run.rounds]
     read = {key: value for key, value in defaults.items() if key in watched.read}
