@@ -3,6 +3,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { getEvaluatorSpec, getRounds } from '#crds/federated-round/spec-access.ts'
 import {
   describeAdmitted,
+  describeProtectedEvaluators,
   entryCurve,
   findUnitConflict,
   formatEpsilon,
@@ -20,10 +21,7 @@ export function listBudgetConflicts(
 ): string[] {
   const own = budgets.filter((each) => (each.metadata.namespace ?? 'default') === namespace)
   const scored = own.find((each) => each.spec.dataset === getEvaluatorSpec(spec)?.dataset)
-  if (scored)
-    return [
-      `PrivacyBudget ${scored.metadata.name} protects data set ${scored.spec.dataset}, but no guarantee covers the evaluators: name another data set in evaluators.dataset, or remove evaluators`,
-    ]
+  if (scored) return [describeProtectedEvaluators(scored.metadata.name, scored.spec.dataset)]
   const applying = own
     .filter((each) => each.spec.dataset === spec.dataset)
     .map((each) => ({ name: each.metadata.name, spec: each.spec }))

@@ -87,3 +87,7 @@ export function formatEpsilon(epsilon: number, decimals: number): string {
   const scale = 10 ** decimals
   return Number.isFinite(epsilon) ? (Math.ceil(epsilon * scale) / scale).toFixed(decimals) : 'unbounded'
 }
+
+export function describeProtectedEvaluators(name: string, dataset: string): string {
+  return `PrivacyBudget ${name} protects data set ${dataset}, but no guarantee covers the evaluators: name another data set in evaluators.dataset, or remove evaluators`
+}

@@ -16,7 +16,7 @@ export const BUDGET = {
     conditions: { BudgetAvailable: 'Warning', Failed: 'Warning' },
     advice: critical(
       'A PrivacyBudget protects the data, and the campaign has no guarantee that it admits.',
-      'Recreate the campaign with the spec.privacy.guarantee.type that the message names: see docs/kinds/privacybudget.md#which-campaigns-are-admitted.',
+      'Recreate the campaign with the spec.privacy.guarantee.type that the message names, or with other data for its evaluators: see docs/kinds/privacybudget.md#which-campaigns-are-admitted.',
       LIST_BUDGETS,
     ),
     note: 'A task cannot have a guarantee.',

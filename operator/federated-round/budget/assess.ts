@@ -3,6 +3,7 @@ import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts
 import {
   accountCurve,
   describeAdmitted,
+  describeProtectedEvaluators,
   entryCurve,
   findUnitConflict,
   formatEpsilon,
@@ -64,10 +65,7 @@ export const assessBudgets = memoize((observed: Observation): BudgetVerdict | un
   if (problem !== undefined)
     return denied('BudgetUnreadable', `cannot tell whether the data set has a PrivacyBudget: ${problem}`)
   if (onEvaluators)
-    return denied(
-      'GuaranteeMissing',
-      `PrivacyBudget ${onEvaluators.name} protects data set ${onEvaluators.dataset}, but no guarantee covers the evaluators: name another data set in evaluators.dataset, or remove evaluators`,
-    )
+    return denied('GuaranteeMissing', describeProtectedEvaluators(onEvaluators.name, onEvaluators.dataset))
   if (items.length === 0)
     return { condition: describeUnlimited(campaign), mayProceed: true, reservations: [] }
   const newer = items.find(isTooNew)
