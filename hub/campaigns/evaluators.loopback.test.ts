@@ -158,11 +158,17 @@ it('closes a round without a lost evaluator, waits for it only once, and lets no
   })
   await train(3, both)
   await score(x, 3, 1)
-  expect((await finish(3)).best?.round).toBe(1)
+  expect(await finish(3)).toMatchObject({
+    best: { round: 1 },
+    current: { scores: { comparable: { count: 1 } } },
+  })
   // Once the node is removed, only the rounds of the remaining evaluator are comparable.
   await train(4, ['x'])
   await score(x, 4, 7)
   expect((await finish(4)).best?.round).toBe(4)
+  await train(5, ['x'])
+  await score(x, 5, 8)
+  expect((await finish(5)).current?.scores?.comparable?.count).toBe(2)
 })
 
 it.each([

@@ -221,14 +221,14 @@ describe('chooseRound', () => {
         observe(
           { chooseRound: true },
           { publish: 'BestRound' },
-          afterRound(3, toScores(0.5), { ...state, ...changes }),
+          afterRound(3, toScores(0.5, { comparable: { basis: 'x', count: 2 } }), { ...state, ...changes }),
         ),
       )
     expect(findPublished(decideWith({}))).toBe(2)
     expect(findPublished(decideWith({ bestByScores: false }))).toBeUndefined()
     const decision = decideWith({ publishedRound: 2, publishedVersion: 5 })
     expect(findCondition(decision, 'Complete')?.message).toContain(
-      "which has the best loss on the evaluators' data",
+      "which has the best loss on the evaluators' data (only 2 of 3 rounds have comparable scores)",
     )
     expect(findCondition(decision, 'RoundsComparable')).toBeUndefined()
     expect(decision.status).toMatchObject({

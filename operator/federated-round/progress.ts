@@ -149,19 +149,25 @@ export function formatPublishedRound(observed: Observation, done: RoundState): s
   const { publishedRound, divergence } = hub.state
   if (divergence?.lastFinite?.round === publishedRound)
     return `; published round ${publishedRound}, because the model of later rounds is not finite`
-  return campaign.spec.publish === 'BestRound' ? formatBestRound(observed, hub.state) : ''
+  return campaign.spec.publish === 'BestRound' ? formatBestRound(observed, hub.state, done) : ''
 }
 
-function formatBestRound(observed: Observation, { publishedRound, heldOutChangedIn }: CampaignState): string {
+function formatBestRound(
+  observed: Observation,
+  { publishedRound, heldOutChangedIn }: CampaignState,
+  { round, scores }: RoundState,
+): string {
   const { spec } = observed.campaign
   const metric = formatDecidingMetric(spec)
   if (heldOutChangedIn !== undefined && !spec.evaluators?.chooseRound)
     return `; published round ${publishedRound}, because the rounds are not comparable`
   const best = findBestRound(observed)
   if (!best) return `; published round ${publishedRound}, because no round has a value for ${metric}`
+  const { count = round } = { ...(spec.evaluators?.chooseRound && scores?.comparable) }
+  const among = count < round ? ` (only ${count} of ${round} rounds have comparable scores)` : ''
   return best.round === publishedRound
-    ? `; published round ${publishedRound}, which has the best ${metric}`
-    : `; round ${best.round} has the best ${metric}, but round ${publishedRound} was already published`
+    ? `; published round ${publishedRound}, which has the best ${metric}${among}`
+    : `; round ${best.round} has the best ${metric}${among}, but round ${publishedRound} was already published`
 }
 
 /** Returns the newest version that this campaign published, if it is from the given round or a later one. */

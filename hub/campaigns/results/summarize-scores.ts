@@ -4,6 +4,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getEvaluators, isOutdatedEvaluator } from '#federation/coordinator/campaign/awaited-scores.ts'
 import type { ScoreFiles, ScoreRecord } from '#federation/coordinator/store/scores.ts'
+import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import type { EvaluatorIssue, Scores } from '#federation/wire/generated/tributary.ts'
 import { MAX_NOTES, sumCounts } from '#federation/wire/reports/data-report.ts'
 import { computeDigest } from '#util/digest.ts'
@@ -46,17 +47,24 @@ export async function summarizeScores(campaign: Campaign, round: Round): Promise
   const ofBase = listIssues(nodes, (node) => explainBase(campaign, node))
   const { metrics, notes } = await pool(campaign, round.scores, nodes)
   const isComparable = ofBase.length === 0 && !scored.some((record) => hasChanged(campaign, record))
+  const basis = nodes.length > 0 && ofRound.length === 0 ? computeDigest(Buffer.from(nodes.join())) : ''
   return {
     nodes: nodes.length,
     expected: expected.length,
     samples: sumBy(scored, ({ samples }) => samples),
     metrics,
     base: isComparable ? (await pool(campaign, baseScores, nodes)).metrics : {},
-    basis: nodes.length > 0 && ofRound.length === 0 ? computeDigest(Buffer.from(nodes.join())) : '',
+    basis,
+    comparable: countComparable(campaign, basis),
     issues: [...ofRound, ...ofBase].slice(0, MAX_ISSUES),
     skipped: sumCounts(records.map(({ data }) => data?.skipped ?? {})),
     notes: [...new Set([...notes, ...records.flatMap(listNotes)])].slice(0, MAX_NOTES),
   }
+}
+
+function countComparable(campaign: Campaign, basis: string): Scores['comparable'] {
+  const earlier = findNewestResults(campaign)?.summary.scores?.comparable
+  return basis === '' ? earlier : { basis, count: earlier?.basis === basis ? earlier.count + 1 : 1 }
 }
 
 function listIssues(

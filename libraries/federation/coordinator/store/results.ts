@@ -45,6 +45,7 @@ const ScoresRecord = z.object({
   issues: z.array(z.object({ node: z.string(), reason: z.string(), message: z.string() })),
   skipped: Metrics,
   notes: z.array(z.string()),
+  comparable: z.object({ basis: z.string(), count: z.number() }).optional(),
 })
 
 /** The combined evaluations of one set of parameters. */

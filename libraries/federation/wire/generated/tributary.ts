@@ -2371,6 +2371,8 @@ export interface Scores {
   /** see DataReport */
   skipped: { [key: string]: number };
   notes: string[];
+  /** absent until a round has a basis */
+  comparable?: ComparableRounds | undefined;
 }
 
 export interface Scores_MetricsEntry {
@@ -2386,6 +2388,12 @@ export interface Scores_BaseEntry {
 export interface Scores_SkippedEntry {
   key: string;
   value: number;
+}
+
+/** The newest basis so far, and how many rounds have it. Only these can be the best. */
+export interface ComparableRounds {
+  basis: string;
+  count: number;
 }
 
 export interface EvaluatorIssue {
@@ -20849,7 +20857,18 @@ export const EvaluatorsPlan: MessageFns<EvaluatorsPlan> = {
 };
 
 function createBaseScores(): Scores {
-  return { nodes: 0, expected: 0, samples: 0, metrics: {}, base: {}, basis: "", issues: [], skipped: {}, notes: [] };
+  return {
+    nodes: 0,
+    expected: 0,
+    samples: 0,
+    metrics: {},
+    base: {},
+    basis: "",
+    issues: [],
+    skipped: {},
+    notes: [],
+    comparable: undefined,
+  };
 }
 
 export const Scores: MessageFns<Scores> = {
@@ -20880,6 +20899,9 @@ export const Scores: MessageFns<Scores> = {
     });
     for (const v of message.notes) {
       writer.uint32(74).string(v!);
+    }
+    if (message.comparable !== undefined) {
+      ComparableRounds.encode(message.comparable, writer.uint32(82).fork()).join();
     }
     return writer;
   },
@@ -20978,6 +21000,14 @@ export const Scores: MessageFns<Scores> = {
             message.notes.push(reader.string());
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.comparable = ComparableRounds.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -21028,6 +21058,9 @@ export const Scores: MessageFns<Scores> = {
       {},
     );
     message.notes = object.notes?.map((e) => e) || [];
+    message.comparable = (object.comparable !== undefined && object.comparable !== null)
+      ? ComparableRounds.fromPartial(object.comparable)
+      : undefined;
     return message;
   },
 };
@@ -21229,6 +21262,73 @@ export const Scores_SkippedEntry: MessageFns<Scores_SkippedEntry> = {
     const message = createBaseScores_SkippedEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseComparableRounds(): ComparableRounds {
+  return { basis: "", count: 0 };
+}
+
+export const ComparableRounds: MessageFns<ComparableRounds> = {
+  encode(message: ComparableRounds, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.basis !== "") {
+      writer.uint32(10).string(message.basis);
+    }
+    if (message.count !== 0) {
+      writer.uint32(16).uint32(message.count);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ComparableRounds {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseComparableRounds();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.basis = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ComparableRounds>): ComparableRounds {
+    return ComparableRounds.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ComparableRounds>): ComparableRounds {
+    const message = createBaseComparableRounds();
+    message.basis = object.basis ?? "";
+    message.count = object.count ?? 0;
     return message;
   },
 };
