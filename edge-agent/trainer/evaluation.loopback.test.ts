@@ -182,3 +182,13 @@ it("scores all rows as an evaluator, and rejects a hub's request to train", asyn
   await expect.poll(() => campaign.received('failure')).toMatchObject([{ reason: 'AssignmentRejected' }])
   expect(campaign.hub.uploads.size).toBe(0)
 })
+
+it('sends no score as an evaluator if the node has trained in the campaign', async () => {
+  startPod()
+  await train()
+  await stopPod()
+  campaign.assignEvaluation({ training: { ...TRAINING, holdoutFraction: 1 } })
+  startPod('work', true)
+  await expect.poll(() => campaign.received('failure')).toMatchObject([{ reason: 'EvaluatorHasTrained' }])
+  expect(campaign.received('evaluation')).toEqual([])
+})

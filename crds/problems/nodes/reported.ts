@@ -168,6 +168,11 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     'Check that hub and edge controllers are of this release. After a restore of the hub, start a new campaign.',
     POD_LOG,
   ),
+  EvaluatorHasTrained: warning(
+    "The node trained in this campaign while no evaluators' profile selected it, so the model may have seen its rows.",
+    'Create the campaign again, or change the labels so that the node is no evaluator.',
+    POD_LOG,
+  ),
   GpuUnusable: warning(
     'The training pod finds no GPU, or the GPU fails with this model.',
     'Give the pod a GPU in spec.template, or set spec.training.device to Auto. To change spec.training, create another FederatedRound.',

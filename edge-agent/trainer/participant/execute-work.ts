@@ -213,10 +213,17 @@ async function evaluate(
   }
 }
 
-/** An evaluator scores the global model alone, even if the node has trained in this campaign before it became one. */
+/** An evaluator scores the global model alone. */
 async function score(context: WorkContext, work: Work, signal: AbortSignal): Promise<ParticipantMessage> {
   if (work.kind !== 'evaluate' || work.value.training?.holdoutFraction !== 1)
     throw new TrainingFailure('AssignmentRejected', `the node is an evaluator, but was asked to ${work.kind}`)
+  // A change of its labels can give a node the other role.
+  const trained = context.outbox.newestRound
+  if (trained !== undefined)
+    throw new TrainingFailure(
+      'EvaluatorHasTrained',
+      `the node trained in round ${trained}, so the model may have seen its rows: create the campaign again`,
+    )
   const prepared = await prepare(context, work.value, signal)
   const { round, parametersDigest, training } = prepared
   const job: EvaluateJob<ModelFiles> = {

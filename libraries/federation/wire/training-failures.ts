@@ -13,6 +13,8 @@ export const FAILURE_REASONS = {
     'A `Rows` guarantee cannot cover the data set: it grows, it changed during the campaign, its samples share rows, or the model would choose which rows count.',
   AssignmentRejected:
     "The pod's own privacy settings do not allow what the hub or an edge controller asked for. The message names the difference.",
+  EvaluatorHasTrained:
+    'The node has trained in this campaign before it became an evaluator, so it sends no scores.',
   TrainingDiverged: 'The loss or a parameter became infinite or NaN during training.',
   GraphsUnusable:
     'The compiled graphs or the parameters could not be loaded: they do not match the graph descriptor, or ONNX Runtime rejects them.',
