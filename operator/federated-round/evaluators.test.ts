@@ -110,6 +110,7 @@ describe('planning', () => {
   ])('starts nothing if %s', (_, changes, reason) => {
     const decision = decide(observe({}, {}, changes))
     expect([findCondition(decision, 'Ready')?.reason, listCreated(decision)]).toEqual([reason, []])
+    expect(findCondition(decision, 'EvaluatorsScored')).toBeUndefined()
   })
 
   it('trains without any evaluator, and warns', () => {

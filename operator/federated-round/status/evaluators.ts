@@ -10,6 +10,7 @@ import type { EvaluationSummary, EvaluatorIssue, RoundState } from '#federation/
 import { formatList, truncate } from '#util/text/shorten.ts'
 import { getBlockerFinder } from '../participants/availability.ts'
 import { findNode, listVacantProfiles } from '../participants/pool.ts'
+import { findProfileError } from '../participants/profile-errors.ts'
 import { checkConsent } from '../participants/sites.ts'
 import { findCompletion, findLastDoneRound, findResultRound, findWithheld } from '../progress.ts'
 import { compareWithBase, explainNoScore, getMetric, getScore } from '../scores.ts'
@@ -56,7 +57,8 @@ export function checkScored(observed: Observation): Problem | undefined {
   const { evaluators } = observed.campaign.spec
   if (!evaluators || observed.missingProfiles.length > 0 || observed.budgets?.onEvaluators) return undefined
   const done = findLastDoneRound(observed)
-  const vacant = listVacantProfiles(observed)
+  // A profile without the data set has no nodes either, and another condition says why.
+  const vacant = findProfileError(observed) ? [] : listVacantProfiles(observed)
   const message =
     vacant.length > 0
       ? `no node or site can evaluate for evaluators.profiles ${formatList(vacant, MAX_NAMED_ISSUES)}: check their nodeSelector and includeSites`
