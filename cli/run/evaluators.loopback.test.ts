@@ -9,7 +9,7 @@ import { filled } from '#training/testdata/models.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
 import { EVALUATED, TEST_ROWS, writeCenter, writeEvaluatedJob } from '../testing/evaluator-folder.ts'
-import { generateRows, REGRESSION, train } from '../testing/job-folder.ts'
+import { generateRows, RARE_CLASS, REGRESSION, train } from '../testing/job-folder.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
 import { writeTrainerCampaign } from '../testing/trainer-folder.ts'
 
@@ -105,6 +105,24 @@ it('scores every round of a network and of trees as a simulation does, without c
     improved: true,
     base: { loss: base?.['loss'] },
   })
+})
+
+it('gives trees with class weights the same loss as a result and as the base version', async () => {
+  const trees = {
+    rounds: 1,
+    trainer: { type: 'Trees', trees: { depth: 2, histograms: 'Plain' } },
+    training: { loss: { type: 'SoftmaxCrossEntropy' }, classWeights: 'Balanced' },
+    evaluators: EVALUATED.evaluators,
+  }
+  // Only with other shares of the classes than in training do their weights change the mean much.
+  const files = { 'test.csv': `p,q,label\n${'0.5,0.5,fraud\n0,1,ok\n'.repeat(10)}` }
+  const modelSpec = { ...RARE_CLASS.modelSpec, inputs: [{ columns: [{ name: 'p' }, { name: 'q' }] }] }
+  writeEvaluatedJob(join(folder, 'job'), { ...RARE_CLASS, modelSpec, rounds: { trees }, files })
+  await complete('simulate', '--skip-alone')
+  const { loss = NaN } = readStatus('simulate', 'trees').evaluators?.metrics ?? {}
+  renameSync(join(folder, 'simulate/trees.onnx'), join(folder, 'job/model.onnx'))
+  await complete('simulate', '--skip-alone')
+  expect(readStatus('simulate', 'trees').evaluators?.base?.['loss']).toBeCloseTo(loss, 4)
 })
 
 it('saves and judges no result that is worse than the base version, and neither does a simulation', async () => {

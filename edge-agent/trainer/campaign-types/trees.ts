@@ -67,7 +67,9 @@ class TreeTrainer {
   }
 
   async evaluate(job: EvaluateJob<ModelFiles>, signal: AbortSignal): Promise<EvaluateJobResult> {
-    const { descriptor, forest, samples, heldOut: rows } = await this.#load(job, signal)
+    const { descriptor, forest: grown, samples, heldOut: rows } = await this.#load(job, signal)
+    // An evaluator's loss is compared with that of the base version, whose file has no class weights.
+    const forest = job.isEvaluator ? { ...grown, classWeights: new Float32Array() } : grown
     const { samples: manifest } = descriptor
     const data = this.#getSamples(job).updateReport()
     const about = { columns: samples.columns, data, ...(samples.grows && { isReread: true }) }
