@@ -50,7 +50,8 @@ function describeSubject({ spec, status = {} }: Campaign): string {
   const nodes = coverage ? formatCoverage(coverage) : `${evaluations} ${evaluations === 1 ? 'node' : 'nodes'}`
   const { hasUpdates, usesReaders } = getCampaignType(spec)
   const model = hasUpdates ? `round ${round}` : `version ${status.baseVersion ?? 0}`
-  if (status.evaluators && Object.keys(metrics).length === 0) return `, round ${status.evaluators.round}`
+  if (Object.keys(metrics).length === 0 && (status.evaluators || (hasUpdates && !usesReaders)))
+    return `, round ${status.evaluators?.round ?? round}`
   // The trainer chooses the samples, which need not be held out.
   if (!usesReaders) return `, ${model} as evaluated by the trainer on ${nodes}`
   if (!hasUpdates) return `, ${model} on all samples of ${nodes}`

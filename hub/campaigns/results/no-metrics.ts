@@ -4,7 +4,7 @@ import type { Round } from '#federation/coordinator/campaign/round.ts'
 
 const MAX_QUOTED_LENGTH = 512
 const NO_EVALUATION =
-  'had a trainer that reported no evaluation: it has no evaluate step or no samples (see its log)'
+  'had a trainer that reported no evaluation: it has no evaluate step, skipped it, or has no samples (see its log)'
 
 export function explainMissingMetrics(
   round: Pick<Round, 'result' | 'listFailures' | 'evaluations' | 'missingEvaluations'>,
