@@ -41,17 +41,28 @@ export function formatResults(campaign: Campaign, test?: EvaluationStatus, omits
     ...formatWarnings(status, test),
   ]
   if (body.length === 0) return []
-  return [`\nResults of ${metadata.name}${describeSubject(campaign)}:`, ...body.map((line) => `  ${line}`)]
+  return [
+    `\nResults of ${metadata.name}${describeUnevaluated(campaign) ?? describeSubject(campaign)}:`,
+    ...body.map((line) => `  ${line}`),
+  ]
+}
+
+/** The participants also answer if they skip the evaluation, so their number would mislead. */
+function describeUnevaluated({ spec, status = {} }: Campaign): string | undefined {
+  const { evaluation, evaluators } = status
+  if (!evaluation || Object.keys(evaluation.metrics).length > 0) return undefined
+  const { hasUpdates, usesReaders } = getCampaignType(spec)
+  return evaluators || (hasUpdates && !usesReaders)
+    ? `, round ${(evaluators ?? evaluation).round}`
+    : undefined
 }
 
 function describeSubject({ spec, status = {} }: Campaign): string {
   if (!status.evaluation) return ''
-  const { round, evaluations, coverage, metrics } = status.evaluation
+  const { round, evaluations, coverage } = status.evaluation
   const nodes = coverage ? formatCoverage(coverage) : `${evaluations} ${evaluations === 1 ? 'node' : 'nodes'}`
   const { hasUpdates, usesReaders } = getCampaignType(spec)
   const model = hasUpdates ? `round ${round}` : `version ${status.baseVersion ?? 0}`
-  if (Object.keys(metrics).length === 0 && (status.evaluators || (hasUpdates && !usesReaders)))
-    return `, round ${status.evaluators?.round ?? round}`
   // The trainer chooses the samples, which need not be held out.
   if (!usesReaders) return `, ${model} as evaluated by the trainer on ${nodes}`
   if (!hasUpdates) return `, ${model} on all samples of ${nodes}`

@@ -78,7 +78,7 @@ export function propose(
     'trainer.container.metrics': 'No others leave a node.',
   }
   const warnings = listWarnings(report, found, names.slice(MAX_DECLARED_METRICS))
-  const notes = [...describeSampling(report, perRound, nodes), ...listNotes(report)]
+  const notes = [...describeSampling(report, perRound), ...listNotes(report)]
   return { campaign: { fields, comments }, command, strategy: type, metrics, notes, warnings }
 }
 
@@ -124,7 +124,7 @@ function planSampling({ sampling }: DryRunReport, found: FoundStrategy, nodes: n
   return { perRound, minUpdates, strategy }
 }
 
-function describeSampling({ sampling, settings }: DryRunReport, perRound: number | undefined, nodes: number) {
+function describeSampling({ sampling, settings }: DryRunReport, perRound: number | undefined) {
   const { fraction, minAsked, minAvailable } = sampling
   const share = `the ServerApp trains a share of ${fraction} of the nodes in each round, and at least ${minAsked}`
   const mapped =
