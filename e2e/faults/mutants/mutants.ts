@@ -172,7 +172,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'the status is written on every reconcile',
     scenario: 'profile',
     plans: [],
-    edits: [{ file: APPLY, from: 'if (equalValues(status, observed.status ?? {})) return observed', to: '' }],
+    edits: [{ file: APPLY, from: 'if (equalValues(status, old)) return observed', to: '' }],
   },
   {
     name: 'the status is written without a version check',

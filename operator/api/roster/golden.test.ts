@@ -412,6 +412,7 @@ it("records the hub's list of a campaign's nodes", () => {
         number: 1,
         closed: true,
         evaluations: new Map(reports),
+        scores: { records: new Map() },
         isChosen: () => c.chosen,
         isCollecting: () => true,
         getFailure: () => undefined,
