@@ -159,6 +159,7 @@ def test_sends_an_older_app_only_the_arrays_that_it_has_returned(tributary: Trib
     tributary.offer("train", state="state-1")
     record_and_run()
     assert received == [3, 1]
+    assert tributary.warnings == [["PartialModel"]] * 2
     assert tributary.output(2) == {"w": [2, 3], "b": [10, 20], "count": 7}
 
 

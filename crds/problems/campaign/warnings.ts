@@ -214,6 +214,13 @@ export const WARNINGS = {
       "Check the results and pass --allow-untested-version, or install the release that the trainer's log names.",
     ),
   },
+  PartialModel: {
+    conditions: { TrainerCompatible: 'Warning' },
+    advice: warning(
+      'The Flower app returns only its first arrays, so the published model has the initial values of the others.',
+      "Use the published model only together with a node's own arrays, or let the app return all of them.",
+    ),
+  },
   StatisticsOmitted: {
     conditions: { StatisticsComplete: 'Warning' },
     advice: warning(

@@ -12,6 +12,7 @@ export const TRAINER_WARNINGS = [
   'MissedFirstRound',
   'KeyNotSent',
   'UntestedVersion',
+  'PartialModel',
 ] as const
 export type TrainerWarning = (typeof TRAINER_WARNINGS)[number]
 

@@ -11,6 +11,8 @@ const WARNINGS: Record<TrainerWarning, string> = {
     'the app asked for keys that were not sent{keys}, so it may have used its defaults: set them in trainer.container.config, or with --node-config for node_config; read the round from config["server-round"] in Flower, or from current_round in NVFlare; the trainer\'s log gives the line of each lookup',
   UntestedVersion:
     "the trainer's Flower or NVFlare is newer than the releases that its adapter is tested with: check the results, and then pass --allow-untested-version, or install the release that the trainer's log names",
+  PartialModel:
+    "the Flower app returns only its first arrays, so the published model has the initial values of the others, whereas the nodes' metrics use their own",
 }
 
 /** The declared metrics that came with the round's updates. An evaluation need not have them too. */

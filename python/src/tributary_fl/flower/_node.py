@@ -12,7 +12,7 @@ from flwr.clientapp import ClientApp
 from flwr.common.serde import recorddict_from_proto, recorddict_to_proto
 from flwr.proto.recorddict_pb2 import RecordDict as ProtoRecordDict
 
-from .._process import log_once
+from .._process import log_once, warn
 from .._task import Task
 from .._unsent import watch
 from ._config import make_configs
@@ -79,9 +79,9 @@ class Node:
             # Flower's model shrinks to what the clients return, as when FedRep keeps its head. A campaign's cannot.
             returned = list(reply.parameters or [])
             count = len(returned)
-            log_once(f"the app returns only {count} arrays, so it now gets only those, and the others never change")
             reply = reply._replace(parameters=[*returned, *list(task.parameters().values())[count:]])
         if count is not None:
+            warn("PartialModel", f"the app returns only {count} arrays, so it gets only those, and no others change")
             context.state[SHORTENED] = ConfigRecord({"arrays": count})
         state = recorddict_to_proto(context.state).SerializeToString()
         steps = reply.metrics.pop(STEPS_KEY, None)
