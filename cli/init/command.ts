@@ -1,6 +1,4 @@
 import { Command, Option } from 'commander'
-import { runAndReportErrors } from '../errors.ts'
-import { print } from '../output/print.ts'
 import {
   type FlowerFlags,
   type InitFlags,
@@ -14,43 +12,13 @@ import {
 import { TASKS } from './proposal.ts'
 import type { Dependencies } from '../dependencies.ts'
 
-const DATA_OPTION = '--data <path...>'
-const ONLY_FLOWER = new Set(['allowTrainer', 'metric', 'timeout'])
-const ALSO_FLOWER = new Set(['flower', 'data', 'test'])
-
 export function createInitCommand({ now }: Pick<Dependencies, 'now'>): Command {
-  return addFlowerOptions(createDataCommand())
-    .hook('preAction', checkFlags)
-    .action((folder: string, flags: InitFlags | FlowerFlags) =>
-      runAndReportErrors(async () => {
-        const lines =
-          'flower' in flags
-            ? await (await import('./flower/init.ts')).initFlower(folder, flags)
-            : await initFromData(folder, flags, now)
-        await print(`${lines.join('\n')}\n`)
-      }),
-    )
-}
-
-async function initFromData(folder: string, flags: InitFlags, now: Dependencies['now']): Promise<string[]> {
-  const [{ init }, { askOnTerminal }] = await Promise.all([import('./init.ts'), import('./question.ts')])
-  const ask = process.stdin.isTTY && process.stderr.isTTY ? askOnTerminal : undefined
-  const show = (text: string): void => void process.stderr.write(text)
-  return await init(folder, flags, ask, { show, now, isTerminal: process.stderr.isTTY })
-}
-
-function checkFlags(command: Command): void {
-  const given = command.opts()
-  const isFlower = 'flower' in given
-  if (!isFlower && !('data' in given)) command.error(`error: required option '${DATA_OPTION}' not specified`)
-  const stray = command.options.find((option) => {
-    const name = option.attributeName()
-    return name in given && !ALSO_FLOWER.has(name) && ONLY_FLOWER.has(name) !== isFlower
-  })
-  if (stray)
-    command.error(
-      `error: ${stray.long} ${isFlower ? 'does not apply' : 'applies only'} to --flower; remove it`,
-    )
+  return addFlowerOptions(createDataCommand()).action(
+    async (folder: string, flags: InitFlags | FlowerFlags, command: Command) => {
+      const { runInit } = await import('./action.ts')
+      await runInit(command, folder, flags, now)
+    },
+  )
 }
 
 function addFlowerOptions(command: Command): Command {
@@ -76,7 +44,7 @@ function createDataCommand(): Command {
     .description('create a campaign folder from your own data or Flower app, with manifests and a model')
     .argument('<folder>', 'folder to create')
     .option(
-      DATA_OPTION,
+      '--data <path...>',
       "one file or directory per node, one table to split, the sites' descriptions, mqtt://HOST/TOPIC or opc.tcp://HOST",
     )
     .option('--label <column>', 'column to predict')
