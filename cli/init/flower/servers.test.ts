@@ -69,11 +69,11 @@ it.each([
 })
 
 it.each([
-  ['by node', "'region' differs by node to train in round 1"],
-  ['query', "sends 'query' messages"],
-  ['stateful', "computes 'loss' in its central evaluation from the state of its strategy"],
-])('ends the dry run of the server "%s"', (server, reason) => {
-  expect(reports[server]?.[1]).toEqual({
+  ['by node', 0, "'region' differs by node to train in round 1"],
+  ['query', 0, "sends 'query' messages"],
+  ['stateful', 1, "computes 'loss' in its central evaluation from the state of its strategy"],
+])('refuses the server "%s" during dry run %i', (server, run, reason) => {
+  expect(reports[server]?.[run]).toEqual({
     problem: 'Refused',
     message: expect.stringContaining(reason) as string,
   })
