@@ -229,3 +229,40 @@ it('lets the other evaluators decide nothing while a profile has no node', async
   const issues = [{ node: 'hospital', reason: 'NoNode' }]
   expect((await finish(1)).current?.scores).toMatchObject({ metrics: { loss: 5 }, basis: '', issues })
 })
+
+it('counts no score of a node that has trained, even if its pod has forgotten that', async () => {
+  await train(1, [])
+  await finish(1)
+  trainer.cancel()
+  await scenario.applyCampaign({
+    participants: toPods(['b']),
+    evaluators: { nodes: toPods(['a']), chooseRound: true, mustImprove: false, vacantProfiles },
+    round: {
+      round: 2,
+      attempt: 1,
+      participants: ['b'],
+      minimumUpdates: 1,
+      deadlineSeconds: 60,
+      rounds: 20,
+      population: 1,
+    },
+    bestBy: 'loss',
+    evaluationDeadlineSeconds: 100,
+  })
+  const b = connect('b', false)
+  await b.waitFor('train', 2)
+  await patch(scenario.endpoint, await scenario.buildUpdate(b, 'b', floats(1, 1, 1, 1)), {
+    token: podToken('b'),
+  })
+  await b.waitFor('evaluate', 2)
+  await scenario.evaluate(b, 10, { loss: 1 })
+  const a = connect('a')
+  for (const round of [0, 2]) await score(a, round, 5)
+  const { current, best } = await finish(2)
+  expect(current?.scores).toMatchObject({
+    nodes: 0,
+    basis: '',
+    issues: [{ node: 'a', reason: 'EvaluatorHasTrained' }],
+  })
+  expect(best).toBeUndefined()
+})

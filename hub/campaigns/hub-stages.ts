@@ -182,7 +182,7 @@ export class HubStages implements Stages {
     const sent = campaign.sent.read()
     const outliers = addRoundOutliers(campaign, round)
     const summaries = await getHubType(campaign.plan).summarize(campaign, round, this.#context.createNoiseKey)
-    const scores = await summarizeScores(campaign, round)
+    const scores = await summarizeScores(campaign, round, summaries.participation)
     const summary = { ...summaries.summary, ...(scores && { scores }) }
     const results = { ...summaries, summary, outliers, ...trackMembers(campaign, round) }
     await round.save('closed', { closedMs, results, sent })

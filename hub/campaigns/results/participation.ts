@@ -26,6 +26,11 @@ export function readParticipation(round: Round, { hasUpdates }: TaskTraits): Rou
   return { round: round.number, asked: [...participants, ...askedBefore], counted }
 }
 
+/** The nodes that have counted in any round. */
+export function listCounted(record: ParticipationRecord | undefined): ReadonlySet<string> {
+  return new Set(record?.missedRounds.flatMap(([node, missed]) => (missed === HAS_COUNTED ? node : [])))
+}
+
 export function addParticipation(
   earlier: ParticipationRecord | undefined,
   { round, asked, counted, bufferSize = Infinity }: RoundParticipation,

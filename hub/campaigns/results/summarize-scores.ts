@@ -3,6 +3,7 @@ import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getEvaluators, isOutdatedEvaluator } from '#federation/coordinator/campaign/awaited-scores.ts'
+import type { ParticipationRecord } from '#federation/coordinator/store/results.ts'
 import type { ScoreFiles, ScoreRecord } from '#federation/coordinator/store/scores.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import type { EvaluatorIssue, Scores } from '#federation/wire/generated/tributary.ts'
@@ -12,6 +13,7 @@ import { sumBy } from '#util/sum.ts'
 import { createAggregator, keepFinite } from './summarize-round.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { isCovered } from './coverage.ts'
+import { listCounted } from './participation.ts'
 import { MEAN_METRICS, METRIC_NAMES } from '#federation/metrics/settings.ts'
 import type { NodeEvaluation } from '#federation/metrics/summarize.ts'
 
@@ -23,6 +25,11 @@ const NO_SCORE = {
   message: 'the node was not connected, or missed evaluation.deadlineSeconds',
 }
 const VACANT = { reason: 'NoNode', message: 'this profile selects no node or site' }
+const TRAINED = {
+  reason: 'EvaluatorHasTrained',
+  message:
+    'the node has trained in this campaign, so the model may have seen its rows: create the campaign again',
+}
 const CHANGED = {
   reason: 'DataChanged',
   message: "the node's samples differ from those of its first score, so its scores are not comparable",
@@ -33,16 +40,25 @@ const NO_SAMPLES = {
     "the node's trainer returned no result, or its samples are fewer than survey.minSamples or a site's require.minCount",
 }
 
-export async function summarizeScores(campaign: Campaign, round: Round): Promise<Scores | undefined> {
+/** @param participation includes this round */
+export async function summarizeScores(
+  campaign: Campaign,
+  round: Round,
+  participation: ParticipationRecord | undefined,
+): Promise<Scores | undefined> {
   const { plan, baseScores } = campaign
   if (!plan.evaluators) return undefined
   const expected = [...getEvaluators(plan)]
-  const records = expected.flatMap((node) => round.scores.records.get(node) ?? [])
+  // A pod that has lost its work directory does not know that its node has trained.
+  const trained = listCounted(participation)
+  const records = expected
+    .filter((node) => !trained.has(node))
+    .flatMap((node) => round.scores.records.get(node) ?? [])
   const scored = records.filter(({ samples }) => samples > 0)
   const nodes = scored.map(({ participant }) => participant)
   const ofRound = [
     ...listIssues(plan.evaluators.vacantProfiles, () => VACANT),
-    ...listIssues(expected, (node) => explainRound(campaign, round, node)),
+    ...listIssues(expected, (node) => (trained.has(node) ? TRAINED : explainRound(campaign, round, node))),
   ]
   const ofBase = listIssues(nodes, (node) => explainBase(campaign, node))
   const { metrics, notes } = await pool(campaign, round.scores, nodes)
