@@ -17,9 +17,11 @@ export const BEFORE_PRIVACY = '4c8f96b'
 export const WITH_PRIVACY = 'bb4b2210'
 /** 0.4.0. */
 export const WITH_SITES = '6d258d04'
+/** 0.5.0. */
+export const WITH_TREES = 'c7fb7791'
 
 /** Every release that must stay compatible, oldest first. Commits identify them, because two of them report 0.2.0. */
-export const RELEASES = [FIRST_RELEASE, BEFORE_PRIVACY, WITH_PRIVACY, WITH_SITES] as const
+export const RELEASES = [FIRST_RELEASE, BEFORE_PRIVACY, WITH_PRIVACY, WITH_SITES, WITH_TREES] as const
 export type Release = (typeof RELEASES)[number]
 
 export const VERSIONS: Record<Release, string> = {
@@ -27,6 +29,7 @@ export const VERSIONS: Record<Release, string> = {
   [BEFORE_PRIVACY]: '0.2.0',
   [WITH_PRIVACY]: '0.3.0',
   [WITH_SITES]: '0.4.0',
+  [WITH_TREES]: '0.5.0',
 }
 
 /** `make test` runs the programs of this release only, and `make faults` runs those of the others. */
