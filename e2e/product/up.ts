@@ -11,7 +11,7 @@ import { images } from '#build/images/bundle.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
 import { CHART, installRelease, type Release } from './install.ts'
 
-/** Name of the cluster shared by `make up`, `make demo-cluster` and the e2e tests. */
+/** Name of the cluster shared by `make up`, `make demo-cluster` and the product's scenarios. */
 export const CLUSTER = 'default'
 
 /** A name other than CLUSTER creates a separate cluster. */
@@ -21,6 +21,14 @@ export interface ClusterChoice {
 }
 
 const SHARED: ClusterChoice = { name: CLUSTER, topology: defaultTopology }
+
+const requestCpu = (cpu: string): object => ({ resources: { requests: { cpu } } })
+
+/** All nodes share this machine's processors. With their default requests, these pods starve beside training pods. */
+export const CPU_REQUESTS = {
+  agent: { ...requestCpu('250m'), fetcher: requestCpu('100m') },
+  collector: requestCpu('100m'),
+}
 
 export async function clusterUp(progress: Progress, choice = SHARED): Promise<Cluster> {
   const provider = await chooseProvider()

@@ -1,4 +1,4 @@
-// A Python trainer in real containers, with kills and a trainer that tries to leak. The assertions are in main.e2e.test.ts.
+// A Python trainer in real containers, with kills and a trainer that tries to leak. The assertions are in ../scenarios.slow.e2e.test.ts.
 import { createHash } from 'node:crypto'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'

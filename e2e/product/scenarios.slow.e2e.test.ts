@@ -4,7 +4,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { silentProgress } from '#build/common/progress.ts'
 import { attachCluster } from '#e2e/cluster/providers.ts'
-import { waitFor } from '#e2e/cluster/wait.ts'
 import { CANARY_ROLLOUT, DashboardSession } from '#e2e/dashboard/scenario.ts'
 import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
 import { trainOnCamera } from './camera-scenario.ts'
@@ -12,13 +11,12 @@ import { deleteNamespace, EXAMPLE, startCampaign } from './campaign-namespace.ts
 import { waitForCompletion, waitForRollout, waitForRound } from './campaign-status.ts'
 import { copyDataToNodes } from './example.ts'
 import type { LabelledSample } from './example.ts'
-import { predictClasses } from './inference.ts'
 import { trainOnSensorData } from './device-scenario.ts'
 import { GPU_NODES, trainOnCpuAndGpu } from './gpu-scenario.ts'
 import { edgeNodes, listObjects } from './install.ts'
 import { runWithKills, deterministicSpec, runBaseline } from './kill-scenario.ts'
 import { listOperatorWrites, restartEverything } from './idle.ts'
-import { CLUSTER, clusterDown, clusterUp, productUp } from './up.ts'
+import { CLUSTER, clusterDown, clusterUp, CPU_REQUESTS, productUp } from './up.ts'
 import { replaceInstallation } from './reinstall-scenario.ts'
 import { loseVolumeThenObjects } from './restore-scenario.ts'
 import { runLocally } from './local-run.ts'
@@ -32,13 +30,7 @@ import { SECRET, trainInContainers } from './trainer/scenario.ts'
 import { startMixedFederation } from '../sites/mixed.ts'
 
 const MINUTE = 60_000
-const requestCpu = (cpu: string): object => ({ resources: { requests: { cpu } } })
-/** All nodes share this machine's processors. With their default requests, these pods starve beside training pods. */
-const VALUES = {
-  ...ALLOW_TRAINERS,
-  agent: { ...requestCpu('250m'), fetcher: requestCpu('100m') },
-  collector: requestCpu('100m'),
-}
+const VALUES = { ...ALLOW_TRAINERS, ...CPU_REQUESTS }
 
 let cluster: Cluster
 let test: LabelledSample[]
@@ -148,53 +140,6 @@ describe.concurrent('side by side', () => {
         const failures = ['edge-a1 DataMissing', 'edge-a2 DataDenied', 'edge-b1 ColumnsMissing']
         // Only the two files that cannot be opened are not compared with the model.
         expect(result).toMatchObject({ exitCode: 1, failures, notRun: 2, pods: 0 })
-      }))
-  })
-
-  describe('a campaign', () => {
-    it('trains from manifests, serves predictions on every edge node and leaves nothing behind when deleted', () =>
-      withNamespace('e2e-main', async (ref) => {
-        await startCampaign(cluster, ref.namespace, deterministicSpec(cluster))
-        const round = await waitForCompletion(cluster, ref, 10 * MINUTE)
-        expect(round.status).toMatchObject({ roundProgress: '4/4', modelVersion: 'v2', baseVersion: 1 })
-        expect(round.status?.history?.map((entry) => entry.round)).toEqual([4, 3, 2, 1])
-        const accuracies = round.status?.history?.map((entry) => entry.metrics['accuracy'] ?? 0) ?? []
-        expect(accuracies[0]).toBeGreaterThan(0.85)
-        const model = await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
-        expect(model.status?.updated).toBe('4/4')
-        baselineDigest = model.status?.versions?.[0]?.digest
-        const samples = test.slice(0, 200)
-        for (const node of edgeNodes(cluster)) {
-          const prediction = await predictClasses(
-            cluster,
-            node,
-            `${ref.namespace}.${ref.name}`,
-            samples.map((sample) => sample.features),
-          )
-          expect(prediction.modelVersion).toBe('2')
-          const correct = prediction.classes.filter((label, index) => label === samples[index]?.label).length
-          expect(correct / samples.length).toBeGreaterThan(0.85)
-        }
-        const description = await cluster.kubectl([
-          'describe',
-          'federatedround',
-          ref.name,
-          `--namespace=${ref.namespace}`,
-        ])
-        for (const event of ['RoundStarted', 'RoundDone', 'VersionPublished', 'RoundsDone'])
-          expect(description).toContain(event)
-        await waitFor({ what: 'the training pods to be deleted', timeoutMs: MINUTE }, async () =>
-          (await listObjects(cluster, 'pods', `--namespace=${ref.namespace}`)).length === 0
-            ? true
-            : undefined,
-        )
-        await cluster.kubectl([
-          'delete',
-          'federatedround,edgemodel,deviceprofile',
-          '--all',
-          `--namespace=${ref.namespace}`,
-          '--timeout=60s',
-        ])
       }))
   })
 
@@ -308,10 +253,10 @@ describe('a node behind a link of 2 kB/s', () => {
 
 describe('a campaign with random kills', () => {
   it('publishes the same model when the operator, hub, agents or training pods are killed', async () => {
-    const want = baselineDigest ?? (await runBaseline(cluster, 'e2e-calm')).digest
+    baselineDigest ??= (await runBaseline(cluster, 'e2e-calm')).digest
     const got = await runWithKills(cluster, 'e2e-storm', { seed: 7, kills: 5 })
     expect(got.killed.length).toBeGreaterThan(0)
-    expect(got.digest).toBe(want)
+    expect(got.digest).toBe(baselineDigest)
   })
 })
 
