@@ -47,7 +47,10 @@ down: deps ## Stop the cluster and remove all its resources
 	node e2e/cluster/main.ts down
 
 ##@ Test it
-test: deps-test ## Run all checks and the unit, loopback, cluster and e2e tests [T=path]
+test: deps-test ## Run all checks, and all tests except the *.slow.* files [T=path runs every file there]
+	@$(SUITES) $(CHECKS:%=--check %) --skip-slow
+
+test-all: deps-test ## Run all checks and all unit, loopback, cluster and e2e tests, as before a release [T=path]
 	@$(SUITES) $(CHECKS:%=--check %)
 
 test-changed: deps-cluster ## Run the checks and the nearest tests that the changes since a commit can affect [SINCE=HEAD] [MINUTES=4]

@@ -1,5 +1,5 @@
 // The processor time that each test file is expected to take. It only orders and selects files, so it may be outdated.
-// A complete run writes a newer expected-times.json into .tributary/test-results.
+// `make test-all` writes a newer expected-times.json into .tributary/test-results.
 import recorded from './expected-times.json' with { type: 'json' }
 import { getSuiteName } from './suites.ts'
 import type { FileRun } from './worker.ts'

@@ -1,12 +1,12 @@
 // Runs the selected checks and tests, continuing after failures. Exits with 0 only if some test passed and none failed.
 import { globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { readChange, selectChanged } from './changed.ts'
+import { readChange, type Selection, selectChanged } from './changed.ts'
 import { type Job, runJobs } from './jobs.ts'
 import { readMachineSeconds } from './processor-time.ts'
 import { formatReport, formatTimes, RESULTS, sumTallies, title } from './report.ts'
 import { formatSlowest } from './slowest.ts'
-import { getSuiteName, SUITES } from './suites.ts'
+import { getSuiteName, isSlow, SUITES } from './suites.ts'
 import { exitCode } from './tally.ts'
 import { runTestFiles } from './test-files.ts'
 
@@ -16,6 +16,7 @@ const { values, positionals } = parseArgs({
     path: { type: 'string' },
     since: { type: 'string' },
     minutes: { type: 'string' },
+    'skip-slow': { type: 'boolean', default: false },
   },
   allowPositionals: true,
 })
@@ -27,14 +28,7 @@ if (unknown.length > 0)
 const startMs = performance.now()
 const startSeconds = readMachineSeconds()
 mkdirSync(RESULTS, { recursive: true })
-const all = {
-  files: listTestFiles(positionals.length > 0 ? positionals : known, values.path),
-  checks: values.path === undefined ? values.check.map((check) => [check]) : [],
-}
-const { files, checks, note } =
-  values.since === undefined
-    ? { ...all, note: '' }
-    : selectChanged(all, readChange(values.since), parseMinutes())
+const { files, checks, note } = select(positionals.length > 0 ? positionals : known)
 
 const parts = await runJobs([
   ...listSetUp(files),
@@ -54,6 +48,20 @@ process.stdout.write(formatReport(parts, { seconds, processorSeconds: readMachin
 // A change can affect nothing at all.
 process.exitCode = parts.length === 0 && values.since !== undefined ? 0 : exitCode(sumTallies(parts))
 
+function select(suites: readonly string[]): Selection & { note: string } {
+  const { path, since } = values
+  const matching = listTestFiles(suites, path)
+  const skipped = values['skip-slow'] && path === undefined ? matching.filter(isSlow) : []
+  const chosen = matching.filter((file) => !skipped.includes(file))
+  // Without this check, the tests of a whole suite could go missing unnoticed.
+  const empty = suites.find((suite) => !chosen.some((file) => getSuiteName(file) === suite))
+  if (path === undefined && empty !== undefined) throw new Error(`the suite ${empty} has no test file`)
+  const all = { files: chosen, checks: path === undefined ? values.check.map((check) => [check]) : [] }
+  if (since !== undefined) return selectChanged(all, readChange(since), parseMinutes())
+  const notRun = `Slow test files that were not run: ${skipped.length}. make test-all runs them too.\n`
+  return { ...all, note: skipped.length > 0 ? title('selection') + notRun : '' }
+}
+
 function parseMinutes(): number {
   const minutes = Number(values.minutes)
   if (!(minutes > 0)) throw new Error(`MINUTES is "${values.minutes ?? ''}": expected a positive number`)
@@ -64,9 +72,6 @@ function listTestFiles(suites: readonly string[], path: string | undefined): str
   const all = globSync('**/*.test.ts', { exclude: ['node_modules/**', 'dist/**'] })
   const chosen = all.filter((file) => suites.includes(getSuiteName(file)) && file.includes(path ?? ''))
   if (chosen.length === 0) throw new Error(`no test file of ${suites.join(', ')} matches ${path ?? ''}`)
-  // Without this check, the tests of a whole suite could go missing unnoticed.
-  const empty = suites.find((suite) => !chosen.some((file) => getSuiteName(file) === suite))
-  if (path === undefined && empty !== undefined) throw new Error(`the suite ${empty} has no test file`)
   return chosen
 }
 

@@ -26,3 +26,8 @@ export const SUITES: readonly Suite[] = [
 export function getSuiteName(file: string): string {
   return /\.(loopback|cluster|e2e|oracle)\.test\.ts$/.exec(file)?.[1] ?? 'unit'
 }
+
+/** `make test` skips these files, unless `T` selects them. Every other command treats them like the rest of their suite. */
+export function isSlow(file: string): boolean {
+  return /\.slow(\.\w+)?\.test\.ts$/.test(file)
+}

@@ -6,11 +6,12 @@ import { formatExpectedTimes } from './expected-times.ts'
 import type { Failure } from './failures.ts'
 import { type Part, RESULTS, sumSeconds } from './report.ts'
 import { extractDurations, type TimedTest } from './slowest.ts'
-import { getSuiteName } from './suites.ts'
+import { getSuiteName, isSlow } from './suites.ts'
 import { EMPTY_TALLY, ONE_FAILURE, selectFile, tallyReport } from './tally.ts'
 import { FILE_RUNS, type FileRun } from './worker.ts'
 
-const LIMIT_MINUTES = 85
+/** A run without slow files must report a hang before CI stops it, after 90 minutes. */
+const LIMIT_MINUTES = { withoutSlow: 85, withSlow: 180 }
 const REPORT = `${RESULTS}/tests.json`
 const FAILURES = `${RESULTS}/failures.json`
 const RUNS = `${RESULTS}/files.jsonl`
@@ -25,7 +26,8 @@ export async function runTestFiles(files: readonly string[]): Promise<{ parts: P
     ...files,
   ]
   const startMs = performance.now()
-  const result = await runCommand(argv, { limitMinutes: LIMIT_MINUTES, environment: { [FILE_RUNS]: RUNS } })
+  const limitMinutes = files.some(isSlow) ? LIMIT_MINUTES.withSlow : LIMIT_MINUTES.withoutSlow
+  const result = await runCommand(argv, { limitMinutes, environment: { [FILE_RUNS]: RUNS } })
   const lines = readFileSync(RUNS, 'utf8').split('\n').filter(Boolean)
   const runs = lines.map((line) => JSON.parse(line) as FileRun)
   writeFileSync(`${RESULTS}/expected-times.json`, formatExpectedTimes(runs))
