@@ -52,11 +52,20 @@ const POINTER = {
   created: MANIFEST.created,
 }
 
-async function signVersion(load: Load): Promise<Buffer> {
+export async function signVersion(load: Load, version = VERSION): Promise<Buffer> {
   return (await load<typeof Manifests>('libraries/federation/artifact/manifest.ts')).signManifest(
-    VERSION,
+    version,
     KEY,
   )
+}
+
+/** Makes the version the current one in the agent's store, which is the directory `models`. */
+export async function installVersion(load: Load, folder: string, version = VERSION): Promise<void> {
+  const store = await openStore(load, join(folder, 'models'))
+  const envelope = await signVersion(load, version)
+  await writeFile(join(folder, 'download'), WEIGHTS)
+  await store.stage(version, envelope, join(folder, 'download'))
+  await store.activate(version, envelope)
 }
 
 async function signPointer(load: Load): Promise<Buffer> {
@@ -121,11 +130,7 @@ export const AGENT_FORMATS: Formats = {
   },
   'weights/, and a version manifest with origin and privacy': {
     write: async (load, folder) => {
-      const store = await openStore(load, join(folder, 'models'))
-      const envelope = await signVersion(load)
-      await writeFile(join(folder, 'download'), WEIGHTS)
-      await store.stage(VERSION, envelope, join(folder, 'download'))
-      await store.activate(VERSION, envelope)
+      await installVersion(load, folder)
     },
     // An agent provides its stored version again when it starts. The user's server must still find it afterwards.
     read: async (load, folder) => {

@@ -82,10 +82,10 @@ const CLOSED: ClosedRecord = {
   sent: { bytes: 4096, isPartial: true },
 }
 
-export async function createRound(load: Load, folder: string): Promise<Rounds.Round> {
+export async function createRound(load: Load, folder: string, attempt = ATTEMPT): Promise<Rounds.Round> {
   return (await load<typeof Rounds>('libraries/federation/coordinator/campaign/round.ts')).Round.create(
     folder,
-    ATTEMPT,
+    attempt,
   )
 }
 

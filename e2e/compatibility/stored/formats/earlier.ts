@@ -59,11 +59,11 @@ export async function openStore(load: Load, folder: string): Promise<Store.Model
   return new (await load<typeof Store>('edge-agent/model-server/store/store.ts')).ModelStore(folder)
 }
 
-async function openDrift(load: Load, folder: string, now = () => 0): Promise<Drift.PredictionDrift> {
+export async function openDrift(load: Load, folder: string, now = () => 0): Promise<Drift.PredictionDrift> {
   const { PredictionDrift } = await load<typeof Drift>(
     'edge-agent/model-server/monitoring/prediction-drift.ts',
   )
-  return new PredictionDrift({ file: join(folder, 'answer-drift.json'), now })
+  return new PredictionDrift({ file: join(folder, 'answer-drift.json'), now, random: () => 0 })
 }
 
 export const EARLIER_FORMATS: Formats = {

@@ -6,7 +6,7 @@ import type * as UpdateMetrics from '#edge-agent/trainer/participant/metrics-fil
 import type { ClosedRecord } from '#federation/coordinator/store/results.ts'
 import type * as Rollout from '#hub/rollout/rollout-file.ts'
 
-import type { Formats, Load } from '../format.ts'
+import type { Format, Formats, Load } from '../format.ts'
 import {
   COLUMN,
   createCampaign,
@@ -29,7 +29,7 @@ import { describeAccount, describePlan, ENTRY, ROWS, ROWS_PROTECTION } from './p
 import { blob, CAMPAIGN, FORM_RESULTS, METRICS, STATISTICS } from './values.ts'
 
 const SUMMARY = { evaluations: 2, metrics: METRICS }
-const FINISHED = {
+export const FINISHED = {
   round: 1,
   parameters: blob('finite'),
   participants: 2,
@@ -53,7 +53,7 @@ const CLOSED: ClosedRecord = {
 const UPDATE = { key: 'train/3', digest: 'update' }
 const UPDATE_METRICS = { training: { iou: { sum: 3, count: 4 } }, received: { iou: { sum: 1, count: 4 } } }
 
-const LAST_ROUND = {
+export const LAST_ROUND = {
   round: 2,
   updates: 3,
   wanted: 4,
@@ -66,9 +66,21 @@ const LAST_ROUND = {
   completedAt: '2026-01-01T00:00:30Z',
 }
 
-async function hasHeldOutChanged(load: Load, folder: string, digest: string): Promise<boolean> {
-  const file = await load<typeof HeldOut>('edge-agent/trainer/participant/held-out-file.ts')
-  return await file.hasHeldOutChanged(join(folder, 'held-out.json'), CAMPAIGN, digest)
+export function describeHeldOut(name: string): Format {
+  const hasChanged = async (load: Load, folder: string, digest: string): Promise<boolean> => {
+    const file = await load<typeof HeldOut>('edge-agent/trainer/participant/held-out-file.ts')
+    return await file.hasHeldOutChanged(join(folder, name), CAMPAIGN, digest)
+  }
+  return {
+    write: async (load, folder) => {
+      await hasChanged(load, folder, 'first')
+    },
+    // The other digest comes first, because a reader that misses the file would store it as the first one.
+    read: async (load, folder) => ({
+      other: await hasChanged(load, folder, 'other'),
+      same: await hasChanged(load, folder, 'first'),
+    }),
+  }
 }
 
 const loadMetrics = async (load: Load) =>
@@ -150,16 +162,7 @@ export const EXTENDED_FORMATS: Formats = {
     },
     read: async (load, folder) => (await openRollout(load, folder)).progress,
   },
-  'held-out.json': {
-    write: async (load, folder) => {
-      await hasHeldOutChanged(load, folder, 'first')
-    },
-    // The other digest comes first, because a reader that misses the file would store it as the first one.
-    read: async (load, folder) => ({
-      other: await hasHeldOutChanged(load, folder, 'other'),
-      same: await hasHeldOutChanged(load, folder, 'first'),
-    }),
-  },
+  'held-out.json': describeHeldOut('held-out.json'),
   'update-metrics.json': {
     write: async (load, folder) =>
       (await loadMetrics(load)).saveMetrics(join(folder, 'update-metrics.json'), UPDATE, UPDATE_METRICS),

@@ -184,23 +184,43 @@ async function openLog(load: Load, folder: string): Promise<Log.RoundLogFile> {
   return await RoundLogFile.open(join(folder, 'rounds.jsonl'))
 }
 
-const backlogOptions = (directory: string) => ({ directory, storageUri: 's3://rounds', logger: STRICT_LOG })
-
-async function exportRound(load: Load): Promise<{ key: string; line: string }> {
-  const { getFileKey } = await load<typeof Layout>('hub/export/rounds/layout.ts')
-  const { toLine } = await load<typeof Rows>('hub/export/rounds/row.ts')
-  return { key: getFileKey(EXPORTED, ROUND), line: toLine(EXPORTED, ROUND) }
-}
-
-export const HISTORY_FORMATS: Formats = {
-  'completions/': describeCompletion(RESULT),
-  'rounds.jsonl': {
-    write: async (load, folder) => (await openLog(load, folder)).append(ROUND),
+export function describeLog(round: LoggedRound): Format {
+  return {
+    write: async (load, folder) => (await openLog(load, folder)).append(round),
     read: async (load, folder) => {
       const log = await openLog(load, folder)
       return { rounds: await log.read(0, 9), damagedLines: log.damagedLines }
     },
-  },
+  }
+}
+
+const backlogOptions = (directory: string) => ({ directory, storageUri: 's3://rounds', logger: STRICT_LOG })
+
+async function exportRound(load: Load, round: LoggedRound): Promise<{ key: string; line: string }> {
+  const { getFileKey } = await load<typeof Layout>('hub/export/rounds/layout.ts')
+  const { toLine } = await load<typeof Rows>('hub/export/rounds/row.ts')
+  return { key: getFileKey(EXPORTED, round), line: toLine(EXPORTED, round) }
+}
+
+export function describeExport(round: LoggedRound): Format {
+  return {
+    write: async (load, folder) => {
+      const { key, line } = await exportRound(load, round)
+      await mkdir(dirname(join(folder, key)), { recursive: true })
+      await writeFile(join(folder, key), line)
+    },
+    // Other programs read the table. The hub must find the file under its key, and keep writing all its columns.
+    read: async (load, folder) => {
+      const { key, line } = await exportRound(load, round)
+      const isSameRound = (await readFile(join(folder, key), 'utf8')).includes(`"round":${round.round},`)
+      return { isSameRound, row: JSON.parse(line) as unknown }
+    },
+  }
+}
+
+export const HISTORY_FORMATS: Formats = {
+  'completions/': describeCompletion(RESULT),
+  'rounds.jsonl': describeLog(ROUND),
   "the round export's position and waiting rounds": {
     write: async (load, folder) => {
       const { Backlog } = await load<typeof Backlogs>('hub/export/rounds/backlog.ts')
@@ -220,19 +240,7 @@ export const HISTORY_FORMATS: Formats = {
       )
     },
   },
-  'exported rounds': {
-    write: async (load, folder) => {
-      const { key, line } = await exportRound(load)
-      await mkdir(dirname(join(folder, key)), { recursive: true })
-      await writeFile(join(folder, key), line)
-    },
-    // Other programs read the table. The hub must find the file under its key, and keep writing all its columns.
-    read: async (load, folder) => {
-      const { key, line } = await exportRound(load)
-      const isSameRound = (await readFile(join(folder, key), 'utf8')).includes(`"round":${ROUND.round},`)
-      return { isSameRound, row: JSON.parse(line) as unknown }
-    },
-  },
+  'exported rounds': describeExport(ROUND),
   CampaignRecord: {
     write: async (load, folder) =>
       writeCampaignRecord(load, folder, { spec: await parseSpec(load), status: STATUS, rounds: [ROUND] }),

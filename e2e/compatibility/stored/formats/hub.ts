@@ -103,7 +103,7 @@ const ROSTER = {
 
 const PUSH = { namespace: 'city', modelUid: MODEL_UID, user: 'ada', ...FILE }
 
-async function openHistory(load: Load, folder: string): Promise<History.HistoryFile> {
+export async function openHistory(load: Load, folder: string): Promise<History.HistoryFile> {
   const file = new (await load<typeof History>('hub/recovery/history-file.ts')).HistoryFile(folder)
   await file.load()
   return file

@@ -6,7 +6,7 @@ import type * as Runs from '#local/runs/store.ts'
 import type { Formats } from '../format.ts'
 import { buildCampaignRecord, parseSpec, ROUND, STATISTICS_STATUS, STATUS } from './history.ts'
 
-const SCORES = {
+export const SCORES = {
   samples: 30,
   baseline: 0.5,
   start: 0.4,
@@ -15,7 +15,7 @@ const SCORES = {
   overAlone: { value: 0.2, margin: 0.05 },
   overBaseline: { value: 0.4, margin: 0.06 },
 }
-const VERDICT: FederationVerdict = {
+export const VERDICT: FederationVerdict = {
   formatVersion: 1,
   isStorable: true,
   metric: 'accuracy',

@@ -1,6 +1,6 @@
 // The records on which clipping and differential privacy depend. A reader that loses one of them spends privacy twice.
 import type * as Accounts from '#crds/privacy-budget/account.ts'
-import type { Entry } from '#crds/privacy-budget/privacy-budget.ts'
+import type { Entry, PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import type * as Released from '#edge-agent/trainer/privacy/releases.ts'
 import type * as Rejected from '#federation/coordinator/campaign/rejections.ts'
 import type * as NoiseKeys from '#federation/coordinator/merging/noise-key.ts'
@@ -44,7 +44,7 @@ export const ROWS_PROTECTION = {
   },
 } satisfies Settings.Protection
 
-const SPEC = { dataset: 'roads', protects: 'Rows', epsilon: 50, delta: 1e-6 } as const
+export const BUDGET: PrivacyBudgetSpec = { dataset: 'roads', protects: 'Rows', epsilon: 50, delta: 1e-6 }
 export const ENTRY = {
   createdAt: '2026-01-01T00:00:00Z',
   model: 'traffic',
@@ -65,9 +65,15 @@ const ENTRIES: Entry[] = [
 ]
 
 const SIZES = { training: 800, heldOut: 200 }
-const EVALUATION = { round: 2, parametersDigest: 'merged', samples: 200, metrics: METRICS, columns: 'c1' }
+export const EVALUATION = {
+  round: 2,
+  parametersDigest: 'merged',
+  samples: 200,
+  metrics: METRICS,
+  columns: 'c1',
+}
 
-async function openReleases(load: Load, folder: string): Promise<Released.Releases> {
+export async function openReleases(load: Load, folder: string): Promise<Released.Releases> {
   return new (await load<typeof Released>('edge-agent/trainer/privacy/releases.ts')).Releases(
     folder,
     CAMPAIGN,
@@ -107,15 +113,15 @@ export function describePlan(protection: Settings.Protection): Format {
   }
 }
 
-export function describeAccount(entries: Entry[]): Format {
+export function describeAccount(entries: Entry[], spec = BUDGET): Format {
   return {
     write: async (load, folder) => {
       const { planAccountWrite } = await load<typeof Ledgers>('operator/privacy-budget/ledger.ts')
       const { accountCurve } = await load<typeof Accounts>('crds/privacy-budget/account.ts')
-      const curve = [...accountCurve('Rows', { entries: entries.slice(0, 1) }, 'spent')]
+      const curve = [...accountCurve(spec.protects, { entries: entries.slice(0, 1) }, 'spent')]
       const folded = { campaigns: 2, rounds: 3, createdUntil: '2025-12-01T00:00:00Z', curve }
-      const [write] = planAccountWrite({ uid: 'budget-1', spec: SPEC } as never, { entries, folded })
-      await writeResource(folder, 'PrivacyBudget', { spec: SPEC, account: write?.account })
+      const [write] = planAccountWrite({ uid: 'budget-1', spec } as never, { entries, folded })
+      await writeResource(folder, 'PrivacyBudget', { spec, account: write?.account })
     },
     // The epsilons show that the stored curve and mechanisms still mean the same loss.
     read: async (load, folder) => {

@@ -19,10 +19,10 @@ import { FILE, type Format, type Formats, type Load, STRICT_LOG } from '../forma
 import { type Campaigns, openState, readAssignments, writeAssignments } from './site-values.ts'
 
 /** A decision's ID covers the data set's path, so the samples need paths that every machine has. Neither is read. */
-const A_FILE = '/dev/null'
+export const A_FILE = '/dev/null'
 const A_DIRECTORY = '/usr'
 const SCANS = { path: A_DIRECTORY, files: 'scans/*.png', labels: 'scans/labels.csv' }
-const BUDGET = { epsilon: 4, delta: 1e-5 }
+export const BUDGET = { epsilon: 4, delta: 1e-5 }
 const REQUIRE = { guarantee: 'Rows', maxEpsilon: 3, minCount: 20 }
 const TRAINER = { command: ['python3', 'train.py'], datasets: ['visits'], user: 'trainer' }
 
@@ -52,9 +52,13 @@ const DATASETS = {
 
 interface Review {
   readonly policy: object
+  /** The policy has these besides the common ones. */
+  readonly datasets?: object
   readonly campaigns: Campaigns
   /** Whether the owner has approved the campaign, by UID. */
   readonly decisions: Readonly<Record<string, boolean>>
+  /** The UIDs of the campaigns whose decision covers no other campaign. */
+  readonly decidedAlone?: readonly string[]
 }
 
 const ofDataset = (dataset: string) => ({ terms: { dataset } })
@@ -158,17 +162,18 @@ async function openJudge(load: Load, folder: string) {
 async function writeReview(
   load: Load,
   folder: string,
-  { policy, campaigns, decisions }: Review,
+  { policy, datasets, campaigns, decisions, decidedAlone = [] }: Review,
 ): Promise<void> {
   const { writeDecision } = await load<typeof Decisions>('site-agent/review/decisions.ts')
-  const text = stringify({ ...policy, datasets: DATASETS, trainers: { mine: TRAINER } })
+  const text = stringify({ ...policy, datasets: { ...DATASETS, ...datasets }, trainers: { mine: TRAINER } })
   await writeFile(join(folder, 'policy.yaml'), text)
   await writeAssignments(load, folder, campaigns)
   const judge = await openJudge(load, folder)
   for (const assignment of await readAssignments(folder)) {
     const isApproved = decisions[assignment.uid]
     if (isApproved === undefined) continue
-    const { id = '', review = [] } = await judge(assignment)
+    const verdict = await judge(assignment)
+    const { id = '', review = [] } = decidedAlone.includes(assignment.uid) ? { ...verdict.alone } : verdict
     const decision = { isApproved, reason: 'ethics board', time: '2026-01-01T00:00:00.000Z' }
     await writeDecision(await openState(load, folder), id, { ...decision, review: review.slice(0, 1) })
     // This reserves the rounds of an approved campaign, and marks a denied one.
@@ -181,9 +186,9 @@ async function readReview(load: Load, folder: string): Promise<object> {
   const judge = await openJudge(load, folder)
   const found: Record<string, object> = {}
   for (const assignment of await readAssignments(folder)) {
-    const { state, id } = await judge(assignment)
+    const { state, id, alone } = await judge(assignment)
     const decision = id && (await readDecision(await openState(load, folder), id))
-    found[assignment.uid] = { state, id, decision }
+    found[assignment.uid] = { state, id, alone: alone?.id, decision }
     if (assignment.uid !== 'denied') continue
     const edited = await judge({ ...assignment, terms: { ...(assignment.terms as object), ...EDITED.terms } })
     found['denied, then edited'] = { state: edited.state }
@@ -191,10 +196,10 @@ async function readReview(load: Load, folder: string): Promise<object> {
   return found
 }
 
-export const SITE_DECISION_FORMATS: Formats = {
-  "a site's policy": {
+export function describePolicies(policies: Readonly<Record<string, object>>): Format {
+  return {
     write: async (_load, folder) => {
-      for (const [name, policy] of Object.entries(POLICIES))
+      for (const [name, policy] of Object.entries(policies))
         await writeFile(join(folder, `${name}.yaml`), stringify(policy))
     },
     read: async (load, folder) => {
@@ -206,13 +211,21 @@ export const SITE_DECISION_FORMATS: Formats = {
           trainers: Object.fromEntries(policy.trainers),
         }
       }
-      return await Promise.all(Object.keys(POLICIES).map(read))
+      return await Promise.all(Object.keys(policies).map(read))
     },
-  },
-  ...Object.fromEntries(
-    Object.entries(REVIEWS).map(([name, review]): [string, Format] => [
+  }
+}
+
+export function describeReviews(reviews: Readonly<Record<string, Review>>): Formats {
+  return Object.fromEntries(
+    Object.entries(reviews).map(([name, review]): [string, Format] => [
       `a site's decisions with ${name}`,
       { write: async (load, folder) => await writeReview(load, folder, review), read: readReview },
     ]),
-  ),
+  )
+}
+
+export const SITE_DECISION_FORMATS: Formats = {
+  "a site's policy": describePolicies(POLICIES),
+  ...describeReviews(REVIEWS),
 }

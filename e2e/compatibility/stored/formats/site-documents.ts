@@ -9,8 +9,8 @@ import type * as Tokens from '#federation/sites/token.ts'
 import type * as Stores from '#site-agent/link/documents.ts'
 import type * as Proposals from '#site-agent/review/proposal.ts'
 
-import { DAY_MS, FILE, type Formats, type Load } from '../format.ts'
-import { assign, EVERY_KIND, openState } from './site-values.ts'
+import { DAY_MS, FILE, type Format, type Formats, type Load } from '../format.ts'
+import { assign, type Campaigns, EVERY_KIND, openState } from './site-values.ts'
 import { CAMPAIGN, MODEL_UID } from './values.ts'
 
 const OPERATOR_SECRET = Buffer.alloc(32, 1).toString('base64url')
@@ -79,14 +79,11 @@ async function openStore(load: Load, folder: string): Promise<Stores.CenterDocum
   return store
 }
 
-export const SITE_DOCUMENT_FORMATS: Formats = {
-  "the operator's trust and orders": {
+export function describeOrders(campaigns: Campaigns): Format {
+  return {
     write: async (load, folder) => {
       const sign = (await loadDocuments(load)).createDocumentSigner(OPERATOR_SECRET)
-      const assignments = await assign(load, {
-        ...EVERY_KIND,
-        limited: { kind: 'plain', terms: OPTIONAL_TERMS },
-      })
+      const assignments = await assign(load, campaigns)
       const orders = { serial: 7, siteKey: SITE_KEY, assignments, running: [CAMPAIGN], probe: PROBE }
       const store = await openStore(load, folder)
       await store.acceptTrust(sign('trust', TRUST))
@@ -104,7 +101,14 @@ export const SITE_DOCUMENT_FORMATS: Formats = {
       })
       return { fingerprint: getFingerprint(OPERATOR_KEY), trust, orders, understood }
     },
-  },
+  }
+}
+
+export const SITE_DOCUMENT_FORMATS: Formats = {
+  "the operator's trust and orders": describeOrders({
+    ...EVERY_KIND,
+    limited: { kind: 'plain', terms: OPTIONAL_TERMS },
+  }),
   "a site's report and token": {
     write: async (load, folder) => {
       const { createSiteToken } = await load<typeof Tokens>('libraries/federation/sites/token.ts')

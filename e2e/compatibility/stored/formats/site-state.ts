@@ -21,15 +21,15 @@ import type * as Guards from '#site-agent/work/guard.ts'
 import type * as Rounds from '#site-agent/work/rounds.ts'
 
 import { PRESENT } from '../../release.ts'
-import { DAY_MS, FILE, type Formats, type Load } from '../format.ts'
+import { DAY_MS, FILE, type Format, type Formats, type Load } from '../format.ts'
 import { LINEAR } from './graphs.ts'
 import { getVerdict, openState, readAssignments, writeAssignments } from './site-values.ts'
 import { CAMPAIGN, METRICS, STATISTICS } from './values.ts'
 
-const QUESTION = { round: 2, input: 'i', learningRate: 0.1, settings: 's', source: 'm' }
-const LIMIT = { epsilon: 4, delta: 1e-5 }
+export const QUESTION = { round: 2, input: 'i', learningRate: 0.1, settings: 's', source: 'm' }
+export const LIMIT = { epsilon: 4, delta: 1e-5 }
 
-const STATUS: State.LocalStatus = {
+export const STATUS: State.LocalStatus = {
   formatVersion: 1,
   name: 'clinic',
   connection: 'connected',
@@ -48,17 +48,17 @@ const STATUS: State.LocalStatus = {
   ],
 }
 
-async function readProposals(load: Load, folder: string): Promise<Proposals.Proposal[]> {
+export async function readProposals(load: Load, folder: string): Promise<Proposals.Proposal[]> {
   const { readProposal } = await load<typeof Proposals>('site-agent/review/proposal.ts')
   return (await readAssignments(folder)).map((assignment) => readProposal(assignment))
 }
 
-async function openAccount(load: Load, folder: string): Promise<Accounts.SiteAccount> {
+export async function openAccount(load: Load, folder: string): Promise<Accounts.SiteAccount> {
   const { SiteAccount } = await load<typeof Accounts>('site-agent/review/account.ts')
   return await SiteAccount.open(await openState(load, folder))
 }
 
-async function openRounds(load: Load, folder: string, uid: string): Promise<Rounds.AnsweredRounds> {
+export async function openRounds(load: Load, folder: string, uid: string): Promise<Rounds.AnsweredRounds> {
   const { AnsweredRounds } = await load<typeof Rounds>('site-agent/work/rounds.ts')
   return new AnsweredRounds(await openState(load, folder), uid)
 }
@@ -74,14 +74,14 @@ async function answerTask(load: Load, folder: string, samples: number): Promise<
   return await guarded(work as never, 'key', new AbortController().signal)
 }
 
-async function reviewModel(load: Load, folder: string): Promise<Models.ReviewedModel> {
+export async function reviewModel(load: Load, folder: string, file = LINEAR): Promise<Models.ReviewedModel> {
   const models = await load<typeof Models>('site-agent/review/model.ts')
   const { blobFile } = await load<typeof Blobs>('libraries/federation/wire/blob-files.ts')
   const paths = await openState(load, folder)
-  const model = { digest: computeDigest(LINEAR), size: LINEAR.length }
+  const model = { digest: computeDigest(file), size: file.length }
   const downloads = join(paths.reviews, CAMPAIGN, 'downloads')
   await mkdir(downloads, { recursive: true })
-  await writeFile(blobFile(downloads, model), LINEAR)
+  await writeFile(blobFile(downloads, model), file)
   const source = pathToFileURL(join(load.sources, 'edge-agent/main.ts'))
   const entry = load.sources === PRESENT ? resolveEntry(source) : source
   const context = { paths, entry, compilations: new SerialQueue() }
@@ -93,6 +93,20 @@ async function reviewModel(load: Load, folder: string): Promise<Models.ReviewedM
 async function ensureIdentity(load: Load, folder: string, name?: string): Promise<State.SiteIdentity> {
   const state = await load<typeof State>('site-agent/state.ts')
   return await state.ensureIdentity(await openState(load, folder), name)
+}
+
+export function describeStatus(status: State.LocalStatus): Format {
+  return {
+    write: async (load, folder) => {
+      const { writeRecord } = await load<typeof Records>('libraries/util/files/records.ts')
+      await writeRecord((await openState(load, folder)).status, status)
+    },
+    read: async (load, folder) => {
+      const { readRecord } = await load<typeof Records>('libraries/util/files/records.ts')
+      const { LocalStatus } = await load<typeof State>('site-agent/state.ts')
+      return await readRecord((await openState(load, folder)).status, LocalStatus)
+    },
+  }
 }
 
 export const SITE_STATE_FORMATS: Formats = {
@@ -162,17 +176,7 @@ export const SITE_STATE_FORMATS: Formats = {
     },
     read: async (load, folder) => await answerTask(load, folder, 31),
   },
-  "a site's status.json": {
-    write: async (load, folder) => {
-      const { writeRecord } = await load<typeof Records>('libraries/util/files/records.ts')
-      await writeRecord((await openState(load, folder)).status, STATUS)
-    },
-    read: async (load, folder) => {
-      const { readRecord } = await load<typeof Records>('libraries/util/files/records.ts')
-      const { LocalStatus } = await load<typeof State>('site-agent/state.ts')
-      return await readRecord((await openState(load, folder)).status, LocalStatus)
-    },
-  },
+  "a site's status.json": describeStatus(STATUS),
   'sent.jsonl': {
     write: async (load, folder) => {
       const { createSiteEndpoint } = await load<typeof Endpoints>('site-agent/link/endpoint.ts')
