@@ -1,12 +1,24 @@
 // All stored formats that have a recorded sample, by the release that introduced them.
-import { BEFORE_PRIVACY, isBefore, type Release, RELEASES, WITH_PRIVACY, WITH_SITES } from '../release.ts'
+import {
+  BEFORE_PRIVACY,
+  isBefore,
+  type Release,
+  RELEASES,
+  WITH_PRIVACY,
+  WITH_SITES,
+  WITH_TREES,
+} from '../release.ts'
 import type { Formats } from './format.ts'
 import { AGENT_FORMATS } from './formats/agent.ts'
+import { AGENT_RESTART_FORMATS } from './formats/agent-restart.ts'
+import { BACKUP_FORMATS } from './formats/backup.ts'
 import { CAMPAIGN_FORMATS } from './formats/campaign.ts'
 import { COLLECTOR_FORMATS } from './formats/collector.ts'
 import { EARLIER_FORMATS } from './formats/earlier.ts'
 import { EXTENDED_FORMATS } from './formats/extended.ts'
+import { FLOWER_FORMATS } from './formats/flower.ts'
 import { GRAPH_FORMATS } from './formats/graphs.ts'
+import { GROUP_FORMATS } from './formats/groups.ts'
 import { HISTORY_FORMATS } from './formats/history.ts'
 import { HUB_FORMATS } from './formats/hub.ts'
 import { KEPT_RUN_FORMATS } from './formats/kept-run.ts'
@@ -15,10 +27,14 @@ import { MODEL_FILE_FORMATS } from './formats/model-files.ts'
 import { MODEL_INPUT_FORMATS } from './formats/model-inputs.ts'
 import { PRIVACY_FORMATS } from './formats/privacy.ts'
 import { QUANTIZED_FORMATS } from './formats/quantized.ts'
+import { SCORE_FORMATS } from './formats/scores.ts'
+import { ADDED_SITE_FORMATS } from './formats/site-additions.ts'
 import { SITE_DECISION_FORMATS } from './formats/site-decisions.ts'
 import { SITE_DOCUMENT_FORMATS } from './formats/site-documents.ts'
 import { SITE_STATE_FORMATS } from './formats/site-state.ts'
+import { TRAINED_SAMPLE_FORMATS } from './formats/trained-samples.ts'
 import { TRAINING_POD_FORMATS } from './formats/training-pod.ts'
+import { TREE_FORMATS } from './formats/trees.ts'
 
 /** The tests in ../folders cover the formats of the first release. */
 const INTRODUCED: Partial<Record<Release, Formats>> = {
@@ -43,6 +59,16 @@ const INTRODUCED: Partial<Record<Release, Formats>> = {
     ...SITE_DECISION_FORMATS,
     ...SITE_DOCUMENT_FORMATS,
     ...SITE_STATE_FORMATS,
+  },
+  [WITH_TREES]: {
+    ...AGENT_RESTART_FORMATS,
+    ...BACKUP_FORMATS,
+    ...FLOWER_FORMATS,
+    ...GROUP_FORMATS,
+    ...SCORE_FORMATS,
+    ...ADDED_SITE_FORMATS,
+    ...TRAINED_SAMPLE_FORMATS,
+    ...TREE_FORMATS,
   },
 }
 

@@ -34,20 +34,42 @@ const SPECS = {
     task: { type: 'Statistics', statistics: { columns: COLUMNS } },
   },
 }
-type CampaignKind = keyof typeof SPECS
+
+const withRows = (rows: object) => ({
+  evaluation: { split: 'Random' },
+  privacy: { guarantee: { type: 'Rows', ...GUARANTEE, rows } },
+})
+const withTrees = (histograms: string) => ({
+  completion: { minUpdates: 5 },
+  trainer: { type: 'Trees', trees: { histograms, depth: 2 } },
+})
+
+/** These need 0.5.0. */
+const LATER_SPECS = {
+  rate: withRows({ samplingRate: 0.5 }),
+  groups: withRows({ samplingRate: 0.5, groupBy: ['patient'] }),
+  trees: withTrees('Masked'),
+  plainTrees: withTrees('Plain'),
+}
+const ALL_SPECS = { ...SPECS, ...LATER_SPECS }
+type CampaignKind = keyof typeof ALL_SPECS
 
 /** By UID. `terms` replaces some of the terms, whose data set is `visits`. */
-export type Campaigns = Readonly<Record<string, { kind: CampaignKind; terms?: object }>>
+export type Campaigns = Readonly<
+  Record<string, { kind: CampaignKind; terms?: object } & Pick<SiteAssignment, 'purpose' | 'retrains'>>
+>
 
+/** Has every kind of 0.4.0. */
 export const EVERY_KIND: Campaigns = Object.fromEntries(
   Object.keys(SPECS).map((kind) => [kind, { kind: kind as CampaignKind }]),
 )
 
 export async function assign(load: Load, campaigns: Campaigns): Promise<SiteAssignment[]> {
   const { anAssignment } = await load<typeof Assignments>('site-agent/testing/assignments.ts')
-  return Object.entries(campaigns).map(([uid, { kind, terms }]) =>
-    anAssignment(SPECS[kind], { ...(kind === 'trainer' && { trainer: 'mine' }), ...terms }, uid),
-  )
+  return Object.entries(campaigns).map(([uid, { kind, terms, ...others }]) => ({
+    ...anAssignment(ALL_SPECS[kind], { ...(kind === 'trainer' && { trainer: 'mine' }), ...terms }, uid),
+    ...others,
+  }))
 }
 
 /** Stores the assignments with the sample, so that today's site gets them from an operator of the release. */

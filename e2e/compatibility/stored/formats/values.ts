@@ -6,6 +6,7 @@ import { FILE } from '../format.ts'
 export const CAMPAIGN = 'f0000000-0000-4000-8000-000000000001'
 export const MODEL_UID = 'e0000000-0000-4000-8000-000000000001'
 export const METRICS = { loss: 0.25, accuracy: 0.75 }
+export const COVERAGE = { nodes: 3, eligible: 4 }
 
 /** A reference to a file, in records that do not validate the digest. */
 export const blob = (digest: string, size = 8): typeof FILE => ({ digest, size })

@@ -1,0 +1,92 @@
+// The record of the samples that a model has trained on. It has hashes of samples, so each sample starts from a table:
+// a reader that computes other hashes would let a retraining score what the model has seen.
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import type * as Configurations from '#data-readers/configuration.ts'
+import type * as Datasets from '#data-readers/dataset.ts'
+import type * as Models from '#data-readers/testing/models.ts'
+import type * as Samples from '#data-readers/testing/samples.ts'
+import type * as Campaigns from '#edge-agent/trainer/data/campaign-samples.ts'
+import type * as Histories from '#edge-agent/trainer/data/history-store.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+
+import type { Format, Formats, Load } from '../format.ts'
+
+interface Campaign {
+  /** The number of rows in the table. Each row's only input is its own number. */
+  readonly rows: number
+  readonly holdoutFraction: number
+  readonly holdoutSplit: HoldoutSplit
+  readonly campaignSeed: number
+  readonly retrains: boolean
+  readonly settings: object
+}
+
+const START_MS = Date.UTC(2026, 0)
+const FIRST: Campaign = {
+  rows: 40,
+  holdoutFraction: 0.2,
+  holdoutSplit: HoldoutSplit.TAIL,
+  campaignSeed: 1,
+  retrains: false,
+  settings: {},
+}
+/** On its own, this split would hold out many samples that the first campaign has trained on. */
+const RETRAINING = { rows: 48, holdoutFraction: 0.6, campaignSeed: 2, retrains: true }
+
+/** Splits the table, and returns the rows that the campaign scores. */
+async function split(load: Load, folder: string, { rows, settings, ...job }: Campaign): Promise<object> {
+  const { DatasetConfiguration } = await load<typeof Configurations>(
+    'libraries/data-readers/configuration.ts',
+  )
+  const { readDataset } = await load<typeof Datasets>('libraries/data-readers/dataset.ts')
+  const { aManifest } = await load<typeof Models>('libraries/data-readers/testing/models.ts')
+  const { readAll } = await load<typeof Samples>('libraries/data-readers/testing/samples.ts')
+  const { CampaignSamples } = await load<typeof Campaigns>('edge-agent/trainer/data/campaign-samples.ts')
+  const { HistoryStore } = await load<typeof Histories>('edge-agent/trainer/data/history-store.ts')
+  const path = join(folder, 'rows.csv')
+  const toLine = (_: unknown, row: number) => `${START_MS + 60_000 * row},g${row % 10},${row},${row % 2}\n`
+  await writeFile(path, `at,group,x,y\n${Array.from({ length: rows }, toLine).join('')}`)
+  const configuration = DatasetConfiguration.parse({
+    path,
+    featureColumns: ['x'],
+    labelColumns: ['y'],
+    ...settings,
+  })
+  const store = new HistoryStore(folder)
+  const samples = new CampaignSamples(
+    async () => await readDataset(configuration),
+    undefined,
+    undefined,
+    store,
+  )
+  const manifest = aManifest({ input: [1], label: [], classes: 2 })
+  const { heldOut } = await samples.load({ ...job, graphs: { manifest: 'm' } }, manifest)
+  const scored = [...(await readAll(heldOut, 1)).x]
+  // Neither the table nor the lock is part of the record.
+  for (const file of [path, join(folder, 'lock')]) await rm(file)
+  return { scored }
+}
+
+function describeHistory(changes: Partial<Campaign>): Format {
+  return {
+    write: async (load, folder) => {
+      await split(load, folder, { ...FIRST, ...changes })
+    },
+    read: async (load, folder) => await split(load, folder, { ...FIRST, ...changes, ...RETRAINING }),
+  }
+}
+
+export const TRAINED_SAMPLE_FORMATS: Formats = {
+  'history.index with ranges of time': describeHistory({
+    settings: { time: { column: 'at', format: 'Milliseconds' } },
+  }),
+  'history.index with hashes of samples': describeHistory({}),
+  'history.index with hashes of groups': describeHistory({
+    holdoutSplit: HoldoutSplit.RANDOM,
+    settings: { groupBy: ['group'], splitsGroups: true },
+  }),
+  // A retraining that finds no record doubts all samples that the node has.
+  'doubtful.index': describeHistory({ retrains: true }),
+}
