@@ -18,9 +18,12 @@ const SOURCE_DIRS = [
   ...['federation', 'training', 'kernels', 'data-readers', 'util'].map((name) => `libraries/${name}`),
 ]
 const REASON = /(?<=['\s])([A-Z][a-z]+[A-Za-z]*)(?=':|:|')/g
-const METRIC = /'(tributary_[a-z_]+)'/g
+/** `tributary_fl` is the Python package. */
+const METRIC = /'(tributary_(?!fl')[a-z_]+)'/g
 /** Matches a flag definition: a flag with a value placeholder, or a bare flag passed to an option call. */
 const FLAG = /(?:(?<=')(?=--[a-z-]+ [<[])|(?<=ption\(\s*')(?=--[a-z-]+'))(--[a-z-]+)/g
+/** Matches a row of the generated reference, which also has the flags with a short form and those that a helper function defines. */
+const FLAG_IN_REFERENCE = /^\| `(?:-\w, )?(--[a-z-]+)/gm
 const IN_DOCUMENTATION = /`([A-Z][a-z]+[A-Za-z]*)`/g
 
 export function extractNames(sources: string): Names {
@@ -33,10 +36,12 @@ export function extractNames(sources: string): Names {
       IN_DOCUMENTATION,
     ),
   )
+  const reference = readAllFiles([join(sources, 'docs')], (path) => path.endsWith('/reference/cli.md'))
+  const flags = [...findUniqueMatches(code, FLAG), ...findUniqueMatches(reference, FLAG_IN_REFERENCE)]
   return {
     reasons: findUniqueMatches(code, REASON).filter((name) => documentation.has(name)),
     metrics: findUniqueMatches(code, METRIC),
-    flags: findUniqueMatches(code, FLAG),
+    flags: [...new Set(flags)].sort(),
   }
 }
 
