@@ -1,13 +1,17 @@
 // Records the releases' outcomes for the corpus: `node e2e/compatibility/behaviour/main.ts [commit...] [kind...]`.
-// The default is all releases and all kinds.
+// The default is all releases and all kinds. With `--new`, the outcomes that are already recorded stay as they are.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { parseArgs } from 'node:util'
 
 import { RELEASES, ensureSources } from '../release.ts'
 import { Observer } from './observe/corpus.ts'
-import { KINDS, type Outcomes, recordingPath } from './outcome.ts'
+import { KINDS, type Outcomes, readOutcomes, recordingPath } from './outcome.ts'
 
-const named = process.argv.slice(2)
+const { positionals: named, values: flags } = parseArgs({
+  allowPositionals: true,
+  options: { new: { type: 'boolean' } },
+})
 const releases = RELEASES.filter((release) => named.includes(release))
 const kinds = KINDS.filter((kind) => named.includes(kind))
 if (releases.length + kinds.length < named.length)
@@ -16,18 +20,19 @@ if (releases.length + kinds.length < named.length)
 for (const release of releases.length > 0 ? releases : RELEASES) {
   await using observer = new Observer(await ensureSources(release))
   for (const kind of kinds.length > 0 ? kinds : KINDS) {
-    const outcomes = await observer.observe(kind)
+    const known = flags.new ? await readOutcomes(release, kind) : {}
+    const outcomes = await observer.observe(kind, known)
     const path = recordingPath(release, kind)
     await mkdir(dirname(path), { recursive: true })
     await writeFile(path, formatOutcomes(outcomes))
-    printRejected(`${release} ${kind}`, outcomes)
+    printRejected(`${release} ${kind}`, outcomes, known)
   }
 }
 
 /** Lists rejected cases for review, because a case that is rejected by mistake tests nothing. */
-function printRejected(heading: string, outcomes: Outcomes): void {
+function printRejected(heading: string, outcomes: Outcomes, known: Outcomes): void {
   for (const [name, outcome] of Object.entries(outcomes)) {
-    if (outcome.accepted) continue
+    if (outcome.accepted || name in known) continue
     const reason = (outcome.why ?? '').replaceAll(/\s+/g, ' ').slice(0, 200)
     process.stderr.write(`${heading}: "${name}" is rejected: ${reason}\n`)
   }

@@ -6,7 +6,7 @@ import { COMMANDS } from '../corpus/commands.ts'
 import { DATA_FILES } from '../corpus/data-files.ts'
 import { MODELS } from '../corpus/models.ts'
 import { REQUESTS } from '../corpus/requests.ts'
-import type { Kind, Outcomes } from '../outcome.ts'
+import type { Kind, Outcome, Outcomes } from '../outcome.ts'
 import { observeCommand } from './commands.ts'
 import { observeDataFile } from './data.ts'
 import { observeEach } from './each.ts'
@@ -35,17 +35,22 @@ export class Observer implements AsyncDisposable {
     this.#sources = sources
   }
 
-  async observe(kind: Kind): Promise<Outcomes> {
+  /** A case in `known` keeps that outcome. Models are still served, because requests and training need them. */
+  async observe(kind: Kind, known: Outcomes = {}): Promise<Outcomes> {
     const sources = this.#sources
+    const observeNew = async <Case>(
+      cases: Readonly<Record<string, Case>>,
+      observe: (testCase: Case, name: string) => Promise<Outcome>,
+    ) => await observeEach(cases, async (testCase, name) => known[name] ?? (await observe(testCase, name)))
     if (kind === 'data')
-      return await observeEach(DATA_FILES, async (testCase) => observeDataFile(sources, testCase))
+      return await observeNew(DATA_FILES, async (testCase) => observeDataFile(sources, testCase))
     if (kind === 'commands')
-      return await observeEach(COMMANDS, async (testCase) => observeCommand(sources, testCase))
+      return await observeNew(COMMANDS, async (testCase) => observeCommand(sources, testCase))
     const serving = await (this.#serving ??= this.#serveModels())
-    if (kind === 'models') return serving.models
+    if (kind === 'models') return await observeNew(serving.models, (outcome) => Promise.resolve(outcome))
     if (kind === 'requests')
-      return await observeEach(REQUESTS, async (testCase) => observeRequest(serving.port, testCase))
-    return await observeEach(TRAININGS, async (testCase, name) => observeTraining(serving, testCase, name))
+      return await observeNew(REQUESTS, async (testCase) => observeRequest(serving.port, testCase))
+    return await observeNew(TRAININGS, async (testCase, name) => observeTraining(serving, testCase, name))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
