@@ -36,11 +36,13 @@ function summarize(title: string, { actions, status }: Decision): string {
 }
 
 const OF_0_3 = { supportsTasks: true, supportsTrainers: true, supportsProtection: true }
+const OF_0_4 = { ...OF_0_3, revision: 1, supportsSampleWeights: true }
 const CAMPAIGN_HUBS: Record<string, Partial<CampaignState>> = {
   '0.2.0': {},
   '0.3.0': OF_0_3,
   '0.3.0, known': { ...OF_0_3, known: true },
-  '0.4.0': { ...OF_0_3, revision: 1, supportsSampleWeights: true },
+  '0.4.0': OF_0_4,
+  '0.5.0': { ...OF_0_4, supportsTrees: true, supportsSamplingRate: true, supportsEvaluators: true },
 }
 const loss = { type: 'SoftmaxCrossEntropy' }
 const participants = { profiles: ['gateway'] }

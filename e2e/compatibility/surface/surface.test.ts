@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises'
 
 import { beforeAll, describe, expect, it } from 'vitest'
 
-import { PRESENT, RECORDED, RELEASES } from '../release.ts'
+import { isBefore, PRESENT, RECORDED, RELEASES, WITH_TREES } from '../release.ts'
 import { listPossibleReasons } from './names.ts'
 import { findBreakingChanges } from './schemas.ts'
 import { type Surface, readSurface } from './surface.ts'
@@ -43,9 +43,12 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
   })
 
   it('still accepts all released chart values, with the same defaults', () => {
-    // The templates accept both default names of an image, and charts/upgrade.cluster.test.ts tests that.
+    // 0.5.0 renamed the default images. The templates accept both names, and charts/upgrade.cluster.test.ts tests that.
     const withOldNames = JSON.stringify(present.values).replaceAll('"tributary.invalid/', '"tributary/')
-    expect(findBreakingChanges(released.values, JSON.parse(withOldNames) as Surface['values'])).toEqual([])
+    const values = isBefore(release, WITH_TREES)
+      ? (JSON.parse(withOldNames) as Surface['values'])
+      : present.values
+    expect(findBreakingChanges(released.values, values)).toEqual([])
     if (released.siteValues)
       expect(findBreakingChanges(released.siteValues, present.siteValues ?? {})).toEqual([])
   })

@@ -26,6 +26,8 @@ export interface DataCase {
   readonly file?: string
   /** Fields of TRIBUTARY_DATASET in addition to `path` and `labelColumns: ['label']`. */
   readonly settings?: object
+  /** The content of a second file, such as a log of events. `{labelTable}` in `settings` stands for its path. */
+  readonly labelTable?: string
 }
 
 /** An HTTP request to an agent. The agent serves every corpus model under the name of the model's case. */
@@ -41,8 +43,8 @@ export interface RequestCase {
 export interface CommandCase {
   /** The entry file, relative to the checkout, followed by space-separated arguments. */
   readonly line: string
-  /** How to compare stdout: `json` ignores prose, and `help` compares only flag and command names. */
-  readonly prints?: 'json' | 'help'
+  /** How to compare stdout: `json` ignores prose, `csv` compares every cell, and `help` only flag and command names. */
+  readonly prints?: 'json' | 'csv' | 'help'
 }
 
 export function readCorpusFile(name: string): Buffer {

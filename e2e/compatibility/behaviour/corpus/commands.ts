@@ -2,6 +2,7 @@
 import { type CommandCase, readCorpusFile } from './cases.ts'
 import { MODELS } from './models.ts'
 import { encodeModel, node, value, weight } from './onnx.ts'
+import { TREE } from './served-models.ts'
 
 /** It takes the channels first, but channels-last.npz has them last: `x` is [20, 2, 2, 3]. */
 const FLATTENING = encodeModel({
@@ -25,6 +26,18 @@ const SPARSE = {
     outputs: [value('y', ['N', 2])],
     nodes: [node('flat = Flatten x'), node('y = MatMul flat w')],
     initializers: [weight('w', 8, 2)],
+  }),
+}
+
+const COLUMNS = ['a', 'b', 'c', 'd'].map((name) => ({ name }))
+
+const TREES = {
+  samples: `a,b,c,d,label\n${Array.from({ length: 120 }, (_, n) => `${n % 11},${n % 5},${n % 7},${n % 3},${Number(n % 11 > 5)}\n`).join('')}`,
+  inputs: `  inputs: ${JSON.stringify([{ columns: COLUMNS }])}\n  outputs: [{ holds: Logits }]\n`,
+  trainer: '  trainer: { type: Trees, trees: { depth: 2, histograms: Plain } }\n',
+  model: encodeModel({
+    ...TREE,
+    metadata: { 'tributary.data': JSON.stringify({ columns: COLUMNS, classes: ['ok', 'worn', 'broken'] }) },
   }),
 }
 
@@ -57,6 +70,15 @@ export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefi
     .replace('  serving:', `${SPARSE.inputs}  serving:`),
   'sparse/model.onnx': SPARSE.model,
   'sparse/data/device-1/samples.csv': SPARSE.samples,
+  'trees/manifests/all.yaml': readCorpusFile('campaign.yaml')
+    .toString()
+    .replace('  serving:', `${TREES.inputs}  serving:`)
+    .replace('  training:', `${TREES.trainer}  training:`),
+  'trees/model.onnx': MODELS['dense']?.onnx,
+  'trees/data/device-1/samples.csv': TREES.samples,
+  'tree.onnx': TREES.model,
+  'table.csv': TREES.samples,
+  'new.csv': 'id,d,c,b,a\n007,0,0,0,0.5\n008,0,0,0,2\n',
   'untidy/manifests/all.yaml': readCorpusFile('campaign.yaml'),
   'untidy/model.onnx': MODELS['dense']?.onnx,
   'untidy/data/device-1/samples.csv': SAMPLES,
@@ -80,6 +102,7 @@ const CASES: readonly CommandCase[] = [
   { line: `${TOOL} --help`, prints: 'help' },
   { line: `${TOOL} watch --help`, prints: 'help' },
   { line: `${TOOL} run --help`, prints: 'help' },
+  { line: `${TOOL} help site`, prints: 'help' },
   { line: `${TOOL} model inspect model.onnx --output y --frozen w1 b* --json`, prints: 'json' },
   { line: `${TOOL} model inspect with-loss.onnx --output loss --json`, prints: 'json' },
   { line: `${TOOL} model inspect packet-loss.onnx` },
@@ -92,6 +115,9 @@ const CASES: readonly CommandCase[] = [
   { line: `${TOOL} simulate untidy` },
   { line: `${TOOL} simulate arrays` },
   { line: `${TOOL} simulate sparse` },
+  { line: `${TOOL} simulate trees --skip-alone --out out` },
+  { line: `${TOOL} init mine --data table.csv --label label --nodes 2 --model linear --group none` },
+  { line: `${TOOL} predict tree.onnx new.csv --keep id`, prints: 'csv' },
   { line: `${TOOL} run campaign --out out` },
   { line: `${EDGE} --help`, prints: 'help' },
   { line: `${EDGE} agent --help`, prints: 'help' },

@@ -129,6 +129,61 @@ export const DATA_FILES: Readonly<Record<string, DataCase>> = {
     settings: { columns: [{ name: 'a', scale: 2, offset: 1 }] },
   },
   'filtered rows': { ...withColumn('1', '2', '3'), settings: { where: { a: [1, 3] } } },
+  'mapped values': {
+    ...withColumn('low', '2', 'high'),
+    settings: {
+      columns: [
+        {
+          name: 'a',
+          values: [
+            { text: 'low', value: 1 },
+            { text: 'high', value: 3 },
+          ],
+        },
+      ],
+    },
+  },
+  'an unknown category that counts as missing': {
+    ...withColumn('N', 'W', 'S'),
+    settings: {
+      featureColumns: ['a', 'b'],
+      featureCategories: { a: ['N', 'S'] },
+      optionalColumns: ['a'],
+      columns: [{ name: 'a', whenUnknown: 'Missing' }],
+    },
+  },
+  // In Berlin, the first row is on a Saturday, and the clocks go forward before the last one.
+  'calendar columns': {
+    content: 'time,label\n2026-03-27T23:30:00Z,0\n2026-03-29T00:15:00Z,1\n2026-03-29T22:00:00Z,0\n',
+    settings: {
+      time: { column: 'time' },
+      featureColumns: ['hour', 'day', 'free'],
+      calendar: { hour: 'hour', weekday: 'day', weekend: 'free', timeZone: 'Europe/Berlin' },
+    },
+  },
+  'labels from a log of events': {
+    content: `time,pump,a\n${Array.from({ length: 16 }, (_, n) => `2026-03-01T0${n >> 1}:00:00Z,P${n % 2},${n}\n`).join('')}`,
+    labelTable:
+      'asset,opened,type\np0,2026-03-01T02:30:00Z,failure\nP1,2026-03-01T03:30:00Z,service\nP1,2026-03-01T05:30:00Z,failure\n',
+    settings: {
+      time: { column: 'time' },
+      groupBy: ['pump'],
+      featureColumns: ['a'],
+      labelClasses: ['ok', 'fails'],
+      labelsFrom: {
+        table: {
+          path: '{labelTable}',
+          time: { column: 'opened' },
+          groupBy: ['asset'],
+          where: { type: ['failure'] },
+          log: { completeFrom: '2026-03-01T00:00:00Z', completeUntil: '2026-03-01T07:00:00Z' },
+        },
+        withinSeconds: 7200,
+        label: 'fails',
+        otherwise: 'ok',
+      },
+    },
+  },
   'a valid range': {
     ...withColumn('1', '900', '3'),
     settings: { columns: [{ name: 'a', validRange: { minimum: 0, maximum: 100 } }] },

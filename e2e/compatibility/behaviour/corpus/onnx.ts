@@ -23,12 +23,31 @@ export interface Graph {
   readonly nodes: Node[]
   readonly initializers?: Tensor[]
   readonly opset?: number
+  readonly metadata?: Readonly<Record<string, string>>
 }
 
-export function encodeModel({ inputs, outputs, nodes, initializers = [], opset = 17 }: Graph): Uint8Array {
+const ML_DOMAIN = 'ai.onnx.ml'
+
+/** Like XGBoost's export, a model with only `ai.onnx.ml` nodes imports no standard operators. */
+export function encodeModel({
+  inputs,
+  outputs,
+  nodes,
+  initializers = [],
+  opset = 17,
+  metadata = {},
+}: Graph): Uint8Array {
   const graph = { name: 'corpus', input: inputs, output: outputs, node: nodes, initializer: initializers }
-  const opsetImport = [{ domain: '', version: BigInt(opset) }]
-  return toBinary(ModelProtoSchema, create(ModelProtoSchema, { irVersion: 8n, opsetImport, graph }))
+  const domains = new Set(nodes.map(({ domain = '' }) => domain))
+  const opsetImport = [...domains].map((domain) => ({
+    domain,
+    version: domain === ML_DOMAIN ? 1n : BigInt(opset),
+  }))
+  const metadataProps = Object.entries(metadata).map(([key, text]) => ({ key, value: text }))
+  return toBinary(
+    ModelProtoSchema,
+    create(ModelProtoSchema, { irVersion: 8n, opsetImport, graph, metadataProps }),
+  )
 }
 
 /** Declares a graph input or output. A string in `shape` names a dynamic dimension. */
@@ -68,4 +87,19 @@ export function node(text: string, attributes: Record<string, number | number[]>
       : { name, type: AttributeType.INTS, ints: given.map(BigInt) },
   )
   return { name: outputs, opType, input: named(input), output: named(outputs.split(' ')), attribute }
+}
+
+/** Creates a node of `ai.onnx.ml`, whose attributes also include lists of floats and of strings. */
+export function mlNode(
+  text: string,
+  attributes: Record<string, number | number[]>,
+  lists: Record<string, Float32Array | string[]> = {},
+): Node {
+  const { name: outputs = '', opType = '', input = [], output = [], attribute = [] } = node(text, attributes)
+  const more = Object.entries(lists).map(([name, list]): Attribute =>
+    Array.isArray(list)
+      ? { name, type: AttributeType.STRINGS, strings: list.map((each) => Buffer.from(each)) }
+      : { name, type: AttributeType.FLOATS, floats: [...list] },
+  )
+  return { name: outputs, opType, input, output, domain: ML_DOMAIN, attribute: [...attribute, ...more] }
 }

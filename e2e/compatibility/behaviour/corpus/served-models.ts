@@ -1,6 +1,6 @@
 // Inference-only models. They must be accepted for serving even if they cannot be trained.
 import { type ModelCase, readCorpusFile } from './cases.ts'
-import { DataType, type Graph, encodeModel, floats, integers, node, value, weight } from './onnx.ts'
+import { DataType, type Graph, encodeModel, floats, integers, mlNode, node, value, weight } from './onnx.ts'
 
 /** Builds a model that computes a linear layer `z` from `x`, followed by the given nodes. */
 function afterLinear({ nodes = [], initializers = [], ...changes }: Partial<Graph>): ModelCase {
@@ -24,6 +24,34 @@ function withInputType(type: DataType): ModelCase {
       initializers: [weight('w', 4, 2)],
     }),
   }
+}
+
+/** One tree that splits the first input at 1 and sends a missing value to the left. Its leaves are exact on every CPU. */
+export const TREE: Graph = {
+  inputs: [value('x', ['N', 4])],
+  outputs: [value('label', ['N'], DataType.INT64), value('probabilities', ['N', 3])],
+  nodes: [
+    mlNode(
+      'label probabilities = TreeEnsembleClassifier x',
+      {
+        nodes_treeids: [0, 0, 0],
+        nodes_nodeids: [0, 1, 2],
+        nodes_featureids: [0, 0, 0],
+        nodes_truenodeids: [1, 0, 0],
+        nodes_falsenodeids: [2, 0, 0],
+        nodes_missing_value_tracks_true: [1, 0, 0],
+        class_treeids: [0, 0, 0, 0, 0, 0],
+        class_nodeids: [1, 1, 1, 2, 2, 2],
+        class_ids: [0, 1, 2, 0, 1, 2],
+        classlabels_int64s: [0, 1, 2],
+      },
+      {
+        nodes_modes: ['BRANCH_LT', 'LEAF', 'LEAF'],
+        nodes_values: Float32Array.of(1, 0, 0),
+        class_weights: Float32Array.of(0.5, 0.25, 0.25, 0.125, 0.125, 0.75),
+      },
+    ),
+  ],
 }
 
 export const SERVED_MODELS: Readonly<Record<string, ModelCase>> = {
@@ -80,6 +108,20 @@ export const SERVED_MODELS: Readonly<Record<string, ModelCase>> = {
   },
   'uint8-input': withInputType(DataType.UINT8),
   'double-input': withInputType(DataType.DOUBLE),
+  'tree-ensemble': { onnx: encodeModel(TREE) },
+  // By default, scikit-learn's encoder fails on an unknown category. Here that is 0, which an agent uses to test a model.
+  'one-hot-encoder': {
+    onnx: encodeModel({
+      inputs: [value('x', ['N'])],
+      outputs: [value('y', ['N', 2])],
+      nodes: [
+        node('code = Add x x'),
+        mlNode('hot = OneHotEncoder code', { cats_int64s: [-5, 1, 7], zeros: 0 }),
+        node('y = MatMul hot w'),
+      ],
+      initializers: [weight('w', 3, 2)],
+    }),
+  },
   'unknown-operator': afterLinear({ nodes: [node('y = NoSuchOperator z')] }),
   'not-onnx': { onnx: Buffer.from('not a model') },
 }

@@ -39,8 +39,9 @@ export async function observeCommand(sources: string, { line, prints }: CommandC
   }
 }
 
-function parseOutput(output: string, prints: 'json' | 'help'): unknown {
+function parseOutput(output: string, prints: NonNullable<CommandCase['prints']>): unknown {
   if (prints === 'help') return asSet(output.match(LISTED) ?? [])
+  if (prints === 'csv') return output.trimEnd().split('\n')
   return JSON.parse(output, (_, value: unknown) =>
     typeof value === 'string' && value.includes(' ') ? '(a sentence)' : value,
   )

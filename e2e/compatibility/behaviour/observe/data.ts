@@ -21,7 +21,12 @@ export async function observeDataFile(sources: string, testCase: DataCase): Prom
   await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-data-'))
   const path = join(folder.path, testCase.file ?? 'samples.csv')
   await writeFile(path, testCase.content)
-  const settings = JSON.stringify({ path, labelColumns: ['label'], ...testCase.settings })
+  const labelTable = join(folder.path, 'labels.csv')
+  if (testCase.labelTable !== undefined) await writeFile(labelTable, testCase.labelTable)
+  const fields = { path, labelColumns: ['label'], ...testCase.settings }
+  const settings = JSON.stringify(fields, (_, value: unknown) =>
+    value === '{labelTable}' ? labelTable : value,
+  )
   try {
     const table = await reader.readDataset(reader.readDatasetConfiguration(settings, folder.path))
     // An empty table is treated as rejected, because no release can train on it.
