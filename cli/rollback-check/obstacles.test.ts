@@ -32,6 +32,8 @@ it.each([
     { spec: { evaluation: { split: 'Groups' } } },
   ],
   ['FederatedRound', '0.4.0', ['spec.trainer.type: Trees'], { spec: { trainer: { type: 'Trees' } } }],
+  ['FederatedRound', '0.5.0', [], { spec: { trainer: { type: 'Trees' } } }],
+  ['EdgeModel', '0.5.0', [], { status: { versions: [{ parentDigest: 'a' }] } }],
   [
     'FederatedRound',
     '0.2.0',
