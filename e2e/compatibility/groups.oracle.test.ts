@@ -132,32 +132,45 @@ it('lets no campaign change its unit, or run as one for rows', { timeout: 600_00
   expect(await apply(round({ samplingRate: 0.1, groupBy }))).toBeUndefined()
 })
 
-it('signs a version that 0.4.0 loads, and takes for one without a complete guarantee', async () => {
-  const steps = { noiseMultiplier: 2, samplingRate: 0.1, stepsPerRound: 10, evaluationNoiseMultiplier: 9 }
-  const privacy = composePrivacy(
-    { key: 'a/b', lineage: [{ version: 1, digest: '1', parentDigest: '', campaign: '' }] },
-    {
-      version: 2,
-      base: { version: 1, digest: '1' },
-      spending: { dataset: 'digits', groupBy, delta: 1e-6, rounds: 3, mechanism: { type: 'Rows', ...steps } },
-    },
-  )!
-  const { privateKey, publicKey } = generateKeyPairSync('ed25519')
-  const identity = { namespace: 'a', name: 'b', version: 2, created: '2027-01-01T00:00:00Z' }
-  const model = { digest: `sha256:${'0'.repeat(64)}`, size: 1 }
-  const envelope = signManifest(
-    { ...identity, model, metrics: {}, participants: 1, samples: 0, privacy },
-    privateKey,
-  )
-  const manifests = await importFrom<typeof Manifests>(sources, 'libraries/federation/artifact/manifest.ts')
-  const statements = await importFrom<typeof Statements>(sources, 'libraries/federation/artifact/privacy.ts')
-  const seen = {
-    formatVersion: 1,
-    guarantees: [],
-    unprotected: [{ model: 'a/b', version: 2, reason: 'Unknown' }],
-  }
-  expect(manifests.verifyManifest(envelope, [publicKey]).privacy).toEqual(seen)
-  expect(statements.VersionPrivacy.parse(privacy)).toEqual(seen)
-  // Its commands show no guarantee for a summary that they cannot parse.
-  expect(statements.PrivacySummary.safeParse(summarizePrivacy(privacy)).success).toBe(false)
-})
+it(
+  'signs a version that 0.4.0 loads, and takes for one without a complete guarantee',
+  { timeout: 600_000 },
+  async () => {
+    const steps = { noiseMultiplier: 2, samplingRate: 0.1, stepsPerRound: 10, evaluationNoiseMultiplier: 9 }
+    const privacy = composePrivacy(
+      { key: 'a/b', lineage: [{ version: 1, digest: '1', parentDigest: '', campaign: '' }] },
+      {
+        version: 2,
+        base: { version: 1, digest: '1' },
+        spending: {
+          dataset: 'digits',
+          groupBy,
+          delta: 1e-6,
+          rounds: 3,
+          mechanism: { type: 'Rows', ...steps },
+        },
+      },
+    )!
+    const { privateKey, publicKey } = generateKeyPairSync('ed25519')
+    const identity = { namespace: 'a', name: 'b', version: 2, created: '2027-01-01T00:00:00Z' }
+    const model = { digest: `sha256:${'0'.repeat(64)}`, size: 1 }
+    const envelope = signManifest(
+      { ...identity, model, metrics: {}, participants: 1, samples: 0, privacy },
+      privateKey,
+    )
+    const manifests = await importFrom<typeof Manifests>(sources, 'libraries/federation/artifact/manifest.ts')
+    const statements = await importFrom<typeof Statements>(
+      sources,
+      'libraries/federation/artifact/privacy.ts',
+    )
+    const seen = {
+      formatVersion: 1,
+      guarantees: [],
+      unprotected: [{ model: 'a/b', version: 2, reason: 'Unknown' }],
+    }
+    expect(manifests.verifyManifest(envelope, [publicKey]).privacy).toEqual(seen)
+    expect(statements.VersionPrivacy.parse(privacy)).toEqual(seen)
+    // Its commands show no guarantee for a summary that they cannot parse.
+    expect(statements.PrivacySummary.safeParse(summarizePrivacy(privacy)).success).toBe(false)
+  },
+)

@@ -1,0 +1,49 @@
+// The API server keeps the protected unit of budgets and campaigns. e2e/compatibility/groups.oracle.test.ts adds a rollback.
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import type { ApiServer } from '#e2e/cluster/api-server.ts'
+import { API_VERSION } from '../common/names.ts'
+import { captureRejection, createKubectl } from '../testing/cluster.ts'
+import { minimalRound } from '../testing/manifests.ts'
+import { shareApiServer } from '../testing/shared-api-server.ts'
+
+const groupBy = ['patient']
+const budget = (spec: object = {}, name = 'digits') => ({
+  apiVersion: API_VERSION,
+  kind: 'PrivacyBudget',
+  metadata: { name },
+  spec: { dataset: 'digits', protects: 'Groups', groupBy, epsilon: 8, delta: 1e-6, ...spec },
+})
+const round = (rows: object) =>
+  minimalRound({
+    evaluation: { split: 'Random' },
+    privacy: { guarantee: { type: 'Rows', epsilon: 3, delta: 1e-6, maxRounds: 50, rows } },
+  })
+
+let server: ApiServer
+
+beforeAll(async () => {
+  server = await shareApiServer()
+})
+
+afterAll(() => server.stop())
+
+/** Returns the rejection, if any. */
+const apply = (manifest: object) =>
+  captureRejection(createKubectl(server)(['apply', '--filename=-'], manifest))
+
+it('keeps the groups of a budget, and rejects an account about another unit', async () => {
+  expect(await apply(budget({ groupBy: undefined }))).toContain('needs the columns')
+  expect(await apply(budget({ protects: 'Rows' }))).toContain('groupBy needs protects: Groups')
+  expect(await apply(budget())).toBeUndefined()
+  expect(await apply(budget({ groupBy: ['visit'] }))).toContain('groupBy cannot be changed')
+  const account = { formatVersion: 3, revision: 1, groupBy, entries: [] }
+  expect(await apply({ ...budget(), account: { ...account, formatVersion: 1 } })).toContain('another unit')
+  expect(await apply({ ...budget(), account })).toBeUndefined()
+  for (const spec of [{ groupBy: ['visit'] }, { protects: 'Rows', groupBy: undefined }])
+    expect(await apply({ ...budget(spec, 'copy'), account })).toContain('another unit')
+})
+
+it('lets no campaign for rows become one for groups', async () => {
+  expect(await apply(round({ samplingRate: 0.1 }))).toBeUndefined()
+  expect(await apply(round({ samplingRate: 0.1, groupBy }))).toContain('changes the protected unit')
+})
