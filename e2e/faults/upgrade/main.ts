@@ -20,11 +20,19 @@ import { CHART, edgeNodes, installRelease, listObjects, NAMESPACE } from '#e2e/p
 import { waitForServed, withRequestLoad } from '#e2e/product/request-load.ts'
 import { imagesUp } from '#e2e/product/up.ts'
 import { runOnCluster } from '../on-cluster.ts'
-import { applyNewFields, EXPECTED_OBSTACLES, growTrees, TREES } from './new-fields.ts'
+import {
+  applyNewFields,
+  EXPECTED_OBSTACLES,
+  EXPECTED_OLDER_OBSTACLES,
+  growTrees,
+  OLDER_VERSION,
+  TREES,
+} from './new-fields.ts'
 import { loadRelease } from './released.ts'
 
 const MINUTE = 60_000
 const DIGITS = { namespace: TREES.namespace, name: EXAMPLE }
+const MUST_DELETE_CAMPAIGN = EXPECTED_OBSTACLES.some((each) => each.startsWith('FederatedRound '))
 const topology = {
   ...defaultTopology,
   nodes: defaultTopology.nodes.slice(0, 3),
@@ -45,23 +53,26 @@ async function runSuite(cluster: Cluster, progress: Progress) {
   }
   await deployModel(cluster, DIGITS.namespace)
   await train(2)
-  const { result: obstacles, requests } = await withRequestLoad(cluster, [DIGITS], async () => {
+  const { result: misjudged, requests } = await withRequestLoad(cluster, [DIGITS], async () => {
     await step(progress, 'helm upgrade', () => installRelease(cluster, { chart: CHART }))
     await step(progress, 'use new fields', () => growTrees(cluster))
     await train(3)
-    const listed = await checkRollback(cluster)
-    await cluster.kubectl(['delete', 'federatedround', TREES.name, `--namespace=${TREES.namespace}`])
+    const wrong = [
+      ...(await checkRollback(cluster, EXPECTED_OBSTACLES)),
+      ...(await checkRollback(cluster, EXPECTED_OLDER_OBSTACLES, `--to=${OLDER_VERSION}`)),
+    ]
+    if (MUST_DELETE_CAMPAIGN)
+      await cluster.kubectl(['delete', 'federatedround', TREES.name, `--namespace=${TREES.namespace}`])
     await step(progress, 'helm rollback', () => rollBack(cluster))
     await train(4)
     await step(progress, 'every object is Ready after the rollback', () => waitUntilReady(cluster))
     await step(progress, 'helm upgrade again', () => installRelease(cluster, { chart: CHART }))
     await applyNewFields(cluster)
     await train(5)
-    return listed
+    return wrong
   })
   const objects = await waitUntilReady(cluster)
   const kept = new Set(await listVersions(cluster))
-  const misjudged = new Set(obstacles).symmetricDifference(new Set(EXPECTED_OBSTACLES))
   const none = { goal: 0, direction: 'atMost' } as const
   const note = `${requests.answered} answered; ${requests.failed} failed while an agent was being replaced`
   return {
@@ -72,13 +83,18 @@ async function runSuite(cluster: Cluster, progress: Progress) {
         value: published.difference(kept).size,
         unit: `of ${published.size}`,
       }),
-      row({ name: 'objects that are Ready at the end', value: objects, goal: 8, unit: 'objects' }),
+      row({
+        name: 'objects that are Ready at the end',
+        value: objects,
+        goal: MUST_DELETE_CAMPAIGN ? 8 : 9,
+        unit: 'objects',
+      }),
       row({
         ...none,
         name: 'fields that rollback-check missed or listed wrongly',
-        value: misjudged.size,
+        value: misjudged.length,
         unit: 'fields',
-        note: [...misjudged].join(', '),
+        note: misjudged.join(', '),
       }),
       row({
         ...none,
@@ -112,16 +128,23 @@ async function listVersions(cluster: Cluster): Promise<string[]> {
   return [...(await list(DIGITS)), ...(await list(TREES))]
 }
 
-async function checkRollback({ kubeconfig }: Cluster): Promise<string[]> {
-  const args = [CLI_PROGRAM, 'rollback-check', '--output=json', `--kubeconfig=${kubeconfig}`]
+/** Returns the fields that the command missed or listed wrongly. */
+async function checkRollback(
+  { kubeconfig }: Cluster,
+  expected: readonly string[],
+  ...flags: string[]
+): Promise<string[]> {
+  const args = [CLI_PROGRAM, 'rollback-check', '--output=json', `--kubeconfig=${kubeconfig}`, ...flags]
+  const status = expected.length > 0 ? 3 : 0
   const stdout = await new Promise<string>((resolve, reject) => {
     execFile(process.execPath, args, { timeout: 5 * MINUTE }, (error, output) => {
-      if (error?.code === 3) resolve(output)
-      else reject(new Error('rollback-check did not exit with status 3', { cause: error }))
+      if ((error ? error.code : 0) === status) resolve(output)
+      else reject(new Error(`rollback-check did not exit with status ${status}: ${output}`, { cause: error }))
     })
   })
   const { obstacles } = JSON.parse(stdout) as { obstacles: Obstacle[] }
-  return obstacles.map(({ kind, name, field }) => `${kind} ${name} ${field}`)
+  const listed = obstacles.map(({ kind, name, field }) => `${kind} ${name} ${field}`)
+  return [...new Set(listed).symmetricDifference(new Set(expected))]
 }
 
 async function rollBack({ kubeconfig }: Cluster): Promise<void> {

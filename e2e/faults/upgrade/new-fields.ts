@@ -1,4 +1,5 @@
-// What the round trip uses of the working version: a filtered data set, and trees. Replace it after each release.
+// The newest fields that the round trip uses: a filtered data set, and trees. They came with 0.5.0, because the working
+// version has added none yet. Replace them as soon as it does.
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +12,12 @@ import { edgeNodes } from '#e2e/product/install.ts'
 
 export const TREES = { namespace: 'upgrade', name: 'trees' }
 
-export const EXPECTED_OBSTACLES = [
+/** What `tributary rollback-check` must list for the last release. */
+export const EXPECTED_OBSTACLES: readonly string[] = []
+
+/** A release that lacks the fields. The round trip only checks it, and does not return to it. */
+export const OLDER_VERSION = '0.4.0'
+export const EXPECTED_OLDER_OBSTACLES = [
   'EdgeModel trees status.versions[].parentDigest: a version has trees',
   'FederatedRound trees spec.trainer.type: Trees',
   'FederatedRound trees spec.trainer.trees',
