@@ -1,6 +1,7 @@
 // The suites, selected by file name (see CONTRIBUTING.md). Unit tests open no sockets; loopback tests exercise a
 // protocol on localhost; cluster tests use a real kube-apiserver; e2e tests use a full cluster. Oracle tests
 // check that the fault suites detect broken programs, or run the programs of older releases; `make faults` runs them.
+// A file with `.slow` in its name belongs to its suite like any other. Only the runner of `make test` skips it.
 import { availableParallelism } from 'node:os'
 import { configDefaults, defineConfig } from 'vitest/config'
 import { Queue } from './build/test-runner/queue.ts'
@@ -44,7 +45,10 @@ const SHARED_WORKERS = { isolate: false, setupFiles: ['./build/test-runner/lefto
 const CLUSTER = { ...COMMON, globalSetup: BUNDLES, testTimeout: minutes(6), hookTimeout: minutes(6) }
 
 /** These files fail if a request of the product times out, so they run alone, after all others. */
-const EXCLUSIVE = ['bench/fleet/fleet.cluster.test.ts', 'e2e/faults/reconcilers/reconcilers.cluster.test.ts']
+const EXCLUSIVE = [
+  'bench/fleet/fleet.slow.cluster.test.ts',
+  'e2e/faults/reconcilers/reconcilers.slow.cluster.test.ts',
+]
 
 export default defineConfig({
   test: {

@@ -17,7 +17,7 @@ import { aCampaign, aNode } from '#operator/testing/builders.ts'
 import { findCommand, listMissingLines, readCommands, readPrivacyCampaigns, runCommand } from './guide.ts'
 
 const TUTORIAL = readFileSync(new URL('../../docs/tutorial-cluster.md', import.meta.url), 'utf8')
-/** These need a running MLflow or hub, so cli/export/export.cluster.test.ts and e2e/rotation run them. */
+/** These need a running MLflow or hub, so cli/export/export.slow.cluster.test.ts and e2e/rotation run them. */
 const RUN_ELSEWHERE = /^tributary (export|keys) /
 /** The shared server must not get the chart, so Helm only renders it with the guide's values. */
 const RENDER = `helm template --api-versions monitoring.coreos.com/v1 --set hub.address=${ADDRESS}`
