@@ -85,9 +85,7 @@ function describe({ changed }: Change, run: readonly string[], left: readonly st
   if (left.length > 0) {
     lines.push(`Not run: ${left.length}, of which these are nearest to the change:`)
     lines.push(...left.slice(0, 5).map((file) => `  ${file}`))
-    lines.push(
-      'A higher MINUTES runs more of them. It never adds e2e tests; run those with make test T=path.',
-    )
+    lines.push('A higher MINUTES runs more of them, but no e2e test. Run those with make test T=path.')
   }
   return `${title('selection')}${lines.join('\n')}\n`
 }
