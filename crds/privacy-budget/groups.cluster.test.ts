@@ -1,23 +1,9 @@
 // The API server keeps the protected unit of budgets and campaigns. e2e/compatibility/groups.oracle.test.ts adds a rollback.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
-import { API_VERSION } from '../common/names.ts'
 import { captureRejection, createKubectl } from '../testing/cluster.ts'
-import { minimalRound } from '../testing/manifests.ts'
+import { budget, groupBy, round } from '../testing/groups.ts'
 import { shareApiServer } from '../testing/shared-api-server.ts'
-
-const groupBy = ['patient']
-const budget = (spec: object = {}, name = 'digits') => ({
-  apiVersion: API_VERSION,
-  kind: 'PrivacyBudget',
-  metadata: { name },
-  spec: { dataset: 'digits', protects: 'Groups', groupBy, epsilon: 8, delta: 1e-6, ...spec },
-})
-const round = (rows: object) =>
-  minimalRound({
-    evaluation: { split: 'Random' },
-    privacy: { guarantee: { type: 'Rows', epsilon: 3, delta: 1e-6, maxRounds: 50, rows } },
-  })
 
 let server: ApiServer
 

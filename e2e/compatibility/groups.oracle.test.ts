@@ -2,9 +2,9 @@
 import { generateKeyPairSync } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { API_VERSION, VERSION } from '#crds/common/names.ts'
+import { VERSION } from '#crds/common/names.ts'
 import { captureRejection, createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
-import { minimalRound } from '#crds/testing/manifests.ts'
+import { budget, groupBy, round } from '#crds/testing/groups.ts'
 import { shareApiServer } from '#crds/testing/shared-api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import type * as Manifests from '#federation/artifact/manifest.ts'
@@ -20,18 +20,6 @@ import { ensureSources, importFrom, RECORDED, WITH_SITES } from './release.ts'
 import type { Surface } from './surface/surface.ts'
 
 const POLL = { timeout: 120_000, interval: 100 }
-const groupBy = ['patient']
-const budget = (spec: object = {}, name = 'digits') => ({
-  apiVersion: API_VERSION,
-  kind: 'PrivacyBudget',
-  metadata: { name },
-  spec: { dataset: 'digits', protects: 'Groups', groupBy, epsilon: 8, delta: 1e-6, ...spec },
-})
-const round = (rows: object) =>
-  minimalRound({
-    evaluation: { split: 'Random' },
-    privacy: { guarantee: { type: 'Rows', epsilon: 3, delta: 1e-6, maxRounds: 50, rows } },
-  })
 
 let server: ApiServer
 let kubectl: Kubectl
