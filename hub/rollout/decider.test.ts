@@ -270,25 +270,41 @@ describe('a pin below the stable version', () => {
     expect(await syncAgents(hub)).toMatchObject({ stable: 2, reason: 'AllAgentsUpdated', refused: [3] })
   })
 
-  it('rolls nodes back from a failed newest version before it sends them the displaced one', async () => {
-    const { hub, edit } = await pinFirstOfThree()
-    edit({})
-    await hub.decide()
-    hub.report('a', { version: 3 })
-    hub.report('b', { version: 1, failure: { reason: 'ModelUnusable', version: 3 } })
-    await hub.decide()
-    expect([(await hub.decide()).candidate, desiredVersions(hub)]).toEqual([2, '1222'])
-    await syncAgents(hub)
-    expect([(await syncAgents(hub)).stable, desiredVersions(hub)]).toEqual([2, '2222'])
-  })
+  it.each(['restart', 'restore'])(
+    'does not start the displaced version after the newest one has failed, even after a %s',
+    async (event) => {
+      const { hub, edit } = await pinFirstOfThree()
+      const backup = hub.stored
+      edit({})
+      await hub.decide()
+      hub.report('a', { version: 3 })
+      hub.report('b', { version: 1, failure: { reason: 'ModelUnusable', version: 3 } })
+      await hub.decide()
+      if (event === 'restore') hub.stored = backup
+      hub.restart()
+      if (event === 'restore') await hub.decider.restore({ stable: 1, refused: [3] })
+      expect(await syncAgents(hub)).toMatchObject({ candidate: 0, waiting: [], reason: 'RolledBack' })
+      expect(desiredVersions(hub)).toBe('1111')
+    },
+  )
 
-  it('rolls back to the displaced version if a newer stable one is rejected', async () => {
+  it.each([{}, { version: 3 }])(
+    'rolls back to the pinned version if the one that followed it by %j is rejected',
+    async (fields) => {
+      const { hub, edit } = await pinFirstOfThree()
+      edit(fields)
+      expect(await syncAgents(hub)).toMatchObject({ stable: 3, previous: 1 })
+      edit({ reject: { versions: [3] } })
+      expect(await syncAgents(hub)).toMatchObject({ stable: 1, candidate: 0, reason: 'RolledBack' })
+    },
+  )
+
+  it('resumes the rollout of the displaced version after a second pin', async () => {
     const { hub, edit } = await pinFirstOfThree()
-    edit({})
-    expect(await syncAgents(hub)).toMatchObject({ stable: 3, previous: 2 })
-    expect(hub.decider.neededVersions).toContain(2)
     edit({ reject: { versions: [3] } })
-    expect(await syncAgents(hub)).toMatchObject({ stable: 2, candidate: 0, reason: 'RolledBack' })
+    expect(await hub.decide()).toMatchObject({ candidate: 2 })
+    edit({ version: 1 })
+    expect(await hub.decide()).toMatchObject({ candidate: 0, waiting: [2] })
   })
 })
 

@@ -104,10 +104,12 @@ export class Decider {
     const { progress: outdated } = this.#file
     const { handled, attempt } = outdated ?? {}
     const earlier = restorePrevious(outdated, stable, previous)
-    const displaced = outdated && listDisplaced(outdated, stable)
-    const progress = { stable, refused: refusals, previous: earlier, displaced, handled, attempt }
     const { rollout } = this.#model.plan
     const wanted = rollout && this.#getRules(rollout).spec
+    // Without a pin or a pause, a newer version may have started and failed since the backup.
+    const mayReturn = outdated && (wanted?.pin !== undefined || wanted?.paused)
+    const displaced = mayReturn ? listDisplaced(outdated, stable) : undefined
+    const progress = { stable, refused: refusals, previous: earlier, displaced, handled, attempt }
     await this.#file.write({ progress: wanted ? markRequestsHandled(wanted, progress) : progress })
     this.#decision = undefined
   }

@@ -13,6 +13,7 @@ import { formatNodes, formatSome, type Plan, type PlannerInput } from './types.t
 import {
   type Candidate,
   completeRollout,
+  dropDisplaced,
   findRollback,
   type GateRecord,
   isAhead,
@@ -139,7 +140,7 @@ function planStep(input: PlannerInput, before: Progress, entered: Candidate): Pl
   const { spec, versions, nowMs } = input
   const steps = spec.steps.slice(0, entered.step + 1)
   const candidate = refreshCandidate(entered, steps, input.nodes)
-  const progress = { ...before, candidate }
+  const progress = dropDisplaced({ ...before, candidate })
   const { version, step } = candidate
   const judges = input.nodes.filter(({ isFollower }) => !isFollower)
   const nodes = judges.filter((node) => !isAhead(progress, getInstalledVersion(node)))

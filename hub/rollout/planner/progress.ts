@@ -47,9 +47,9 @@ export const Progress = z.object({
   refused: z.array(Rejection),
   /** Gate results at the end of the last rollout. */
   gates: z.array(GateRecord).optional(),
-  /** Earlier stable versions, ascending. These are the rollback targets if the stable version is rejected. */
+  /** The stable versions that led to the current one, ascending. If that is rejected, the fleet returns to the last. */
   previous: z.array(z.int()).optional(),
-  /** Versions above `stable` that were stable before, ascending. The fleet returns to them when a pin is removed. */
+  /** Versions above `stable` that were stable before, ascending. They may return until another rollout starts. */
   displaced: z.array(z.int()).optional(),
   /** The newest version at the time of the pin. Nodes that missed the pin roll back from versions up to this one. */
   pinnedAway: z.int().optional(),
@@ -87,21 +87,29 @@ export function findPreviousStable(versions: readonly number[], progress: Progre
   )
 }
 
-function listOnceStable({ previous = [], stable, displaced = [] }: Progress): number[] {
-  return [...previous, stable, ...displaced]
+function listServed({ previous = [], stable }: Progress): number[] {
+  return [...previous, stable]
 }
 
 export function withStable(progress: Progress, stable: number): Progress {
   if (stable === progress.stable) return progress
-  const previous = listOnceStable(progress).filter((version) => version < stable)
+  // A displaced version is no rollback target, because the user moved the fleet away from it.
+  const previous = listServed(progress).filter((version) => version < stable)
   const displaced = listDisplaced(progress, stable)
   return { ...progress, stable, previous: previous.slice(-MAX_PREVIOUS), displaced }
 }
 
 /** Returns `Progress.displaced` for a new stable version, or undefined if that displaces none. */
 export function listDisplaced(progress: Progress, stable: number): number[] | undefined {
-  const above = listOnceStable(progress).filter((version) => version > stable)
+  const above = [...listServed(progress), ...(progress.displaced ?? [])].filter((version) => version > stable)
   return above.length > 0 ? above.slice(-MAX_PREVIOUS) : undefined
+}
+
+/** Forgets the displaced versions once another one is the candidate, so that they do not start if it fails. */
+export function dropDisplaced(progress: Progress): Progress {
+  const { candidate, displaced } = progress
+  if (!candidate || !displaced) return progress
+  return { ...progress, displaced: displaced.includes(candidate.version) ? [candidate.version] : undefined }
 }
 
 /** Rebuilds `Progress.previous` from a backup. The list ends with status.rollout.previousVersion (`named`). */
@@ -110,7 +118,7 @@ export function restorePrevious(
   stable: number,
   named: number | undefined,
 ): number[] {
-  const fromBackup = backup ? [...(backup.previous ?? []), backup.stable] : []
+  const fromBackup = backup ? listServed(backup) : []
   const earlier = fromBackup.filter((version) => version < (named ?? stable))
   return [...earlier, ...(named === undefined ? [] : [named])].slice(-MAX_PREVIOUS)
 }

@@ -3,6 +3,7 @@
 import { formatSome, type PlannerInput, type VersionRequest, type RolloutSpec } from './types.ts'
 import {
   completeRollout,
+  dropDisplaced,
   isRejected,
   findPreviousStable,
   withRejection,
@@ -29,7 +30,8 @@ const NOT_REPEATED = 'not repeated after the hub was restored; change its id to 
 
 export function applyRequests(input: Input, before: Progress): { progress: Progress; warnings: string[] } {
   const { abort, reject = [], retry, promote } = input.spec
-  let progress = applyPin(input, before)
+  // A record of release 0.5.0 may still list displaced versions during a rollout.
+  let progress = applyPin(input, dropDisplaced(before))
   const warnings: string[] = []
   const recordOutcome = (field: string, version: number, outcome: Outcome): void => {
     progress = outcome.progress
