@@ -12,8 +12,6 @@ export interface NotifyOptions {
   readonly maxConcurrent: number
   /** Whether the node can be sent the version without switching earlier than allowed. */
   readonly canNotify: (node: string) => boolean
-  /** Whether the agent has downloaded the version and is waiting to switch. */
-  readonly isPrepared: (node: string) => boolean
   /** Whether the agent has failed to load the version. Such a failure frees the node's download slot. */
   readonly hasFailedToLoad: (node: FleetNode) => boolean
 }
@@ -27,14 +25,14 @@ export function selectNodesToNotify(
   nodes: readonly FleetNode[],
   options: NotifyOptions,
 ): ReadonlySet<string> {
-  const { version, maxConcurrent, canNotify, isPrepared, hasFailedToLoad } = options
+  const { version, maxConcurrent, canNotify, hasFailedToLoad } = options
   const notified = new Set<string>()
   let fetching = 0
   for (const node of nodes) {
     const { name, isConnected } = node
     const loaded = getInstalledVersion(node)
     if (loaded !== version && !canNotify(name)) continue
-    const isDone = loaded === version || hasFailedToLoad(node) || isPrepared(name)
+    const isDone = loaded === version || hasFailedToLoad(node) || node.preparedVersion === version
     if (!isDone && fetching >= maxConcurrent) continue
     notified.add(name)
     if (!isDone && isConnected) fetching += 1

@@ -23,7 +23,7 @@ function decide(rollout: object, progress: Progress, overrides: object = {}): De
   const nodes = ['new', 'old'].map((name) => ({ ...CONNECTED, name, version: 1, ...overrides }))
   const evaluateGate = (): never => expect.unreachable()
   const plan = planRollout({ spec: rules.spec, versions: [1, 2], progress, nodes, nowMs: NOON, evaluateGate })
-  const fleet = { canDeferSwitch: (node: string) => node === 'new', getPreparedVersion: () => 0 }
+  const fleet = { canDeferSwitch: (node: string) => node === 'new' }
   return buildDecision(rules, plan!, { nodes, fleet, nowMs: NOON, versions: [1, 2] })
 }
 

@@ -25,7 +25,7 @@ export interface Decision {
 
 export interface Observation {
   readonly nodes: readonly FleetNode[]
-  readonly fleet: Pick<FleetView, 'getPreparedVersion' | 'canDeferSwitch'>
+  readonly fleet: Pick<FleetView, 'canDeferSwitch'>
   readonly nowMs: number
   readonly versions: readonly number[]
 }
@@ -43,8 +43,8 @@ export function buildDecision(
   const notifyOptions = (version: number, count: number): NotifyOptions => ({
     version,
     maxConcurrent: getMaxConcurrent(rules.concurrency, count),
-    canNotify: (node) => !isNeverOpen && (fleet.canDeferSwitch(node) || (isWindowOpen && !rules.confirm)),
-    isPrepared: (node) => fleet.getPreparedVersion(node) === version,
+    canNotify: (node) =>
+      !isNeverOpen && (fleet.canDeferSwitch(node) || (isWindowOpen && !rules.spec.confirm)),
     hasFailedToLoad: (node) =>
       version === stable ? node.problem?.version === version : isBlocked(node, version),
   })
@@ -96,9 +96,10 @@ export function keepsVersion({ rules, behind, catchingUp }: Decision, node: stri
 
 export function getSwitchPolicy(decision: Decision, node: string): SwitchPolicy | undefined {
   const { rules, plan, switchTime } = decision
-  const { slowerThanSeconds, comparedPercent, confirm } = rules
+  const { slowerThanSeconds, comparedPercent } = rules
+  const { confirm, steps } = rules.spec
   if (decision.notified.has(node)) {
-    const shadowPercent = rules.shadowPercents[plan.progress.candidate?.step ?? 0] ?? 0
+    const shadowPercent = steps[plan.progress.candidate?.step ?? 0]?.shadowPercent ?? 0
     const { attempt } = plan.progress
     return {
       slowerThanSeconds,

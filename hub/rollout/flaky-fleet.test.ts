@@ -98,7 +98,7 @@ function decide(
   })
   const decision = buildDecision(RULES, plan!, {
     nodes,
-    fleet: { canDeferSwitch: () => true, getPreparedVersion: () => 0 },
+    fleet: { canDeferSwitch: () => true },
     nowMs,
     versions: [1, 2],
   })

@@ -38,11 +38,6 @@ export class FleetView {
     return found?.version === loaded.version && found.digest === loaded.digest ? found.version : 0
   }
 
-  /** The version that the agent has downloaded but not switched to; 0 if none. */
-  getPreparedVersion(node: string): number {
-    return this.#model.agents.of(node).details?.preparedVersion ?? 0
-  }
-
   /** Signing time of the node's loaded version, as reported by its agent. */
   getSignedAtMs(node: string): number {
     return this.#model.agents.of(node).details?.floorUnixMs ?? 0
@@ -73,6 +68,7 @@ export class FleetView {
         ...(followers.has(name) && { isFollower: true }),
         version: matchVersion(record, digests),
         lastVersion: matchVersion(record?.lastLoaded, digests),
+        preparedVersion: details?.preparedVersion,
         sinceMs: record?.sinceMs ?? lastReportMs,
         lastReportMs,
         failedVersion: problem && isVersionFailure(problem.reason) ? problem.version : 0,

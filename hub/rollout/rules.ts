@@ -21,11 +21,8 @@ export interface Rules {
   readonly windows: readonly WindowRule[]
   /** Set if a window has an invalid schedule or time zone. */
   readonly windowProblem: string | undefined
-  readonly confirm: boolean
   readonly slowerThanSeconds: number
   readonly comparedPercent: number
-  /** Indexed by step. */
-  readonly shadowPercents: readonly number[]
   readonly heldNodes: ReadonlySet<string>
 }
 
@@ -36,15 +33,17 @@ export function parseRules(plan: RolloutPlan): Rules {
     specDigest: hashRollout(plan.rollout),
     spec: {
       paused: spec.paused,
+      confirm: spec.requireConfirmation,
       pin: spec.version,
       abort: spec.abort?.version,
       reject: spec.reject?.versions,
       retry: spec.retry,
       promote: spec.promote,
-      steps: steps.map(({ nodes, minReadySeconds, nodeSelector }, index) => ({
+      steps: steps.map(({ nodes, minReadySeconds, nodeSelector, shadowPercent }, index) => ({
         key: hashRollout(JSON.stringify([nodes, minReadySeconds, nodeSelector])),
         nodes,
         minReadyMs: minReadySeconds * 1000,
+        shadowPercent,
         selected: selected.get(index),
       })),
       gates: gates.map(toGate),
@@ -54,10 +53,8 @@ export function parseRules(plan: RolloutPlan): Rules {
     concurrency: spec.concurrency,
     windows,
     windowProblem: windows.map(validateCronRule).find((problem) => problem !== undefined),
-    confirm: spec.requireConfirmation,
     slowerThanSeconds: gates.find(({ metric }) => metric === 'latencyP95Seconds')?.atMost ?? 0,
     comparedPercent: gates.some(({ metric }) => metric === 'agreement') ? COMPARED_PERCENT : 0,
-    shadowPercents: steps.map(({ shadowPercent }) => shadowPercent),
     heldNodes: new Set(plan.heldNodes),
   }
 }

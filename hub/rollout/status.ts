@@ -32,7 +32,7 @@ export interface StatusInput {
   readonly behind: readonly FleetNode[]
   readonly switchTime: TimeWindow | undefined
   readonly isWindowOpen: boolean
-  readonly fleet: Pick<FleetView, 'getPreparedVersion' | 'canDeferSwitch'>
+  readonly fleet: Pick<FleetView, 'canDeferSwitch'>
 }
 
 export function buildRolloutState(input: StatusInput): RolloutState {
@@ -129,11 +129,11 @@ function explainConfirmationWait(
   const { candidate, stable } = plan.progress
   const names = waiting.map(({ name }) => name)
   const older = names.filter((name) => !fleet.canDeferSwitch(name))
-  const fetched = names.filter((name) => fleet.getPreparedVersion(name) === (candidate?.version ?? stable))
-  if (!rules.confirm || older.length + fetched.length < names.length) return undefined
+  const fetched = waiting.filter(({ preparedVersion }) => preparedVersion === (candidate?.version ?? stable))
+  if (!rules.spec.confirm || older.length + fetched.length < names.length) return undefined
   const parts = [
     plan.message,
-    ...(fetched.length > 0 ? [`waiting for confirmation on ${formatSome(fetched)}`] : []),
+    ...(fetched.length > 0 ? [`waiting for confirmation on ${formatNodes(fetched)}`] : []),
     ...(older.length > 0
       ? [`upgrade the agents on ${formatSome(older)}: they do not support confirmation`]
       : []),
@@ -142,12 +142,12 @@ function explainConfirmationWait(
 }
 
 function explainShadowWait(
-  { rules, plan, fleet }: StatusInput,
+  { rules, plan }: StatusInput,
   waiting: readonly FleetNode[],
 ): Explanation | undefined {
   const { candidate } = plan.progress
-  if (!candidate || !rules.shadowPercents[candidate.step]) return undefined
-  const shadowing = waiting.filter(({ name }) => fleet.getPreparedVersion(name) === candidate.version)
+  if (!candidate || !rules.spec.steps[candidate.step]?.shadowPercent) return undefined
+  const shadowing = waiting.filter(({ preparedVersion }) => preparedVersion === candidate.version)
   if (shadowing.length === 0) return undefined
   const note = `shadowing on ${formatNodes(shadowing)}: a node switches after 100 shadow requests, or after an hour`
   return { reason: plan.reason, message: `${plan.message}; ${note}` }

@@ -8,10 +8,12 @@ const step = (nodes: CountOrPercent, minReadyMs: number): Step => ({
   key: `${nodes}/${minReadyMs}`,
   nodes,
   minReadyMs,
+  shadowPercent: 0,
 })
 
 const SPEC: RolloutSpec = {
   paused: false,
+  confirm: false,
   steps: [step(1, 300), step('50%', 100), step('100%', 0)],
   gates: [],
   maxFailedNodes: 0,

@@ -9,13 +9,13 @@
 //   node ahead of the rollout        keeps its version and is excluded from the steps
 import { findRejection, hasFailed, type StepEvidence } from './rejection.ts'
 import { toGateRecord } from './gate-record.ts'
-import { formatNodes, formatSome, type Plan, type PlannerInput } from './types.ts'
+import { planIdle } from './idle.ts'
+import { formatSome, type Plan, type PlannerInput } from './types.ts'
 import {
   type Candidate,
   completeRollout,
   dropDisplaced,
-  findRollback,
-  type GateRecord,
+  enterStep,
   isAhead,
   listQueuedVersions,
   type Progress,
@@ -27,7 +27,6 @@ import { getInstalledVersion, selectStepNodes, type FleetNode, type Step } from 
 import { describeEmptySelector, findStepWait } from './step-completion.ts'
 
 const ONLY_FOLLOWERS = 'only sites serve the model, so no step can complete: set spec.rollout.includeSites'
-const NO_NODES: ReadonlySet<string> = new Set()
 
 /** Returns undefined until the first version is published. */
 export function planRollout(input: PlannerInput): Plan | undefined {
@@ -76,7 +75,7 @@ function rewindEditedSteps({ spec: { steps }, nowMs }: PlannerInput, progress: P
   const edited = candidate.stepKeys?.findIndex((key, step) => steps[step]?.key !== key) ?? -1
   if (edited < 0 && candidate.step < steps.length) return progress
   const step = Math.min(Math.max(edited, 0), steps.length - 1)
-  return { ...progress, candidate: { ...candidate, step, stepSinceMs: nowMs } }
+  return { ...progress, candidate: enterStep(candidate, step, nowMs) }
 }
 
 function planPinned(input: PlannerInput, progress: Progress, pin: number): Plan {
@@ -92,48 +91,6 @@ function planPinned(input: PlannerInput, progress: Progress, pin: number): Plan 
   const waiting = listQueuedVersions(versions, progress)
   const note = waiting.length > 0 ? `; versions blocked by the pin: ${formatSome(waiting.toReversed())}` : ''
   return { ...plan, progress, reason, message: plan.message + note }
-}
-
-function planIdle(input: PlannerInput, progress: Progress): Plan {
-  const { versions, nodes, spec } = input
-  const { stable, gates = [] } = progress
-  const ahead = new Set(nodes.filter((node) => isAhead(progress, getInstalledVersion(node))))
-  const awaited = nodes.filter(
-    (node) => node.isConnected && !ahead.has(node) && (!node.isHeld || node.version === stable),
-  )
-  const behind = awaited.filter(({ version }) => version !== stable)
-  const isInSpec = ({ metric }: GateRecord): boolean => spec.gates.some((gate) => gate.metric === metric)
-  const base = { progress, chosen: NO_NODES, gates: gates.filter(isInSpec) }
-  const note = ahead.size > 0 ? `; nodes that keep a newer version: ${formatNodes([...ahead])}` : ''
-  const count = describeFleet(nodes, awaited, stable) + note
-  const last = findRollback(progress)
-  if (last) {
-    const isRolledBackEverywhere = !behind.some(({ version }) => version > stable)
-    return {
-      ...base,
-      reason: isRolledBackEverywhere ? 'RolledBack' : 'RollingBack',
-      message: `${last.message}; ${count}`,
-    }
-  }
-  const isWaiting = spec.paused && listQueuedVersions(versions, progress).length > 0
-  if (isWaiting) return { ...base, reason: 'Paused', message: `spec.rollout.paused is true; ${count}` }
-  const isServed = nodes.length === ahead.size || nodes.some(({ version }) => version === stable)
-  return { ...base, reason: getIdleReason(behind, stable, isServed), message: count }
-}
-
-function describeFleet(nodes: readonly FleetNode[], awaited: readonly FleetNode[], stable: number): string {
-  const count = (all: readonly FleetNode[]): string =>
-    `${all.filter(({ version }) => version === stable).length} of ${all.length}`
-  if (awaited.length > 0) return `${count(awaited)} connected nodes serve version ${stable}`
-  if (nodes.length === 0) return `spec.serving selects no node, so no agent serves version ${stable}`
-  return nodes.some(({ isConnected }) => isConnected)
-    ? `no connected node serves version ${stable}: each is held or has a newer version`
-    : `no agent is connected to the hub; ${count(nodes)} nodes last reported version ${stable}`
-}
-
-function getIdleReason(behind: readonly FleetNode[], stable: number, isServed: boolean): Plan['reason'] {
-  if (behind.length === 0) return isServed ? 'AllAgentsUpdated' : 'RollingOut'
-  return behind.every(({ problem }) => problem?.version === stable) ? 'AgentsFailing' : 'RollingOut'
 }
 
 function planStep(input: PlannerInput, before: Progress, entered: Candidate): Plan {
@@ -158,11 +115,7 @@ function planStep(input: PlannerInput, before: Progress, entered: Candidate): Pl
   const waiting = findStepWait(evidence, nowMs)
   if (waiting) return { progress, chosen, gates, ...waiting }
   if (step + 1 < spec.steps.length)
-    return planStep(
-      input,
-      progress,
-      excuseOffline(nodes, { ...candidate, step: step + 1, stepSinceMs: nowMs }),
-    )
+    return planStep(input, progress, excuseOffline(nodes, enterStep(candidate, step + 1, nowMs)))
   if (selected.length === nodes.length) {
     // The next version selects its own nodes in the next reconcile.
     const ended = { ...completeRollout(progress, version), gates }

@@ -123,6 +123,10 @@ export function restorePrevious(
   return [...earlier, ...(named === undefined ? [] : [named])].slice(-MAX_PREVIOUS)
 }
 
+export function enterStep(candidate: Candidate, step: number, nowMs: number): Candidate {
+  return { ...candidate, step, stepSinceMs: nowMs }
+}
+
 export function withoutCandidate({ candidate: _candidate, ...progress }: Progress): Progress {
   return progress
 }

@@ -16,6 +16,8 @@ export interface FleetNode {
   readonly lastReportMs: number
   /** The version that the node served last. Set while it serves nothing, e.g. during an agent restart. */
   readonly lastVersion?: number | undefined
+  /** The version that the agent has downloaded and smoke-tested, but has not switched to. */
+  readonly preparedVersion?: number | undefined
   /** The version that failed to load, shadow or serve on this node; 0 if none. */
   readonly failedVersion: number
   /** Any failure that the agent reports, including those not caused by the version. */
@@ -52,6 +54,7 @@ export interface Step {
   /** Nodes that match the step's nodeSelector; all nodes if absent. */
   readonly selected?: ReadonlySet<string> | undefined
   readonly minReadyMs: number
+  readonly shadowPercent: number
 }
 
 export function resolveCount(portion: CountOrPercent, all: number, round: (count: number) => number): number {

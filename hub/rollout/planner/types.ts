@@ -7,6 +7,8 @@ import type { FleetNode, CountOrPercent, Step } from './step-nodes.ts'
 export interface RolloutSpec {
   /** Stops further upgrades. Rollbacks still proceed. */
   readonly paused: boolean
+  /** Each node switches only after a local confirmation. */
+  readonly confirm: boolean
   /** A version to deploy to all nodes, bypassing steps and gates. */
   readonly pin?: number | undefined
   readonly abort?: number | undefined

@@ -4,6 +4,7 @@ import { formatSome, type PlannerInput, type VersionRequest, type RolloutSpec } 
 import {
   completeRollout,
   dropDisplaced,
+  enterStep,
   isRejected,
   findPreviousStable,
   withRejection,
@@ -182,5 +183,5 @@ function applyPromote(input: Input, progress: Progress, { version, step }: Versi
   if (step > count) return { progress, problem: `step is ${step}, but there are only ${count} steps` }
   if (step <= candidate.step) return { progress, problem: `step ${step} had already ended` }
   const stepKeys = spec.steps.slice(0, step + 1).map(({ key }) => key)
-  return { progress: { ...progress, candidate: { ...candidate, step, stepSinceMs: nowMs, stepKeys } } }
+  return { progress: { ...progress, candidate: { ...enterStep(candidate, step, nowMs), stepKeys } } }
 }

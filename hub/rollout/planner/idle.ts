@@ -1,0 +1,48 @@
+// Describes the fleet while no version is being rolled out. Pure.
+import { findRollback, type GateRecord, isAhead, listQueuedVersions, type Progress } from './progress.ts'
+import { getInstalledVersion, type FleetNode } from './step-nodes.ts'
+import { formatNodes, type Plan, type PlannerInput } from './types.ts'
+
+const NO_NODES: ReadonlySet<string> = new Set()
+
+export function planIdle(input: PlannerInput, progress: Progress): Plan {
+  const { versions, nodes, spec } = input
+  const { stable, gates = [] } = progress
+  const ahead = new Set(nodes.filter((node) => isAhead(progress, getInstalledVersion(node))))
+  const awaited = nodes.filter(
+    (node) => node.isConnected && !ahead.has(node) && (!node.isHeld || node.version === stable),
+  )
+  const behind = awaited.filter(({ version }) => version !== stable)
+  const isInSpec = ({ metric }: GateRecord): boolean => spec.gates.some((gate) => gate.metric === metric)
+  const base = { progress, chosen: NO_NODES, gates: gates.filter(isInSpec) }
+  const note = ahead.size > 0 ? `; nodes that keep a newer version: ${formatNodes([...ahead])}` : ''
+  const count = describeFleet(nodes, awaited, stable) + note
+  const last = findRollback(progress)
+  if (last) {
+    const isRolledBackEverywhere = !behind.some(({ version }) => version > stable)
+    return {
+      ...base,
+      reason: isRolledBackEverywhere ? 'RolledBack' : 'RollingBack',
+      message: `${last.message}; ${count}`,
+    }
+  }
+  const isWaiting = spec.paused && listQueuedVersions(versions, progress).length > 0
+  if (isWaiting) return { ...base, reason: 'Paused', message: `spec.rollout.paused is true; ${count}` }
+  const isServed = nodes.length === ahead.size || nodes.some(({ version }) => version === stable)
+  return { ...base, reason: getIdleReason(behind, stable, isServed), message: count }
+}
+
+function describeFleet(nodes: readonly FleetNode[], awaited: readonly FleetNode[], stable: number): string {
+  const count = (all: readonly FleetNode[]): string =>
+    `${all.filter(({ version }) => version === stable).length} of ${all.length}`
+  if (awaited.length > 0) return `${count(awaited)} connected nodes serve version ${stable}`
+  if (nodes.length === 0) return `spec.serving selects no node, so no agent serves version ${stable}`
+  return nodes.some(({ isConnected }) => isConnected)
+    ? `no connected node serves version ${stable}: each is held or has a newer version`
+    : `no agent is connected to the hub; ${count(nodes)} nodes last reported version ${stable}`
+}
+
+function getIdleReason(behind: readonly FleetNode[], stable: number, isServed: boolean): Plan['reason'] {
+  if (behind.length === 0) return isServed ? 'AllAgentsUpdated' : 'RollingOut'
+  return behind.every(({ problem }) => problem?.version === stable) ? 'AgentsFailing' : 'RollingOut'
+}
