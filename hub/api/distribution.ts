@@ -9,7 +9,7 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { validateAgentReport } from '../fleet/agent-report.ts'
 import type { AgentStream, AgentStreams } from '../fleet/agent-streams.ts'
-import type { Fleet } from '../fleet/fleet.ts'
+import type { Desired, Fleet } from '../fleet/fleet.ts'
 import type { NodeLedger } from '../fleet/node-ledger.ts'
 import type { NodeTrust } from '../fleet/node-trust.ts'
 import { NodeView, type NodeViewContext } from '../recovery/node-view.ts'
@@ -22,6 +22,7 @@ import {
   mayReach,
 } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { pingClient } from '#federation/coordinator/server/sessions.ts'
 import { handleRecheckedStream, type Listener } from '#federation/coordinator/server/streams.ts'
 import type { WallClock } from '#util/clock.ts'
 import type { ModelFilter } from '../recovery/inventory.ts'
@@ -55,6 +56,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   readonly #mayReach: ModelFilter
   /** The agent's latest report; undefined before the first. */
   #loaded: readonly ServedModel[] | undefined
+  #reportedMs = 0
   #lastSent = ''
   #offered: readonly unknown[] = []
   #closed = false
@@ -75,6 +77,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   receive(report: AgentReport): Promise<void> {
     const { models, power } = validateAgentReport(report)
     this.#loaded = models.filter(this.#mayReach)
+    this.#reportedMs = this.#context.clock.now()
     // A report that arrives late on a closed stream must not replace what a newer stream reported.
     if (this.#closed) return Promise.resolve()
     this.#context.ledger.setPower(this.#node, power)
@@ -91,7 +94,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
     // Reapply the connection state and last report, in case a model was assigned to the node in the meantime.
     fleet.setConnected(this.#node, true)
     if (!this.#loaded) return false
-    fleet.report(this.#node, this.#loaded)
+    fleet.report(this.#node, this.#loaded, this.#reportedMs)
     const models = this.#view.guard(fleet.getDesired(this.#node).filter(this.#mayReach))
     if (!models) return false
     const { upload } = this.#view
@@ -111,7 +114,21 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
       })),
       upload,
     })
+    this.#confirmReceipt(models.filter(({ handling }) => handling?.candidate))
     return true
+  }
+
+  /**
+   * A dead connection looks open for a while, and an agent reports nothing until it has loaded a version. The response
+   * to a ping is what distinguishes a node that a candidate took down from one that the candidate never reached.
+   */
+  #confirmReceipt(candidates: readonly Desired[]): void {
+    const message = this.#lastSent
+    const record = (): void => {
+      if (this.#lastSent === message) this.#context.fleet.setReceived(this.#node, candidates)
+    }
+    if (candidates.length > 0) pingClient(this.#call, record)
+    else record()
   }
 
   close(): void {

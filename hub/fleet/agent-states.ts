@@ -47,6 +47,8 @@ export interface AgentView {
   readonly isUnseen?: boolean
   /** When a disconnected agent was last seen. Undefined if the agent has never been seen. */
   readonly silentSinceMs?: number | undefined
+  /** The rollout's candidate, if the hub has sent it and has heard from the agent afterward. */
+  readonly receivedVersion?: number | undefined
   /** Undefined if the agent has not reported to this hub process yet, or runs an older release. */
   readonly details: ServedDetails | undefined
 }
@@ -77,6 +79,7 @@ export class AgentStates {
   readonly #unseen = new Set<string>()
   /** When each agent last connected or disconnected, or when this process loaded its record. */
   readonly #silentSince = new Map<string, number>()
+  readonly #received = new Map<string, number | undefined>()
   #isSaved = true
 
   constructor(modelDirectory: string) {
@@ -114,6 +117,7 @@ export class AgentStates {
       isReportStale: record !== undefined && !this.#reported.has(node),
       isUnseen: this.#unseen.has(node),
       silentSinceMs: this.#silentSince.get(node),
+      receivedVersion: this.#received.get(node),
       details,
     }
   }
@@ -152,6 +156,13 @@ export class AgentStates {
     return true
   }
 
+  /** Returns true if the version changed. */
+  setReceived(node: string, version: number | undefined): boolean {
+    if (this.#received.get(node) === version) return false
+    this.#received.set(node, version)
+    return true
+  }
+
   /** Drops a node that no longer serves the model. If the node is added back, its agent reports again. */
   forget(node: string): void {
     if (this.#records.delete(node)) this.#isSaved = false
@@ -160,6 +171,7 @@ export class AgentStates {
     this.#reported.delete(node)
     this.#connected.delete(node)
     this.#silentSince.delete(node)
+    this.#received.delete(node)
   }
 
   all(): AgentState[] {

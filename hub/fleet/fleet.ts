@@ -29,6 +29,9 @@ const SAVE_INTERVAL_MS = 10_000
 /** An agent reports one of these reasons when it rejects a manifest that is older than its current manifest. */
 const STALE_MANIFEST_REASONS = new Set(['VersionRollback', 'VersionConflict'])
 
+const isNamed = ({ plan }: Model, namespace: string, name: string): boolean =>
+  plan.namespace === namespace && plan.name === name
+
 export class Fleet {
   readonly #context: FleetContext
   readonly #modelsByNode = new Map<string, Set<Model>>()
@@ -94,11 +97,10 @@ export class Fleet {
   }
 
   /** Records an agent's report. Models that the node should not serve are ignored. */
-  report(node: string, served: readonly ServedModel[]): void {
-    const lastReportMs = this.#context.clock.now()
+  report(node: string, served: readonly ServedModel[], lastReportMs = this.#context.clock.now()): void {
     for (const { namespace, name, details, ...loaded } of served) {
       for (const model of this.#getModels(node)) {
-        if (!model.isActive || model.plan.name !== name || model.plan.namespace !== namespace) continue
+        if (!model.isActive || !isNamed(model, namespace, name)) continue
         const change = model.agents.report(
           { node, ...explainIfOutdated(loaded, model.versions), lastReportMs },
           details,
@@ -110,6 +112,14 @@ export class Fleet {
         this.#scheduleSave(model)
         this.#context.onAgentChange(model)
       }
+    }
+  }
+
+  /** Records which candidates have reached the node. It has none of its other models. */
+  setReceived(node: string, candidates: readonly Desired[]): void {
+    for (const model of this.#getModels(node)) {
+      const found = candidates.find(({ namespace, name }) => isNamed(model, namespace, name))
+      if (model.agents.setReceived(node, found?.version)) model.rollout?.queueReconcile()
     }
   }
 

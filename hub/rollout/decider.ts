@@ -3,7 +3,14 @@ import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { RolloutPlan, RolloutState } from '#federation/wire/generated/tributary.ts'
 import type { WallClock } from '#util/clock.ts'
 import { updateBaselines, type Baselines } from './gates/baselines.ts'
-import { buildDecision, getSwitchPolicy, keepsVersion, listAffectedNodes, type Decision } from './decision.ts'
+import {
+  buildDecision,
+  findSwitchTime,
+  getSwitchPolicy,
+  keepsVersion,
+  listAffectedNodes,
+  type Decision,
+} from './decision.ts'
 import { FleetView, type ServedModel } from './fleet-view.ts'
 import { evaluateGate } from './gates/gates.ts'
 import { prepareRollback, type RollbackInput } from './rollback.ts'
@@ -13,6 +20,7 @@ import {
   findPreviousStable,
   isRejected,
   isRolledBack,
+  isWithdrawn,
   restorePrevious,
   listDisplaced,
   listQueuedVersions,
@@ -22,7 +30,6 @@ import { applyRequests, markRequestsHandled } from './planner/user-requests.ts'
 import type { RolloutFile } from './rollout-file.ts'
 import { parseRules, type Rules } from './rules.ts'
 import { getInstalledVersion, type FleetNode } from './planner/step-nodes.ts'
-import { listEverNotified } from './concurrency.ts'
 import type { RestoredOutcome, RolloutOutcome, NodeTarget } from './target.ts'
 
 interface DeciderContext {
@@ -37,6 +44,7 @@ export class Decider {
   readonly #context: DeciderContext
   readonly #fleet: FleetView
   readonly #file: RolloutFile
+  #startedMs: number | undefined
   #initialStable: number | undefined
   #decision: Decision | undefined
   #parsed: { plan: RolloutPlan; rules: Rules } | undefined
@@ -185,12 +193,15 @@ export class Decider {
       notified: new Set(this.#file.told),
       nowMs,
     })
+    const switchTime = findSwitchTime(rules, nowMs)
     const plan = planRollout({
       spec: rules.spec,
       ...toPlanned(versions),
       progress: this.#progress,
       nodes,
       nowMs,
+      startedMs: (this.#startedMs ??= nowMs),
+      isWindowAhead: switchTime !== undefined && switchTime.opensMs > nowMs,
       evaluateGate: (gate, version, measured) =>
         evaluateGate(
           gate,
@@ -212,10 +223,9 @@ export class Decider {
       getSignedAtMs: (node) => this.#fleet.getSignedAtMs(node),
       renew: this.#context.renew,
     })
-    const notified = plan.progress.candidate && listEverNotified(nodes, next.notified)
     await this.#file.write({
       progress: plan.progress,
-      told: notified,
+      told: plan.progress.candidate && [...next.everNotified],
       back,
       baselines: this.#computeBaselines(next, nodes),
     })
@@ -238,10 +248,10 @@ export class Decider {
 
   /** Returns the nodes that report a rolled-back version or may have received one without reporting it yet. */
   #listRollbackNodes({ progress }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
-    const isWithdrawn = (version: number): boolean =>
-      version > progress.stable && isRolledBack(progress, version)
-    const isAbandoned = isWithdrawn(this.#file.progress?.candidate?.version ?? 0)
-    return nodes.filter((node) => isWithdrawn(getInstalledVersion(node)) || (isAbandoned && node.wasNotified))
+    const isAbandoned = isWithdrawn(progress, this.#file.progress?.candidate?.version ?? 0)
+    return nodes.filter(
+      (node) => isWithdrawn(progress, getInstalledVersion(node)) || (isAbandoned && node.wasNotified),
+    )
   }
 }
 

@@ -1,12 +1,13 @@
 // Turns a plan into a per-node decision: which nodes are sent a version now, and which nodes need an update.
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
 import type { FleetView } from './fleet-view.ts'
-import type { Plan } from './planner/types.ts'
-import { isRejected } from './planner/progress.ts'
+import { waitsOnNode, type Plan } from './planner/types.ts'
+import { forgetNotified } from './planner/canaries.ts'
+import { isRejected, isRolledBack } from './planner/progress.ts'
 import type { Rules } from './rules.ts'
 import { buildRolloutState } from './status.ts'
 import { getInstalledVersion, isBlocked, type FleetNode } from './planner/step-nodes.ts'
-import { getMaxConcurrent, selectNodesToNotify, type NotifyOptions } from './concurrency.ts'
+import { getMaxConcurrent, listEverNotified, selectNodesToNotify, type NotifyOptions } from './concurrency.ts'
 import { findWindow, type TimeWindow } from '#util/cron/windows.ts'
 import type { SwitchPolicy } from './target.ts'
 
@@ -15,6 +16,8 @@ export interface Decision {
   readonly plan: Plan
   /** Nodes that are sent the candidate. */
   readonly notified: ReadonlySet<string>
+  /** Nodes that may have received the candidate. */
+  readonly everNotified: readonly string[]
   /** Nodes below the stable version, e.g. after a pin or an outage. Windows and confirmations apply to them too. */
   readonly behind: ReadonlySet<string>
   /** The subset of `behind` that is sent the stable version now. The rest keep their current version. */
@@ -30,13 +33,19 @@ export interface Observation {
   readonly versions: readonly number[]
 }
 
+/** Returns the open window, or else the next one. */
+export function findSwitchTime({ windows, windowProblem }: Rules, nowMs: number): TimeWindow | undefined {
+  return windowProblem === undefined ? findWindow(windows, nowMs) : undefined
+}
+
 export function buildDecision(
   rules: Rules,
   plan: Plan,
-  { nodes, fleet, nowMs, versions }: Observation,
+  { nodes: observed, fleet, nowMs, versions }: Observation,
 ): Decision {
   const { candidate, stable } = plan.progress
-  const switchTime = rules.windowProblem === undefined ? findWindow(rules.windows, nowMs) : undefined
+  const nodes = forgetNotified(observed, plan.forgotten)
+  const switchTime = findSwitchTime(rules, nowMs)
   // If no window will ever open, send no version. Without a window, the agent would switch immediately.
   const isNeverOpen = rules.windows.length > 0 && switchTime === undefined
   const isWindowOpen = !isNeverOpen && (switchTime?.opensMs ?? nowMs) <= nowMs
@@ -49,7 +58,7 @@ export function buildDecision(
       version === stable ? node.problem?.version === version : isBlocked(node, version),
   })
   const notified = selectNodesToNotify(
-    listReachable(plan, nodes),
+    listReachable(rules, plan, nodes),
     notifyOptions(candidate?.version ?? 0, plan.chosen.size),
   )
   const behind = nodes.filter((node) => isBehind(node, plan) && !notified.has(node.name))
@@ -60,6 +69,7 @@ export function buildDecision(
     rules,
     plan,
     notified,
+    everNotified: listEverNotified(nodes, notified),
     behind: new Set(behind.map(({ name }) => name)),
     catchingUp,
     switchTime,
@@ -71,10 +81,18 @@ export function buildDecision(
  * Returns the chosen nodes that can receive the candidate now. Disconnected nodes wait, because each notification must
  * be persisted first. A node that reports an old failure first gets the stable version, which clears it.
  */
-function listReachable({ chosen, progress: { candidate } }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
+function listReachable(
+  { spec, windows }: Rules,
+  { chosen, progress }: Plan,
+  nodes: readonly FleetNode[],
+): FleetNode[] {
+  const { candidate } = progress
+  const mayWait = windows.length > 0 || waitsOnNode(spec, candidate?.step ?? 0)
   const isReachable = (node: FleetNode): boolean => {
     // An agent accepts a downgrade only to the stable version, which is re-signed for that purpose.
     if (getInstalledVersion(node) > (candidate?.version ?? 0)) return false
+    // A node must not serve a rejected version for the hours that it may wait to switch, so it rolls back first.
+    if (mayWait && isRolledBack(progress, getInstalledVersion(node))) return false
     if (node.wasNotified) return true
     if (node.failedVersion === candidate?.version) return false
     if (candidate?.isRetry) return node.isConnected && !node.isReportStale

@@ -7,7 +7,6 @@ import { planRollout } from './planner/planner.ts'
 import type { Progress } from './planner/progress.ts'
 import { parseRules } from './rules.ts'
 import type { FleetNode } from './planner/step-nodes.ts'
-import { listEverNotified } from './concurrency.ts'
 
 const ROLLOUT = {
   steps: [
@@ -59,7 +58,8 @@ class Agent {
     this.known = {
       ...this.known,
       isConnected,
-      ...(isConnected && { lastReportMs: nowMs, ...this.#report(kind, nowMs) }),
+      isExpected: !isConnected,
+      ...(isConnected && { lastReportMs: nowMs, receivedVersion: desired, ...this.#report(kind, nowMs) }),
     }
   }
 
@@ -102,7 +102,7 @@ function decide(
     nowMs,
     versions: [1, 2],
   })
-  const notified = new Set(listEverNotified(nodes, decision.notified))
+  const notified = new Set(decision.everNotified)
   for (const [name, agent] of agents) agent.known = { ...agent.known, wasNotified: notified.has(name) }
   return decision
 }

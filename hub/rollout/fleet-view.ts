@@ -1,14 +1,15 @@
 // Converts agent reports into the planner's view of a model's serving nodes.
+import { RECONNECT_BACKOFF } from '#util/backoff.ts'
 import { isVersionFailure, type AgentView } from '../fleet/agent-states.ts'
 import type { Model } from '../models/stored-model.ts'
 import { subtractBaseline, type Baselines, type MetricCount } from './gates/baselines.ts'
 import type { NodeCounts } from './gates/gates.ts'
 import { SelectionOrder } from './selection-order.ts'
 import type { Count } from './gates/confidence-interval.ts'
-import type { FleetNode } from './planner/step-nodes.ts'
+import { RECONNECT_GRACE_MS, type FleetNode } from './planner/step-nodes.ts'
 
-/** How long agents may take to reconnect after a disconnect or a hub restart. */
-const RECONNECT_GRACE_MS = 180_000
+/** After an outage of the whole fleet, the last agent reconnects at most this long after the first. */
+const RETURN_SPREAD_MS = 2 * RECONNECT_BACKOFF.maximumMs
 
 export interface NodeContext {
   readonly held: ReadonlySet<string>
@@ -52,6 +53,7 @@ export class FleetView {
   nodes(version: number, { held, notified, nowMs }: NodeContext): FleetNode[] {
     const digests = this.#mapDigests()
     const followers = this.#getFollowers()
+    const isReturning = this.#isFleetReturning(nowMs)
     return this.#order.of(version, this.#model.plan.servingNodes).map((name) => {
       const view = this.#model.agents.of(name)
       const { record, details, isConnected, silentSinceMs = -Infinity } = view
@@ -60,8 +62,9 @@ export class FleetView {
       return {
         name,
         isConnected,
-        isExpected: !isConnected && nowMs - silentSinceMs < RECONNECT_GRACE_MS,
+        isExpected: !isConnected && (nowMs - silentSinceMs < RECONNECT_GRACE_MS || (isReturning && !!record)),
         wasNotified: notified.has(name),
+        receivedVersion: view.receivedVersion,
         isHeld: held.has(name) || (details?.heldSinceUnixMs ?? 0) > 0,
         isReportStale: view.isReportStale === true,
         isUnseen: view.isUnseen === true,
@@ -103,6 +106,18 @@ export class FleetView {
   getNodeCounts(node: string, version: number): MetricCount[] | undefined {
     const counts = this.#model.agents.of(node).details?.counts.filter((count) => count.version === version)
     return counts?.map(({ metric, bad, total }) => ({ metric, bad, total }))
+  }
+
+  /** Whether all connected agents have only just connected. The first of them must not take the others' places. */
+  #isFleetReturning(nowMs: number): boolean {
+    const { plan, agents } = this.#model
+    const connected = plan.servingNodes
+      .map((node) => agents.of(node))
+      .filter(({ isConnected }) => isConnected)
+    return (
+      connected.length > 0 &&
+      connected.every(({ silentSinceMs = 0 }) => nowMs - silentSinceMs < RETURN_SPREAD_MS)
+    )
   }
 
   #getCount(node: string, metric: string, version: number): Count | undefined {

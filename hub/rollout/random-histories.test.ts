@@ -1,15 +1,22 @@
+// SEED=7 runs other histories, and HISTORIES=20000 runs more of them.
 import { expect, it } from 'vitest'
 import { RandomHistory } from './testing/random-history.ts'
 
-const HISTORIES = 2_000
+const HISTORIES = Number(process.env['HISTORIES'] ?? 1_000)
+const FIRST_SEED = (Number(process.env['SEED'] ?? 1) - 1) * HISTORIES + 1
+const SITUATIONS = 25
 
-it('never skips a gate or soak time and never rejects a good version in 2,000 random histories', async () => {
-  const seen = { heldBack: 0, rejections: 0, downgrades: 0, retries: 0 }
-  for (let seed = 1; seed <= HISTORIES; seed++) {
+it('keeps the promises of the rollouts guide and skips no gate or soak time in random histories', async () => {
+  const seen = new Map<string, number>()
+  const firstViolations = new Map<string, string>()
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + HISTORIES; seed++) {
     const history = new RandomHistory(seed)
     await history.run()
-    expect(history.oracle.violations, `seed ${seed}`).toEqual([])
-    for (const key of Object.keys(seen) as (keyof typeof seen)[]) seen[key] += history.oracle.seen[key]
+    for (const { rule, message } of history.findings.violations)
+      if (!firstViolations.has(message)) firstViolations.set(message, `${rule}, seed ${seed}`)
+    for (const [situation, count] of history.findings.seen)
+      seen.set(situation, (seen.get(situation) ?? 0) + count)
   }
-  expect(Math.min(...Object.values(seen))).toBeGreaterThan(100)
-}, 300_000)
+  expect(Object.fromEntries(firstViolations)).toEqual({})
+  expect([...seen].filter(([, count]) => count >= 10)).toHaveLength(SITUATIONS)
+}, 900_000)

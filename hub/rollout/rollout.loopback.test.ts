@@ -1,5 +1,9 @@
 // Rollouts to fake agents over real TLS: steps, rollback after a failed gate, and resuming after a hub restart.
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest'
+import type { DesiredModels } from '#federation/wire/generated/tributary.ts'
+import { Link } from '#federation/wire/testing/link.ts'
+import { bearer, createClients } from '../testing/clients.ts'
+import { agentToken } from '../testing/fakes.ts'
 import { Scenario, until } from '../testing/scenario.ts'
 import { Agent, NODES, planWith } from './testing/agent.ts'
 
@@ -62,4 +66,36 @@ it('resumes at the same step after a hub restart', async () => {
   await until(() => desired.every((messages) => messages.length > 0))
   await until(async () => ((await scenario.model()).rollout?.step ?? 0) === 1)
   expect(desired.map((messages) => messages.at(-1)?.models[0]?.version).join('')).toBe(before)
+})
+
+it.each([
+  { fate: 'was cut off before the version existed', isReached: false },
+  { fate: 'dies while it loads', isReached: true },
+])('recognizes a canary that $fate', async ({ isReached }) => {
+  const link = await Link.open({ port: scenario.endpoint.port })
+  const clients = createClients({ ...scenario.endpoint, port: link.port })
+  onTestFinished(() => {
+    clients.close()
+    link.close()
+  })
+  await scenario.applyModel(planWith({ steps: [{ nodes: 1 }] }))
+  await until(async () => (await scenario.model()).versions.length === 1)
+  const stream = clients.distribution.follow(bearer(agentToken('n1'))).on('error', () => undefined)
+  let desired = 0
+  stream.on('data', ({ models }: DesiredModels) => (desired = models[0]?.version ?? 0))
+  const { digest = '' } = (await scenario.model()).versions[0] ?? {}
+  const loaded = { namespace: 'city', name: 'traffic', version: 1, digest }
+  const failure = { failureReason: '', failureMessage: '', failedVersion: 0 }
+  stream.write({ softwareVersion: 'test', models: [{ ...loaded, ...failure }] })
+  await until(reasonIs('AllAgentsUpdated'))
+  if (!isReached) link.silence()
+  await scenario.publishNext()
+  const getRollout = async () => (await scenario.model()).rollout
+  await until(async () => (await getRollout())?.stepNodes[0]?.state === 'Pending')
+  agents = [new Agent(scenario, 'n2')]
+  await until(() => versions() === '1' && desired === (isReached ? 2 : 1))
+  link.cut()
+  const isBlocked = async () => (await getRollout())?.message.includes('n1 disconnected soon after') === true
+  await until(async () => versions() === '2' || (await isBlocked()))
+  expect([await isBlocked(), versions()]).toEqual([isReached, isReached ? '1' : '2'])
 })

@@ -1,6 +1,5 @@
 // Builds the rollout status that the hub reports to the operator.
 import { RolloutState, type StepNode } from '#federation/wire/generated/tributary.ts'
-import { hasFailed } from './planner/rejection.ts'
 import type { FleetView } from './fleet-view.ts'
 import { formatNodes, formatSome, type Plan } from './planner/types.ts'
 import {
@@ -11,7 +10,7 @@ import {
   type Rejection,
 } from './planner/progress.ts'
 import type { Rules } from './rules.ts'
-import { getInstalledVersion, type FleetNode } from './planner/step-nodes.ts'
+import { getInstalledVersion, hasFailed, type FleetNode } from './planner/step-nodes.ts'
 import type { TimeWindow } from '#util/cron/windows.ts'
 
 /** Reported until the first reconcile. The operator would mistake a missing status for an older hub release. */

@@ -1,7 +1,14 @@
 // Describes the fleet while no version is being rolled out. Pure.
-import { findRollback, type GateRecord, isAhead, listQueuedVersions, type Progress } from './progress.ts'
-import { getInstalledVersion, type FleetNode } from './step-nodes.ts'
-import { formatNodes, type Plan, type PlannerInput } from './types.ts'
+import {
+  findRollback,
+  type GateRecord,
+  isAhead,
+  isWithdrawn,
+  listQueuedVersions,
+  type Progress,
+} from './progress.ts'
+import { getInstalledVersion, RECONNECT_GRACE_MS, type FleetNode } from './step-nodes.ts'
+import { formatNodes, formatSome, type Plan, type PlannerInput } from './types.ts'
 
 const NO_NODES: ReadonlySet<string> = new Set()
 
@@ -16,20 +23,40 @@ export function planIdle(input: PlannerInput, progress: Progress): Plan {
   const isInSpec = ({ metric }: GateRecord): boolean => spec.gates.some((gate) => gate.metric === metric)
   const base = { progress, chosen: NO_NODES, gates: gates.filter(isInSpec) }
   const note = ahead.size > 0 ? `; nodes that keep a newer version: ${formatNodes([...ahead])}` : ''
-  const count = describeFleet(nodes, awaited, stable) + note
+  const stranded = nodes.filter((node) => isWithdrawn(progress, getInstalledVersion(node)))
+  const count = describeFleet(nodes, awaited, stable) + describeStranded(stranded) + note
   const last = findRollback(progress)
   if (last) {
-    const isRolledBackEverywhere = !behind.some(({ version }) => version > stable)
-    return {
-      ...base,
-      reason: isRolledBackEverywhere ? 'RolledBack' : 'RollingBack',
-      message: `${last.message}; ${count}`,
-    }
+    const reason = isRollingBack(input, stranded, { stable, sinceMs: last.atMs })
+      ? 'RollingBack'
+      : 'RolledBack'
+    return { ...base, reason, message: `${last.message}; ${count}` }
   }
   const isWaiting = spec.paused && listQueuedVersions(versions, progress).length > 0
   if (isWaiting) return { ...base, reason: 'Paused', message: `spec.rollout.paused is true; ${count}` }
   const isServed = nodes.length === ahead.size || nodes.some(({ version }) => version === stable)
   return { ...base, reason: getIdleReason(behind, stable, isServed), message: count }
+}
+
+/** Offline and held nodes do not keep a rollback open, provided that another node serves the stable version. */
+function isRollingBack(
+  { nodes, nowMs }: PlannerInput,
+  stranded: readonly FleetNode[],
+  { stable, sinceMs }: { stable: number; sinceMs: number },
+): boolean {
+  // After each restart, the hub expects every node again. That must not reopen an old rollback.
+  const isRecent = nowMs - sinceMs < RECONNECT_GRACE_MS
+  if (stranded.some((node) => !node.isHeld && (node.isConnected || (node.isExpected && isRecent))))
+    return true
+  return stranded.length > 0 && !nodes.some((node) => getInstalledVersion(node) === stable)
+}
+
+function describeStranded(stranded: readonly FleetNode[]): string {
+  if (stranded.length === 0) return ''
+  const versions = [...new Set(stranded.map(getInstalledVersion))].sort((a, b) => a - b)
+  const subject = stranded.length === 1 ? '1 node was' : `${stranded.length} nodes were`
+  const object = `${versions.length === 1 ? 'version' : 'versions'} ${formatSome(versions)}`
+  return `; ${subject} last seen on ${object}: ${formatNodes(stranded)}`
 }
 
 function describeFleet(nodes: readonly FleetNode[], awaited: readonly FleetNode[], stable: number): string {

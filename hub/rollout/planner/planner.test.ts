@@ -66,7 +66,7 @@ describe('rolling out a new version', () => {
     },
     {
       what: 'selects no replacement when the canary disconnects before reporting',
-      nodes: [node('a', { isConnected: false, wasNotified: true }), node('b')],
+      nodes: [node('a', { isConnected: false, wasNotified: true, receivedVersion: 2 }), node('b')],
       want: ['CanariesLost', 'a'],
     },
     {

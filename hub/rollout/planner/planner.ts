@@ -4,10 +4,13 @@
 //   later version                    deployed step by step. A step completes when its connected nodes have soaked and
 //                                    all gates have passed; after the last step, the version becomes stable
 //   failed gate, too many failures   the version is rejected and all nodes roll back at once
+//   offline or held canary           replaced, unless the version may have taken it down (see canaries.ts)
 //   no reports                       the version is neither promoted nor rejected
 //   published during a rollout       queued; the newest version starts next and the others are skipped
 //   node ahead of the rollout        keeps its version and is excluded from the steps
-import { findRejection, hasFailed, type StepEvidence } from './rejection.ts'
+import { assessCanaries } from './canaries.ts'
+import { applyDeadline } from './step-clock.ts'
+import { findRejection, type StepEvidence } from './rejection.ts'
 import { toGateRecord } from './gate-record.ts'
 import { planIdle } from './idle.ts'
 import { formatSome, type Plan, type PlannerInput } from './types.ts'
@@ -23,8 +26,15 @@ import {
   withRejection,
 } from './progress.ts'
 import { applyRequests } from './user-requests.ts'
-import { getInstalledVersion, selectStepNodes, type FleetNode, type Step } from './step-nodes.ts'
-import { describeEmptySelector, findStepWait } from './step-completion.ts'
+import {
+  fillPlaces,
+  getInstalledVersion,
+  hasFailed,
+  selectStepNodes,
+  type FleetNode,
+  type Step,
+} from './step-nodes.ts'
+import { describeEmptySelector, findStepWait, isBlockedByLosses, type StepWait } from './step-completion.ts'
 
 const ONLY_FOLLOWERS = 'only sites serve the model, so no step can complete: set spec.rollout.includeSites'
 
@@ -51,8 +61,8 @@ function planAfterRequests(input: PlannerInput, before: Progress, progress: Prog
   const { candidate } = progress
   if (spec.pin !== undefined) return planPinned(input, progress, spec.pin)
   if (candidate) {
-    const isPromoted = before.candidate && before.candidate.step < candidate.step
-    return planStep(input, progress, isPromoted ? excuseOffline(input.nodes, candidate) : candidate)
+    const isRetriedOrPromoted = (before.candidate?.step ?? -1) < candidate.step
+    return planStep(input, progress, isRetriedOrPromoted ? excuseOffline(input.nodes, candidate) : candidate)
   }
   // `wasNotified` still refers to the old candidate, so start the next candidate in the next reconcile.
   if (before.candidate) return { ...planIdle(input, progress), wakeAtMs: nowMs }
@@ -60,12 +70,8 @@ function planAfterRequests(input: PlannerInput, before: Progress, progress: Prog
   if (next === undefined || spec.paused) return planIdle(input, progress)
   // A pin may have interrupted an earlier attempt, and agents may still report counts from that attempt.
   const isRetry = next <= (progress.pinnedAway ?? 0)
-  return planStep(input, progress, {
-    version: next,
-    step: 0,
-    stepSinceMs: nowMs,
-    ...(isRetry && { isRetry }),
-  })
+  const started = { version: next, step: 0, stepSinceMs: nowMs, ...(isRetry && { isRetry }) }
+  return planStep(input, progress, excuseOffline(input.nodes, started))
 }
 
 /** After the steps are edited, resumes at the first changed step, so that no step is skipped. */
@@ -95,53 +101,81 @@ function planPinned(input: PlannerInput, progress: Progress, pin: number): Plan 
 
 function planStep(input: PlannerInput, before: Progress, entered: Candidate): Plan {
   const { spec, versions, nowMs } = input
-  const steps = spec.steps.slice(0, entered.step + 1)
-  const candidate = refreshCandidate(entered, steps, input.nodes)
-  const progress = dropDisplaced({ ...before, candidate })
-  const { version, step } = candidate
+  const { version, step } = entered
+  const steps = spec.steps.slice(0, step + 1)
+  const entering = dropDisplaced({ ...before, candidate: entered })
   const judges = input.nodes.filter(({ isFollower }) => !isFollower)
-  const nodes = judges.filter((node) => !isAhead(progress, getInstalledVersion(node)))
-  const selected = selectStepNodes(nodes, steps, version)
-  const isOvertaken = selected.length === 0 && nodes.length < judges.length
+  const eligible = judges.filter((node) => !isAhead(entering, getInstalledVersion(node)))
+  const evidence = observeStep(input, refreshCandidate(entered, steps, input.nodes), eligible)
+  const { candidate, canaries } = evidence
+  const selected = [...evidence.members, ...evidence.held]
+  const progress = { ...entering, candidate }
+  const isOvertaken = selected.length === 0 && eligible.length < judges.length
   if (isOvertaken && listQueuedVersions(versions, progress).length > 0)
     return { ...planIdle(input, withoutCandidate(progress)), wakeAtMs: nowMs }
-  const evidence = gatherEvidence(input, candidate, selected)
   const gates = evidence.gates.map(toGateRecord)
   const rejection = findRejection(evidence)
   if (rejection)
     return planIdle(input, { ...withRejection(progress, { version, ...rejection, atMs: nowMs }), gates })
   const has = (node: FleetNode): boolean => getInstalledVersion(node) === version || hasFailed(node, version)
   const chosen = new Set((spec.paused ? selected.filter(has) : selected).map(({ name }) => name))
-  const waiting = findStepWait(evidence, nowMs)
-  if (waiting) return { progress, chosen, gates, ...waiting }
+  const keepWaiting = (wait: StepWait): Plan => {
+    const { clock, ...state } = applyDeadline(input, candidate, wait)
+    const { forgotten } = canaries
+    return {
+      progress: { ...progress, candidate: { ...candidate, clock } },
+      chosen,
+      forgotten,
+      gates,
+      ...state,
+    }
+  }
+  const waiting = findStepWait(evidence, input)
+  if (waiting) return keepWaiting(waiting)
   if (step + 1 < spec.steps.length)
-    return planStep(input, progress, excuseOffline(nodes, enterStep(candidate, step + 1, nowMs)))
-  if (selected.length === nodes.length) {
+    return planStep(input, progress, excuseOffline(canaries.nodes, enterStep(candidate, step + 1, nowMs)))
+  if (selected.length === eligible.length) {
     // The next version selects its own nodes in the next reconcile.
     const ended = { ...completeRollout(progress, version), gates }
     return { ...planIdle(input, ended), wakeAtMs: nowMs }
   }
-  const message = `the last step completed with ${selected.length} of ${nodes.length} nodes; set spec.rollout.promote.version to ${version} to update the rest`
-  return { progress, chosen, gates, reason: 'AwaitingPin', message }
+  const message = `the last step completed with ${selected.length} of ${eligible.length} nodes; set spec.rollout.promote.version to ${version} to update the rest`
+  return keepWaiting({ reason: 'AwaitingPin', message, isExcused: true })
 }
 
-function gatherEvidence(
-  { spec, evaluateGate }: PlannerInput,
-  candidate: Candidate,
-  selected: readonly FleetNode[],
-): StepEvidence {
-  const members = selected.filter(({ isHeld }) => !isHeld)
-  const connected = members.filter(({ isConnected }) => isConnected)
-  // Include nodes that run only a shadow trial, so that a bad version is caught before any client sees it.
-  const measured = candidate.isRetry ? connected.filter(({ wasNotified: wasSent }) => wasSent) : connected
-  const gates = spec.gates.map((gate) => ({ gate, result: evaluateGate(gate, candidate.version, measured) }))
-  return { spec, candidate, members, connected, gates }
+/** Selects the step's nodes and evaluates its gates on them. */
+function observeStep(input: PlannerInput, entered: Candidate, nodes: readonly FleetNode[]): StepEvidence {
+  const { spec, evaluateGate } = input
+  const steps = spec.steps.slice(0, entered.step + 1)
+  const places = fillPlaces(nodes, steps).size
+  const canaries = assessCanaries(input, entered, { nodes, places })
+  const candidate = { ...entered, risks: canaries.risks }
+  const gather = (replaced?: ReadonlySet<FleetNode>): StepEvidence => {
+    const selected = selectStepNodes(canaries.nodes, steps, candidate.version, replaced)
+    const members = selected.filter(({ isHeld }) => !isHeld)
+    const held = selected.filter(({ isHeld }) => isHeld)
+    const connected = members.filter(({ isConnected }) => isConnected)
+    // Include nodes that run only a shadow trial, so that a bad version is caught before any client sees it.
+    const measured = candidate.isRetry ? connected.filter(({ wasNotified }) => wasNotified) : connected
+    const gates = spec.gates.map((gate) => ({
+      gate,
+      result: evaluateGate(gate, candidate.version, measured),
+    }))
+    return { spec, candidate, canaries, places, held, members, connected, gates }
+  }
+  const evidence = gather()
+  // A step that is complete needs no replacements. Nor does a version get further nodes while it is under suspicion.
+  const isWorthReplacing =
+    canaries.replaceable.size > 0 &&
+    !isBlockedByLosses(evidence) &&
+    findStepWait(evidence, input) !== undefined
+  return isWorthReplacing ? gather(canaries.replaceable) : evidence
 }
 
-/** Nodes that are offline when a step completes or is promoted do not block later steps. */
+/** Nodes that are offline when a step begins do not block it. */
 function excuseOffline(nodes: readonly FleetNode[], candidate: Candidate): Candidate {
   const offline = nodes.filter(
-    (node) => !node.isConnected && (node.wasNotified || node.version === candidate.version),
+    (node) => !node.isConnected && (node.wasNotified || getInstalledVersion(node) === candidate.version),
   )
   return { ...candidate, excused: offline.map(({ name }) => name) }
 }

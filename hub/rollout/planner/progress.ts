@@ -26,6 +26,18 @@ const GateRecord = z.object({
 })
 export type GateRecord = z.infer<typeof GateRecord>
 
+/** How likely it is that the candidate is the cause if a node disconnects. */
+const Risk = z.enum(['High', 'Low', 'None'])
+export type Risk = z.infer<typeof Risk>
+
+const StepClock = z.object({
+  waitingMs: z.number(),
+  soakingMs: z.number(),
+  /** The total that has been growing since `sinceMs`. Absent while the clock is stopped. */
+  running: z.enum(['waitingMs', 'soakingMs']).optional(),
+  sinceMs: z.number(),
+})
+
 const Candidate = z.object({
   version: z.int(),
   step: z.int(),
@@ -34,8 +46,12 @@ const Candidate = z.object({
   stepKeys: z.array(z.string()).optional(),
   /** Agents may still report failures and counts of an earlier attempt. */
   isRetry: z.boolean().optional(),
-  /** Nodes that have been offline since the previous step ended. They do not block this step. */
+  /** Nodes that have been offline since the step began. They do not block this step. */
   excused: z.array(z.string()).optional(),
+  /** The nodes that are known to have received the version, by risk. Absent in files from release 0.5.0. */
+  risks: z.record(Risk, z.array(z.string())).optional(),
+  /** The time that the step has taken. Absent in files from release 0.5.0. */
+  clock: StepClock.optional(),
 })
 export type Candidate = z.infer<typeof Candidate>
 
@@ -124,7 +140,7 @@ export function restorePrevious(
 }
 
 export function enterStep(candidate: Candidate, step: number, nowMs: number): Candidate {
-  return { ...candidate, step, stepSinceMs: nowMs }
+  return { ...candidate, step, stepSinceMs: nowMs, clock: undefined }
 }
 
 export function withoutCandidate({ candidate: _candidate, ...progress }: Progress): Progress {
@@ -150,6 +166,11 @@ export function withoutRejection(progress: Progress, version: number): Progress 
 export function isRolledBack(progress: Progress, version: number): boolean {
   if (version === progress.candidate?.version) return false
   return isRejected(progress, version) || (version > progress.stable && version <= (progress.pinnedAway ?? 0))
+}
+
+/** Whether nodes with this version must be downgraded to the stable version. */
+export function isWithdrawn(progress: Progress, version: number): boolean {
+  return version > progress.stable && isRolledBack(progress, version)
 }
 
 /** Whether this version is ahead of the rollout, e.g. after a hub restore. Nodes keep such a version. */

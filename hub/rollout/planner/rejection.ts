@@ -4,44 +4,33 @@ import { describeGateValue } from '#crds/edge-model/gate-value.ts'
 import { toGateRecord, type EvaluatedGate } from './gate-record.ts'
 import { formatNodes, formatSome, type RolloutSpec } from './types.ts'
 import type { Candidate, Rejection } from './progress.ts'
-import { resolveCount, type FleetNode } from './step-nodes.ts'
+import type { Canaries } from './canaries.ts'
+import { hasFailed, resolveCount, type FleetNode } from './step-nodes.ts'
 
 export interface StepEvidence {
   readonly spec: RolloutSpec
   readonly candidate: Candidate
+  readonly canaries: Canaries
+  /** The size of the step. It has more members if canaries were replaced. */
+  readonly places: number
+  /** The step's nodes that are on hold. */
+  readonly held: readonly FleetNode[]
   /** The step's nodes, except those on hold. */
   readonly members: readonly FleetNode[]
   readonly connected: readonly FleetNode[]
   readonly gates: readonly EvaluatedGate[]
 }
 
-/** If a node disconnects this soon after switching, the version is blamed, even if the step has no soak time. */
-const MIN_PROBATION_MS = 60_000
 const MAX_QUOTE_LENGTH = 200
 
-/** Ignores failures that the node reported before it was sent the version. Those belong to an earlier attempt. */
-export function hasFailed(node: FleetNode, version: number): boolean {
-  return node.wasNotified && node.failedVersion === version
-}
-
 /** Disconnected nodes count toward the step's size, so that a hub restart does not lower the budget. */
-export function getFailureBudget({ spec, members }: StepEvidence): number {
-  return resolveCount(spec.maxFailedNodes, members.length, Math.floor)
+export function getFailureBudget({ spec, members, places }: StepEvidence): number {
+  return resolveCount(spec.maxFailedNodes, Math.min(members.length, places), Math.floor)
 }
 
 /** Whether most of the step's nodes are still reconnecting. The first few to return are not representative. */
 export function isReconnecting({ members, connected }: StepEvidence): boolean {
   return members.filter(({ isExpected }) => isExpected).length > connected.length
-}
-
-export function findLostCanaries({ spec, candidate, members }: StepEvidence): FleetNode[] {
-  const { version, step } = candidate
-  const probationMs = Math.max(MIN_PROBATION_MS, spec.steps[step]?.minReadyMs ?? 0)
-  const excused = new Set(candidate.excused)
-  return members.filter((node) => {
-    if (node.isConnected || excused.has(node.name) || hasFailed(node, version)) return false
-    return node.version === version ? node.lastReportMs - node.sinceMs < probationMs : node.wasNotified
-  })
 }
 
 export function findRejection(evidence: StepEvidence): Omit<Rejection, 'version' | 'atMs'> | undefined {

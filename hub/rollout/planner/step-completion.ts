@@ -1,35 +1,32 @@
 // Decides whether the current rollout step is complete, and if not, what it is waiting for. Pure.
-import {
-  findLostCanaries,
-  hasFailed,
-  isReconnecting,
-  getFailureBudget,
-  type StepEvidence,
-} from './rejection.ts'
-import { formatNodes, formatSome, type Reason } from './types.ts'
-import { isBlocked, type FleetNode } from './step-nodes.ts'
+import { isReconnecting, getFailureBudget, type StepEvidence } from './rejection.ts'
+import { formatNodes, formatSome, waitsOnNode, type PlannerInput, type Reason } from './types.ts'
+import { fillPlaces, hasFailed, isBlocked, type FleetNode } from './step-nodes.ts'
 
 export interface StepWait {
   readonly reason: Reason
   readonly message: string
   readonly wakeAtMs?: number
+  /** The step waits on the user's order or because the hub was down, so the time is no stall. */
+  readonly isExcused?: boolean
 }
+
+type Context = Pick<PlannerInput, 'nowMs' | 'isWindowAhead'>
 
 export const describeEmptySelector = (step: number): string =>
   `the nodeSelector of step ${step + 1} matches no serving node`
 
 /** Returns undefined if the step is complete. */
-export function findStepWait(evidence: StepEvidence, nowMs: number): StepWait | undefined {
-  const { spec, candidate } = evidence
+export function findStepWait(evidence: StepEvidence, context: Context): StepWait | undefined {
+  const { spec, members } = evidence
   const count = describeCount(evidence)
-  const waiting = findNodeWait(evidence, count) ?? findResultWait(evidence, count, nowMs)
-  if (spec.paused)
-    return { reason: 'Paused', message: `spec.rollout.paused is true; ${waiting?.message ?? count}` }
-  if (!waiting) return undefined
-  const endMs = candidate.stepSinceMs + spec.progressDeadlineMs
-  if (nowMs < endMs) return { ...waiting, wakeAtMs: Math.min(waiting.wakeAtMs ?? endMs, endMs) }
-  const message = `step ${candidate.step + 1} started at ${new Date(candidate.stepSinceMs).toISOString()} and has exceeded its progress deadline: ${waiting.message}`
-  return { ...waiting, reason: 'ProgressDeadlineExceeded', message }
+  const waiting = findNodeWait(evidence, count, context) ?? findResultWait(evidence, count, context.nowMs)
+  if (spec.paused) {
+    const message = `spec.rollout.paused is true; ${waiting?.message ?? count}`
+    return { reason: 'Paused', message, isExcused: true }
+  }
+  const isHubStarting = members.some(({ isUnseen, isExpected }) => isUnseen && isExpected)
+  return waiting?.reason === 'RollingOut' && isHubStarting ? { ...waiting, isExcused: true } : waiting
 }
 
 function listServingNodes({ connected, candidate }: StepEvidence): FleetNode[] {
@@ -41,42 +38,80 @@ function describeCount(evidence: StepEvidence): string {
   return `${listServingNodes(evidence).length} of ${evidence.connected.length} connected nodes in step ${step + 1} serve version ${version}`
 }
 
-function findNodeWait(evidence: StepEvidence, count: string): StepWait | undefined {
-  const { spec, candidate, members, connected } = evidence
+function findNodeWait(evidence: StepEvidence, count: string, context: Context): StepWait | undefined {
+  const { spec, candidate, connected } = evidence
   const { version, step } = candidate
   // Only step 1 must match a node. If a later step matches none, the nodes of earlier steps decide its outcome.
   if (step === 0 && spec.steps[0]?.selected?.size === 0)
     return { reason: 'NoMatchingNodes', message: describeEmptySelector(0) }
-  const budgetLeft = getFailureBudget(evidence) - members.filter((node) => hasFailed(node, version)).length
-  const lostCanaries = findLostCanaries(evidence)
-  if (lostCanaries.length > budgetLeft) {
-    const reason = lostCanaries.every(({ isExpected }) => isExpected) ? 'RollingOut' : 'CanariesLost'
-    const lost = lostCanaries.every(({ isUnseen }) => isUnseen)
-      ? `${formatNodes(lostCanaries)} did not reconnect after the hub restarted`
-      : `${formatNodes(lostCanaries)} disconnected soon after receiving version ${version}`
-    return { reason, message: `${count}; the step is blocked because ${lost}` }
-  }
+  if (isBlockedByLosses(evidence)) return describeLosses(evidence, count)
   const lacking = connected.filter((node) => node.version !== version && !hasFailed(node, version))
   // The version is not to blame if a node is blocked, e.g. by a full disk. Tolerate such nodes up to the budget.
   const isTolerated =
-    lacking.every((node) => isBlocked(node, version)) && lacking.length + lostCanaries.length <= budgetLeft
-  if (!isTolerated || listServingNodes(evidence).length === 0)
-    return { reason: 'RollingOut', message: [count, ...explainAbsence(evidence, lacking)].join('; ') }
+    lacking.every((node) => isBlocked(node, version)) && lacking.length <= getBudgetLeft(evidence)
+  if (!isTolerated || listServingNodes(evidence).length === 0) {
+    const message = [count, ...explainAbsence(evidence, lacking)].join('; ')
+    return { reason: 'RollingOut', message, isExcused: isOrdered(evidence, lacking, context) }
+  }
   if (!isReconnecting(evidence)) return undefined
   return { reason: 'RollingOut', message: `${count}; waiting for most of the step's nodes to reconnect` }
 }
 
-function explainAbsence({ members, connected }: StepEvidence, lacking: readonly FleetNode[]): string[] {
-  if (members.length === 0) return ['the step has no eligible nodes']
+function getBudgetLeft(evidence: StepEvidence): number {
+  const { members, candidate, canaries } = evidence
+  const failed = members.filter((node) => hasFailed(node, candidate.version))
+  return getFailureBudget(evidence) - failed.length - canaries.lost.length
+}
+
+export function isBlockedByLosses(evidence: StepEvidence): boolean {
+  return getBudgetLeft(evidence) < 0
+}
+
+function describeLosses({ canaries, candidate: { version } }: StepEvidence, count: string): StepWait {
+  const { lost, isDwindling } = canaries
+  const names = formatNodes(lost)
+  const loss = isDwindling
+    ? `most of the nodes that were sent version ${version} have disconnected: ${names}`
+    : `${names} disconnected soon after receiving version ${version}`
+  const isUnseen = lost.every((node) => node.isUnseen)
+  const cause = isUnseen ? `${names} did not reconnect after the hub restarted` : loss
+  const reason = lost.every(({ isExpected }) => isExpected) ? 'RollingOut' : 'CanariesLost'
+  return { reason, message: `${count}; the step is blocked because ${cause}` }
+}
+
+/** Whether the `lacking` nodes wait for a window, a confirmation or a shadow trial, or all nodes are held. */
+function isOrdered(
+  { spec, candidate, members, held }: StepEvidence,
+  lacking: readonly FleetNode[],
+  { isWindowAhead = false }: Context,
+): boolean {
+  if (members.length === 0) return held.length > 0
+  if (lacking.length === 0) return isWindowAhead
+  const healthy = lacking.filter(({ problem }) => problem?.version !== candidate.version)
+  const arePrepared = healthy.every(({ preparedVersion }) => preparedVersion === candidate.version)
+  return healthy.length > 0 && (isWindowAhead || (waitsOnNode(spec, candidate.step) && arePrepared))
+}
+
+function explainAbsence({ members, connected, held }: StepEvidence, lacking: readonly FleetNode[]): string[] {
+  if (members.length === 0)
+    return [held.length > 0 ? `held: ${formatNodes(held)}` : 'the step has no eligible nodes']
   if (connected.length === 0) return [`not connected: ${formatNodes(members)}`]
   const problems = lacking.flatMap(({ name, problem }) => (problem ? `${name} (${problem.reason})` : []))
   return problems.length > 0 ? [`waiting for ${formatSome(problems.sort())}`] : []
 }
 
+/** If a replaced canary has returned, the step has more nodes than places. Those that have served longest fill them. */
+function getLastSwitchMs(evidence: StepEvidence): number {
+  const { spec, candidate, canaries } = evidence
+  const serving = listServingNodes(evidence).sort((a, b) => a.sinceMs - b.sinceMs)
+  const inOrder = [...new Set([...serving, ...canaries.nodes])]
+  const seated = fillPlaces(inOrder, spec.steps.slice(0, candidate.step + 1))
+  return (serving.findLast((node) => seated.has(node)) ?? serving.at(-1))?.sinceMs ?? 0
+}
+
 function findResultWait(evidence: StepEvidence, count: string, nowMs: number): StepWait | undefined {
   const { spec, candidate, gates } = evidence
-  const switchedMs = Math.max(...listServingNodes(evidence).map(({ sinceMs }) => sinceMs))
-  const readyMs = switchedMs + (spec.steps[candidate.step]?.minReadyMs ?? 0)
+  const readyMs = getLastSwitchMs(evidence) + (spec.steps[candidate.step]?.minReadyMs ?? 0)
   if (nowMs < readyMs) {
     const message = `${count}; soaking until ${new Date(readyMs).toISOString()}`
     return { reason: 'Soaking', message, wakeAtMs: readyMs }

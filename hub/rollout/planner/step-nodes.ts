@@ -1,5 +1,8 @@
 // Selects the nodes of a rollout step. Each step includes the nodes of the earlier steps. Pure.
 
+/** How long agents may take to reconnect after a disconnect or a hub restart. */
+export const RECONNECT_GRACE_MS = 180_000
+
 export interface FleetNode {
   readonly name: string
   readonly isConnected: boolean
@@ -7,6 +10,8 @@ export interface FleetNode {
   readonly isExpected: boolean
   /** The node was sent the candidate, so it may have loaded it without reporting that yet. */
   readonly wasNotified: boolean
+  /** The candidate that the hub has sent to the node, if the connection was still alive afterward. */
+  readonly receivedVersion?: number | undefined
   /** A local override or the hold label keeps the node on its current version. */
   readonly isHeld: boolean
   /** The version being served; 0 if none. */
@@ -39,6 +44,11 @@ export function getInstalledVersion({ version, lastVersion = 0 }: FleetNode): nu
   return version > 0 ? version : lastVersion
 }
 
+/** Ignores failures that the node reported before it was sent the version. Those belong to an earlier attempt. */
+export function hasFailed(node: FleetNode, version: number): boolean {
+  return node.wasNotified && node.failedVersion === version
+}
+
 /** Whether the node cannot load the version without manual intervention. */
 export function isBlocked({ problem }: FleetNode, version: number): boolean {
   return problem?.version === version && !TRANSIENT.includes(problem.reason)
@@ -64,23 +74,37 @@ export function resolveCount(portion: CountOrPercent, all: number, round: (count
 
 /**
  * Selects nodes for the last entry of `steps`, in the order of `nodes`. Nodes that received the version stay selected,
- * so a crashing version cannot spread. Prefers nodes that can yield results: connected and not on hold.
+ * so a crashing version cannot spread, but the `replaced` ones fill no place. Prefers nodes that can yield results:
+ * connected and not on hold.
  */
 export function selectStepNodes(
   nodes: readonly FleetNode[],
   steps: readonly Step[],
   version: number,
+  replaced: ReadonlySet<FleetNode> = new Set(),
 ): FleetNode[] {
-  const chosen = new Set(
-    nodes.filter((node) => getInstalledVersion(node) === version || (node.wasNotified && !node.isHeld)),
+  const holders = nodes.filter(
+    (node) => getInstalledVersion(node) === version || (node.wasNotified && !node.isHeld),
   )
   const isAvailable = (node: FleetNode): boolean => node.isConnected && !node.isHeld
   const inOrder = [...nodes.filter(isAvailable), ...nodes.filter((node) => !isAvailable(node))]
+  const kept = holders.filter((node) => !replaced.has(node))
+  const chosen = new Set([...holders, ...fillPlaces(inOrder, steps, kept)])
+  return nodes.filter((node) => chosen.has(node))
+}
+
+/** Returns the `seated` nodes, and the first of the other `nodes` for each place that the steps have left. */
+export function fillPlaces(
+  nodes: readonly FleetNode[],
+  steps: readonly Step[],
+  seated: readonly FleetNode[] = [],
+): Set<FleetNode> {
+  const chosen = new Set(seated)
   for (const { nodes: portion, selected } of steps) {
-    const eligible = selected ? inOrder.filter(({ name }) => selected.has(name)) : inOrder
+    const eligible = selected ? nodes.filter(({ name }) => selected.has(name)) : nodes
     const open = eligible.filter((node) => !chosen.has(node))
     const slots = resolveCount(portion, eligible.length, Math.ceil) - (eligible.length - open.length)
     for (const node of open.slice(0, Math.max(0, slots))) chosen.add(node)
   }
-  return nodes.filter((node) => chosen.has(node))
+  return chosen
 }

@@ -42,6 +42,10 @@ export interface PlannerInput {
   /** Serving nodes, in selection order. */
   readonly nodes: readonly FleetNode[]
   readonly nowMs: number
+  /** When this process began to plan the rollout. */
+  readonly startedMs?: number
+  /** The windows are closed, and one of them will open. */
+  readonly isWindowAhead?: boolean
   /** Evaluates a gate on the connected nodes of a step. */
   readonly evaluateGate: (gate: Gate, version: number, nodes: readonly FleetNode[]) => GateResult
 }
@@ -67,6 +71,8 @@ export interface Plan {
   readonly progress: Progress
   /** The nodes selected for the candidate. All others should have the stable version, unless they are ahead. */
   readonly chosen: ReadonlySet<string>
+  /** Nodes that were sent the candidate, but no longer count as notified. */
+  readonly forgotten?: ReadonlySet<string>
   readonly reason: Reason
   readonly message: string
   /** Gate results of the current candidate, or else of the previous candidate. */
@@ -75,6 +81,11 @@ export interface Plan {
   readonly warnings?: readonly string[]
   /** When to plan again even without new reports. */
   readonly wakeAtMs?: number | undefined
+}
+
+/** Whether a prepared node of this step waits for a confirmation or a shadow trial before it switches. */
+export function waitsOnNode({ confirm, steps }: RolloutSpec, step: number): boolean {
+  return confirm || (steps[step]?.shadowPercent ?? 0) > 0
 }
 
 const MAX_LISTED = 5

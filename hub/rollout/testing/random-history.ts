@@ -1,59 +1,110 @@
-// Runs a random event sequence on a small fleet against the real rollout logic. The oracle sees only the nodes.
+// Runs a random event sequence on a small fleet against the real rollout logic.
+import { RolloutState } from '#federation/wire/generated/tributary.ts'
 import { Random } from '#training/random.ts'
-import { Oracle, type Quality, type SimulatedNode, type Spec } from './oracle.ts'
+import { PromiseOracle } from './promise-oracle.ts'
+import { StepOracle } from './step-oracle.ts'
 import { TestHub } from './test-hub.ts'
+import {
+  Findings,
+  isWindowOpen,
+  WINDOW,
+  type Quality,
+  type SimulatedNode,
+  type Spec,
+  type World,
+} from './world.ts'
 
-const QUALITIES: Quality[] = ['good', 'good', 'good', 'unloadable', 'erroring', 'idle', 'lethal']
-const EVENTS = 24
+const FAULTS: Quality[] = ['unloadable', 'erroring', 'idle', 'fatal', 'lethal', 'wearing']
+const EVENTS = 32
 const HEALING_PASSES = 14
 const REQUESTS = 500
+const WEAR_MS = 900_000
+/** A node that leaves later than this after its switch has not left soon after it. */
+const SOON_MS = 600_000
 
-export class RandomHistory {
-  readonly oracle: Oracle
+export class RandomHistory implements World {
+  readonly findings = new Findings()
+  readonly qualities = new Map<number, Quality>()
+  readonly nodes: SimulatedNode[]
+  readonly uptime = { totalMs: 0, currentMs: 0 }
+  spec: Spec
+  calmMs = 0
   readonly #random: Random
-  readonly #nodes: SimulatedNode[]
   readonly #hub: TestHub
-  #spec: Spec
+  readonly #steps = new StepOracle(this, this.findings)
+  readonly #promises = new PromiseOracle(this, this.findings)
+  /** A node that has just gone offline, and that the hub still takes for connected. */
+  #unnoticed: SimulatedNode | undefined
+  #state = RolloutState.fromPartial({ stable: 1 })
 
   constructor(seed: number) {
     this.#random = new Random(seed)
     const names = Array.from({ length: 3 + this.#random.below(3) }, (_, index) => `n${index}`)
-    this.#nodes = names.map((name) => ({ name, version: 1, sinceMs: 0, isOnline: true, counts: new Map() }))
-    const gates = this.#random.below(2) === 0 ? [{ metric: 'errorRate', atMost: 0.05 }] : []
-    this.#spec = { steps: this.#drawSteps(), gates }
-    this.#hub = new TestHub(names, this.#spec)
-    this.oracle = new Oracle(this.#nodes)
+    const initial = { version: 1, sentVersion: 1, sinceMs: 0, isOnline: true, isConnected: true }
+    this.nodes = names.map((name) => ({ name, ...initial, counts: new Map() }))
+    this.spec = {
+      steps: this.#drawSteps(),
+      gates: this.#pick([[], [{ metric: 'errorRate', atMost: 0.05 }]]),
+      progressDeadlineSeconds: this.#pick([600, 3000]),
+      windows: this.#pick([undefined, undefined, undefined, [WINDOW]]),
+      requireConfirmation: this.#random.below(6) === 0,
+    }
+    this.#hub = new TestHub(names, this.spec)
     this.#publish('good')
+  }
+
+  get nowMs(): number {
+    return this.#hub.nowMs
   }
 
   async run(): Promise<void> {
     await this.#pass(0)
     for (let event = 0; event < EVENTS; event++) {
       this.#pick(this.#events)()
-      await this.#pass(this.#pick([1, 30, 120, 700]))
+      // The hub reacts to an event and to the nodes' responses within seconds.
+      for (const seconds of [1, 1, this.#pick([1, 30, 300, 1000])]) await this.#pass(seconds)
     }
-    // Liveness check: after any history, a good version must reach a healthy fleet.
+    await this.#heal()
+  }
+
+  /** After any history, a good version must reach a healthy fleet. */
+  async #heal(): Promise<void> {
     const last = this.#publish('good')
-    const stuck = this.#hub.decider.state?.candidate ?? 0
-    this.#edit({ version: undefined, retry: undefined, abort: stuck > 0 ? { version: stuck } : undefined })
-    for (let pass = 0; pass < HEALING_PASSES && this.#nodes.some(({ version }) => version !== last); pass++) {
-      for (const node of this.#nodes) node.isOnline = true
+    const { candidate } = this.#state
+    for (const node of this.nodes) node.isHeld = false
+    const open = { version: undefined, retry: undefined, paused: false, windows: undefined }
+    this.#edit({ ...open, requireConfirmation: false, abort: candidate ? { version: candidate } : undefined })
+    const isEverywhere = (): boolean => this.nodes.every(({ version }) => version === last)
+    for (let pass = 0; pass < HEALING_PASSES && !isEverywhere(); pass++) {
+      for (const node of this.nodes) this.#revive(node)
       await this.#pass(4000)
     }
-    this.oracle.expectEverywhere(last)
+    this.findings.check('steps', 'a good version reaches a healthy fleet', isEverywhere())
   }
 
   readonly #events: (() => unknown)[] = [
-    ...[1, 2, 3].map(() => () => this.#publish(this.#pick(QUALITIES))),
-    ...[1, 2, 3].map(() => () => (this.#pick(this.#nodes).isOnline = true)),
-    ...[1, 2].map(() => () => this.#edit({ version: undefined })),
-    ...[1, 2].map(() => () => this.#edit({ steps: this.#drawSteps() })),
-    () => (this.#pick(this.#nodes).isOnline = false),
-    () => this.#restartAgent(this.#pick(this.#nodes)),
-    () => this.#hub.restart(),
-    () => this.#edit({ steps: this.#spec.steps.slice(this.#spec.steps.length > 1 ? 1 : 0) }),
-    () => this.#edit({ version: this.#pick(this.#hub.versions).version, abort: undefined }),
+    ...[1, 2, 3].map(() => () => this.#publish('good')),
+    ...[1, 2, 3].map(() => () => this.#publish(this.#pick(FAULTS))),
+    ...[1, 2, 3].map(() => () => this.#revive(this.#pick(this.nodes))),
+    ...[1, 2, 3].map(() => () => this.#edit({ version: undefined })),
+    ...[1, 2].map(() => () => this.#edit({ paused: false })),
+    () => this.#edit({ paused: true }),
+    () => this.#edit({ steps: this.#drawSteps() }),
+    () => this.#edit({ steps: this.spec.steps.slice(this.spec.steps.length > 1 ? 1 : 0) }),
+    () => (this.#pick(this.nodes).isOnline = false),
+    () => (this.#pickCanary().isOnline = false),
+    () => this.#publishUnnoticedByOne(),
+    () => this.#restartAgent(this.#pick(this.nodes)),
+    () => this.#restartHub(this.#pick([0, 5000])),
+    () => this.#setHeld([this.#pickCanary()]),
+    () => this.#setHeld([]),
+    () => this.#confirm(),
+    () => this.#pin(this.#pick(this.#hub.versions).version),
+    () => this.#pin(this.#state.previous ?? 1),
     () => this.#edit({ abort: { version: this.#pick(this.#hub.versions).version }, retry: undefined }),
+    () => this.#reject(this.#pick(this.#hub.versions).version),
+    ...[1, 2].map(() => () => this.#undo()),
+    () => this.#promote(this.#pick([undefined, this.#state.step])),
     () => this.#repairAndRetry(),
   ]
 
@@ -61,65 +112,150 @@ export class RandomHistory {
     return items[this.#random.below(items.length)] as Item
   }
 
+  #pickCanary(): SimulatedNode {
+    const canaries = this.nodes.filter((node) => node.isOnline && node.sentVersion === this.#state.candidate)
+    return this.#pick(canaries.length > 0 ? canaries : this.nodes)
+  }
+
   #drawSteps(): Spec['steps'] {
-    const sizes = [...this.#pick([[1], [2], [1, 2], []]), this.#nodes.length]
-    return sizes.map((nodes) => ({ nodes, minReadySeconds: this.#pick([0, 100, 600, 3000]) }))
+    const sizes = [...this.#pick([[1], [1], [2], [1, 2], []]), this.nodes.length]
+    return sizes.map((nodes) => ({ nodes, minReadySeconds: this.#pick([0, 0, 100, 600, 3000]) }))
   }
 
   #publish(quality: Quality): number {
     const version = this.#hub.publish()
-    this.oracle.qualities.set(version, quality)
+    this.qualities.set(version, quality)
     return version
   }
 
-  #edit(fields: Partial<Spec>): void {
-    this.#spec = { ...this.#spec, ...fields }
-    this.#hub.apply(this.#spec)
+  /** The node's link is already dead, but the hub finds that out only after it has sent the version. */
+  #publishUnnoticedByOne(): void {
+    this.#unnoticed = this.#pick(this.nodes)
+    this.#unnoticed.isOnline = false
+    this.#publish('good')
   }
 
-  #restartAgent(node: SimulatedNode): void {
-    node.isRestarting = true
-    node.counts.clear()
+  #edit(fields: Partial<Spec>): void {
+    this.spec = { ...this.spec, ...fields }
+    const held = this.nodes.filter(({ isHeld }) => isHeld).map(({ name }) => name)
+    this.#hub.apply(this.spec, { held })
+  }
+
+  /** The user accepts the loss of the nodes that are down. */
+  #acceptLosses(): void {
+    for (const node of this.nodes) node.killedBy = undefined
+  }
+
+  #withoutRejection(version: number): Partial<Spec> {
+    const versions = this.spec.reject?.versions.filter((each) => each !== version) ?? []
+    return { abort: undefined, reject: versions.length > 0 ? { versions } : undefined }
+  }
+
+  #pin(version: number): void {
+    this.#promises.pardon(version)
+    this.#acceptLosses()
+    this.#edit({ ...this.#withoutRejection(version), version })
+  }
+
+  #reject(version: number): void {
+    if (version === this.spec.version) return
+    const versions = [...new Set([...(this.spec.reject?.versions ?? []), version])]
+    this.#edit({ reject: { versions }, retry: undefined, promote: undefined })
+  }
+
+  #undo(): void {
+    const { candidate, stable, previous } = this.#state
+    if (candidate > 0) this.#edit({ abort: { version: candidate }, retry: undefined, promote: undefined })
+    else if (previous !== undefined) this.#reject(stable)
+  }
+
+  #promote(step: number | undefined): void {
+    const { candidate: version } = this.#state
+    if (version === 0) return
+    this.#steps.promote(version, step)
+    this.#acceptLosses()
+    this.#edit({ promote: { version, step, id: this.nowMs } })
   }
 
   /** Simulates the repair of an external fault. The agents keep their prediction counts, as 0.2.0 agents do. */
   #repairAndRetry(): void {
-    const { refused = [], stable = 0, candidate = 0 } = this.#hub.decider.state ?? {}
+    const { refused, stable, candidate } = this.#state
     const version = refused.at(-1) ?? 0
-    if (version <= stable || candidate > 0 || this.#spec.version !== undefined) return
-    this.oracle.repair(version)
-    this.#edit({ retry: { version, id: this.#hub.nowMs }, abort: undefined })
+    if (version <= stable || candidate > 0 || this.spec.version !== undefined) return
+    this.qualities.set(version, 'good')
+    this.#promises.pardon(version)
+    this.#acceptLosses()
+    this.#edit({ ...this.#withoutRejection(version), retry: { version, id: this.nowMs } })
+  }
+
+  #setHeld(held: readonly SimulatedNode[]): void {
+    for (const node of this.nodes) node.isHeld = held.includes(node)
+    for (const node of held) node.killedBy = undefined
+    this.#edit({})
+  }
+
+  #confirm(): void {
+    for (const node of this.nodes) node.confirmedVersion = node.preparedVersion
+  }
+
+  #revive(node: SimulatedNode): void {
+    Object.assign(node, { isOnline: true, killedBy: undefined })
+  }
+
+  #restartAgent(node: SimulatedNode): void {
+    node.isRestarting = node.isOnline
+    if (node.isOnline) node.counts.clear()
+  }
+
+  #restartHub(downSeconds: number): void {
+    this.#hub.nowMs += downSeconds * 1000
+    this.#hub.restart()
+    // The hub has not stored the receipts of these nodes yet, so the version may take one more for each.
+    for (const node of this.nodes) if (node.isConnected) node.killedBy = undefined
+    this.uptime.currentMs = 0
+    this.calmMs = 0
   }
 
   async #pass(seconds: number): Promise<void> {
-    const hub = this.#hub
-    hub.nowMs += seconds * 1000
-    for (const node of this.#nodes) this.#serve(node)
-    this.oracle.observe(this.#spec, hub.nowMs)
-    this.oracle.checkRejections((await hub.decide()).refused)
-    for (const node of this.#nodes) {
-      if (node.isOnline && !node.isRestarting) this.#install(node, hub.desired(node.name))
+    this.#hub.nowMs += seconds * 1000
+    this.uptime.totalMs += seconds * 1000
+    this.uptime.currentMs += seconds * 1000
+    this.calmMs += seconds * 1000
+    for (const node of this.nodes) this.#serve(node)
+    this.#unnoticed = undefined
+    this.#steps.observe()
+    const transition = { before: this.#state, after: await this.#hub.decide() }
+    this.#state = transition.after
+    this.#steps.checkDecision(transition)
+    for (const node of this.nodes) this.#send(node)
+    this.#promises.checkDecision(transition)
+    for (const node of this.nodes) {
+      if (node.isOnline) this.#install(node)
       node.isRestarting = false
     }
   }
 
   #serve(node: SimulatedNode): void {
-    const quality = this.oracle.qualities.get(node.version)
+    const quality = this.qualities.get(node.version)
     const { bad = 0, total = 0 } = node.counts.get(node.version) ?? {}
     if (quality !== 'idle' && !node.isRestarting)
       node.counts.set(node.version, {
         bad: bad + (quality === 'erroring' ? REQUESTS : 0),
         total: total + REQUESTS,
       })
+    if (node === this.#unnoticed) return
+    if (node.isConnected !== node.isOnline) this.calmMs = 0
+    node.isConnected = node.isOnline
     if (!node.isOnline) this.#hub.disconnect(node.name)
     else if (!node.isRestarting) this.#report(node)
     else {
-      const failure = { reason: 'AgentSilent', version: this.#hub.desired(node.name) }
+      const failure = { reason: 'AgentSilent', version: node.sentVersion }
       this.#hub.report(node.name, { version: 0, failure })
+      node.sinceMs = this.nowMs
     }
   }
 
-  #report({ name, version, failedVersion, counts }: SimulatedNode): void {
+  #report({ name, version, failedVersion, preparedVersion = 0, counts }: SimulatedNode): void {
     const failure =
       failedVersion === undefined ? undefined : { reason: 'ModelUnusable', version: failedVersion }
     const reported = [...counts].map(([counted, count]) => ({
@@ -127,16 +263,57 @@ export class RandomHistory {
       metric: 'errorRate',
       ...count,
     }))
-    this.#hub.report(name, { version, failure, counts: reported })
+    this.#hub.report(name, { version, failure, preparedVersion, counts: reported })
   }
 
-  #install(node: SimulatedNode, version: number): void {
-    this.oracle.checkDelivery(node, version)
-    const quality = this.oracle.qualities.get(version)
+  #send(node: SimulatedNode): void {
+    const version = this.#hub.desired(node.name)
+    const isNew = version !== node.sentVersion && version !== node.version
+    if (isNew && node.isConnected) this.#steps.checkSending(node, version)
+    node.sentVersion = version
+  }
+
+  #install(node: SimulatedNode): void {
+    const { sentVersion: version } = node
     const isNew = version !== node.version
-    node.failedVersion = isNew && quality === 'unloadable' ? version : undefined
-    if (isNew && quality !== 'unloadable') Object.assign(node, { version, sinceMs: this.#hub.nowMs })
+    const isStaged = node.preparedVersion === version && !isWindowOpen(this)
+    const isSafe = isNew ? isStaged : this.nowMs - node.sinceMs > SOON_MS
+    node.suspectVersion = isSafe && !node.isRestarting ? undefined : version
+    this.#hub.receive(node.name)
+    if (node.isRestarting) return
+    if (isNew) this.#load(node, version)
+    else {
+      Object.assign(node, { failedVersion: undefined, preparedVersion: undefined })
+      this.#report(node)
+      if (this.qualities.get(version) === 'wearing' && this.nowMs - node.sinceMs > WEAR_MS) this.#kill(node)
+    }
+  }
+
+  #load(node: SimulatedNode, version: number): void {
+    const quality = this.qualities.get(version)
+    if (quality === 'fatal') {
+      this.#kill(node)
+      return
+    }
+    node.failedVersion = quality === 'unloadable' ? version : undefined
+    node.preparedVersion = quality === 'unloadable' ? undefined : version
+    const switches = quality !== 'unloadable' && this.#maySwitch(node)
+    if (switches) {
+      this.#promises.checkSwitch(node, version, this.#state)
+      Object.assign(node, { version, sinceMs: this.nowMs, preparedVersion: undefined })
+    }
     this.#report(node)
-    if (isNew && quality === 'lethal') node.isOnline = false
+    if (switches && quality === 'lethal') this.#kill(node)
+  }
+
+  /** An agent follows the rules that the hub sends with the version. */
+  #maySwitch({ name, version, sentVersion, confirmedVersion }: SimulatedNode): boolean {
+    const { switchTime, confirm } = this.#hub.decider.getTarget(name)?.handling ?? {}
+    const isOpen = (switchTime?.opensMs ?? 0) <= this.nowMs
+    return sentVersion < version || (isOpen && (!confirm || confirmedVersion === sentVersion))
+  }
+
+  #kill(node: SimulatedNode): void {
+    Object.assign(node, { isOnline: false, killedBy: node.isHeld ? undefined : node.sentVersion })
   }
 }

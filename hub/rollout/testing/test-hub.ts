@@ -2,7 +2,7 @@
 import { validateModelPlan, type CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { ModelPlan, type AnswerCount, type RolloutState } from '#federation/wire/generated/tributary.ts'
-import { AgentStates } from '../../fleet/agent-states.ts'
+import { AgentStates, type AgentView } from '../../fleet/agent-states.ts'
 import { Decider } from '../decider.ts'
 import { RolloutFile, RolloutRecord } from '../rollout-file.ts'
 
@@ -24,9 +24,35 @@ const PLAN = validateModelPlan(
   }),
 )
 
+/** After a restart, shows only what agents.json would have: each agent's last report that changed something. */
+class RestartableAgents extends AgentStates {
+  readonly #saved = new Map<string, AgentView['record']>()
+  #unseen = new Set<string>()
+  #startedMs = 0
+
+  restart(nowMs: number): void {
+    this.#unseen = new Set(this.#saved.keys())
+    this.#startedMs = nowMs
+  }
+
+  override of(node: string): AgentView {
+    if (!this.#unseen.has(node)) return super.of(node)
+    const flags = { isConnected: false, isReportStale: true, isUnseen: true }
+    return { ...flags, record: this.#saved.get(node), silentSinceMs: this.#startedMs, details: undefined }
+  }
+
+  override report(...report: Parameters<AgentStates['report']>): ReturnType<AgentStates['report']> {
+    const [{ node }] = report
+    const change = super.report(...report)
+    this.#unseen.delete(node)
+    if (change === 'news') this.#saved.set(node, this.of(node).record)
+    return change
+  }
+}
+
 export class TestHub {
   readonly versions: VersionRecord[] = []
-  readonly agents = new AgentStates('/unused')
+  readonly agents = new RestartableAgents('/unused')
   plan: CheckedModelPlan
   nowMs = 1_000_000
   /** The persisted rollout record. */
@@ -66,6 +92,13 @@ export class TestHub {
     this.agents.setConnected(node, true, this.nowMs)
     const details = { counts, heldSinceUnixMs: 0, preparedVersion, floorUnixMs: 0 }
     this.agents.report({ ...loaded, ...failed }, details)
+    this.receive(node)
+  }
+
+  /** The node's connection responds to the ping that follows its desired state. */
+  receive(node: string): void {
+    const target = this.decider.getTarget(node)
+    this.agents.setReceived(node, target?.handling?.candidate ? target.version.version : undefined)
   }
 
   disconnect(node: string): void {
@@ -74,6 +107,7 @@ export class TestHub {
 
   restart(): void {
     for (const node of this.plan.servingNodes) this.disconnect(node)
+    this.agents.restart(this.nowMs)
     this.decider = this.#start()
   }
 

@@ -42,6 +42,24 @@ export function superviseSessions(grpc: GrpcServer, options: SessionOptions): vo
   })
 }
 
+/** The private fields of grpc-js that lead from a call through its interceptors to its HTTP/2 stream. */
+interface CallLayer {
+  readonly call?: CallLayer
+  readonly nextCall?: CallLayer
+  readonly stream?: ServerHttp2Stream
+}
+
+/** Calls `onResponse` if the client of the call responds to a ping. Clients of every release do. */
+export function pingClient(call: object, onResponse: () => void): void {
+  let layer: CallLayer | undefined = call
+  while (layer && !layer.stream) layer = layer.call ?? layer.nextCall
+  const session = layer?.stream?.session
+  if (!session || session.destroyed) return
+  session.ping((error) => {
+    if (!error) onResponse()
+  })
+}
+
 /** Returns a function that tells whether the session has streams, all of which are rechecked. */
 function trackStreams(session: ServerHttp2Session, recheckedPaths: ReadonlySet<string>): () => boolean {
   const paths = new Map<ServerHttp2Stream, string>()

@@ -1,0 +1,48 @@
+// Measures the time that counts toward a step's progress deadline. Waits that the user ordered do not count, and
+// neither does the time for which the hub was down. Pure.
+import type { Candidate } from './progress.ts'
+import type { StepWait } from './step-completion.ts'
+import type { Plan, PlannerInput } from './types.ts'
+
+type StepClock = NonNullable<Candidate['clock']>
+type Context = Pick<PlannerInput, 'spec' | 'nowMs' | 'startedMs'>
+
+/** The hub persists a running clock this often, so a crash loses at most this much counted time. */
+const CHECKPOINT_MS = 60_000
+/** A replacement canary soaks too. Further soaking counts, because restarting agents could otherwise soak forever. */
+const FREE_SOAKS = 2
+
+/** Returns the step's clock and the state to report for a wait. */
+export function applyDeadline(
+  context: Context,
+  candidate: Candidate,
+  { isExcused, ...wait }: StepWait,
+): Pick<Plan, 'reason' | 'message' | 'wakeAtMs'> & { clock: StepClock } {
+  const isSoaking = wait.reason === 'Soaking'
+  const running = isSoaking ? 'soakingMs' : 'waitingMs'
+  const { clock, leftMs, freeMs } = advanceClock(context, candidate, isExcused ? undefined : running)
+  if (isExcused || (isSoaking && freeMs > 0)) return { ...wait, clock }
+  if (leftMs > 0)
+    return { ...wait, clock, wakeAtMs: Math.min(wait.wakeAtMs ?? Infinity, context.nowMs + leftMs) }
+  const message = `step ${candidate.step + 1} started at ${new Date(candidate.stepSinceMs).toISOString()} and has exceeded its progress deadline: ${wait.message}`
+  return { ...wait, clock, reason: 'ProgressDeadlineExceeded', message }
+}
+
+/** `leftMs` is the time until the deadline, and `freeMs` is the soak time that is still free. */
+function advanceClock(
+  { spec, nowMs, startedMs = 0 }: Context,
+  candidate: Candidate,
+  running: StepClock['running'],
+): { clock: StepClock; leftMs: number; freeMs: number } {
+  const { step, stepSinceMs } = candidate
+  const before = candidate.clock ?? { waitingMs: 0, soakingMs: 0, running, sinceMs: stepSinceMs }
+  const passedMs = Math.max(0, nowMs - Math.max(before.sinceMs, startedMs))
+  const counted = before.running && { [before.running]: before[before.running] + passedMs }
+  const clock = { ...before, ...counted, running, sinceMs: nowMs }
+  const freeMs = FREE_SOAKS * (spec.steps[step]?.minReadyMs ?? 0) - clock.soakingMs
+  const leftMs = spec.progressDeadlineMs - clock.waitingMs + Math.min(0, freeMs)
+  // Each change of the clock costs a write. The end of the deadline is stored at once, so that it outlasts a restart.
+  const isExpiring = leftMs <= 0 && leftMs + passedMs > 0
+  const isDue = running !== before.running || (running && (passedMs >= CHECKPOINT_MS || isExpiring))
+  return { clock: isDue ? clock : before, leftMs, freeMs }
+}
