@@ -123,7 +123,7 @@ export const Rollout = z
     maxFailedNodes: countOrPercentage(0)
       .default(0)
       .describe(
-        'Failed nodes tolerated in a step before all nodes roll back: a number, or a percentage (rounded down) of the target nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. A step also tolerates this many nodes that disappear.',
+        'Failed nodes tolerated in a step before all nodes roll back: a number, or a percentage (rounded down) of the target nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. A step also tolerates this many nodes that disconnect soon after they receive the version.',
       ),
     concurrency: countOrPercentage(1)
       .default('100%')
@@ -133,7 +133,7 @@ export const Rollout = z
     progressDeadlineSeconds: seconds(1, 31536000)
       .default(86400)
       .describe(
-        'Seconds until an unfinished step is reported as stalled. It continues if results still arrive.',
+        'Seconds until an unfinished step is reported as stalled. It continues if results still arrive. Pauses, windows, confirmations, soak times and outages of the hub do not count.',
       ),
     windows: z
       .array(TimeWindow)

@@ -1227,7 +1227,7 @@ spec:
                       description: "Failed nodes tolerated in a step before all nodes roll back: a number, or a percentage (rounded
                         down) of the target nodes. A node fails if it cannot load or serve the version, or
                         performs worse than the gates allow. A step also tolerates this many nodes that
-                        disappear. Default: 0."
+                        disconnect soon after they receive the version. Default: 0."
                       x-kubernetes-int-or-string: true
                       minimum: 0
                       maximum: 100000
@@ -1243,6 +1243,7 @@ spec:
                     progressDeadlineSeconds:
                       default: 86400
                       description: "Seconds until an unfinished step is reported as stalled. It continues if results still arrive.
+                        Pauses, windows, confirmations, soak times and outages of the hub do not count.
                         Default: 86400."
                       type: integer
                       minimum: 1

@@ -23,8 +23,8 @@ export const ROLLOUT = {
     conditions: { RolledOut: 'Warning' },
     phase: 'RollingOut',
     advice: critical(
-      'Nodes disconnected soon after they received the version, which may have crashed them. The rollout waits.',
-      'Check these nodes. If the version is the cause, use rollout abort; otherwise rollout promote.',
+      'Nodes disconnected after they received the version, which may have crashed them. The rollout waits.',
+      'Check these nodes. If the version is the cause, use rollout abort. Otherwise label them tributary.dev/hold=yes, so that other nodes replace them, or use rollout promote.',
       SHOW_ROLLOUT,
     ),
   },
@@ -84,7 +84,7 @@ export const ROLLOUT = {
   RolledBack: {
     conditions: { RolledOut: 'Warning' },
     advice: warning(
-      'The version was rejected and rolled back.',
+      'The version was rejected, and the connected nodes have rolled back.',
       'Publish a corrected version. If the version was not at fault, use rollout retry.',
       SHOW_ROLLOUT,
     ),

@@ -1003,7 +1003,7 @@ spec:
                             fieldPath: .atMost
                     maxFailedNodes:
                       default: 0
-                      description: "Failed nodes tolerated in a step before all nodes roll back: a number, or a percentage (rounded down) of the target nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. A step also tolerates this many nodes that disappear. Default: 0."
+                      description: "Failed nodes tolerated in a step before all nodes roll back: a number, or a percentage (rounded down) of the target nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. A step also tolerates this many nodes that disconnect soon after they receive the version. Default: 0."
                       x-kubernetes-int-or-string: true
                       minimum: 0
                       maximum: 100000
@@ -1017,7 +1017,7 @@ spec:
                       pattern: ^([1-9][0-9]?|100)%$
                     progressDeadlineSeconds:
                       default: 86400
-                      description: "Seconds until an unfinished step is reported as stalled. It continues if results still arrive. Default: 86400."
+                      description: "Seconds until an unfinished step is reported as stalled. It continues if results still arrive. Pauses, windows, confirmations, soak times and outages of the hub do not count. Default: 86400."
                       type: integer
                       minimum: 1
                       maximum: 31536000

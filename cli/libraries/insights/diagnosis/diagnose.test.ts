@@ -323,7 +323,7 @@ describe('a rollout', () => {
     [
       'version 2 failed errorRate on a: measured 40 %',
       'Warning',
-      'Version 2 failed the gate errorRate. Its nodes have rolled back to version 1.',
+      'Version 2 failed the gate errorRate. Its connected nodes have rolled back to version 1.',
     ],
     [
       'version 2 failed on 1 node (a ModelUnusable); maxFailedNodes is 0',
@@ -331,8 +331,12 @@ describe('a rollout', () => {
       'more nodes than maxFailedNodes',
     ],
     ['version 2 was aborted by spec.rollout.abort', 'Info', 'Version 2 was aborted on request.'],
-    ['version 2 was rejected before the hub was restored', 'Warning', 'was rejected and rolled back'],
-    ['in the words of a newer hub', 'Warning', 'The version was rejected and rolled back.'],
+    ['version 2 was rejected before the hub was restored', 'Warning', 'the connected nodes have rolled back'],
+    [
+      'in the words of a newer hub',
+      'Warning',
+      'The version was rejected, and the connected nodes have rolled back.',
+    ],
   ])('explains the rollback "%s"', (message, severity, cause) => {
     const conditions = [
       condition('Ready', 'True', 'RolledBack', message),
@@ -345,8 +349,12 @@ describe('a rollout', () => {
   })
 
   it.each([
-    [[3], 'Info', 'Version 3 was lost, and skipped on request. Its nodes have rolled back to version 1.'],
-    [[3, 4], 'Warning', 'The version was rejected and rolled back.'],
+    [
+      [3],
+      'Info',
+      'Version 3 was lost, and skipped on request. Its connected nodes have rolled back to version 1.',
+    ],
+    [[3, 4], 'Warning', 'The version was rejected, and the connected nodes have rolled back.'],
   ])(
     'tells a skipped version from a failed one among the rejected %j',
     (refusedVersions, severity, cause) => {

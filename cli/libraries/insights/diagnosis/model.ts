@@ -102,7 +102,8 @@ function explainRollback({ spec, status }: Model, { reason, advice, message }: P
   const { version, reason: cause = '', gate } = status?.rollout?.rejection ?? parseRejection(message) ?? {}
   const stable = status?.rollout?.stableVersion
   const target = stable === undefined ? '' : ` to version ${stable}`
-  const outcome = `Its nodes ${reason === 'RolledBack' ? 'have rolled' : 'are rolling'} back${target}.`
+  const progress = reason === 'RolledBack' ? 'Its connected nodes have rolled' : 'Its nodes are rolling'
+  const outcome = `${progress} back${target}.`
   const request = findRow(REQUESTS, cause)
   if (request)
     return info(
