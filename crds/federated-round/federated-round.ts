@@ -25,6 +25,9 @@ const ModelRef = z
     'The EdgeModel to train or evaluate, in the same namespace. Required unless task.type is Statistics. Immutable.',
   )
 
+/** The hub needs up to 28 s to notice a link that was cut without a reset, so it could not keep a shorter time. */
+const MIN_OFFLINE_SECONDS = 30
+
 const Completion = z
   .object({
     minUpdates: z
@@ -39,6 +42,11 @@ const Completion = z
       .default(600)
       .describe(
         'Seconds from the start of a round or attempt until it closes with the updates received so far.',
+      ),
+    offlineSeconds: seconds(MIN_OFFLINE_SECONDS, 604800)
+      .optional()
+      .describe(
+        'Once a round has its quorum, it stops waiting for a node whose last contact is this many seconds ago. The node is then late; see lateUpdates. A change applies to the open round. If unset, the round waits until its deadline, so nodes can train offline.',
       ),
     maxAttempts: z
       .int()

@@ -113,6 +113,11 @@ const NODES: readonly Requirement[] = [
     "with guarantee type Nodes one node's speed must not displace the update of another: remove participants.overProvision",
   ],
   [
+    'completion.offlineSeconds',
+    '!has(self.completion.offlineSeconds)',
+    "with guarantee type Nodes one node's update must not end the wait for another: remove completion.offlineSeconds",
+  ],
+  [
     'transfer.upload.codec.type',
     `${codec} in ['Float32', 'Float16']`,
     'guarantee type Nodes does not cover the size of a compressed update, which is shown per node: use Float32 or Float16',

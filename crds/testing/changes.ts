@@ -152,6 +152,11 @@ const WIDE_INPUTS = Array.from({ length: 16 }, (_, input) =>
 
 export const VALID_CHANGES: Change[] = [
   {
+    name: 'the time that a round waits for an offline node',
+    stored: minimalRound({}, 'offline-seconds'),
+    change: { completion: { offlineSeconds: 60 } },
+  },
+  {
     name: 'the number of trees',
     stored: treeRound({}, { learningRate: 1 }, 'more-trees'),
     change: { rounds: 9 },

@@ -1,4 +1,4 @@
-// FederatedRounds with invalid spec.participants.
+// FederatedRounds with invalid settings for whom a round asks and awaits.
 import { evaluationRound, minimalRound, type InvalidManifest } from './manifests.ts'
 import { PROTECTIONS } from './invalid-privacy.ts'
 
@@ -28,6 +28,11 @@ export const participants: InvalidManifest[] = [
     manifest: evaluationRound(withFields({ [field]: value })),
     says: [`spec.participants.${field}`, 'remove it'],
   })),
+  {
+    name: 'offlineSeconds below the time that the hub needs to notice a cut link',
+    manifest: minimalRound({ completion: { offlineSeconds: 29 } }),
+    says: ['spec.completion.offlineSeconds', 'greater than or equal to 30'],
+  },
   {
     name: 'readmit without maxRefusals',
     manifest: minimalRound(withFields({ readmit: [{ node: 'edge-1', refusals: 3 }] })),

@@ -104,6 +104,7 @@ const CASES: Record<string, readonly (readonly [Spec, string, string])[]> = {
     [{ aggregation: { ...adaptive, maxSamples: 9 } }, 'aggregation.maxSamples', 'weigh the same'],
     [{ lateUpdates: 'Carry' }, 'lateUpdates', 'only once in a merge'],
     [participants({ overProvision: 1.5 }), 'participants.overProvision', 'must not displace'],
+    [{ completion: { offlineSeconds: 60 } }, 'completion.offlineSeconds', 'must not end the wait'],
     [int8, 'transfer.upload.codec.type', 'size of a compressed update'],
     [participants({ selection: { type: 'Utility' } }), 'participants.selection.type', 'use Random'],
     [training({ classWeights: 'Balanced' }), 'training.classWeights', 'class counts'],

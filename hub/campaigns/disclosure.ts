@@ -189,6 +189,8 @@ const campaign = apply<CampaignState>({
   supportsTrees: isPublic,
   supportsSamplingRate: isPublic,
   supportsEvaluators: isPublic,
+  supportsOfflineSeconds: isPublic,
+  disconnected: isPublic,
   bestByScores: isPublic,
   membersChangedIn: isPublic,
   maxRounds: isPublic,

@@ -555,6 +555,11 @@ spec:
                       type: integer
                       minimum: 1
                       maximum: 604800
+                    offlineSeconds:
+                      description: Once a round has its quorum, it stops waiting for a node whose last contact is this many seconds ago. The node is then late; see lateUpdates. A change applies to the open round. If unset, the round waits until its deadline, so nodes can train offline.
+                      type: integer
+                      minimum: 30
+                      maximum: 604800
                     maxAttempts:
                       default: 3
                       description: "Total attempts per round before the campaign fails with QuorumNotReached. Accepted updates carry over; one extra attempt is made if the quorum was reached after the last one. Default: 3."
@@ -2946,6 +2951,9 @@ spec:
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Nodes' || (!has(self.participants.overProvision))"
                   message: "with guarantee type Nodes one node's speed must not displace the update of another: remove participants.overProvision"
                   fieldPath: .participants.overProvision
+                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Nodes' || (!has(self.completion.offlineSeconds))"
+                  message: "with guarantee type Nodes one node's update must not end the wait for another: remove completion.offlineSeconds"
+                  fieldPath: .completion.offlineSeconds
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Nodes' || (self.transfer.upload.codec.type in ['Float32', 'Float16'])"
                   message: "guarantee type Nodes does not cover the size of a compressed update, which is shown per node: use Float32 or Float16"
                   messageExpression: "'\"' + self.transfer.upload.codec.type + '\": guarantee type Nodes does not cover the size of a compressed update, which is shown per node: use Float32 or Float16'"

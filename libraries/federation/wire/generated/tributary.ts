@@ -899,7 +899,21 @@ export interface TierReport {
   /** nodes that have not failed but will send nothing more in this attempt */
   givenUp: string[];
   /** absent: nothing, or a controller of 0.2.0 or older */
-  transferred?: Transferred | undefined;
+  transferred?:
+    | Transferred
+    | undefined;
+  /** absent from controllers of 0.5.0 and older */
+  silences?: Silences | undefined;
+}
+
+/** By disconnected node, the time since its last contact with the controller. The two clocks need not agree. */
+export interface Silences {
+  milliseconds: { [key: string]: number };
+}
+
+export interface Silences_MillisecondsEntry {
+  key: string;
+  value: number;
 }
 
 /** By node, the bytes that a controller has exchanged with it since the previous report. See NodeFacts.usage. */
@@ -2338,7 +2352,14 @@ export interface CampaignPlan {
     | number
     | undefined;
   /** may change; only in a campaign that trains */
-  evaluators?: EvaluatorsPlan | undefined;
+  evaluators?:
+    | EvaluatorsPlan
+    | undefined;
+  /**
+   * Once it has its quorum, a round stops waiting for a node whose last contact is this long ago. A change applies to
+   * the open round. A zone's plan has it only once the whole round can close. Absent: wait until the deadline.
+   */
+  offlineSeconds?: number | undefined;
 }
 
 /** The nodes that only evaluate. They are not among the participants, and always connect to the hub. */
@@ -2498,7 +2519,11 @@ export interface Participant {
     | string
     | undefined;
   /** With secure aggregation, once the pod has reported its identity key: the operator's certificate for that key. */
-  certificate?: string | undefined;
+  certificate?:
+    | string
+    | undefined;
+  /** only with offline_seconds: the node is Ready, and its pod does not run yet */
+  isStarting?: boolean | undefined;
 }
 
 export interface RoundPlan {
@@ -2671,7 +2696,26 @@ export interface CampaignState {
     | boolean
     | undefined;
   /** set if the evaluators' scores selected `best` */
-  bestByScores?: boolean | undefined;
+  bestByScores?:
+    | boolean
+    | undefined;
+  /** absent from hubs of 0.5.0 and older, which ignore CampaignPlan.offline_seconds */
+  supportsOfflineSeconds?:
+    | boolean
+    | undefined;
+  /** absent: the open round waits for none, or the hub is 0.5.0 or older */
+  disconnected?: DisconnectedNodes | undefined;
+}
+
+/** The disconnected nodes that the open round waits for, in the survey, for updates, for a group or for evaluations. */
+export interface DisconnectedNodes {
+  /** the first 20 by name */
+  nodes: string[];
+  count: number;
+  /** when the round stops waiting for the last of them, unless they return */
+  untilUnixMs: number;
+  /** the quorum needs some of them, so CampaignPlan.offline_seconds cannot end the wait */
+  areNeeded: boolean;
 }
 
 /** Nodes that were asked in several finished rounds, but had no update merged, or sent no result of a task. */
@@ -9458,6 +9502,7 @@ function createBaseTierReport(): TierReport {
     problemMessage: "",
     givenUp: [],
     transferred: undefined,
+    silences: undefined,
   };
 }
 
@@ -9483,6 +9528,9 @@ export const TierReport: MessageFns<TierReport> = {
     }
     if (message.transferred !== undefined) {
       Transferred.encode(message.transferred, writer.uint32(58).fork()).join();
+    }
+    if (message.silences !== undefined) {
+      Silences.encode(message.silences, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -9556,6 +9604,14 @@ export const TierReport: MessageFns<TierReport> = {
             message.transferred = Transferred.decode(reader, reader.uint32());
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.silences = Silences.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9582,6 +9638,142 @@ export const TierReport: MessageFns<TierReport> = {
     message.transferred = (object.transferred !== undefined && object.transferred !== null)
       ? Transferred.fromPartial(object.transferred)
       : undefined;
+    message.silences = (object.silences !== undefined && object.silences !== null)
+      ? Silences.fromPartial(object.silences)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseSilences(): Silences {
+  return { milliseconds: {} };
+}
+
+export const Silences: MessageFns<Silences> = {
+  encode(message: Silences, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    globalThis.Object.entries(message.milliseconds).forEach(([key, value]: [string, number]) => {
+      Silences_MillisecondsEntry.encode({ key: key as any, value }, writer.uint32(10).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Silences {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSilences();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            const entry1 = Silences_MillisecondsEntry.decode(reader, reader.uint32());
+            if (entry1.value !== undefined) {
+              message.milliseconds[entry1.key] = entry1.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Silences>): Silences {
+    return Silences.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Silences>): Silences {
+    const message = createBaseSilences();
+    message.milliseconds = (globalThis.Object.entries(object.milliseconds ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseSilences_MillisecondsEntry(): Silences_MillisecondsEntry {
+  return { key: "", value: 0 };
+}
+
+export const Silences_MillisecondsEntry: MessageFns<Silences_MillisecondsEntry> = {
+  encode(message: Silences_MillisecondsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(16).uint64(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Silences_MillisecondsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSilences_MillisecondsEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.value = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Silences_MillisecondsEntry>): Silences_MillisecondsEntry {
+    return Silences_MillisecondsEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Silences_MillisecondsEntry>): Silences_MillisecondsEntry {
+    const message = createBaseSilences_MillisecondsEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
     return message;
   },
 };
@@ -20451,6 +20643,7 @@ function createBaseCampaignPlan(): CampaignPlan {
     permit: undefined,
     revision: undefined,
     evaluators: undefined,
+    offlineSeconds: undefined,
   };
 }
 
@@ -20521,6 +20714,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.evaluators !== undefined) {
       EvaluatorsPlan.encode(message.evaluators, writer.uint32(178).fork()).join();
+    }
+    if (message.offlineSeconds !== undefined) {
+      writer.uint32(184).uint32(message.offlineSeconds);
     }
     return writer;
   },
@@ -20714,6 +20910,14 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.evaluators = EvaluatorsPlan.decode(reader, reader.uint32());
             continue;
           }
+          case 23: {
+            if (tag !== 184) {
+              break;
+            }
+
+            message.offlineSeconds = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -20761,6 +20965,7 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     message.evaluators = (object.evaluators !== undefined && object.evaluators !== null)
       ? EvaluatorsPlan.fromPartial(object.evaluators)
       : undefined;
+    message.offlineSeconds = object.offlineSeconds ?? undefined;
     return message;
   },
 };
@@ -22141,7 +22346,7 @@ export const SurveyPlan: MessageFns<SurveyPlan> = {
 };
 
 function createBaseParticipant(): Participant {
-  return { node: "", pod: "", zone: undefined, certificate: undefined };
+  return { node: "", pod: "", zone: undefined, certificate: undefined, isStarting: undefined };
 }
 
 export const Participant: MessageFns<Participant> = {
@@ -22157,6 +22362,9 @@ export const Participant: MessageFns<Participant> = {
     }
     if (message.certificate !== undefined) {
       writer.uint32(34).string(message.certificate);
+    }
+    if (message.isStarting !== undefined) {
+      writer.uint32(40).bool(message.isStarting);
     }
     return writer;
   },
@@ -22206,6 +22414,14 @@ export const Participant: MessageFns<Participant> = {
             message.certificate = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isStarting = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22227,6 +22443,7 @@ export const Participant: MessageFns<Participant> = {
     message.pod = object.pod ?? "";
     message.zone = object.zone ?? undefined;
     message.certificate = object.certificate ?? undefined;
+    message.isStarting = object.isStarting ?? undefined;
     return message;
   },
 };
@@ -22507,6 +22724,8 @@ function createBaseCampaignState(): CampaignState {
     supportsSamplingRate: undefined,
     supportsEvaluators: undefined,
     bestByScores: undefined,
+    supportsOfflineSeconds: undefined,
+    disconnected: undefined,
   };
 }
 
@@ -22643,6 +22862,12 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.bestByScores !== undefined) {
       writer.uint32(544).bool(message.bestByScores);
+    }
+    if (message.supportsOfflineSeconds !== undefined) {
+      writer.uint32(552).bool(message.supportsOfflineSeconds);
+    }
+    if (message.disconnected !== undefined) {
+      DisconnectedNodes.encode(message.disconnected, writer.uint32(562).fork()).join();
     }
     return writer;
   },
@@ -23012,6 +23237,22 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.bestByScores = reader.bool();
             continue;
           }
+          case 69: {
+            if (tag !== 552) {
+              break;
+            }
+
+            message.supportsOfflineSeconds = reader.bool();
+            continue;
+          }
+          case 70: {
+            if (tag !== 562) {
+              break;
+            }
+
+            message.disconnected = DisconnectedNodes.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -23095,6 +23336,101 @@ export const CampaignState: MessageFns<CampaignState> = {
     message.supportsSamplingRate = object.supportsSamplingRate ?? undefined;
     message.supportsEvaluators = object.supportsEvaluators ?? undefined;
     message.bestByScores = object.bestByScores ?? undefined;
+    message.supportsOfflineSeconds = object.supportsOfflineSeconds ?? undefined;
+    message.disconnected = (object.disconnected !== undefined && object.disconnected !== null)
+      ? DisconnectedNodes.fromPartial(object.disconnected)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseDisconnectedNodes(): DisconnectedNodes {
+  return { nodes: [], count: 0, untilUnixMs: 0, areNeeded: false };
+}
+
+export const DisconnectedNodes: MessageFns<DisconnectedNodes> = {
+  encode(message: DisconnectedNodes, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodes) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.count !== 0) {
+      writer.uint32(16).uint32(message.count);
+    }
+    if (message.untilUnixMs !== 0) {
+      writer.uint32(24).int64(message.untilUnixMs);
+    }
+    if (message.areNeeded !== false) {
+      writer.uint32(32).bool(message.areNeeded);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DisconnectedNodes {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDisconnectedNodes();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodes.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.untilUnixMs = longToNumber(reader.int64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.areNeeded = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DisconnectedNodes>): DisconnectedNodes {
+    return DisconnectedNodes.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DisconnectedNodes>): DisconnectedNodes {
+    const message = createBaseDisconnectedNodes();
+    message.nodes = object.nodes?.map((e) => e) || [];
+    message.count = object.count ?? 0;
+    message.untilUnixMs = object.untilUnixMs ?? 0;
+    message.areNeeded = object.areNeeded ?? false;
     return message;
   },
 };
