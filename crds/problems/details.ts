@@ -1,10 +1,21 @@
 // The facts of a problem that programs decide by. The message states the same facts, so they reveal nothing more.
 import * as z from 'zod'
 
+export const MAX_NAMED_NODES = 3
+
+const DisconnectedDetails = z.object({
+  nodes: z.array(z.string().max(253)).max(MAX_NAMED_NODES).describe('The first nodes, by name.'),
+  count: z.int().describe('Number of such nodes.'),
+  until: z.iso.datetime().describe('When the round stops waiting for them.'),
+  areNeeded: z.boolean().describe('Whether the quorum is out of reach without them.'),
+})
+export type DisconnectedDetails = z.infer<typeof DisconnectedDetails>
+
 export const CampaignDetails = z.object({
   matchingNodes: z.int().optional().describe('Nodes that the selectors match.'),
   receivedUpdates: z.int().optional().describe('Updates that the failed attempt received.'),
   requiredUpdates: z.int().optional().describe('Updates that a round needs.'),
+  disconnected: DisconnectedDetails.optional().describe('Disconnected nodes that the open round waits for.'),
 })
 
 export const ProfileDetails = z.object({

@@ -5281,6 +5281,32 @@ spec:
                           requiredUpdates:
                             description: Updates that a round needs.
                             type: integer
+                          disconnected:
+                            description: Disconnected nodes that the open round waits for.
+                            type: object
+                            properties:
+                              nodes:
+                                maxItems: 3
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 253
+                                description: The first nodes, by name.
+                              count:
+                                type: integer
+                                description: Number of such nodes.
+                              until:
+                                type: string
+                                format: date-time
+                                description: When the round stops waiting for them.
+                              areNeeded:
+                                type: boolean
+                                description: Whether the quorum is out of reach without them.
+                            required:
+                              - nodes
+                              - count
+                              - until
+                              - areNeeded
                     required:
                       - type
                       - status

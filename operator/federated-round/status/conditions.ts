@@ -8,6 +8,7 @@ import { hubUnreachable, formatTimestamp, buildKstatusConditions } from '#operat
 import type { Observation } from '../types.ts'
 import { buildBudgetConditions } from '../budget/situation.ts'
 import { isBuffered } from '../plan.ts'
+import { withDisconnectedNodes } from './disconnected.ts'
 import { formatNodeFailure } from './node-failure.ts'
 import { countFailingNodes } from './participant-issues.ts'
 import { formatBlocker } from '../situation.ts'
@@ -60,7 +61,6 @@ function buildPrerequisiteConditions(
 }
 
 function evaluateProgressing(observed: Observation, situation: Situation): ConditionState {
-  const { spec } = observed.campaign
   switch (situation.kind) {
     case 'ended':
       return { ...toState('False', situation), reason: getFinalReason(situation) }
@@ -87,13 +87,7 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
     case 'running':
       if (situation.round.reason === 'DiskFull')
         return toState('False', campaignProblem('DiskFull', situation.round.round, situation.round.message))
-      return {
-        status: 'True',
-        reason: 'RoundRunning',
-        message: getCampaignType(spec).hasUpdates
-          ? describeRound(situation.round, observed)
-          : describeTask(situation.round),
-      }
+      return describeRunning(situation.round, observed)
     case 'publishing':
       return {
         status: 'True',
@@ -125,6 +119,12 @@ function getFinalReason({ outcome, reason }: Extract<Situation, { kind: 'ended' 
 function describePlan({ round, attempt, participants }: RoundPlan, hub: Observation['hub']): Problem {
   const problem = hub.kind === 'known' ? hub.state.problem : ''
   return campaignProblem('RoundPlanned', round, attempt, participants.length, problem)
+}
+
+function describeRunning(round: RoundState, observed: Observation): ConditionState {
+  const { hasUpdates } = getCampaignType(observed.campaign.spec)
+  const message = hasUpdates ? describeRound(round, observed) : describeTask(round)
+  return withDisconnectedNodes({ status: 'True', reason: 'RoundRunning', message }, observed)
 }
 
 /** Omits the number of updates received so far, so that the message does not change with every update. */

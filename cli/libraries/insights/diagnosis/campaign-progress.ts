@@ -1,9 +1,11 @@
-// Finds the problems of a running campaign that no condition reports.
+// Finds the problems of a running campaign that have no reason in its conditions.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { critical } from '#crds/problems/advice.ts'
+import { adviseOnDisconnected } from '#crds/problems/campaign/disconnected.ts'
 import { OPERATOR_LOG } from '#crds/problems/commands.ts'
 import { REASONS } from '#crds/problems/problems.ts'
+import { formatDuration } from '#util/text/duration.ts'
 import type { Campaign } from '../snapshot.ts'
 import type { Problem } from './symptom.ts'
 
@@ -22,6 +24,14 @@ const NOT_RESUMED = { ...STUCK, cause: 'The campaign is stuck: its next round sh
 
 export function checkProgress(campaign: Campaign, now: number): Problem | undefined {
   return checkPause(campaign, now) ?? checkRound(campaign, now)
+}
+
+export function checkDisconnected(campaign: Campaign, now: number): Problem | undefined {
+  const { disconnected } = findCondition(campaign, 'Progressing')?.details ?? {}
+  const secondsLeft = (Date.parse(disconnected?.until ?? '') - now) / 1000
+  if (!disconnected || secondsLeft <= 0) return undefined
+  const advice = adviseOnDisconnected(disconnected, campaign.spec, formatDuration(Math.ceil(secondsLeft)))
+  return { reason: 'NodesDisconnected', advice }
 }
 
 /** A pause may last for any time, but not beyond the start that the status names. */

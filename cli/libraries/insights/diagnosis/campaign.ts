@@ -15,7 +15,7 @@ import {
   refineAdvice,
 } from './campaign-causes.ts'
 import { isSelected, listParticipantProblems, rateParticipantProblems } from './campaign-nodes.ts'
-import { checkProgress } from './campaign-progress.ts'
+import { checkDisconnected, checkProgress } from './campaign-progress.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'
 import { type Context, createScope } from './context.ts'
 import type { NodeProblem } from './node-groups.ts'
@@ -174,7 +174,8 @@ function diagnoseUnfinished(subject: Case): Symptom[] {
   const all = listConditionProblems(campaign)
   const idle = all.find(({ reason }) => IDLE_REASONS.includes(reason))
   if (idle) return [toSymptom(scope, idle)]
-  const problems = [checkProgress(campaign, context.now) ?? [], selectProblems(campaign, all)].flat()
+  const ofRound = [checkProgress, checkDisconnected].flatMap((check) => check(campaign, context.now) ?? [])
+  const problems = [...ofRound, ...selectProblems(campaign, all)]
   // Without the hub, the nodes' reports are stale, but Kubernetes still knows which nodes are offline.
   const isStale = problems.some(({ reason }) => reason === 'HubUnreachable')
   const isRejected = problems.some(({ reason }) => reason === 'PodsRejected')

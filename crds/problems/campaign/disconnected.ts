@@ -1,0 +1,54 @@
+// What the status and `why` say while a round waits for disconnected nodes. The reason stays RoundRunning.
+import { type Advice, info } from '../advice.ts'
+import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN } from '../commands.ts'
+import type { DisconnectedDetails } from '../details.ts'
+
+interface Settings {
+  readonly completion: { readonly offlineSeconds?: number | undefined }
+  readonly privacy?: { readonly guarantee?: { readonly type: string } | undefined } | undefined
+}
+
+const FIELD = 'spec.completion.offlineSeconds'
+const CHECK = 'Check the power and network of these nodes.'
+
+/** `note` ends the condition's message, and the rest is the advice of `why`. */
+function chooseRemedy({ areNeeded }: DisconnectedDetails, { completion, privacy }: Settings) {
+  if (areNeeded)
+    return {
+      note: `the quorum is out of reach otherwise, so ${FIELD} does not apply`,
+      next: `${CHECK} The quorum needs them, so ${FIELD} does not apply; to train with fewer nodes, lower spec.completion.minUpdates.`,
+      command: DESCRIBE_CAMPAIGN,
+    }
+  if (privacy?.guarantee?.type === 'Nodes')
+    return {
+      note: `a Nodes guarantee does not allow ${FIELD}`,
+      next: `${CHECK} A Nodes guarantee does not allow ${FIELD}, so only the deadlines limit the wait.`,
+      command: DESCRIBE_CAMPAIGN,
+    }
+  if (completion.offlineSeconds === undefined)
+    return {
+      note: `set ${FIELD} to limit such waits`,
+      next: `Unless nodes are meant to train offline, set ${FIELD}, for example to 60. It also applies to this round.`,
+      command: EDIT_CAMPAIGN,
+    }
+  return {
+    note: `${FIELD} is ${completion.offlineSeconds}`,
+    next: `No action is needed: with its quorum, the round stops waiting for a node that has been offline for ${completion.offlineSeconds} s (${FIELD}).`,
+  }
+}
+
+function formatNodes({ nodes, count }: DisconnectedDetails): string {
+  const more = count > nodes.length ? ` and ${count - nodes.length} more` : ''
+  return `disconnected node${count === 1 ? '' : 's'} ${nodes.join(', ')}${more}`
+}
+
+/** Gives the end of the wait as a timestamp, so that the status does not change while the wait lasts. */
+export function describeDisconnected(details: DisconnectedDetails, spec: Settings): string {
+  return `waiting until ${details.until} for ${formatNodes(details)}; ${chooseRemedy(details, spec).note}`
+}
+
+/** @param timeLeft such as "9 min" */
+export function adviseOnDisconnected(details: DisconnectedDetails, spec: Settings, timeLeft: string): Advice {
+  const { next, command } = chooseRemedy(details, spec)
+  return info(`The round waits up to ${timeLeft} more for ${formatNodes(details)}.`, next, command)
+}
