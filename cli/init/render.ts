@@ -2,6 +2,7 @@
 import { Document, isCollection, isMap, isNode, isScalar, type Node, stringify, visit } from 'yaml'
 import { API_VERSION, SITE_LABEL } from '#crds/common/names.ts'
 import { sanitize } from '#insights/sanitize.ts'
+import { withOfflineSeconds } from './offline-nodes.ts'
 import type { Commented, Proposal } from './proposal.ts'
 
 export const MODEL_FILE = 'model.onnx'
@@ -92,10 +93,11 @@ function describeCampaign(name: string, { campaign, rows, siteDataset }: Proposa
         'The campaign waits until every owner has approved it. Lower this to start without some sites.',
     },
   }
-  return {
+  const described = {
     fields: { ...references, completion: { minUpdates }, ...fields, ...(ofSites && ofSites.fields) },
     comments: { completion, ...campaign.comments, ...(ofSites && ofSites.comments) },
   }
+  return withOfflineSeconds(described, rows.size)
 }
 
 /** Follows YAML 1.1, as kubectl does, so that strings such as `on` and `No` are quoted. */

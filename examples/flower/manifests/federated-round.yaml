@@ -10,6 +10,8 @@ spec:
   rounds: 5
   participants:
     profiles: [flower]
+  completion:
+    offlineSeconds: 60 # with its quorum, a round stops waiting for a node that has been offline this long
   trainer:
     type: Container
     container:

@@ -1,0 +1,20 @@
+// Lets the rounds of a proposed campaign continue without a node that has died or lost its link.
+import type { CampaignFields, Commented } from './proposal.ts'
+
+/** A restarted pod or a brief outage takes less than this, so neither costs the node its round. */
+const OFFLINE_SECONDS = 60
+const COMMENT =
+  'With its quorum, a round stops waiting for a node that has been offline this long. Remove this if nodes train offline.'
+
+/** Adds nothing if the quorum needs every one of the `asked` nodes. */
+export function withOfflineSeconds<Fields extends Pick<CampaignFields, 'completion'>>(
+  campaign: Commented<Fields>,
+  asked: number,
+): Commented<Fields> {
+  const { fields, comments } = campaign
+  if (asked <= (fields.completion?.minUpdates ?? 1)) return campaign
+  return {
+    fields: { ...fields, completion: { ...fields.completion, offlineSeconds: OFFLINE_SECONDS } },
+    comments: { ...comments, 'completion.offlineSeconds': COMMENT },
+  }
+}
