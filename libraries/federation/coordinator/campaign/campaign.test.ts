@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { TrainingPlan } from '#federation/wire/generated/tributary.ts'
+import { getMaskingFacts } from '../groups/facts.ts'
 import { validateCampaignPlan } from '../plan/plan.ts'
 import { campaignPlan, tierNode } from '../testing/plans.ts'
 import { LOST_AFTER_MS } from '../presence/edge-controllers.ts'
@@ -72,6 +73,20 @@ describe('round deadline', () => {
     await campaign.applyPlan(validateCampaignPlan(campaignPlan()), 131_000)
     expect(getRoundFacts(campaign, round)).toMatchObject({ paused: false, deadlineMs: 161_000 })
   })
+
+  it.each([5, 600])(
+    'gives groups the length of the attempt, despite pauses and a new deadline of %d s',
+    async (deadlineSeconds) => {
+      const edited = campaignPlan({ round: { ...campaignPlan().round!, deadlineSeconds } })
+      for (const pausedMs of [10_000, 200_000]) {
+        await campaign.applyPlan(validateCampaignPlan(campaignPlan({ round: undefined })), pausedMs)
+        await campaign.applyPlan(validateCampaignPlan(edited), pausedMs + 150_000)
+      }
+      const loaded = (await Campaign.load(directory))!
+      const facts = getMaskingFacts(loaded, loaded.current!, { minMembers: 3, availableMs: 0 })
+      expect(facts).toMatchObject({ attemptMs: 60_000, deadlineMs: 361_000 })
+    },
+  )
 })
 
 describe('Campaign', () => {

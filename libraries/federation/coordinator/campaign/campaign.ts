@@ -293,7 +293,8 @@ export class Campaign {
     const hasRound = this.plan.round !== undefined
     if (!hasRound && pausedMs === undefined) await round.saveAttempt({ ...attempt, pausedMs: nowMs })
     if (hasRound && pausedMs !== undefined) {
-      await round.saveAttempt({ ...attempt, deadlineMs: attempt.deadlineMs + nowMs - pausedMs })
+      const pausedForMs = (attempt.pausedForMs ?? 0) + nowMs - pausedMs
+      await round.saveAttempt({ ...attempt, pausedForMs, deadlineMs: attempt.deadlineMs + nowMs - pausedMs })
     }
   }
 }

@@ -12,11 +12,10 @@ export function getMaskingFacts(
   round: Round,
   given: Pick<MaskingFacts, 'minMembers' | 'availableMs'>,
 ): MaskingFacts {
-  const { minimumUpdates, enoughUpdates, openedMs, deadlineMs } = round.attempt
+  const { minimumUpdates, enoughUpdates, openedMs, deadlineMs, pausedForMs = 0 } = round.attempt
   const groups = round.groups.all()
   const secured = groups.filter(({ record }) => record.state === 'Unmasking' || record.state === 'Summed')
   const ready = listReady(campaign, round).map(({ member, sinceMs }) => ({ node: member.node, sinceMs }))
-  const plannedMs = (campaign.plan.round?.deadlineSeconds ?? Infinity) * 1000
   return {
     ...given,
     maxMembers: MAX_GROUP_MEMBERS,
@@ -27,8 +26,8 @@ export function getMaskingFacts(
     groups: groups.flatMap((group) => getGroupFacts(campaign, round, group) ?? []),
     ready,
     awaited: listAwaited(campaign, round, new Set(ready.map(({ node }) => node))),
-    // A pause moves the deadline, so the record alone overstates the attempt's time.
-    attemptMs: Math.min(deadlineMs - openedMs, plannedMs),
+    // The plan's deadline may have changed since the attempt opened, so it says nothing about this attempt.
+    attemptMs: deadlineMs - openedMs - pausedForMs,
     deadlineMs: campaign.getDeadline(round),
     graceMs: RECONNECT_GRACE_MS,
   }

@@ -137,6 +137,8 @@ export const AttemptRecord = z.object({
   deadlineMs: z.number(),
   /** Set while the plan has no round. */
   pausedMs: z.number().optional(),
+  /** The total time by which pauses have moved `deadlineMs`. Releases up to 0.5.0 did not record it. */
+  pausedForMs: z.number().optional(),
   /** Set while the first round waits for the survey. `base` is then the model file. */
   surveys: z.literal(true).optional(),
   /** Global parameters that the round starts from. */
