@@ -223,7 +223,7 @@ export class Controller {
     })
     const shared = { stages, clock, logger, metrics: this.#metrics }
     const runner = new CampaignRunner(campaign, { ...shared, self: this.#name, sweep: () => this.#sweep() })
-    const reporter = new Reporter(campaign, () => delivery.problem ?? this.#problem)
+    const reporter = new Reporter(campaign, () => delivery.problem ?? this.#problem, clock)
     if (this.#send) reporter.attachStream(this.#send)
     delivery.trigger()
     return { campaign, runner, delivery, reporter }

@@ -218,7 +218,7 @@ it('relays the statistics of the newest round only, and reads each file after th
   }
   const read = vi.spyOn(zone.current!.statistics, 'read')
   const sent: { value: unknown; onSent: (() => void) | undefined }[] = []
-  const reporter = new Reporter(zone, () => undefined)
+  const reporter = new Reporter(zone, () => undefined, { now: () => 0 })
   reporter.attachStream(({ kind }, onSent) => {
     if (kind?.$case === 'evaluation') sent.push({ value: kind.value, onSent })
   })

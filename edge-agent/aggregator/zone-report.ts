@@ -4,8 +4,9 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { buildParticipantStates } from '#federation/coordinator/nodes/states.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
-import type { AggregatorMessage, TierReport } from '#federation/wire/generated/tributary.ts'
+import type { AggregatorMessage, Silences, TierReport } from '#federation/wire/generated/tributary.ts'
 import type { Send } from '#federation/wire/stream.ts'
+import type { WallClock } from '#util/clock.ts'
 import { SerialQueue } from '#util/serial-queue.ts'
 
 const MIN_INTERVAL_MS = 1_000
@@ -29,6 +30,14 @@ export function buildZoneReport(campaign: Campaign, problem: Problem | undefined
     problemMessage: message,
     givenUp: listAbandonedNodes(campaign),
   }
+}
+
+/** The time before this process started is no silence of a node. */
+function measureSilences({ plan, presence, startedMs }: Campaign, nowMs: number): Silences {
+  const silent = plan.participants.filter(({ node }) => !presence.isConnected(node))
+  const measure = (node: string): number =>
+    Math.max(0, Math.floor(nowMs - Math.max(presence.get(node).contactMs, startedMs)))
+  return { milliseconds: Object.fromEntries(silent.map(({ node }) => [node, measure(node)])) }
 }
 
 /** A round that missed its quorum has no sum until the hub opens another attempt. */
@@ -142,6 +151,7 @@ const UNREADABLE = { statistics: { values: {}, withheld: 'DiskUnusable' } }
 export class Reporter {
   readonly #campaign: Campaign
   readonly #problem: () => Problem | undefined
+  readonly #clock: WallClock
   readonly #stopObserving: () => void
   #send: Send<AggregatorMessage> | undefined
   readonly #sentKeys = new Set<string>()
@@ -153,7 +163,8 @@ export class Reporter {
   readonly #transferred = new Map<string, number>()
   #transferTimer: NodeJS.Timeout | undefined
 
-  constructor(campaign: Campaign, problem: () => Problem | undefined) {
+  constructor(campaign: Campaign, problem: () => Problem | undefined, clock: WallClock) {
+    this.#clock = clock
     this.#campaign = campaign
     this.#problem = problem
     this.#stopObserving = campaign.observe(() => this.#schedule())
@@ -203,8 +214,11 @@ export class Reporter {
     const value = buildZoneReport(this.#campaign, this.#problem())
     const text = JSON.stringify(value)
     const transferred = this.#takeTransferred()
-    if (text !== this.#reported || transferred)
-      send({ kind: { $case: 'report', value: { ...value, ...(transferred && { transferred }) } } })
+    if (text !== this.#reported || transferred) {
+      // The silences grow all the time, so they are no reason for a report.
+      const silences = measureSilences(this.#campaign, this.#clock.now())
+      send({ kind: { $case: 'report', value: { ...value, silences, ...(transferred && { transferred }) } } })
+    }
     this.#reported = text
     const messages = [...listFaultyUpdates(this.#campaign), ...listNodeMessages(this.#campaign)]
     for (const [key, message] of messages) {

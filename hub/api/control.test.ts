@@ -70,6 +70,7 @@ it("shows a publish error in the campaign's state until publishing succeeds", as
   const control = createControlService({
     sites: new SiteRegistry({ now: () => 0 }),
     readTrust: () => ({ signingKey: '', certificate: '', groups: [] }),
+    clock,
     models,
     campaigns: { get: () => campaign } as Partial<Campaigns> as Campaigns,
     identities: new Authenticator(reviewTestToken, clock),

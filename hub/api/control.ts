@@ -50,6 +50,7 @@ import { buildCampaignState, unknownCampaign } from '../campaigns/campaign-state
 import { buildPublication } from '../campaigns/results/publication.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { SiteRegistry } from '../sites/registry.ts'
+import type { WallClock } from '#util/clock.ts'
 
 export interface ControlContext extends CallContext {
   readonly models: Models
@@ -60,6 +61,7 @@ export interface ControlContext extends CallContext {
   readonly sites: SiteRegistry
   readonly changes: ChangeNotifier
   readonly metrics: HubMetrics
+  readonly clock: WallClock
   readonly operatorUsername: string
   readonly instance: string
   readonly readTrust: () => TrustState
@@ -76,7 +78,11 @@ export function createControlService(context: ControlContext): ControlServer {
       return handler(request)
     })
   const getState = (campaign: Campaign): CampaignState =>
-    buildCampaignState(campaign, models.get(campaign.plan.modelUid)?.findNewestVersion(campaign.uid))
+    buildCampaignState(
+      campaign,
+      models.get(campaign.plan.modelUid)?.findNewestVersion(campaign.uid),
+      context.clock.now(),
+    )
   const findState = (uid: string): CampaignState => {
     const campaign = campaigns.get(uid)
     return campaign ? getState(campaign) : unknownCampaign(uid)

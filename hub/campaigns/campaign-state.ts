@@ -25,6 +25,7 @@ import { isMeasuredLoss } from '#federation/coordinator/plan/measured-loss.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
 import { sumBy } from '#util/sum.ts'
 import { discloseCampaign, discloseRound } from './disclosure.ts'
+import { describeDisconnected } from './disconnected-nodes.ts'
 import { sumFleetData } from './fleet-data.ts'
 import { groupByAccelerator } from './accelerator-usage.ts'
 import { listMostRejected } from './planning/rejections.ts'
@@ -46,7 +47,12 @@ interface Published {
   readonly version: number
 }
 
-export function buildCampaignState(campaign: Campaign, published: Published | undefined): CampaignState {
+/** @param nowMs without it, the state lists disconnected nodes even after the round has stopped waiting for them */
+export function buildCampaignState(
+  campaign: Campaign,
+  published: Published | undefined,
+  nowMs = 0,
+): CampaignState {
   const finished = [...campaign.rounds.values()].filter((round) => round.closed)
   const { warnings: messages, podBytes, trainableCount, maxRounds } = campaign.start ?? {}
   return discloseCampaign(campaign.plan, {
@@ -82,6 +88,7 @@ export function buildCampaignState(campaign: Campaign, published: Published | un
     ...(podBytes !== undefined && { podBytes }),
     trainableCount,
     ...(maxRounds !== undefined && { maxRounds }),
+    disconnected: describeDisconnected(campaign, nowMs),
     awaitedPermit: getAwaitedPermit(campaign),
     revision: campaign.plan.revision ?? 0,
     ...announce('CampaignState'),

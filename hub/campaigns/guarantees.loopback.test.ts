@@ -68,6 +68,7 @@ describe('the hub rejects a plan', () => {
     [{ training: protectedTraining(ROWS, { survey }) }, {}, 'do not cover a survey'],
     [{ lateUpdates: LateUpdates.CARRY }, {}, 'a Nodes guarantee requires DROP'],
     [{}, { enoughUpdates: 2 }, 'one node could displace another'],
+    [{ offlineSeconds: 60 }, {}, 'could end the wait for another'],
     [{}, { round: 4 }, 'is 4; the guarantee covers at most 3 rounds'],
     [{ training: protectedTraining(ROWS) }, { round: 4 }, 'covers at most 3 rounds'],
   ])('that the guarantee does not cover (%#)', async (settings, round, message) => {

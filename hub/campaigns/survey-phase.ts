@@ -35,7 +35,7 @@ export function awaitsSurvey(
     campaign.survey ??
     campaign.startSurvey(new Survey({ ...plan.training.survey, ...known }, { digest, size }))
   if (!current?.isCollecting() || current.attempt.pausedMs !== undefined) return true
-  return !survey.isOver(current, campaign.getDeadline(current), clock.now())
+  return !survey.isOver(campaign, current, clock.now())
 }
 
 function getWeightScheme({ plan }: Pick<Campaign, 'plan'>): 'Balanced' | 'SquareRoot' | undefined {

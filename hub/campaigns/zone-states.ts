@@ -46,7 +46,7 @@ function getZoneProblem(
 ): Pick<TierState, 'problemReason' | 'problemMessage'> {
   const { plan } = campaign
   const { controllers } = campaign.presence
-  const { problemReason = '', problemMessage = '' } = controllers.getReport(zone.name) ?? {}
+  const { problemReason = '', problemMessage = '' } = getReportedProblem(campaign, zone) ?? {}
   const members = getZoneMap(plan).members(zone.name)
   // Ignore nodes that left the zone or campaign, because they will never report recovery.
   const isInZone = (node: string): boolean => members.has(node) && campaign.getPod(node) !== undefined
@@ -57,4 +57,14 @@ function getZoneProblem(
   const address = controllers.getEndpoint(zone)?.address ?? ''
   const message = `nodes that cannot reach ${address} fell back to the hub: ${formatList(nodes, MAX_NAMED_NODES)}`
   return { problemReason: 'Unreachable', problemMessage: message }
+}
+
+function getReportedProblem(
+  { plan, presence }: Campaign,
+  zone: PlannedZone,
+): Pick<TierState, 'problemReason' | 'problemMessage'> | undefined {
+  const report = presence.controllers.getReport(zone.name)
+  if (plan.offlineSeconds === undefined || report?.problemReason !== '' || report.contactsMs) return report
+  const { reason, message } = CAPABILITIES.offlineSeconds.controller.failure
+  return { problemReason: reason, problemMessage: message }
 }

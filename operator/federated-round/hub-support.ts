@@ -40,6 +40,9 @@ const FIELDS = {
   trainers: { trainer: (spec) => getCampaignType(spec).capability === 'trainers' },
   trees: { 'trainer.type': (spec) => getCampaignType(spec).capability === 'trees' },
   evaluators: { evaluators: ({ evaluators }) => evaluators !== undefined },
+  offlineSeconds: {
+    'completion.offlineSeconds': ({ completion }) => completion.offlineSeconds !== undefined,
+  },
 } satisfies Partial<Record<Capability, Uses>>
 
 function usesWeights(spec: FederatedRoundSpec, profiles: Observation['profiles']): boolean {
@@ -76,6 +79,7 @@ export function isHubTooOld(observed: Observation): boolean {
       'trainers',
       'trees',
       'evaluators',
+      'offlineSeconds',
     ).length > 0
   )
 }

@@ -6,7 +6,7 @@ import { NEWEST_REVISION } from '#federation/revision.ts'
 import { LearningRateSchedule } from '#training/runtime/schedule.ts'
 import { Personalization, TrainingConfiguration } from '#training/configuration.ts'
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'
-import { aCampaign, aHubState, anObservation } from '#operator/testing/builders.ts'
+import { aCampaign, aHubState, aNode, anObservation, aPod } from '#operator/testing/builders.ts'
 import { buildCampaignPlan } from './plan.ts'
 
 const regression = { loss: { type: 'MeanSquaredError' } }
@@ -30,6 +30,26 @@ it.each([
 ])('plans revision $want if the hub reports $state', ({ state, want }) => {
   const observed = anObservation({ hub: aHubState(state) })
   expect(buildCampaignPlan(observed, { round: undefined, nodes: [], tiers: [] }).revision).toBe(want)
+})
+
+it.each([
+  { offlineSeconds: 60, starting: ['pending', 'deleted', 'missing'] },
+  { offlineSeconds: undefined, starting: [] },
+])('marks $starting as starting if offlineSeconds is $offlineSeconds', ({ offlineSeconds, starting }) => {
+  const ready = ['running', 'pending', 'deleted', 'missing']
+  const observed = anObservation({
+    campaign: aCampaign({ completion: { offlineSeconds } }),
+    nodes: [...ready.map((name) => aNode(name)), aNode('lost', { ready: 'Unknown' })],
+    pods: [
+      aPod('running'),
+      aPod('pending', { phase: 'Pending' }),
+      aPod('deleted', { deleting: true }),
+      aPod('lost', { phase: 'Pending' }),
+    ],
+  })
+  const plan = buildCampaignPlan(observed, { round: undefined, nodes: [...ready, 'lost'], tiers: [] })
+  expect(plan.offlineSeconds).toBe(offlineSeconds)
+  expect(plan.participants.flatMap(({ node, isStarting }) => (isStarting ? node : []))).toEqual(starting)
 })
 
 describe('aggregation strategy in the plan', () => {

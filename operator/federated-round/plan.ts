@@ -33,6 +33,7 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
   const { campaign } = observed
   const evaluators = new Set(getEvaluators(observed).map(({ node }) => node.name))
   const { chooseRound = false, mustImprove = false } = campaign.spec.evaluators ?? {}
+  const { offlineSeconds } = campaign.spec.completion
   const describe = (node: string): Participant => buildParticipant(observed, node)
   return {
     uid: campaign.uid,
@@ -54,6 +55,7 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     finishedReason: parts.finished ?? '',
     controllersStay: parts.controllersStay ?? false,
     evaluationDeadlineSeconds: campaign.spec.evaluation.deadlineSeconds,
+    ...(offlineSeconds !== undefined && { offlineSeconds }),
     tiers: parts.tiers,
     lateUpdates: LATE_UPDATES[campaign.spec.lateUpdates],
     revision: getRevision(observed),
@@ -73,8 +75,20 @@ function buildParticipant(observed: Observation, node: string): Participant {
     pod,
     ...(zone !== undefined && zone !== '' && { zone }),
     ...(certificate !== undefined && { certificate }),
+    ...(campaign.spec.completion.offlineSeconds !== undefined &&
+      isStarting(observed, node) && { isStarting: true }),
   }
 }
+
+/** The hub cannot tell a pod that is still starting from a dead one. No pod starts on a node that is not Ready. */
+function isStarting(observed: Observation, node: string): boolean {
+  return !getRunningNodes(observed).has(node) && findNode(observed, node)?.ready === 'True'
+}
+
+const getRunningNodes = memoize(({ pods }: Observation): ReadonlySet<string> => {
+  const running = pods.filter(({ phase, deleting }) => phase === 'Running' && !deleting)
+  return new Set(running.map(({ node }) => node))
+})
 
 /** By pod name. A pod that is being deleted has none, because its successor may have another key. */
 const getCertificates = memoize(({ pods }: Observation): ReadonlyMap<string, string | undefined> => {

@@ -136,6 +136,7 @@ function checkProtection(observed: Observation): Situation | undefined {
     'sampleWeights',
     'trees',
     'evaluators',
+    'offlineSeconds',
   )
   return fields.length === 0 ? undefined : (checkSuspended(observed) ?? toHubOutdated(fields.join(', ')))
 }

@@ -68,6 +68,7 @@ const CAMPAIGNS: Record<string, object> = {
       guarantee: { type: 'Rows', epsilon: 3, delta: 1e-6, maxRounds: 3, rows: { samplingRate: 0.5 } },
     },
   },
+  offline: { completion: { offlineSeconds: 60 } },
   weights: { dataset: 'weighted' },
   trainer: { trainer: { type: 'Container', container: { image: 'trainer:1' } } },
 }

@@ -1,7 +1,7 @@
 // Notices when a round could close if the zones delivered the updates that they hold. No zone can see that by itself,
 // and each would otherwise wait for its slowest node.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import { decideRound } from '#federation/coordinator/campaign/decide.ts'
+import { decideRound, isOffline, listPending } from '#federation/coordinator/campaign/decide.ts'
 import { getRoundFacts } from '#federation/coordinator/campaign/round-facts.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
@@ -15,15 +15,26 @@ export function hasEnough({ attempt }: Round): boolean {
   return attemptsWithEnough.has(attempt)
 }
 
+/** Whether the round closes without nodes that are still connected and working. */
+export function cutsOff({ attempt }: Round): boolean {
+  return attempt.enoughUpdates !== undefined || attempt.probing !== undefined
+}
+
 /** Notifies the zones once there is enough. */
 export function checkEnough(campaign: Campaign, nowMs: number): void {
   const { current: round, plan } = campaign
   if (plan.tiers.length === 0 || !round?.isCollecting() || hasEnough(round)) return
-  if (round.attempt.enoughUpdates === undefined && !round.attempt.probing) return
+  if (!cutsOff(round) && plan.offlineSeconds === undefined) return
   const facts = getRoundFacts(campaign, round)
   const held = plan.tiers.flatMap((zone) => listDeliverable(campaign, round, zone))
-  const decision = decideRound({ ...facts, accepted: new Set([...facts.accepted, ...held]) }, nowMs)
-  if (decision.act !== 'commit') return
+  const accepted = new Set([...facts.accepted, ...held])
+  // Without offlineSeconds, the zones are notified only after the hub has accepted an update, as in earlier releases.
+  const mergeable = plan.offlineSeconds === undefined ? facts.accepted : accepted
+  const unmergeable = campaign.strategy.precondition(mergeable.size) !== undefined
+  const delivered = { ...facts, accepted, unmergeable }
+  if (decideRound(delivered, nowMs).act !== 'commit') return
+  // Zones that have all their updates deliver without being told.
+  if (!cutsOff(round) && !listPending(delivered).some((node) => isOffline(facts, node, nowMs))) return
   attemptsWithEnough.add(round.attempt)
   campaign.changed()
 }

@@ -20,6 +20,7 @@ import { RequestError } from '#federation/coordinator/errors.ts'
 import { endWithError, isCancelled, type CallContext } from '#federation/coordinator/server/grpc.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { watchSilence } from '#federation/coordinator/server/sessions.ts'
 import type { Listener } from '#federation/coordinator/server/streams.ts'
 import { sanitizeReport, type ControllerEndpoint } from '#federation/coordinator/presence/edge-controllers.ts'
 import type { NodeLedger } from '../../fleet/node-ledger.ts'
@@ -57,6 +58,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
   readonly #name: string
   /** The controller cannot run this campaign, so it gets no plan. */
   readonly #isOutdated: boolean
+  readonly #getSilentMs: () => number
   #stopObserving: () => void = () => undefined
   #keys: TokenKeys | undefined
   #keysTimer: NodeJS.Timeout | undefined
@@ -82,6 +84,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
   private constructor(parts: SessionParts, hello: AggregatorHello) {
     this.#parts = parts
     this.#name = hello.tier
+    this.#getSilentMs = watchSilence(parts.call)
     const { plan } = parts.campaign
     const guarantee = getGuarantee(plan)
     const { capability } = getPlanType(plan)
@@ -102,7 +105,10 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     this.#markSeen()
     switch (kind?.$case) {
       case 'report':
-        campaign.presence.controllers.report(this.#name, sanitizeReport(kind.value, members))
+        campaign.presence.controllers.report(
+          this.#name,
+          sanitizeReport(kind.value, members, context.clock.now()),
+        )
         // Pods on the controller's own node do not use a link to reach it.
         for (const [node, bytes] of Object.entries(kind.value.transferred?.bytes ?? {}))
           if (members.has(node) && node !== zone.node) context.ledger.addBytes(node, bytes)
@@ -127,7 +133,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     this.#stopObserving()
     const { campaign, context } = this.#parts
     context.metrics.streams.dec({ service: 'Aggregation' })
-    campaign.presence.controllers.disconnect(this.#name, this, context.clock.now())
+    campaign.presence.controllers.disconnect(this.#name, this, context.clock.now(), this.#getSilentMs())
   }
 
   #begin(): void {

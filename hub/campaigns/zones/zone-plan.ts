@@ -15,7 +15,7 @@ import type { StartRecord } from '#federation/coordinator/store/records.ts'
 import { withReleasedSplit } from '#federation/coordinator/plan/plan.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
-import { hasEnough } from './enough-updates.ts'
+import { cutsOff, hasEnough } from './enough-updates.ts'
 
 /** `left` is the fraction (0 to 1) of the round's time that remained when the controller was assigned the round. */
 export function buildZonePlan(
@@ -39,6 +39,8 @@ export function buildZonePlan(
       tiers: [],
       permit: undefined,
       evaluators: undefined,
+      // A zone knows only its own quorum. It must wait for its offline nodes while the round may need them.
+      offlineSeconds: round && hasEnough(round) ? plan.offlineSeconds : undefined,
     },
     start: campaign.start && toCampaignStart(campaign.start),
     basis: round && zoneRound && buildRoundBasis(campaign, round, members),
@@ -100,7 +102,7 @@ function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<
     bestRound,
     clippingNorm,
     ...pickSumLength(round.attempt),
-    ...(hasEnough(round) && { hasEnough: true }),
+    ...(hasEnough(round) && cutsOff(round) && { hasEnough: true }),
   }
 }
 

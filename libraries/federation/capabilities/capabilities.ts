@@ -11,6 +11,14 @@ const CANNOT_PROTECT = bypassesZone(
   'ProtectionNotSupported',
   'enforce clipping, maxSamples or privacy settings',
 )
+const WAITS_FOR_OFFLINE_NODES = {
+  without: 'The zone reports `OfflineSecondsNotSupported`, and waits for its nodes until its deadline.',
+  failure: {
+    reason: 'OfflineSecondsNotSupported',
+    message:
+      "the edge controller's release ignores completion.offlineSeconds, so the zone waits for its offline nodes: upgrade the edge image",
+  },
+}
 const RELOADS_NO_KEYS = 'The command asks you to delete its pod.'
 const NO_ROLLOUTS = 'does not support spec.rollout: upgrade it; no version is published until then'
 const NO_THREADS = 'does not support spec.serving.threads: upgrade it'
@@ -307,6 +315,13 @@ export const CAPABILITIES = {
       without:
         'An evaluator gets no work and is reported with `EvaluatorNotSupported`. A site refuses the campaign.',
     },
+  },
+  offlineSeconds: {
+    since: '0.6.0',
+    feature: '`completion.offlineSeconds`',
+    operator: 'It **ignores the field**, so rounds wait until their deadline.',
+    hub: flag('CampaignState', 'supportsOfflineSeconds', CAMPAIGN_WAITS),
+    controller: WAITS_FOR_OFFLINE_NODES,
   },
 } satisfies Record<string, Row>
 

@@ -26,7 +26,7 @@ export function listScoreWaits(
   campaign: Campaign,
   round: Round,
   asParticipant: (node: string) => number,
-): number[] {
+): [node: string, untilMs: number][] {
   const { plan, presence, rounds } = campaign
   const decides = plan.evaluators?.chooseRound === true || plan.evaluators?.mustImprove === true
   const previous = decides && isLastRound(plan, round.number) ? undefined : rounds.get(round.number - 1)
@@ -36,5 +36,5 @@ export function listScoreWaits(
     .filter(
       (node) => awaitsScore(campaign, round, node) && !isGone(node) && !isOutdatedEvaluator(campaign, node),
     )
-    .map((node) => (decides ? Number.POSITIVE_INFINITY : asParticipant(node)))
+    .map((node) => [node, decides ? Number.POSITIVE_INFINITY : asParticipant(node)])
 }

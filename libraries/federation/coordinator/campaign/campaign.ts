@@ -12,7 +12,7 @@ import {
   parseTransfer,
   type CheckedCampaignPlan,
 } from '../plan/plan.ts'
-import { withNewestEpochs } from '../plan/zone-map.ts'
+import { getZoneMap, withNewestEpochs } from '../plan/zone-map.ts'
 import { EdgeControllers } from '../presence/edge-controllers.ts'
 import { Presence } from '../presence/presence.ts'
 import { listDirectory, makeDirectory, readRecord, writeRecord } from '#util/files/records.ts'
@@ -31,6 +31,8 @@ import { ScoreFiles } from '../store/scores.ts'
 
 /** How long to wait for a participant to reconnect, including after a hub restart. */
 export const RECONNECT_GRACE_MS = 30_000
+
+type PlannedPod = CheckedCampaignPlan['participants'][number]
 
 export interface CampaignsByUid {
   get(uid: string): Campaign | undefined
@@ -57,7 +59,7 @@ export class Campaign {
   readonly #abort = new AbortController()
   #codec: UpdateCodec | undefined
   #plan: CheckedCampaignPlan
-  #podByNode: ReadonlyMap<string, string>
+  #podByNode: ReadonlyMap<string, PlannedPod>
   #start: StartRecord | undefined
   #failure: CampaignFailureRecord | undefined
   #survey: Survey | undefined
@@ -197,10 +199,9 @@ export class Campaign {
       assertSameCampaign(this.plan, plan)
       const isNew = JSON.stringify(plan) !== JSON.stringify(this.plan)
       if (isNew) {
-        await this.presence.controllers.replace(this.plan.tiers, plan.tiers)
+        await this.presence.controllers.replace(this.plan.tiers, plan.tiers, nowMs)
         await writeRecord(join(this.directory, 'plan.json'), plan)
-        this.#plan = plan
-        this.#podByNode = indexPodsByNode(plan)
+        this.#switchPlan(plan, nowMs)
       }
       // Also runs for an unchanged plan, because the previous write may have failed on a full disk.
       await this.#pauseOrResume(nowMs)
@@ -271,7 +272,12 @@ export class Campaign {
 
   /** The pod that may act for a node in this campaign. */
   getPod(node: string): string | undefined {
-    return this.#podByNode.get(node)
+    return this.#podByNode.get(node)?.pod
+  }
+
+  /** Only a plan with `offlineSeconds` says which pods are starting. */
+  isStarting(node: string): boolean {
+    return this.#podByNode.get(node)?.isStarting === true
   }
 
   referencedBlobs(): string[] {
@@ -283,6 +289,18 @@ export class Campaign {
     const { openedMs, deadlineMs } = round.attempt
     if (!round.isCollecting() || this.startedMs <= openedMs) return deadlineMs
     return Math.max(deadlineMs, this.startedMs + RECONNECT_GRACE_MS)
+  }
+
+  /** A pod that is new, has just started or has another parent had no chance to connect, so its silence begins now. */
+  #switchPlan(plan: CheckedCampaignPlan, nowMs: number): void {
+    const pods = indexPodsByNode(plan)
+    for (const node of pods.keys()) {
+      const isMoved = this.presence.getZone(node)?.name !== getZoneMap(plan).getZoneByNode(node)?.name
+      const isNew = this.getPod(node) === undefined || this.isStarting(node)
+      if (isNew || isMoved) this.presence.update(node, { expectedMs: nowMs })
+    }
+    this.#plan = plan
+    this.#podByNode = pods
   }
 
   /** Pauses the round's deadline while the plan has no round, and resumes it afterwards. */
@@ -299,6 +317,6 @@ export class Campaign {
   }
 }
 
-function indexPodsByNode({ participants, evaluators }: CheckedCampaignPlan): ReadonlyMap<string, string> {
-  return new Map([...participants, ...(evaluators?.nodes ?? [])].map(({ node, pod }) => [node, pod]))
+function indexPodsByNode({ participants, evaluators }: CheckedCampaignPlan): ReadonlyMap<string, PlannedPod> {
+  return new Map([...participants, ...(evaluators?.nodes ?? [])].map((pod) => [pod.node, pod]))
 }

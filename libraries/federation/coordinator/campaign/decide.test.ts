@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decideRound, getPhase, type RoundFacts } from './decide.ts'
+import { decideRound, getPhase, listCutOff, type RoundFacts } from './decide.ts'
 
 const DEADLINE = 1_000
 
@@ -219,5 +219,35 @@ describe('decideRound, for any input', () => {
     expect(getPhase(aRound())).toBe('Collecting')
     expect(getPhase(aRound({ short: true }))).toBe('Short')
     expect(getPhase(aRound({ short: true, committed: true }))).toBe('Merging')
+  })
+})
+
+describe('a round whose participant c counts as offline from 400 on', () => {
+  const offline = { accepted: set('a', 'b'), offlineMs: new Map([['c', 400]]) }
+  const four = { participants: ['a', 'b', 'c', 'd'] }
+  const probes = { nodes: set('d'), untilMs: 700 }
+
+  it.each<[string, Partial<RoundFacts>, number, object]>([
+    ['waits until then', {}, 399, { act: 'wait', wakeAtMs: 400 }],
+    ['commits then', {}, 400, { act: 'commit' }],
+    ['waits without its quorum', { minimumUpdates: 3 }, 400, { act: 'wait', wakeAtMs: DEADLINE }],
+    ['waits for a connected node', four, 400, { act: 'wait', wakeAtMs: DEADLINE }],
+    ['waits for a probe', { ...four, probes }, 400, { act: 'wait', wakeAtMs: 700 }],
+    [
+      'waits for no probe that is offline',
+      { probes: { ...probes, nodes: set('c') } },
+      400,
+      { act: 'commit' },
+    ],
+    ['commits before a buffer is full', { bufferSize: 3 }, 400, { act: 'commit' }],
+    ['keeps an earlier deadline', { deadlineMs: 300 }, 300, { act: 'commit' }],
+    ['does not commit while it is paused', { paused: true }, 400, { act: 'wait' }],
+  ])('%s', (_, changes, now, want) => {
+    expect(decideRound(aRound({ ...offline, ...changes }), now)).toEqual({ phase: 'Collecting', ...want })
+  })
+
+  it('cuts c off only before then', () => {
+    const facts = aRound({ ...offline, ...four, enoughUpdates: 2 })
+    expect([listCutOff(facts, 399), listCutOff(facts, 400)]).toEqual([['c', 'd'], ['d']])
   })
 })

@@ -1,7 +1,7 @@
 // Decides when a round enters its next phase, as a pure function of the persisted records and the time.
 //
 //   Collecting ──(all updates in, or deadline with quorum,──▶ commit ─▶ Merging ─▶ Evaluating ─▶ Done
-//       │  ▲      or enough updates)                                       (all evaluations in,
+//       │  ▲      or enough updates, or the rest offline)                  (all evaluations in,
 //       ▼  │ (new attempt)                                                  or evaluation deadline)
 //      Short  (deadline below quorum, quorum unreachable, or the strategy cannot merge that many updates)
 //
@@ -17,6 +17,8 @@ export interface RoundFacts {
   readonly enoughUpdates?: number | undefined
   /** A round that could close without these participants waits for them only until `untilMs`. */
   readonly probes?: { readonly nodes: ReadonlySet<string>; readonly untilMs: number } | undefined
+  /** A round that has its quorum waits for each of these participants only until its time. They are then late. */
+  readonly offlineMs?: ReadonlyMap<string, number>
   readonly deadlineMs: number
   /** The plan currently has no round. The deadline is suspended and accepted updates are kept. */
   readonly paused: boolean
@@ -87,10 +89,14 @@ function decideCollecting(facts: RoundFacts, nowMs: number): RoundDecision {
   if (nowMs >= facts.deadlineMs) return { phase, act: 'endShort', reason: 'DeadlineExceeded' }
   // Also wake when the probes' time is up in a round that cannot close yet: the zones may hold what it lacks.
   const { untilMs = nowMs } = facts.probes ?? {}
-  return { phase, act: 'wait', wakeAtMs: Math.min(untilMs > nowMs ? untilMs : Infinity, facts.deadlineMs) }
+  return {
+    phase,
+    act: 'wait',
+    wakeAtMs: Math.min(untilMs > nowMs ? untilMs : Infinity, closesMs, facts.deadlineMs),
+  }
 }
 
-function listPending({ participants, accepted, failed }: RoundFacts): string[] {
+export function listPending({ participants, accepted, failed }: RoundFacts): string[] {
   return participants.filter((name) => !accepted.has(name) && !failed.has(name))
 }
 
@@ -98,16 +104,26 @@ function listPending({ participants, accepted, failed }: RoundFacts): string[] {
 function getClosingTime(facts: RoundFacts, pending: readonly string[]): number {
   const { accepted, probes, deadlineMs, bufferSize = Infinity, enoughUpdates = Infinity } = facts
   if (accepted.size >= bufferSize) return Number.NEGATIVE_INFINITY
-  const probed = probes ? pending.filter((name) => probes.nodes.has(name)).length : 0
-  if (accepted.size < enoughUpdates && pending.length > probed) return deadlineMs
-  return probes && probed > 0 ? Math.min(probes.untilMs, deadlineMs) : Number.NEGATIVE_INFINITY
+  const regularMs = accepted.size < enoughUpdates ? Infinity : -Infinity
+  const awaitedUntilMs = pending.map((name) =>
+    Math.min(probes?.nodes.has(name) ? probes.untilMs : regularMs, facts.offlineMs?.get(name) ?? Infinity),
+  )
+  return Math.min(
+    deadlineMs,
+    awaitedUntilMs.reduce((a, b) => Math.max(a, b), -Infinity),
+  )
 }
 
-/** The participants that a commit at this time cuts off. At the deadline they have missed it instead. */
+export function isOffline({ offlineMs }: RoundFacts, name: string, nowMs: number): boolean {
+  return nowMs >= (offlineMs?.get(name) ?? Infinity)
+}
+
+/** The participants that a commit at this time cuts off. At the deadline, or if they are offline, they are late instead. */
 export function listCutOff(facts: RoundFacts, nowMs: number): string[] {
   const { enoughUpdates, probes, bufferSize, deadlineMs } = facts
   const cutsOff = bufferSize === undefined && (enoughUpdates !== undefined || probes !== undefined)
-  return cutsOff && nowMs < deadlineMs ? listPending(facts) : []
+  if (!cutsOff || nowMs >= deadlineMs) return []
+  return listPending(facts).filter((name) => !isOffline(facts, name, nowMs))
 }
 
 function decideEvaluating(evaluation: EvaluationFacts, nowMs: number): RoundDecision {

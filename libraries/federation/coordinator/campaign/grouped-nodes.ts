@@ -3,6 +3,7 @@ import { getPlannedMasking } from '../plan/protection.ts'
 import type { ReadyNode } from '../store/groups.ts'
 import type { Campaign } from './campaign.ts'
 import type { RoundFacts } from './decide.ts'
+import { getOfflineTimes } from './offline-nodes.ts'
 import type { Round } from './round.ts'
 
 /** The nodes that could join a group now, in order of arrival. */
@@ -25,6 +26,18 @@ function listUnexplained(round: Round): string[] {
   return lost.filter((node) => !round.getFailure(node))
 }
 
+/** Once too few of the ungrouped nodes are left for a group, the round need not wait for the connected ones either. */
+function endWithLastGroup(
+  offlineMs: Map<string, number>,
+  ungrouped: readonly string[],
+  minMembers: number,
+): void {
+  const times = ungrouped.flatMap((node) => offlineMs.get(node) ?? []).sort((a, b) => a - b)
+  const endsMs = times[ungrouped.length - minMembers]
+  if (endsMs === undefined) return
+  for (const node of ungrouped) offlineMs.set(node, Math.min(endsMs, offlineMs.get(node) ?? Infinity))
+}
+
 export function withGroups(facts: RoundFacts, campaign: Campaign, round: Round): RoundFacts {
   const settings = getPlannedMasking(campaign.plan)
   if (!settings || round.commit) return facts
@@ -37,9 +50,12 @@ export function withGroups(facts: RoundFacts, campaign: Campaign, round: Round):
   const members = open.flatMap(({ nodes }) => nodes)
   const awaited = new Set([...members, ...listUnexplained(round), ...(mayForm ? ungrouped : [])])
   const participants = [...new Set([...facts.participants, ...awaited])]
+  const offlineMs = getOfflineTimes(campaign, round, participants)
+  if (!mayDissolve) endWithLastGroup(offlineMs, ungrouped, settings.minMembers)
   return {
     ...facts,
     participants,
+    offlineMs,
     failed: new Set(participants.filter((node) => !awaited.has(node))),
     ...(open.length > 0 && { enoughUpdates: undefined, probes: undefined }),
   }

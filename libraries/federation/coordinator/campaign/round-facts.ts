@@ -2,6 +2,7 @@ import { getAnswers } from './answers.ts'
 import { type Campaign, RECONNECT_GRACE_MS } from './campaign.ts'
 import type { RoundFacts } from './decide.ts'
 import { withGroups } from './grouped-nodes.ts'
+import { getOfflineMs, getOfflineTimes } from './offline-nodes.ts'
 import type { Round } from './round.ts'
 import { listScoreWaits } from './awaited-scores.ts'
 
@@ -10,16 +11,13 @@ export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
   const { attempt, result } = round
   const { enoughUpdates, probing, openedMs } = attempt
   const accepted = new Set(getAnswers(campaign, round).keys())
-  const awaitedUntilMs = (node: string): number => {
-    if (presence.isConnected(node)) return Number.POSITIVE_INFINITY
-    return Math.max(presence.get(node).lastSeenMs, result?.mergedMs ?? 0, startedMs) + RECONNECT_GRACE_MS
-  }
   const facts = {
     participants: attempt.participants,
     minimumUpdates: attempt.minimumUpdates,
     bufferSize: campaign.lateRule?.bufferSize,
     enoughUpdates,
     probes: probing && { nodes: new Set(probing.nodes), untilMs: openedMs + probing.waitSeconds * 1000 },
+    offlineMs: getOfflineTimes(campaign, round, attempt.participants),
     deadlineMs: campaign.getDeadline(round),
     paused: attempt.pausedMs !== undefined,
     accepted,
@@ -31,11 +29,20 @@ export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
     closed: round.closed !== undefined,
     evaluation: {
       deadlineMs: result?.evaluationDeadlineMs ?? 0,
-      awaitedUntilMs: [
-        ...round.missingEvaluations().map(awaitedUntilMs),
-        ...listScoreWaits(campaign, round, awaitedUntilMs),
-      ],
+      awaitedUntilMs: getEvaluationWaits(campaign, round).map(([, untilMs]) => untilMs),
     },
   }
   return withGroups(facts, campaign, round)
+}
+
+/** Until when the round waits for each node whose evaluation or score is missing. */
+export function getEvaluationWaits(campaign: Campaign, round: Round): [node: string, untilMs: number][] {
+  const { presence, startedMs } = campaign
+  const getUntilMs = (node: string): number => {
+    if (presence.isConnected(node)) return Number.POSITIVE_INFINITY
+    const leftMs = Math.max(presence.get(node).lastSeenMs, round.result?.mergedMs ?? 0, startedMs)
+    return Math.min(leftMs + RECONNECT_GRACE_MS, getOfflineMs(campaign, round, node))
+  }
+  const waits = round.missingEvaluations().map((node): [string, number] => [node, getUntilMs(node)])
+  return [...waits, ...listScoreWaits(campaign, round, getUntilMs)]
 }

@@ -8,6 +8,7 @@ import type { AttemptRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
 import { buildCommit } from './commit.ts'
 import { decideRound, listCutOff, type RoundDecision } from './decide.ts'
+import { findNextOfflineMs } from './offline-nodes.ts'
 import { getRoundFacts } from './round-facts.ts'
 import { describeFullDisk } from './disk-reserve.ts'
 import type { Round } from './round.ts'
@@ -97,6 +98,7 @@ export class CampaignRunner {
 
   /** Does all work that is due. Returns the milliseconds until more work is due, if any is scheduled. */
   async #pass(): Promise<number | undefined> {
+    const beganMs = this.#context.clock.now()
     await this.#context.stages.prepare(this.#campaign)
     if (await this.#openPlannedRound()) this.#campaign.changed()
     for (;;) {
@@ -104,9 +106,10 @@ export class CampaignRunner {
       if (!round || this.#campaign.failure) return undefined
       const decision = await this.#decideAndRecord(round)
       if (decision.act === 'wait') {
-        return decision.wakeAtMs === undefined
-          ? undefined
-          : Math.max(1, decision.wakeAtMs - this.#context.clock.now())
+        // `prepare` ends the survey and notifies the zones, so it must see every node that has gone offline since it ran.
+        const offlineMs = findNextOfflineMs(this.#campaign, round, beganMs)
+        const wakeAtMs = Math.min(decision.wakeAtMs ?? Infinity, offlineMs)
+        return wakeAtMs === Infinity ? undefined : Math.max(1, wakeAtMs - this.#context.clock.now())
       }
       if (decision.act === 'merge' && !(await this.#context.stages.afterCommit(this.#campaign, round)))
         return undefined

@@ -5,6 +5,8 @@ import type { DataSummary, SurveyPlan } from '../../wire/generated/tributary.ts'
 import type { BlobReference } from '../store/blobs.ts'
 import { DistantNodes } from '../summary/distant-nodes.ts'
 import { DominantNodes } from '../summary/dominant-nodes.ts'
+import type { Campaign } from './campaign.ts'
+import { getOfflineMs } from './offline-nodes.ts'
 import type { Round } from './round.ts'
 
 export class Survey {
@@ -46,12 +48,13 @@ export class Survey {
     return undefined
   }
 
-  /** Whether training can begin: a quorum has responded, and either no node is pending or the deadline has passed. */
-  isOver(round: Round, deadlineMs: number, nowMs: number): boolean {
+  /** Whether training can begin: a quorum has responded, and either the deadline has passed or all others are offline. */
+  isOver(campaign: Campaign, round: Round, nowMs: number): boolean {
     const { participants, minimumUpdates } = round.attempt
     if (participants.filter((node) => this.#responded.has(node)).length < minimumUpdates) return false
-    const isAwaited = (node: string) => !this.#responded.has(node) && !round.getFailure(node)
-    return nowMs >= deadlineMs || !participants.some(isAwaited)
+    const isAwaited = (node: string) =>
+      !this.#responded.has(node) && !round.getFailure(node) && nowMs < getOfflineMs(campaign, round, node)
+    return nowMs >= campaign.getDeadline(round) || !participants.some(isAwaited)
   }
 
   statistics(): Statistics {

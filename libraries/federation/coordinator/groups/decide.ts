@@ -16,6 +16,8 @@ export interface MemberFacts {
   readonly hasFailed: boolean
   readonly isConnected: boolean
   readonly lastSeenMs: number
+  /** When it counts as offline, if it is disconnected and the plan sets such a time. */
+  readonly offlineMs?: number
   /** When bytes of its masked update last arrived; 0 if none have. */
   readonly receivedMs: number
 }
@@ -33,7 +35,7 @@ export interface GroupFacts {
 export interface AwaitedNode {
   /** Set if it has trained already: when its last group ended or went on without it. */
   readonly releasedMs?: number | undefined
-  /** Set for a probe: the time after which the round does not wait for it. */
+  /** For a probe or a disconnected node: the time after which the round does not wait for it. */
   readonly untilMs?: number | undefined
 }
 
@@ -136,7 +138,11 @@ function getGoneMs(facts: MaskingFacts, group: GroupFacts, member: MemberFacts):
   const activeMs = Math.max(group.sinceMs, facts.availableMs, member.receivedMs)
   const patienceMs = Math.min(facts.attemptMs / 4, group.state === 'Sharing' ? MAX_SHARING_MS : Infinity)
   const returnsMs = member.isConnected ? Infinity : Math.max(activeMs, member.lastSeenMs) + getGraceMs(facts)
-  return Math.min(member.hasResponded ? Infinity : activeMs + patienceMs, returnsMs)
+  return Math.min(
+    member.hasResponded ? Infinity : activeMs + patienceMs,
+    returnsMs,
+    member.offlineMs ?? Infinity,
+  )
 }
 
 function getGraceMs({ graceMs, attemptMs }: MaskingFacts): number {
@@ -163,6 +169,19 @@ function getFormingTime(facts: MaskingFacts, possible: number): number {
     return Math.min(trainedMs, untilMs, rejoinsMs)
   })
   return times.reduce((a, b) => Math.max(a, b), -Infinity)
+}
+
+/** For the status: until when the groups wait for a disconnected node. */
+export function getAwaitedUntilMs(facts: MaskingFacts, node: string): number {
+  for (const group of facts.groups) {
+    const member = group.members.find((each) => each.node === node)
+    if (member) return getGoneMs(facts, group, member)
+  }
+  if (facts.groups.length > 0) return -Infinity
+  if (facts.secured > 0) return Infinity
+  // While too few nodes are ready, only the earliest time is known.
+  const formsAtMs = getFormingTime(facts, 0)
+  return formsAtMs === Infinity ? facts.deadlineMs - facts.attemptMs / 2 : formsAtMs
 }
 
 type Sizes = Pick<MaskingFacts, 'minMembers' | 'maxMembers'>

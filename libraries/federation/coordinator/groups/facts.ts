@@ -3,6 +3,7 @@ import { getThreshold } from '#federation/privacy/masking/group.ts'
 import { MAX_GROUP_MEMBERS } from '#federation/privacy/settings.ts'
 import { type Campaign, RECONNECT_GRACE_MS } from '../campaign/campaign.ts'
 import { listReady, listUngrouped } from '../campaign/grouped-nodes.ts'
+import { getOfflineMs } from '../campaign/offline-nodes.ts'
 import type { Round } from '../campaign/round.ts'
 import type { StoredGroup } from '../store/groups.ts'
 import type { AwaitedNode, GroupFacts, MaskingFacts } from './decide.ts'
@@ -33,7 +34,8 @@ export function getMaskingFacts(
   }
 }
 
-function getGroupFacts({ presence }: Campaign, round: Round, group: StoredGroup): GroupFacts | undefined {
+function getGroupFacts(campaign: Campaign, round: Round, group: StoredGroup): GroupFacts | undefined {
+  const { presence } = campaign
   const { state, changedMs, group: listed } = group.record
   if (state !== 'Sharing' && state !== 'Sending') return undefined
   const responses = group.responses[state === 'Sharing' ? 'shares' : 'update']
@@ -43,6 +45,7 @@ function getGroupFacts({ presence }: Campaign, round: Round, group: StoredGroup)
     hasFailed: round.getFailure(node) !== undefined,
     isConnected: presence.isConnected(node),
     lastSeenMs: presence.get(node).lastSeenMs,
+    offlineMs: getOfflineMs(campaign, round, node),
     receivedMs: group.receivedMs.get(node) ?? 0,
   }))
   return { id: group.id, state, threshold: getThreshold(listed.members.length), sinceMs: changedMs, members }
@@ -55,6 +58,9 @@ function listAwaited(campaign: Campaign, round: Round, ready: ReadonlySet<string
     .filter((node) => !ready.has(node))
     .map((node) => ({
       releasedMs: round.groups.listLeft(node).at(-1)?.record.changedMs,
-      untilMs: probing && probes.has(node) ? openedMs + probing.waitSeconds * 1000 : undefined,
+      untilMs: Math.min(
+        probing && probes.has(node) ? openedMs + probing.waitSeconds * 1000 : Infinity,
+        getOfflineMs(campaign, round, node),
+      ),
     }))
 }

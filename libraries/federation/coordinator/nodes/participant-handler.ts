@@ -117,10 +117,11 @@ export class ParticipantHandler {
       : computeAssignment(this.#campaign, this.#node)
   }
 
-  end(): void {
+  /** @param silentMs how long the pod had already been silent when its stream ended */
+  end(silentMs = 0): void {
     // A newer stream from the same pod may have replaced this one.
     if (this.#campaign.presence.get(this.#node).stream !== this) return
-    this.#updatePresence({ stream: undefined, lacks: [] })
+    this.#updatePresence({ stream: undefined, lacks: [] }, silentMs)
     this.#campaign.changedFor(this.#node)
   }
 
@@ -132,8 +133,11 @@ export class ParticipantHandler {
       presence.controllers.recordUnreachable(this.#node, zone, this.#clock.now())
   }
 
-  #updatePresence(changes: Partial<NodeRecord>): void {
-    this.#campaign.presence.update(this.#node, { ...changes, lastSeenMs: this.#clock.now() })
+  #updatePresence(changes: Partial<NodeRecord>, silentMs = 0): void {
+    const { presence } = this.#campaign
+    const nowMs = this.#clock.now()
+    presence.update(this.#node, { ...changes, lastSeenMs: nowMs })
+    presence.recordContact(this.#node, nowMs - silentMs)
   }
 }
 

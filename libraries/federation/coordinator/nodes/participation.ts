@@ -14,6 +14,7 @@ import { HUB, RequestError } from '../errors.ts'
 import { endWithError, isCancelled, type CallContext } from '../server/grpc.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
 import type { HubMetrics } from '../server/metrics.ts'
+import { watchSilence } from '../server/sessions.ts'
 import { afterHello, handleStream, type Listener } from '../server/streams.ts'
 import { ParticipantHandler } from './participant-handler.ts'
 
@@ -58,11 +59,13 @@ class ParticipantSession implements Listener<ParticipantMessage> {
   readonly #parts: SessionParts
   readonly #handler: ParticipantHandler
   readonly #stopObserving: () => void
+  readonly #getSilentMs: () => number
   #closed = false
 
   constructor(parts: SessionParts, hello: ParticipantHello) {
     const { context, call, identity, campaign } = parts
     this.#parts = parts
+    this.#getSilentMs = watchSilence(call)
     const node = requireParticipant(identity, campaign)
     this.#handler = new ParticipantHandler({ campaign, node, clock: context.clock }, hello)
     context.metrics.streams.inc({ service: 'Participation' })
@@ -86,7 +89,7 @@ class ParticipantSession implements Listener<ParticipantMessage> {
     this.#closed = true
     this.#stopObserving()
     this.#parts.context.metrics.streams.dec({ service: 'Participation' })
-    this.#handler.end()
+    this.#handler.end(this.#getSilentMs())
   }
 
   #send(): void {

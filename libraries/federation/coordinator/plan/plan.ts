@@ -55,6 +55,7 @@ const PlannedNodes = z
       pod: name,
       zone: z.string().max(253).optional(),
       certificate: z.string().max(256).optional(),
+      isStarting: z.boolean().optional(),
     }),
   )
   .max(20_000)
@@ -71,6 +72,7 @@ const CampaignFields = z.object({
   finished: z.boolean(),
   finishedReason: z.string().max(1024),
   evaluationDeadlineSeconds: seconds,
+  offlineSeconds: seconds.optional(),
   // Absent in plans persisted before zones were introduced.
   tiers: z.array(PlannedZone).max(MAX_ZONES).default([]),
   // Absent in plans persisted before this option was introduced.

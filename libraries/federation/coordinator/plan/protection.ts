@@ -62,6 +62,7 @@ export function needsHandshake(plan: ProtectedPlan): boolean {
 interface PlanToCheck extends TypedPlan {
   readonly training: Training & NonNullable<TypedPlan['training']> & { readonly survey?: unknown }
   readonly lateUpdates: string
+  readonly offlineSeconds?: number | undefined
   readonly round?: { readonly round: number; readonly enoughUpdates?: number | undefined } | undefined
 }
 
@@ -147,6 +148,11 @@ function listNodesRules(plan: PlanToCheck): Rule[] {
       plan.round?.enoughUpdates !== undefined,
       'round.enoughUpdates',
       'must be absent with a Nodes guarantee: one node could displace another',
+    ],
+    [
+      plan.offlineSeconds !== undefined,
+      'offlineSeconds',
+      "must be absent with a Nodes guarantee: one node's update could end the wait for another",
     ],
   ]
 }

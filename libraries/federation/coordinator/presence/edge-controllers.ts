@@ -38,6 +38,8 @@ interface ControllerState {
   record: ControllerRecord
   connection?: Connection | undefined
   lastSeenMs?: number
+  /** See `NodeRecord.contactMs`. */
+  contactMs?: number
   report?: CheckedReport | undefined
   /** The last controller to connect cannot run the campaign. Its successor counts as outdated until it connects. */
   isOutdated?: boolean
@@ -102,6 +104,15 @@ export class EdgeControllers {
     return this.#states.get(zone.name)?.lastSeenMs ?? (this.#getHello(zone) ? processStartMs : 0)
   }
 
+  /** Returns 0 if no controller of the zone has had contact with this process. */
+  getContactMs(zone: string): number {
+    return this.#states.get(zone)?.contactMs ?? 0
+  }
+
+  recordContact(zone: string, contactMs: number): void {
+    this.#getOrCreate(zone).contactMs = Math.max(this.getContactMs(zone), contactMs)
+  }
+
   getReport(zone: string): CheckedReport | undefined {
     return this.#states.get(zone)?.report
   }
@@ -123,7 +134,7 @@ export class EdgeControllers {
   }
 
   /** Fences replaced controllers. Call before the new plan takes effect. */
-  async replace(before: readonly PlannedZone[], now: readonly PlannedZone[]): Promise<void> {
+  async replace(before: readonly PlannedZone[], now: readonly PlannedZone[], nowMs: number): Promise<void> {
     const pods = new Map(now.map(({ name, pod }) => [name, pod]))
     for (const { name, pod } of before) {
       if (pods.get(name) === pod) continue
@@ -132,6 +143,7 @@ export class EdgeControllers {
       const others = fenced.filter((other) => other !== pod)
       const kept = hello && hello.pod !== pod ? { hello } : {}
       await this.#save(name, { ...kept, fenced: [...others, pod].slice(-MAX_FENCED) })
+      if (state.connection) this.recordContact(name, nowMs)
       state.connection = undefined
       state.report = undefined
       this.#fallback.clear(name)
@@ -159,12 +171,13 @@ export class EdgeControllers {
   }
 
   /** Ignored if a newer stream has replaced this session. */
-  disconnect(zone: string, session: unknown, nowMs: number): void {
+  disconnect(zone: string, session: unknown, nowMs: number, silentMs = 0): void {
     const state = this.#getOrCreate(zone)
     if (state.connection?.session !== session) return
     state.connection = undefined
     // The controller was alive until now, even if its last message is old.
     state.lastSeenMs = nowMs
+    this.recordContact(zone, nowMs - silentMs)
     this.#fallback.clear(zone)
     this.#startGrace(zone)
     this.#onChange()
@@ -172,6 +185,7 @@ export class EdgeControllers {
 
   markSeen(zone: string, nowMs: number): void {
     this.#getOrCreate(zone).lastSeenMs = nowMs
+    this.recordContact(zone, nowMs)
   }
 
   report(zone: string, report: CheckedReport): void {
@@ -213,17 +227,21 @@ function endGrace(state: ControllerState): void {
 }
 
 /** A controller's report, truncated and restricted to the nodes of its zone. */
-export interface CheckedReport extends Omit<TierReport, 'participants' | 'transferred'> {
+export interface CheckedReport extends Omit<TierReport, 'participants' | 'transferred' | 'silences'> {
   readonly participants: ReadonlyMap<string, ParticipantState>
+  /** The last contact of each disconnected node, by this process's clock. Absent if the controller is too old. */
+  readonly contactsMs?: ReadonlyMap<string, number>
 }
 
 const MAX_REASON_LENGTH = 64
 const MAX_MESSAGE_LENGTH = 512
 
 export function sanitizeReport(
-  { transferred: _counted, ...report }: TierReport,
+  { transferred: _counted, silences, ...report }: TierReport,
   members: ReadonlySet<string>,
+  nowMs: number,
 ): CheckedReport {
+  const silent = Object.entries(silences?.milliseconds ?? {}).filter(([node]) => members.has(node))
   const own = report.participants.filter(({ node }) => members.has(node))
   return {
     ...report,
@@ -231,5 +249,6 @@ export function sanitizeReport(
     problemMessage: report.problemMessage.slice(0, MAX_MESSAGE_LENGTH),
     givenUp: report.givenUp.filter((node) => members.has(node)),
     participants: new Map(own.map((state) => [state.node, state])),
+    ...(silences && { contactsMs: new Map(silent.map(([node, ms]) => [node, nowMs - ms])) }),
   }
 }

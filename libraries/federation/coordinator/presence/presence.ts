@@ -16,7 +16,12 @@ export interface Progress {
 export interface NodeRecord {
   /** Opaque identity of the pod's stream. Undefined while the pod is not connected to this process. */
   readonly stream: unknown
+  /** The pod's last message, or when this process noticed the end of its stream. */
   readonly lastSeenMs: number
+  /** When the pod last showed that it was alive. Uploads count, but the time needed to notice a cut link does not. */
+  readonly contactMs: number
+  /** Since when the pod has been able to connect to its current parent, if a change of the plan caused that. */
+  readonly expectedMs: number
   readonly progress: Progress | undefined
   /** The round that the pod is training from, as last reported or assigned; 0 for none. */
   readonly trainsFrom: number
@@ -33,6 +38,8 @@ export interface NodeRecord {
 const UNKNOWN: NodeRecord = {
   stream: undefined,
   lastSeenMs: 0,
+  contactMs: 0,
+  expectedMs: 0,
   progress: undefined,
   trainsFrom: 0,
   assignedMs: Number.NEGATIVE_INFINITY,
@@ -62,6 +69,10 @@ export class Presence {
 
   update(node: string, changes: Partial<NodeRecord>): void {
     this.#nodes.set(node, { ...this.get(node), ...changes })
+  }
+
+  recordContact(node: string, contactMs: number): void {
+    if (contactMs > this.get(node).contactMs) this.update(node, { contactMs })
   }
 
   /** Number of pods connected to this process. */

@@ -23,6 +23,18 @@ export interface SessionOptions {
   readonly recheckedPaths: ReadonlySet<string>
 }
 
+/** The open connections by their peer's address, which is all that grpc-js reveals about a call's connection. */
+const connections = new Map<string, { silentMs: number }>()
+
+/**
+ * Call while the stream is open. Once it has ended, the returned function gives the time for which its peer had been
+ * silent by then. That is 0 unless the server closed the connection because its pings got no response.
+ */
+export function watchSilence(call: { getPeer(): string }): () => number {
+  const connection = connections.get(call.getPeer())
+  return () => connection?.silentMs ?? 0
+}
+
 /** Returns a sequence in [0, 1) of which every part is evenly spread. */
 export function createSpread(): () => number {
   let last = 0
@@ -73,11 +85,18 @@ function trackStreams(session: ServerHttp2Session, recheckedPaths: ReadonlySet<s
 }
 
 function closeWhenSilent(session: ServerHttp2Session, keepaliveMs: number, isRechecked: () => boolean): void {
+  const peer = `${session.socket.remoteAddress}:${session.socket.remotePort}`
+  const connection = { silentMs: 0 }
+  connections.set(peer, connection)
+  const close = (): void => {
+    connection.silentMs = CLOSE_AFTER * keepaliveMs
+    session.destroy()
+  }
   let timer: NodeJS.Timeout | undefined
   const ping = (timeoutMs: number): void => {
     if (session.destroyed) return
     // If this process was stalled, the response may be waiting, so read the sockets once more.
-    const deadline = setTimeout(() => setImmediate(() => timer === deadline && session.destroy()), timeoutMs)
+    const deadline = setTimeout(() => setImmediate(() => timer === deadline && close()), timeoutMs)
     timer = deadline.unref()
     session.ping((error) => {
       if (!error) onHeard()
@@ -90,7 +109,10 @@ function closeWhenSilent(session: ServerHttp2Session, keepaliveMs: number, isRec
   }
   onHeard()
   session.on('ping', onHeard).once('stream', onHeard)
-  session.once('close', () => clearTimeout(timer))
+  session.once('close', () => {
+    clearTimeout(timer)
+    if (connections.get(peer) === connection) connections.delete(peer)
+  })
 }
 
 function closeWhenOld(session: ServerHttp2Session, ageMs: number, isRechecked: () => boolean): void {

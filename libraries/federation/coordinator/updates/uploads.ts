@@ -178,12 +178,15 @@ export class Uploads {
 
   async #receive(
     { request, identity }: Upload,
-    { group, participant }: UploadTarget,
+    { campaign, group, participant, offered }: UploadTarget,
     target: { file: FileHandle; check: UpdateCheck; room: number },
   ): Promise<BodyEnd> {
     const idle = new IdleTimer(this.#context.idleMs, () => request.destroy(new Error('the upload stalled')))
+    const senders = offered ? campaign.presence.controllers : campaign.presence
     const onBytes = (count: number): void => {
       idle.touch()
+      // An upload can fill a slow link, so that the sender's stream ends while the sender is alive.
+      senders.recordContact(participant, this.#context.clock.now())
       group?.receivedMs.set(participant, this.#context.clock.now())
       this.#context.metrics.bytesReceived.inc(count)
       this.#context.onTransfer?.(identity, count)

@@ -1,0 +1,47 @@
+// The rule of `completion.offlineSeconds`: when a round stops waiting for a node. The survey, updates, tasks, zones,
+// groups and the evaluation all take that time from `getOfflineMs`. Each of them applies it only once it has its quorum.
+import type { Campaign } from './campaign.ts'
+import type { Round } from './round.ts'
+
+/** When the node counts as offline, unless it returns. Infinity if it is in contact or the plan sets no time. */
+export function getOfflineMs(campaign: Campaign, round: Round, node: string): number {
+  const { offlineSeconds } = campaign.plan
+  if (offlineSeconds === undefined) return Infinity
+  // A node cannot reach a process that is not running, so that time is no silence of the node.
+  return Math.max(getContactMs(campaign, round, node), campaign.startedMs) + offlineSeconds * 1000
+}
+
+/** The node's last contact on any route; 0 if it had none with this process. Infinity while it counts as present. */
+export function getContactMs(campaign: Campaign, round: Round, node: string): number {
+  const { stream, contactMs, expectedMs } = campaign.presence.get(node)
+  if (stream !== undefined || campaign.isStarting(node)) return Infinity
+  return Math.max(contactMs, expectedMs, getZoneContactMs(campaign, round, node))
+}
+
+function getZoneContactMs({ presence }: Campaign, round: Round, node: string): number {
+  const { controllers } = presence
+  const zone = presence.getZone(node)?.name
+  if (zone === undefined || controllers.isOutdated(zone)) return 0
+  if (!controllers.isConnected(zone)) return controllers.getContactMs(zone)
+  // If the controller has the node's update, the round waits for the controller, whatever became of the node.
+  const state = presence.getReportedState(node)
+  if (round.isCollecting() && state?.round === round.number && state.updateAccepted) return Infinity
+  return controllers.getReport(zone)?.contactsMs?.get(node) ?? Infinity
+}
+
+/** The nodes that have a time at which they count as offline. */
+export function getOfflineTimes(
+  campaign: Campaign,
+  round: Round,
+  nodes: readonly string[],
+): Map<string, number> {
+  if (campaign.plan.offlineSeconds === undefined || !round.isCollecting()) return new Map()
+  const times = nodes.map((node) => [node, getOfflineMs(campaign, round, node)] as const)
+  return new Map(times.filter(([, offlineMs]) => offlineMs < Infinity))
+}
+
+/** The first time after `sinceMs` at which a participant begins to count as offline, or Infinity. */
+export function findNextOfflineMs(campaign: Campaign, round: Round, sinceMs: number): number {
+  const times = getOfflineTimes(campaign, round, round.attempt.participants).values()
+  return [...times].filter((ms) => ms > sinceMs).reduce((a, b) => Math.min(a, b), Infinity)
+}
