@@ -1,5 +1,5 @@
-// The newest fields that the round trip uses: a filtered data set, and trees. They came with 0.5.0, because the working
-// version has added none yet. Replace them as soon as it does.
+// The newest fields that the round trip uses: `completion.offlineSeconds` of the working version, and a filtered data
+// set and trees, which came with 0.5.0.
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,11 +13,12 @@ import { edgeNodes } from '#e2e/product/install.ts'
 export const TREES = { namespace: 'upgrade', name: 'trees' }
 
 /** What `tributary rollback-check` must list for the last release. */
-export const EXPECTED_OBSTACLES: readonly string[] = []
+export const EXPECTED_OBSTACLES: readonly string[] = ['FederatedRound trees spec.completion.offlineSeconds']
 
-/** A release that lacks the fields. The round trip only checks it, and does not return to it. */
+/** A release that lacks all these fields. The round trip only checks it, and does not return to it. */
 export const OLDER_VERSION = '0.4.0'
 export const EXPECTED_OLDER_OBSTACLES = [
+  ...EXPECTED_OBSTACLES,
   'EdgeModel trees status.versions[].parentDigest: a version has trees',
   'FederatedRound trees spec.trainer.type: Trees',
   'FederatedRound trees spec.trainer.trees',
@@ -58,7 +59,7 @@ export async function growTrees(cluster: Cluster): Promise<void> {
     modelRef: { name: TREES.name },
     dataset: 'trees',
     participants: { profiles: [TREES.name] },
-    completion: { minUpdates: edgeNodes(cluster).length, deadlineSeconds: 900 },
+    completion: { minUpdates: edgeNodes(cluster).length, deadlineSeconds: 900, offlineSeconds: 60 },
     trainer: { type: 'Trees', trees: { depth: 2, histograms: 'Plain' } },
     training: { loss: { type: 'SoftmaxCrossEntropy' } },
   })
