@@ -8,6 +8,7 @@ import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { CampaignFailureRecord } from '#federation/coordinator/store/records.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { pickSumLength } from '#federation/coordinator/campaign/codec.ts'
+import { getOfflineMs } from '#federation/coordinator/campaign/offline-nodes.ts'
 import { Survey } from '#federation/coordinator/campaign/survey.ts'
 import type { WallClock } from '#util/clock.ts'
 import type { QuantizationPlan } from '#federation/wire/generated/tributary.ts'
@@ -35,7 +36,9 @@ export function awaitsSurvey(
     campaign.survey ??
     campaign.startSurvey(new Survey({ ...plan.training.survey, ...known }, { digest, size }))
   if (!current?.isCollecting() || current.attempt.pausedMs !== undefined) return true
-  return !survey.isOver(campaign, current, clock.now())
+  const deadlineMs = campaign.getDeadline(current)
+  const getUntilMs = (node: string): number => Math.min(deadlineMs, getOfflineMs(campaign, current, node))
+  return !survey.isOver(current, getUntilMs, clock.now())
 }
 
 function getWeightScheme({ plan }: Pick<Campaign, 'plan'>): 'Balanced' | 'SquareRoot' | undefined {

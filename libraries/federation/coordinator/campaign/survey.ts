@@ -5,8 +5,6 @@ import type { DataSummary, SurveyPlan } from '../../wire/generated/tributary.ts'
 import type { BlobReference } from '../store/blobs.ts'
 import { DistantNodes } from '../summary/distant-nodes.ts'
 import { DominantNodes } from '../summary/dominant-nodes.ts'
-import type { Campaign } from './campaign.ts'
-import { getOfflineMs } from './offline-nodes.ts'
 import type { Round } from './round.ts'
 
 export class Survey {
@@ -48,13 +46,12 @@ export class Survey {
     return undefined
   }
 
-  /** Whether training can begin: a quorum has responded, and either the deadline has passed or all others are offline. */
-  isOver(campaign: Campaign, round: Round, nowMs: number): boolean {
+  /** Whether training can begin: a quorum has responded, and every other node has failed or has had its time. */
+  isOver(round: Round, getUntilMs: (node: string) => number, nowMs: number): boolean {
     const { participants, minimumUpdates } = round.attempt
     if (participants.filter((node) => this.#responded.has(node)).length < minimumUpdates) return false
-    const isAwaited = (node: string) =>
-      !this.#responded.has(node) && !round.getFailure(node) && nowMs < getOfflineMs(campaign, round, node)
-    return nowMs >= campaign.getDeadline(round) || !participants.some(isAwaited)
+    const isPending = (node: string) => !this.#responded.has(node) && !round.getFailure(node)
+    return participants.filter(isPending).every((node) => nowMs >= getUntilMs(node))
   }
 
   statistics(): Statistics {
