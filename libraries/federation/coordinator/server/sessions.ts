@@ -24,7 +24,7 @@ export interface SessionOptions {
 }
 
 /** The open connections by their peer's address, which is all that grpc-js reveals about a call's connection. */
-const connections = new Map<string, { silentMs: number }>()
+const connections = new Map<string, { readonly session: ServerHttp2Session; silentMs: number }>()
 
 /**
  * Call while the stream is open. Once it has ended, the returned function gives the time for which its peer had been
@@ -33,6 +33,15 @@ const connections = new Map<string, { silentMs: number }>()
 export function watchSilence(call: { getPeer(): string }): () => number {
   const connection = connections.get(call.getPeer())
   return () => connection?.silentMs ?? 0
+}
+
+/** Calls `onResponse` if the client of the call responds to a ping. Clients of every release do. */
+export function pingClient(call: { getPeer(): string }, onResponse: () => void): void {
+  const { session } = connections.get(call.getPeer()) ?? {}
+  if (!session || session.destroyed) return
+  session.ping((error) => {
+    if (!error) onResponse()
+  })
 }
 
 /** Returns a sequence in [0, 1) of which every part is evenly spread. */
@@ -54,24 +63,6 @@ export function superviseSessions(grpc: GrpcServer, options: SessionOptions): vo
   })
 }
 
-/** The private fields of grpc-js that lead from a call through its interceptors to its HTTP/2 stream. */
-interface CallLayer {
-  readonly call?: CallLayer
-  readonly nextCall?: CallLayer
-  readonly stream?: ServerHttp2Stream
-}
-
-/** Calls `onResponse` if the client of the call responds to a ping. Clients of every release do. */
-export function pingClient(call: object, onResponse: () => void): void {
-  let layer: CallLayer | undefined = call
-  while (layer && !layer.stream) layer = layer.call ?? layer.nextCall
-  const session = layer?.stream?.session
-  if (!session || session.destroyed) return
-  session.ping((error) => {
-    if (!error) onResponse()
-  })
-}
-
 /** Returns a function that tells whether the session has streams, all of which are rechecked. */
 function trackStreams(session: ServerHttp2Session, recheckedPaths: ReadonlySet<string>): () => boolean {
   const paths = new Map<ServerHttp2Stream, string>()
@@ -86,7 +77,7 @@ function trackStreams(session: ServerHttp2Session, recheckedPaths: ReadonlySet<s
 
 function closeWhenSilent(session: ServerHttp2Session, keepaliveMs: number, isRechecked: () => boolean): void {
   const peer = `${session.socket.remoteAddress}:${session.socket.remotePort}`
-  const connection = { silentMs: 0 }
+  const connection = { session, silentMs: 0 }
   connections.set(peer, connection)
   const close = (): void => {
     connection.silentMs = CLOSE_AFTER * keepaliveMs
