@@ -374,6 +374,13 @@ describe('a zone', () => {
     expect((await scenario.waitForPhase(Phase.EVALUATING)).current?.received).toBe(2)
   })
 
+  it('is told to deliver if it alone has enough updates for an over-provisioned round', async () => {
+    const round = { ...campaignPlan().round!, participants: NODES, minimumUpdates: 1, enoughUpdates: 1 }
+    const east = await startZone({}, { round, offlineSeconds: undefined })
+    const { basis } = await east.waitFor(({ basis }) => basis?.hasEnough === true)
+    expect(basis?.hasEnough).toBe(true)
+  })
+
   it('is not awaited once its controller is offline', async () => {
     const east = await startZone(
       {},

@@ -28,9 +28,7 @@ export function checkEnough(campaign: Campaign, nowMs: number): void {
   const facts = getRoundFacts(campaign, round)
   const held = plan.tiers.flatMap((zone) => listDeliverable(campaign, round, zone))
   const accepted = new Set([...facts.accepted, ...held])
-  // Without offlineSeconds, the zones are notified only after the hub has accepted an update, as in earlier releases.
-  const mergeable = plan.offlineSeconds === undefined ? facts.accepted : accepted
-  const unmergeable = campaign.strategy.precondition(mergeable.size) !== undefined
+  const unmergeable = campaign.strategy.precondition(accepted.size) !== undefined
   const delivered = { ...facts, accepted, unmergeable }
   if (decideRound(delivered, nowMs).act !== 'commit') return
   // Zones that have all their updates deliver without being told.
