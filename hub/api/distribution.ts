@@ -59,6 +59,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   #reportedMs = 0
   #lastSent = ''
   #offered: readonly unknown[] = []
+  #hadCandidates = false
   #closed = false
 
   constructor(context: DistributionContext, call: Call, identity: ReviewedIdentity) {
@@ -127,8 +128,9 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
     const record = (): void => {
       if (this.#lastSent === message) this.#context.fleet.setReceived(this.#node, candidates)
     }
-    if (candidates.length > 0) pingClient(this.#call, record)
+    if (candidates.length > 0 || this.#hadCandidates) pingClient(this.#call, record)
     else record()
+    this.#hadCandidates = candidates.length > 0
   }
 
   close(): void {

@@ -49,6 +49,8 @@ export interface AgentView {
   readonly silentSinceMs?: number | undefined
   /** The rollout's candidate, if the hub has sent it and has heard from the agent afterward. */
   readonly receivedVersion?: number | undefined
+  /** The last version that the agent has reported as faulty to this process. */
+  readonly lastFailedVersion?: number | undefined
   /** Undefined if the agent has not reported to this hub process yet, or runs an older release. */
   readonly details: ServedDetails | undefined
 }
@@ -80,6 +82,7 @@ export class AgentStates {
   /** When each agent last connected or disconnected, or when this process loaded its record. */
   readonly #silentSince = new Map<string, number>()
   readonly #received = new Map<string, number | undefined>()
+  readonly #lastFailed = new Map<string, number>()
   #isSaved = true
 
   constructor(modelDirectory: string) {
@@ -117,6 +120,7 @@ export class AgentStates {
       isReportStale: record !== undefined && !this.#reported.has(node),
       isUnseen: this.#unseen.has(node),
       silentSinceMs: this.#silentSince.get(node),
+      lastFailedVersion: this.#lastFailed.get(node),
       receivedVersion: this.#received.get(node),
       details,
     }
@@ -130,6 +134,7 @@ export class AgentStates {
     const reported = pickPersistedDetails(details)
     const carried = carryLastLoaded(previous, record)
     this.#records.set(record.node, { ...record, sinceMs, ...carried, ...reported })
+    if (isVersionFailure(record.failureReason)) this.#lastFailed.set(record.node, record.failedVersion)
     const wasStale = !this.#reported.has(record.node)
     this.#reported.add(record.node)
     const before = this.#details.get(record.node)
@@ -172,6 +177,7 @@ export class AgentStates {
     this.#connected.delete(node)
     this.#silentSince.delete(node)
     this.#received.delete(node)
+    this.#lastFailed.delete(node)
   }
 
   all(): AgentState[] {

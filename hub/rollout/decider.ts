@@ -231,6 +231,7 @@ export class Decider {
     })
     const affected = listAffectedNodes(this.#decision, next, modelPlan.servingNodes)
     this.#decision = next
+    this.#fleet.recordNotified(nodes, next.everNotified, nowMs)
     onDecided([...leaving.map(({ name }) => name), ...affected])
     return getNextWakeMs(next, nowMs)
   }

@@ -92,7 +92,8 @@ function listReachable(
     // An agent accepts a downgrade only to the stable version, which is re-signed for that purpose.
     if (getInstalledVersion(node) > (candidate?.version ?? 0)) return false
     // A node must not serve a rejected version for the hours that it may wait to switch, so it rolls back first.
-    if (mayWait && isRolledBack(progress, getInstalledVersion(node))) return false
+    const canRollBack = node.lastFailedVersion !== progress.stable
+    if (mayWait && canRollBack && isRolledBack(progress, getInstalledVersion(node))) return false
     if (node.wasNotified) return true
     if (node.failedVersion === candidate?.version) return false
     if (candidate?.isRetry) return node.isConnected && !node.isReportStale

@@ -23,6 +23,7 @@ export type ServedModel = Pick<Model, 'plan' | 'versions' | 'latest' | 'agents'>
 export class FleetView {
   readonly #model: ServedModel
   readonly #order: SelectionOrder
+  #notifiedMs = new Map<string, number | undefined>()
 
   constructor(model: ServedModel) {
     this.#model = model
@@ -64,6 +65,8 @@ export class FleetView {
         isConnected,
         isExpected: !isConnected && (nowMs - silentSinceMs < RECONNECT_GRACE_MS || (isReturning && !!record)),
         wasNotified: notified.has(name),
+        notifiedMs: this.#notifiedMs.get(name),
+        lastFailedVersion: view.lastFailedVersion,
         receivedVersion: view.receivedVersion,
         isHeld: held.has(name) || (details?.heldSinceUnixMs ?? 0) > 0,
         isReportStale: view.isReportStale === true,
@@ -78,6 +81,12 @@ export class FleetView {
         problem,
       }
     })
+  }
+
+  /** Call after a decision. `notified` lists all nodes that may have received the candidate. */
+  recordNotified(nodes: readonly FleetNode[], notified: readonly string[], nowMs: number): void {
+    const times = new Map(nodes.map((node) => [node.name, node.wasNotified ? node.notifiedMs : nowMs]))
+    this.#notifiedMs = new Map(notified.map((name) => [name, times.get(name)]))
   }
 
   /** Returns prediction counts. `nodes` contribute counts for both versions, other nodes only for the stable one. */

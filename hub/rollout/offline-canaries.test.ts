@@ -95,6 +95,20 @@ describe('a canary that leaves', () => {
       isBlamed: false,
     },
     {
+      when: 'in a shadow trial before its window',
+      spec: { windows: WINDOWS, steps: [{ nodes: 1, shadowPercent: 10 }] },
+      report: PREPARED,
+      seconds: 1,
+      isBlamed: true,
+    },
+    {
+      when: 'within the budget, as the only node,',
+      spec: { maxFailedNodes: 1 },
+      report: { version: 1 },
+      seconds: 1,
+      isBlamed: true,
+    },
+    {
       when: 'with a failed download',
       spec: {},
       report: { version: 1, failure: { reason: 'DownloadFailed', version: 2 } },
@@ -131,6 +145,68 @@ describe('a canary that leaves', () => {
     fleet.edit({}, lost)
     await fleet.wait(1)
     expect(fleet.canaries).toHaveLength(1)
+  })
+
+  it('is replaced only once before its window, because it switches there even if it is offline', async () => {
+    const { fleet } = await Fleet.start({ windows: WINDOWS })
+    let prepared = 0
+    for (let turn = 0; turn < 4; turn++) {
+      await fleet.load(PREPARED)
+      prepared += fleet.canaries.length
+      fleet.cut(...fleet.canaries)
+      await fleet.wait(200)
+    }
+    expect(prepared).toBe(2)
+  })
+
+  it('is replaced again if the version never reached its replacement', async () => {
+    const { fleet, canary } = await Fleet.start()
+    await fleet.load()
+    await fleet.wait(1000)
+    fleet.cut(canary)
+    await fleet.wait(170)
+    await fleet.hub.decide(20)
+    fleet.cut(...fleet.canaries)
+    expect([(await fleet.wait(200)).reason, fleet.canaries.length]).toEqual(['RollingOut', 1])
+  })
+
+  it('stays blamed if the user pauses before the hub has noticed the loss', async () => {
+    const { fleet, canary } = await Fleet.start()
+    fleet.hub.receive(canary)
+    fleet.edit({ paused: true })
+    await fleet.hub.decide(1)
+    await fleet.hub.decide(1)
+    fleet.cut(canary)
+    fleet.edit({})
+    expect([(await fleet.wait(200)).reason, fleet.canaries]).toEqual(['CanariesLost', []])
+  })
+
+  it.each([
+    { leaving: 1, endsAfter: DAY },
+    { leaving: 2, endsAfter: DAY + 80_200 },
+  ])(
+    'prolongs the soak only if most canaries are replaced ($leaving of 3)',
+    async ({ leaving, endsAfter }) => {
+      const { fleet } = await Fleet.start({ steps: [{ nodes: 3, minReadySeconds: DAY }, ALL] })
+      await fleet.load()
+      await fleet.wait(80_000)
+      fleet.cut(...fleet.canaries.slice(0, leaving))
+      await fleet.wait(200)
+      await fleet.load()
+      expect([(await fleet.wait(endsAfter - 80_201)).step, (await fleet.wait(1)).step]).toEqual([1, 2])
+    },
+  )
+
+  it("does not end its step's soak early by leaving only nodes that have soaked", async () => {
+    const { fleet, canary } = await Fleet.start({
+      steps: [ONE_DAY[0], { nodes: 2, minReadySeconds: DAY }, ALL],
+    })
+    await fleet.load()
+    await fleet.wait(DAY)
+    await fleet.load()
+    await fleet.wait(1000)
+    fleet.cut(...fleet.canaries.filter((node) => node !== canary))
+    expect([(await fleet.wait(200)).step, fleet.canaries.length]).toEqual([2, 2])
   })
 
   it("completes its own soak if it returns, without waiting for its replacement's", async () => {
@@ -269,15 +345,28 @@ describe('a rollback', () => {
     expect(fleet.hub.desired(canary)).toBe(3)
   })
 
+  it('is skipped on a node that cannot load the stable version', async () => {
+    const { fleet, canary } = await Fleet.start({ steps: [{ nodes: '100%' }], requireConfirmation: true })
+    await fleet.load()
+    fleet.hub.publish()
+    fleet.edit({ abort: { version: 2 } })
+    fleet.report(canary, { version: 2, failure: { reason: 'ModelUnusable', version: 1 } })
+    await fleet.wait(1)
+    fleet.report(canary, { version: 2, preparedVersion: 3 })
+    await fleet.wait(1)
+    expect(fleet.hub.desired(canary)).toBe(3)
+  })
+
   it('is not finished while no node has moved', async () => {
     const { fleet } = await Fleet.start({ steps: [ALL] })
+    fleet.cut('f')
     await fleet.load()
     fleet.cut(...fleet.hub.plan.servingNodes)
     fleet.edit({ reject: { versions: [2] } })
     await fleet.wait(1)
     const { reason, message } = await fleet.wait(DAY)
     expect(reason).toBe('RollingBack')
-    expect(message).toContain('6 nodes were last seen on version 2: a, b, c, d, e and 1 more')
+    expect(message).toContain('5 nodes were last seen on version 2: a, b, c, d, e')
   })
 
   it('waits three minutes for an offline node, and then names it', async () => {
@@ -308,15 +397,15 @@ describe('a rollout that release 0.5.0 stored', () => {
   }
 
   it.each([
-    { canary: 'was never reached', report: undefined, reason: 'RollingOut' },
-    { canary: 'left before its window', report: PREPARED, reason: 'RollingOut' },
-    { canary: 'left right after its switch', report: { version: 2 }, reason: 'CanariesLost' },
-  ])('reports $reason if its canary $canary', async ({ report, reason }) => {
+    { canary: 'was never reached', report: undefined },
+    { canary: 'left before its window', report: PREPARED },
+    { canary: 'left at an unknown time after its switch', report: { version: 2 } },
+  ])('continues if its canary $canary', async ({ report }) => {
     const { fleet, canary } = await Fleet.start()
     if (report) await fleet.load(report)
     fleet.cut(canary)
     const state = await upgrade(fleet)
-    expect([state.reason, fleet.canaries.length]).toEqual([reason, reason === 'RollingOut' ? 1 : 0])
+    expect([state.reason, fleet.canaries.length]).toEqual(['RollingOut', 1])
   })
 
   it('does not start a displaced version when its candidate is aborted', async () => {

@@ -1,11 +1,12 @@
 // Decides what happens to the place of a canary that is offline or held. Pure.
 //
-//   never received the version, or left before its window   forgotten; another node takes the place
-//   left while it loaded the version, or soon after          keeps the place and blocks the step
-//   left later, or at an unknown point                       another node takes the place
-//   held                                                     another node takes the place
+//   never received the version                        forgotten; another node takes the place
+//   left while it loaded the version, or soon after   keeps the place and blocks the step
+//   left at another or an unknown point               another node takes the place
+//   held                                              another node takes the place
 //
-// A version may also take nodes down slowly. A step therefore replaces no more offline nodes than it has places.
+// A version may take nodes down slowly, and a node that has downloaded it switches even while it is offline. A step
+// therefore replaces no more of these nodes than it has places.
 import type { Candidate, Risk } from './progress.ts'
 import { getInstalledVersion, hasFailed, type FleetNode } from './step-nodes.ts'
 import type { PlannerInput } from './types.ts'
@@ -14,7 +15,7 @@ import type { PlannerInput } from './types.ts'
 const MIN_PROBATION_MS = 60_000
 const MAX_PROBATION_MS = 600_000
 
-const RISKS = ['High', 'Low', 'None'] as const
+const RISKS = ['High', 'Low'] as const
 
 type Context = Pick<PlannerInput, 'spec' | 'isWindowAhead'>
 
@@ -44,7 +45,7 @@ export function assessCanaries(
     .filter(mayHave)
     .map((node) => ({ node, risk: assessRisk(context, candidate, node, before.get(node.name)) }))
   const forgotten = new Set(
-    assessed.flatMap(({ node, risk }) => (isForgotten(context, candidate, node, risk) ? node.name : [])),
+    assessed.flatMap(({ node, risk }) => (isForgotten(context, version, node, risk) ? node.name : [])),
   )
   const holders = assessed.filter(({ node }) => !forgotten.has(node.name))
   const listNames = (risk: Risk): string[] =>
@@ -60,7 +61,7 @@ export function assessCanaries(
   return {
     nodes: forgetNotified(observed, forgotten),
     forgotten,
-    risks: { High: listNames('High'), Low: listNames('Low'), None: listNames('None') },
+    risks: { High: listNames('High'), Low: listNames('Low') },
     lost: isDwindling ? [...suspects, ...gone] : suspects,
     isDwindling,
     replaceable: new Set([...holders.map(({ node }) => node).filter(isFree), ...gone.slice(0, places)]),
@@ -78,8 +79,8 @@ function assessRisk(
   node: FleetNode,
   before: Risk | undefined,
 ): Risk | undefined {
-  // A report from before the hub's start may be much older than the last assessment.
-  if (node.isUnseen && before) return before
+  // A report from before the hub's start may be days older than the node's last contact.
+  if (node.isUnseen) return before
   if (node.version === candidate.version) {
     const soakMs = context.spec.steps[candidate.step]?.minReadyMs ?? 0
     const probationMs = Math.min(Math.max(MIN_PROBATION_MS, soakMs), MAX_PROBATION_MS)
@@ -93,28 +94,21 @@ function assessRisk(
 
 /** Returns the risk of a node that reports why it has not switched. */
 function assessWait(
-  { spec, isWindowAhead }: Context,
+  { spec, isWindowAhead = false }: Context,
   { version, step }: Candidate,
   { preparedVersion, problem }: FleetNode,
 ): Risk | undefined {
   if (problem?.version === version) return problem.reason === 'AgentSilent' ? 'High' : 'Low'
   if (preparedVersion !== version) return undefined
-  // A shadow trial runs the version before the window opens.
-  if (isWindowAhead) return spec.steps[step]?.shadowPercent ? 'Low' : 'None'
-  // The hub does not see a confirmation, so the node may have switched just before it left.
-  return spec.confirm ? 'Low' : 'High'
+  // A shadow trial runs the version before the window opens, and before a confirmation.
+  const isIdle = (isWindowAhead || spec.confirm) && !spec.steps[step]?.shadowPercent
+  return isIdle ? 'Low' : 'High'
 }
 
-function isForgotten(
-  { spec }: Context,
-  { version, stepSinceMs }: Candidate,
-  node: FleetNode,
-  risk: Risk | undefined,
-): boolean {
+function isForgotten({ spec }: Context, version: number, node: FleetNode, risk: Risk | undefined): boolean {
   if (getInstalledVersion(node) === version || hasFailed(node, version)) return false
-  // The hub withdraws the version from these nodes.
-  if (node.isConnected) return spec.paused || node.isHeld
-  if (risk !== undefined) return risk === 'None' && !node.isExpected
-  // A receipt can be missed, as in a crash of the hub. So only a node that was silent for the whole step is cleared.
-  return !node.isUnseen && node.lastReportMs > 0 && node.lastReportMs < stepSinceMs
+  // A pause withdraws the version, but a node that it has just taken down still looks connected.
+  if (node.isConnected) return node.isHeld || (spec.paused && node.receivedVersion !== version)
+  // If an earlier process sent the version, that process may have crashed before it stored the receipt.
+  return risk === undefined && node.lastReportMs < (node.notifiedMs ?? 0)
 }

@@ -48,7 +48,8 @@ function isRollingBack(
   const isRecent = nowMs - sinceMs < RECONNECT_GRACE_MS
   if (stranded.some((node) => !node.isHeld && (node.isConnected || (node.isExpected && isRecent))))
     return true
-  return stranded.length > 0 && !nodes.some((node) => getInstalledVersion(node) === stable)
+  const seen = nodes.filter(({ isConnected, lastReportMs }) => isConnected || lastReportMs > sinceMs)
+  return stranded.length > 0 && !seen.some((node) => getInstalledVersion(node) === stable)
 }
 
 function describeStranded(stranded: readonly FleetNode[]): string {

@@ -27,7 +27,7 @@ const GateRecord = z.object({
 export type GateRecord = z.infer<typeof GateRecord>
 
 /** How likely it is that the candidate is the cause if a node disconnects. */
-const Risk = z.enum(['High', 'Low', 'None'])
+const Risk = z.enum(['High', 'Low'])
 export type Risk = z.infer<typeof Risk>
 
 const StepClock = z.object({

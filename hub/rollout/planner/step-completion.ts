@@ -39,12 +39,13 @@ function describeCount(evidence: StepEvidence): string {
 }
 
 function findNodeWait(evidence: StepEvidence, count: string, context: Context): StepWait | undefined {
-  const { spec, candidate, connected } = evidence
+  const { spec, candidate, connected, canaries } = evidence
   const { version, step } = candidate
   // Only step 1 must match a node. If a later step matches none, the nodes of earlier steps decide its outcome.
   if (step === 0 && spec.steps[0]?.selected?.size === 0)
     return { reason: 'NoMatchingNodes', message: describeEmptySelector(0) }
-  if (isBlockedByLosses(evidence)) return describeLosses(evidence, count)
+  const hasOnlyLosses = connected.length === 0 && canaries.lost.length > 0
+  if (isBlockedByLosses(evidence) || hasOnlyLosses) return describeLosses(evidence, count)
   const lacking = connected.filter((node) => node.version !== version && !hasFailed(node, version))
   // The version is not to blame if a node is blocked, e.g. by a full disk. Tolerate such nodes up to the budget.
   const isTolerated =
@@ -86,7 +87,6 @@ function isOrdered(
   { isWindowAhead = false }: Context,
 ): boolean {
   if (members.length === 0) return held.length > 0
-  if (lacking.length === 0) return isWindowAhead
   const healthy = lacking.filter(({ problem }) => problem?.version !== candidate.version)
   const arePrepared = healthy.every(({ preparedVersion }) => preparedVersion === candidate.version)
   return healthy.length > 0 && (isWindowAhead || (waitsOnNode(spec, candidate.step) && arePrepared))
@@ -100,18 +100,26 @@ function explainAbsence({ members, connected, held }: StepEvidence, lacking: rea
   return problems.length > 0 ? [`waiting for ${formatSome(problems.sort())}`] : []
 }
 
-/** If a replaced canary has returned, the step has more nodes than places. Those that have served longest fill them. */
-function getLastSwitchMs(evidence: StepEvidence): number {
-  const { spec, candidate, canaries } = evidence
-  const serving = listServingNodes(evidence).sort((a, b) => a.sinceMs - b.sinceMs)
-  const inOrder = [...new Set([...serving, ...canaries.nodes])]
-  const seated = fillPlaces(inOrder, spec.steps.slice(0, candidate.step + 1))
-  return (serving.findLast((node) => seated.has(node)) ?? serving.at(-1))?.sinceMs ?? 0
+/**
+ * The soak begins with the last switch among the nodes that first filled the places, even if that node has left.
+ * Replacements delay it only until half of the connected nodes have soaked, or steady churn would never let it end.
+ */
+function getSoakStartMs(evidence: StepEvidence): number {
+  const { spec, candidate, canaries, members, places } = evidence
+  const excused = new Set(candidate.excused)
+  const switched = members
+    .filter(({ name, version }) => version === candidate.version && !excused.has(name))
+    .sort((a, b) => a.sinceMs - b.sinceMs)
+  const inOrder = [...new Set([...switched, ...canaries.nodes])]
+  const first = fillPlaces(inOrder, spec.steps.slice(0, candidate.step + 1))
+  const serving = switched.filter(({ isConnected }) => isConnected).slice(0, places)
+  const median = serving[Math.ceil(serving.length / 2) - 1]
+  return Math.max(switched.findLast((node) => first.has(node))?.sinceMs ?? 0, median?.sinceMs ?? 0)
 }
 
 function findResultWait(evidence: StepEvidence, count: string, nowMs: number): StepWait | undefined {
   const { spec, candidate, gates } = evidence
-  const readyMs = getLastSwitchMs(evidence) + (spec.steps[candidate.step]?.minReadyMs ?? 0)
+  const readyMs = getSoakStartMs(evidence) + (spec.steps[candidate.step]?.minReadyMs ?? 0)
   if (nowMs < readyMs) {
     const message = `${count}; soaking until ${new Date(readyMs).toISOString()}`
     return { reason: 'Soaking', message, wakeAtMs: readyMs }

@@ -10,6 +10,8 @@ export interface FleetNode {
   readonly isExpected: boolean
   /** The node was sent the candidate, so it may have loaded it without reporting that yet. */
   readonly wasNotified: boolean
+  /** When this process first sent it. */
+  readonly notifiedMs?: number | undefined
   /** The candidate that the hub has sent to the node, if the connection was still alive afterward. */
   readonly receivedVersion?: number | undefined
   /** A local override or the hold label keeps the node on its current version. */
@@ -25,6 +27,8 @@ export interface FleetNode {
   readonly preparedVersion?: number | undefined
   /** The version that failed to load, shadow or serve on this node; 0 if none. */
   readonly failedVersion: number
+  /** The last such version that this process has seen, even if the agent no longer reports the failure. */
+  readonly lastFailedVersion?: number | undefined
   /** Any failure that the agent reports, including those not caused by the version. */
   readonly problem?:
     | { readonly version: number; readonly reason: string; readonly message: string }
