@@ -4,9 +4,10 @@ import { listPending } from '#federation/coordinator/campaign/decide.ts'
 import { getContactMs, getOfflineMs } from '#federation/coordinator/campaign/offline-nodes.ts'
 import { getEvaluationWaits, getRoundFacts } from '#federation/coordinator/campaign/round-facts.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
-import { getAwaitedUntilMs } from '#federation/coordinator/groups/decide.ts'
+import { getGroupWaits } from '#federation/coordinator/groups/decide.ts'
 import { getMaskingFacts } from '#federation/coordinator/groups/facts.ts'
 import { getPlannedMasking } from '#federation/coordinator/plan/protection.ts'
+import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
 import type { DisconnectedNodes } from '#federation/wire/generated/tributary.ts'
 
 const MAX_NAMED_NODES = 20
@@ -47,19 +48,30 @@ function listCollectionWaits(campaign: Campaign, round: Round): Waits {
   const others = facts.accepted.size + pending.length - nodes.length
   const enough = round.attempt.surveys ? undefined : (facts.bufferSize ?? facts.enoughUpdates)
   if (others >= (enough ?? Infinity)) return NO_WAITS
-  const areNeeded = others < facts.minimumUpdates
+  const areNeeded = others < facts.minimumUpdates || areNeededByZone(campaign, round, nodes)
   if (areNeeded || nodes.length === 0) return { untilMs: nodes.map((node) => [node, deadlineMs]), areNeeded }
   const minMembers = round.attempt.surveys ? undefined : getPlannedMasking(campaign.plan)?.minMembers
-  const masking =
-    minMembers && getMaskingFacts(campaign, round, { minMembers, availableMs: campaign.startedMs })
+  const getGroupWaitMs = minMembers
+    ? getGroupWaits(getMaskingFacts(campaign, round, { minMembers, availableMs: campaign.startedMs }))
+    : () => Infinity
   const getUntilMs = (node: string): number =>
     Math.min(
       deadlineMs,
       getOfflineMs(campaign, round, node),
       probes?.nodes.has(node) ? probes.untilMs : Infinity,
-      masking ? getAwaitedUntilMs(masking, node) : Infinity,
+      getGroupWaitMs(node),
     )
   return { untilMs: nodes.map((node) => [node, getUntilMs(node)]), areNeeded }
+}
+
+/** A zone that is below its own quorum delivers nothing, and the round waits for the zone's other nodes. */
+function areNeededByZone({ plan }: Campaign, round: Round, disconnected: readonly string[]): boolean {
+  const absent = new Set(disconnected)
+  return plan.tiers.some((zone) => {
+    const chosen = [...getZoneMap(plan).members(zone.name)].filter((node) => round.isChosen(node))
+    const present = chosen.filter((node) => !absent.has(node)).length
+    return !round.attempt.surveys && present > 0 && present < Math.min(zone.minimumUpdates, chosen.length)
+  })
 }
 
 function isDisconnected(campaign: Campaign, round: Round, node: string): boolean {

@@ -16,7 +16,7 @@ function chooseRemedy({ areNeeded }: DisconnectedDetails, { completion, privacy 
   if (areNeeded)
     return {
       note: `the quorum is out of reach otherwise, so ${FIELD} does not apply`,
-      next: `${CHECK} The quorum needs them, so ${FIELD} does not apply; to train with fewer nodes, lower spec.completion.minUpdates.`,
+      next: `${CHECK} The quorum needs them, so ${FIELD} does not apply; to train with fewer nodes, lower spec.completion.minUpdates, or the minUpdates of their zone.`,
       command: DESCRIBE_CAMPAIGN,
     }
   if (privacy?.guarantee?.type === 'Nodes')

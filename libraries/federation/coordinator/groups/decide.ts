@@ -171,12 +171,18 @@ function getFormingTime(facts: MaskingFacts, possible: number): number {
   return times.reduce((a, b) => Math.max(a, b), -Infinity)
 }
 
-/** For the status: until when the groups wait for a disconnected node. */
-export function getAwaitedUntilMs(facts: MaskingFacts, node: string): number {
-  for (const group of facts.groups) {
-    const member = group.members.find((each) => each.node === node)
-    if (member) return getGoneMs(facts, group, member)
-  }
+/** For the status. Returns a function that tells until when the groups wait for a disconnected node. */
+export function getGroupWaits(facts: MaskingFacts): (node: string) => number {
+  const members = new Map(
+    facts.groups.flatMap((group) =>
+      group.members.map((member) => [member.node, getGoneMs(facts, group, member)]),
+    ),
+  )
+  const othersMs = getUngroupedWaitMs(facts)
+  return (node) => members.get(node) ?? othersMs
+}
+
+function getUngroupedWaitMs(facts: MaskingFacts): number {
   if (facts.groups.length > 0) return -Infinity
   if (facts.secured > 0) return Infinity
   // While too few nodes are ready, only the earliest time is known.
