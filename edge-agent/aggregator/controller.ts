@@ -7,6 +7,7 @@ import type { Registry } from 'prom-client'
 import { participationService } from '#federation/coordinator/nodes/participation.ts'
 import { validateCampaignPlan, hasControllers } from '#federation/coordinator/plan/plan.ts'
 import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { recordDownload } from '#federation/coordinator/campaign/offline-nodes.ts'
 import { CampaignRunner } from '#federation/coordinator/campaign/runner.ts'
 import { reportFetchShortage } from '#federation/coordinator/campaign/disk-reserve.ts'
 import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
@@ -269,7 +270,10 @@ export class Controller {
           plan: this.#parts.planStore.plan,
           campaign: this.#running?.campaign,
         })
-        await this.#cache.serve(exchange, digest, (bytes) => onTransfer(identity, bytes))
+        await this.#cache.serve(exchange, digest, (bytes) => {
+          onTransfer(identity, bytes)
+          if (this.#running) recordDownload(this.#running.campaign, identity, clock.now())
+        })
       },
       update: async (exchange, key) =>
         await uploads.serve(exchange, await identify(exchange.request.headers.authorization), key),

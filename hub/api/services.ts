@@ -106,7 +106,7 @@ export function createRoutes(parts: HubParts, options: HubOptions): Routes {
   const { clock, kernels, idleMs = DEFAULT_IDLE_MS } = options
   const onTransfer = ({ nodeName }: ReviewedIdentity, bytes: number) => parts.ledger.addBytes(nodeName, bytes)
   const shared = { metrics: parts.metrics, idleMs, onTransfer }
-  const access = createBlobAccess(parts.models, parts.campaigns, options.agentUsername)
+  const access = createBlobAccess(parts.models, parts.campaigns, options)
   const blobs = new BlobServer({ ...shared, ...access, blobs: parts.blobs })
   const { campaigns, spares } = parts
   const uploads = new Uploads({ ...shared, campaigns, clock, kernels, spares })

@@ -102,6 +102,18 @@ async function finishRound(pods: readonly TestParticipant[]): Promise<CampaignSt
 }
 
 describe('a round with offlineSeconds', () => {
+  it('counts a download as contact', async () => {
+    await startHub()
+    await apply()
+    const pod = scenario.participant('c')
+    const { parameters } = await pod.waitFor('train')
+    await leave(pod)
+    await deliver('a', 'b')
+    nowMs = at(39)
+    await scenario.blob(parameters?.digest ?? '', podToken('c'))
+    await expectWait(79)
+  })
+
   it('stops waiting for a silent node in every phase and later round, and reports it as missing', async () => {
     await startHub()
     await apply()
@@ -375,10 +387,22 @@ describe('a zone', () => {
   })
 
   it('is told to deliver if it alone has enough updates for an over-provisioned round', async () => {
-    const round = { ...campaignPlan().round!, participants: NODES, minimumUpdates: 1, enoughUpdates: 1 }
+    const round = {
+      ...campaignPlan().round!,
+      participants: NODES,
+      minimumUpdates: 1,
+      enoughUpdates: 1,
+      deadlineSeconds: 600,
+    }
     const east = await startZone({}, { round, offlineSeconds: undefined })
     const { basis } = await east.waitFor(({ basis }) => basis?.hasEnough === true)
     expect(basis?.hasEnough).toBe(true)
+  })
+
+  it('is reported to wait until the deadline for a node that its own quorum needs', async () => {
+    await startZone({ c: 0 }, { tiers: [{ ...tiers[0]!, minimumUpdates: 2 }] })
+    await deliver('a')
+    await expectWait(600, { areNeeded: true })
   })
 
   it('is not awaited once its controller is offline', async () => {

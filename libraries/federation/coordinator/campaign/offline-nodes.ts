@@ -1,5 +1,7 @@
 // The rule of `completion.offlineSeconds`: when a round stops waiting for a node. The survey, updates, tasks, zones,
 // groups and the evaluation all take that time from `getOfflineMs`. Each of them applies it only once it has its quorum.
+import type { ReviewedIdentity } from '../server/identity.ts'
+import { isParticipant } from './authorization.ts'
 import type { Campaign } from './campaign.ts'
 import type { Round } from './round.ts'
 
@@ -16,6 +18,11 @@ export function getContactMs(campaign: Campaign, round: Round, node: string): nu
   const { stream, contactMs, expectedMs } = campaign.presence.get(node)
   if (stream !== undefined || campaign.isStarting(node)) return Infinity
   return Math.max(contactMs, expectedMs, getZoneContactMs(campaign, round, node))
+}
+
+/** A download can fill a slow link, so that the pod's stream ends while the pod is alive. */
+export function recordDownload(campaign: Campaign, identity: ReviewedIdentity, nowMs: number): void {
+  if (isParticipant(identity, campaign)) campaign.presence.recordContact(identity.nodeName ?? '', nowMs)
 }
 
 function getZoneContactMs({ presence }: Campaign, round: Round, node: string): number {
