@@ -73,6 +73,23 @@ describe('simulate', () => {
     expect(formatResultsTable(await runSimulation(2))).toBe(before)
   })
 
+  it('closes rounds without offline devices if the campaign sets offlineSeconds', async () => {
+    const campaign = (completion: object) => ({
+      participants: { profiles: ['gateway'] },
+      completion: { minUpdates: 2, deadlineSeconds: 3600, ...completion },
+    })
+    writeTestFolder(folder, {
+      rounds: { limited: campaign({ offlineSeconds: 60 }), waiting: campaign({}) },
+      data: 200,
+      fleet:
+        'devices: 6\ndata: { file: samples.csv }\nsecondsPerStep: { median: 20 }\noffline: { share: 0.25, seconds: 600 }',
+    })
+    const [limited, waiting] = (await runSimulation(1)).map(({ rounds }) => rounds)
+    expect(waiting?.map(({ updates, wanted }) => wanted - updates)).toEqual([0, 0, 0])
+    expect(limited?.some(({ updates, wanted }) => updates < wanted)).toBe(true)
+    expect(limited?.[2]?.seconds).toBeLessThan(waiting?.[2]?.seconds ?? 0)
+  })
+
   it('reports why a campaign failed and continues with the next one', async () => {
     writeTestFolder(folder, {
       rounds: { a: { completion: { minUpdates: 3, deadlineSeconds: 5, maxAttempts: 1 } }, b: {} },

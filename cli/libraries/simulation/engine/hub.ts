@@ -80,7 +80,7 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   return {
     blobs,
     ledger,
-    client: createHubClient(campaigns, ledger),
+    client: createHubClient(campaigns, ledger, clock),
     campaign: () => campaigns.get(uid),
     settle: async () => {
       gate.open()
@@ -108,7 +108,7 @@ function gateStages(stages: HubStages, gate: Latch): Stages {
   }
 }
 
-function createHubClient(campaigns: Campaigns, ledger: NodeLedger): HubClient {
+function createHubClient(campaigns: Campaigns, ledger: NodeLedger, clock: Clock): HubClient {
   const noModels = (): Promise<never> => Promise.reject(new Error('simulations have no model registry'))
   let published: { readonly round: number; readonly version: number } | undefined
   return {
@@ -126,7 +126,9 @@ function createHubClient(campaigns: Campaigns, ledger: NodeLedger): HubClient {
     },
     getCampaign: (uid) => {
       const campaign = campaigns.get(uid)
-      return Promise.resolve(campaign ? buildCampaignState(campaign, published) : unknownCampaign(uid))
+      return Promise.resolve(
+        campaign ? buildCampaignState(campaign, published, clock.now()) : unknownCampaign(uid),
+      )
     },
     getPlanning: (uid) => Promise.resolve(buildPlanningState(ledger, campaigns.get(uid))),
     getCompletion: () => Promise.resolve(undefined),
