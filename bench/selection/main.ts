@@ -7,19 +7,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
-import { pino } from 'pino'
-
 import { report, row } from '#build/report/rows.ts'
-import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import type { FinishedRound } from '#simulation/engine/simulation-run.ts'
-import type { SimulationInput } from '#simulation/input.ts'
 import { prepareSimulation } from '#simulation/prepare.ts'
-import { simulate } from '#simulation/simulate.ts'
 
-import { DEVICES, MAX_ROUNDS, VARIANTS, writeScenario, type Variant } from './scenario.ts'
+import { runToTarget } from '../run-to-target.ts'
+import { DEVICES, VARIANTS, writeScenario, type Variant } from './scenario.ts'
 
 const TARGET = 0.85
-const THREAD = new URL('../../cli/libraries/simulation/engine/thread.ts', import.meta.url)
 
 const { values } = parseArgs({
   options: {
@@ -36,7 +31,7 @@ for (const seed of seeds) {
   await writeScenario(folder.path, seed, !values['undeclared-links'])
   const input = await prepareSimulation(folder.path)
   for (const variant of Object.keys(VARIANTS) as Variant[]) {
-    const rounds = await runToTarget(input, variant)
+    const rounds = await runToTarget(input, variant, TARGET)
     runs[variant].push(rounds)
     const { round, seconds, devices } = getLast(rounds)
     const counts = `${devices?.asked} devices asked, ${devices?.merged} merged`
@@ -61,31 +56,6 @@ report({
     },
   ],
 })
-
-/** Returns the rounds up to the first that reaches the target on the test set. */
-async function runToTarget(input: SimulationInput, variant: Variant): Promise<FinishedRound[]> {
-  const rounds: FinishedRound[] = []
-  const reached = new AbortController()
-  const only = input.campaign.rounds.filter(({ metadata }) => metadata.name === variant)
-  await simulate(
-    { ...input, campaign: { ...input.campaign, rounds: only } },
-    {
-      pool: { entry: THREAD, threads: 1 },
-      startCompiler: (folder) => startModelCompiler({ folder }),
-      log: pino({ level: 'silent' }),
-      onRound: (_, round) => {
-        if (!reached.signal.aborted) rounds.push(round)
-        if ((round.test?.['accuracy'] ?? 0) >= TARGET) reached.abort()
-      },
-      signal: reached.signal,
-    },
-  ).catch((error: unknown) => {
-    if (!reached.signal.aborted) throw error
-  })
-  if (!reached.signal.aborted)
-    throw new Error(`${variant} ended below the target, in round ${rounds.length} of ${MAX_ROUNDS}`)
-  return rounds
-}
 
 function compare(other: Variant, description: string, goal: number) {
   const getSeconds = (variant: Variant): number => getMedian(variant, ({ seconds }) => seconds)

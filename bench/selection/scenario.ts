@@ -8,7 +8,7 @@ import { readDigits, toCsv } from '../digits.ts'
 import { denseModel } from '../models.ts'
 
 export const DEVICES = 100
-export const MAX_ROUNDS = 150
+const MAX_ROUNDS = 150
 const LINKS = { slowest: 6000, fastest: 1_250_000, classes: 5 }
 const PIXELS = 784
 
