@@ -186,6 +186,13 @@ export const PERFORMANCE: Page = {
         'updates; over-provisioning asks 13. Times include evaluation. The planner was tuned on this scenario with other ' +
         'seeds. **Seeds 6 to 10 miss the first goal of 0.75:** they give 0.84 and 0.30, and all ten seeds 0.64 and 0.29.',
     },
+    outages: {
+      text:
+        '`tributary simulate` trains a 784-32-10 network on 4,000 digits, split among ten vehicles with Dirichlet 0.5. Each ' +
+        'vehicle loses its link for five minutes in every twenty, at a random time. The quorum is six, and the deadlines ' +
+        'have their defaults. A step takes 0.2 s, and links have 50 kB/s. The campaign without the field has the default ' +
+        '`lateUpdates: Drop`. Times include evaluation.',
+    },
     privacy: {
       text:
         '`tributary simulate` trains on 4,000 digits, split evenly, for 20 rounds with every node; accuracy is on 1,000 others, ' +
