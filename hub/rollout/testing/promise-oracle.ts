@@ -82,8 +82,8 @@ export class PromiseOracle {
   }
 
   #checkRollback({ stable, refused }: RolloutState): void {
-    const { nodes, spec } = this.#world
-    if (!spec.windows && !spec.requireConfirmation) return
+    const { nodes, spec, qualities } = this.#world
+    if ((!spec.windows && !spec.requireConfirmation) || qualities.get(stable) === 'unloadable') return
     for (const { version, sentVersion, isConnected, isHeld } of nodes)
       if (refused.includes(version) && isConnected && !isHeld)
         this.#findings.check('return', 'no node waits on a rejected version', sentVersion === stable)
@@ -94,7 +94,9 @@ export class PromiseOracle {
     const { nodes, spec, calmMs } = this.#world
     if (candidate === 0) return
     const offline = nodes.filter((node) => !node.isConnected && !node.isHeld)
-    const gone = offline.filter((node) => node.sentVersion === candidate || node.version === candidate)
+    const gone = offline.filter((node) =>
+      [node.sentVersion, node.preparedVersion, node.version].includes(candidate),
+    )
     const mayBeToBlame =
       offline.some(({ suspectVersion }) => suspectVersion === candidate) ||
       gone.length > (spec.steps[step - 1]?.nodes ?? 0)
