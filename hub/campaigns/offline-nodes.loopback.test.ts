@@ -102,6 +102,21 @@ async function finishRound(pods: readonly TestParticipant[]): Promise<CampaignSt
 }
 
 describe('a round with offlineSeconds', () => {
+  it('still names a node that never counted after the operator has stopped asking it', async () => {
+    await startHub()
+    await apply()
+    await trainAndLeave()
+    const pods = await deliver('a', 'b')
+    await wakeAt(40)
+    await finishRound(pods)
+    await apply({}, { round: 2, participants: ['a', 'b'] })
+    for (const [index, pod] of pods.entries()) {
+      await pod.waitFor('train', 2)
+      await upload(await train(pod, NODES[index]!))
+    }
+    expect((await finishRound(pods)).uncounted).toMatchObject({ nodes: ['c'], rounds: 2 })
+  })
+
   it('counts a download as contact', async () => {
     await startHub()
     await apply()

@@ -30,6 +30,14 @@ it.each([
   expect(tally(rounds)).toBeUndefined()
 })
 
+it('names a node that missed its only round and then stayed offline', () => {
+  const isOffline = (node: string): boolean => node !== 'a'
+  let record = addParticipation(undefined, { round: 1, asked: ['a', 'b', 'c'], counted: ['a', 'b'] })
+  for (const round of [2, 3])
+    record = addParticipation(record, { round, asked: ['a'], counted: ['a'], isOffline })
+  expect(record.uncounted).toMatchObject({ nodes: ['c'], rounds: 3, isEarly: false })
+})
+
 it('counts a late update although its round did not ask the node', () => {
   const first = addParticipation(undefined, { round: 1, asked: ['a', 'c'], counted: ['a'] })
   expect(addParticipation(first, { round: 2, asked: ['a'], counted: ['a', 'c'] }).missedRounds).toEqual([

@@ -15,6 +15,8 @@ export interface RoundParticipation {
   readonly round: number
   readonly asked: readonly string[]
   readonly counted: readonly string[]
+  /** Such a node misses the round even if it is not asked. Otherwise, a node that stays offline is never named. */
+  readonly isOffline?: (node: string) => boolean
   /** Only with FedBuff. */
   readonly bufferSize?: number | undefined
 }
@@ -33,11 +35,14 @@ export function listCounted(record: ParticipationRecord | undefined): ReadonlySe
 
 export function addParticipation(
   earlier: ParticipationRecord | undefined,
-  { round, asked, counted, bufferSize = Infinity }: RoundParticipation,
+  { round, asked, counted, isOffline, bufferSize = Infinity }: RoundParticipation,
 ): ParticipationRecord {
   const tally = new Map(earlier?.missedRounds)
   const countedNow = new Set(counted)
-  for (const node of new Set([...asked, ...counted])) {
+  const absent = [...tally].flatMap(([node, missed]) =>
+    missed !== HAS_COUNTED && isOffline?.(node) ? node : [],
+  )
+  for (const node of new Set([...absent, ...asked, ...counted])) {
     const before = tally.get(node)
     // The map stays in the order in which the nodes were last asked.
     tally.delete(node)

@@ -2,6 +2,7 @@
 // in order of node name, so memory does not grow with their size and a repeat after a crash gives the same bits.
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { getOfflineMs } from '#federation/coordinator/campaign/offline-nodes.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
@@ -40,6 +41,7 @@ export async function summarizeMetrics(
   const earlier = findNewestResults(campaign)
   const participation = addParticipation(earlier?.participation, {
     ...readParticipation(round, getPlanType(campaign.plan)),
+    isOffline: (node) => getOfflineMs(campaign, round, node) < Infinity,
     bufferSize: campaign.lateRule?.bufferSize,
   })
   const carried = {

@@ -13,7 +13,8 @@ export function checkUncounted(
   if (!uncounted || (uncounted.isEarly && !isComplete)) return undefined
   const { nodes, count, rounds, others, sinceRound } = uncounted
   const names = nodes.join(', ') + andMore(count - nodes.length)
-  const often = rounds > 1 ? ` in at least ${rounds} rounds` : ''
+  const offline = spec.completion.offlineSeconds === undefined ? '' : ' or offline'
+  const often = rounds > 1 ? `${offline} in at least ${rounds} rounds` : ''
   const since = sinceRound > 1 ? ` since round ${sinceRound}` : ''
   const effect = getOperatorType(spec).uncountedEffect
   const cutOff =

@@ -2723,7 +2723,7 @@ export interface UncountedNodes {
   /** the first 20 by name */
   nodes: string[];
   count: number;
-  /** each was asked in at least this many rounds */
+  /** each was asked, or offline, in at least this many rounds */
   rounds: number;
   /** nodes that never counted either, but were asked less often */
   others: number;
