@@ -68,3 +68,15 @@ it.each([
   const model = { metadata: { generation: 2 }, spec, status: { observedGeneration: 2, conditions } }
   expect(describeRollout(model as EdgeModelResource).outcome).toBe(outcome)
 })
+
+it.each([
+  { reason: 'AllAgentsUpdated', rollout: { stableVersion: 9 }, outcome: 'succeeded' },
+  { reason: 'AllAgentsUpdated', rollout: { stableVersion: 8, waitingVersions: [9] }, outcome: 'running' },
+  { reason: 'AllAgentsUpdated', rollout: { stableVersion: 8 }, outcome: 'running' },
+  { reason: 'AllAgentsUpdated', rollout: { stableVersion: 8, refusedVersions: [9] }, outcome: 'succeeded' },
+  { reason: 'Pinned', rollout: { stableVersion: 8, waitingVersions: [9] }, outcome: 'succeeded' },
+])('is $outcome with $reason and $rollout after version 9 was pushed', ({ reason, rollout, outcome }) => {
+  const conditions = [{ type: 'RolledOut', status: 'True', reason, message: '' }]
+  const status = { observedGeneration: 1, conditions, rollout, versions: [{ version: 9 }] }
+  expect(describeRollout({ metadata: { generation: 1 }, status } as EdgeModelResource).outcome).toBe(outcome)
+})

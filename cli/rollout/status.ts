@@ -55,7 +55,16 @@ function describeVersions(model: EdgeModelResource): RolloutReport {
   const details = [...describeDetails(status.rollout), ...describeRejection(status.rollout, shown.message)]
   const text = [`${shown.reason}: ${shown.message}`, ...details].join('\n  ')
   if (shown === stalled || FAILURE_REASONS.includes(shown.reason)) return { text, outcome: 'failed' }
-  return { text, outcome: rolledOut.status === 'True' ? 'succeeded' : 'running' }
+  const isDone = rolledOut.status === 'True' && !(rolledOut.reason === 'AllAgentsUpdated' && hasNext(status))
+  return { text, outcome: isDone ? 'succeeded' : 'running' }
+}
+
+/** Between two rollouts, and just after a push, the fleet is up to date with a version that is not the newest. */
+function hasNext({ rollout, versions }: EdgeModelStatus): boolean {
+  if (!rollout) return false
+  const { stableVersion = 0, refusedVersions = [], waitingVersions } = rollout
+  const isNewestDecided = (versions?.[0]?.version ?? 0) <= Math.max(stableVersion, ...refusedVersions)
+  return waitingVersions !== undefined || !isNewestDecided
 }
 
 const FAILURE_REASONS = ['RolledBack', 'ProgressDeadlineExceeded', 'HubOutdated']
