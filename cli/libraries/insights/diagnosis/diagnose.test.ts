@@ -371,6 +371,12 @@ describe('a rollout', () => {
     expect([finding?.command, finding?.since]).toEqual([expect.stringContaining('rollout status'), undefined])
   })
 
+  it('does not claim that nodes are loading while none of the step is connected', () => {
+    const rollout = { heldNodes: 0, stepNodes: [{ name: 'a', state: 'Disconnected' }] }
+    const models = [model([condition('RolledOut', 'False', 'RollingOut')], { rollout })]
+    expect(diagnose(fleet({ models }))).toMatchObject([{ cause: 'No node of the step is connected.' }])
+  })
+
   it('says what a stuck step waits for', () => {
     const conditions = [
       condition('RolledOut', 'False', 'ProgressDeadlineExceeded'),

@@ -89,9 +89,18 @@ function adviseOn({ reason, advice }: Problem, agent: Problem): Advice {
   return reason === 'AgentsNotConnected' && agent.advice.command === DESCRIBE_SITE ? atSite(advice) : advice
 }
 
+const NO_CONNECTED_NODES = info(
+  'No node of the step is connected.',
+  "Check these nodes. If they do not return within four minutes, other nodes that match the step's selector replace them, unless the version may have taken them down.",
+  SHOW_ROLLOUT,
+)
+
 function refineRollout(model: Model, rollout: Problem, gates: Problem | undefined): Advice {
   const { reason, advice } = rollout
   if (reason === 'RolledBack' || reason === 'RollingBack') return explainRollback(model, rollout)
+  const { stepNodes = [] } = model.status?.rollout ?? {}
+  const isUnstaffed = stepNodes.length > 0 && stepNodes.every(({ state }) => state === 'Disconnected')
+  if (reason === 'RollingOut' && isUnstaffed) return NO_CONNECTED_NODES
   if (!gates || !['ProgressDeadlineExceeded', 'Measuring'].includes(reason)) return advice
   return { ...advice, cause: `${advice.cause} ${gates.advice.cause}`, next: gates.advice.next }
 }
