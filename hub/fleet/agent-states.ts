@@ -27,6 +27,8 @@ const AgentRecord = ReportedRecord.extend({
   personal: z.object({ round: z.number(), reason: z.string(), message: z.string() }).optional(),
   /** Absent if the loaded version computes on one thread. */
   threads: z.number().optional(),
+  /** Persisted, because a disconnected node may switch to this version. */
+  preparedVersion: z.number().optional(),
 })
 type AgentRecord = z.infer<typeof AgentRecord>
 
@@ -67,6 +69,7 @@ const COMPARED_FIELDS = [
   'failureMessage',
   'failedVersion',
   'threads',
+  'preparedVersion',
 ] as const
 
 export class AgentStates {
@@ -229,9 +232,15 @@ export class AgentStates {
   }
 }
 
-function pickPersistedDetails(details: ServedDetails | undefined): Pick<AgentRecord, 'personal' | 'threads'> {
-  const { personal, threads } = details ?? {}
-  return { ...(personal && { personal }), ...(threads !== undefined && { threads }) }
+function pickPersistedDetails(
+  details: ServedDetails | undefined,
+): Pick<AgentRecord, 'personal' | 'threads' | 'preparedVersion'> {
+  const { personal, threads, preparedVersion = 0 } = details ?? {}
+  return {
+    ...(personal && { personal }),
+    ...(threads !== undefined && { threads }),
+    ...(preparedVersion > 0 && { preparedVersion }),
+  }
 }
 
 function isSameReport(previous: AgentRecord | undefined, record: AgentRecord): boolean {

@@ -74,7 +74,7 @@ export class FleetView {
         ...(followers.has(name) && { isFollower: true }),
         version: matchVersion(record, digests),
         lastVersion: matchVersion(record?.lastLoaded, digests),
-        preparedVersion: details?.preparedVersion,
+        preparedVersion: record?.preparedVersion,
         sinceMs: record?.sinceMs ?? lastReportMs,
         lastReportMs,
         failedVersion: problem && isVersionFailure(problem.reason) ? problem.version : 0,

@@ -357,6 +357,18 @@ describe('a rollback', () => {
     expect(fleet.hub.desired(canary)).toBe(3)
   })
 
+  it('names an offline node that may have switched in its window, and a pause that holds the next version', async () => {
+    const { fleet, canary } = await Fleet.start({ windows: WINDOWS })
+    await fleet.load(PREPARED)
+    fleet.cut(canary)
+    fleet.hub.publish()
+    fleet.edit({ abort: { version: 2 }, paused: true })
+    fleet.hub.restart()
+    expect((await fleet.wait(1)).message).toContain(
+      `may have switched to it: ${canary}; version 3 waits, because spec.rollout.paused is true`,
+    )
+  })
+
   it('is not finished while no node has moved', async () => {
     const { fleet } = await Fleet.start({ steps: [ALL] })
     fleet.cut('f')

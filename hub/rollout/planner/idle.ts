@@ -22,18 +22,31 @@ export function planIdle(input: PlannerInput, progress: Progress): Plan {
   const behind = awaited.filter(({ version }) => version !== stable)
   const isInSpec = ({ metric }: GateRecord): boolean => spec.gates.some((gate) => gate.metric === metric)
   const base = { progress, chosen: NO_NODES, gates: gates.filter(isInSpec) }
-  const note = ahead.size > 0 ? `; nodes that keep a newer version: ${formatNodes([...ahead])}` : ''
   const stranded = nodes.filter((node) => isWithdrawn(progress, getInstalledVersion(node)))
-  const count = describeFleet(nodes, awaited, stable) + describeStranded(stranded) + note
+  const held = nodes.filter((node) => node.isConnected && node.isHeld && node.version !== stable)
+  const prepared = nodes.filter(
+    ({ isConnected, preparedVersion = 0 }) => !isConnected && isWithdrawn(progress, preparedVersion),
+  )
+  const count = [
+    describeFleet(nodes, awaited, stable) + describeStranded(stranded),
+    ...listNodes(
+      'offline nodes that had downloaded a withdrawn version and may have switched to it',
+      prepared,
+    ),
+    ...listNodes('nodes that keep a newer version', [...ahead]),
+    ...listNodes('held', held),
+  ].join('; ')
+  const next = spec.paused ? listQueuedVersions(versions, progress).at(-1) : undefined
   const last = findRollback(progress)
   if (last) {
     const reason = isRollingBack(input, stranded, { stable, sinceMs: last.atMs })
       ? 'RollingBack'
       : 'RolledBack'
-    return { ...base, reason, message: `${last.message}; ${count}` }
+    const pause = next === undefined ? '' : `; version ${next} waits, because spec.rollout.paused is true`
+    return { ...base, reason, message: `${last.message}; ${count}${pause}` }
   }
-  const isWaiting = spec.paused && listQueuedVersions(versions, progress).length > 0
-  if (isWaiting) return { ...base, reason: 'Paused', message: `spec.rollout.paused is true; ${count}` }
+  if (next !== undefined)
+    return { ...base, reason: 'Paused', message: `spec.rollout.paused is true; ${count}` }
   const isServed = nodes.length === ahead.size || nodes.some(({ version }) => version === stable)
   return { ...base, reason: getIdleReason(behind, stable, isServed), message: count }
 }
@@ -50,6 +63,10 @@ function isRollingBack(
     return true
   const seen = nodes.filter(({ isConnected, lastReportMs }) => isConnected || lastReportMs > sinceMs)
   return stranded.length > 0 && !seen.some((node) => getInstalledVersion(node) === stable)
+}
+
+function listNodes(label: string, nodes: readonly FleetNode[]): string[] {
+  return nodes.length > 0 ? [`${label}: ${formatNodes(nodes)}`] : []
 }
 
 function describeStranded(stranded: readonly FleetNode[]): string {

@@ -141,7 +141,7 @@ describe('rolling out a new version', () => {
     },
     {
       nodes: [node('a', { isConnected: false }), node('b', { isHeld: true, version: 0 })],
-      message: 'no connected node serves version 1: each is held or has a newer version',
+      message: 'no connected node serves version 1: each is held or has a newer version; held: b',
     },
   ])('keeps its reason when it awaits no node, and says: $message', ({ nodes, message }) => {
     expect(plan({ nodes, versions: [1] })).toMatchObject({ reason: 'AllAgentsUpdated', message })
