@@ -77,6 +77,7 @@ it.each([
   { reason: 'Pinned', rollout: { stableVersion: 8, waitingVersions: [9] }, outcome: 'succeeded' },
 ])('is $outcome with $reason and $rollout after version 9 was pushed', ({ reason, rollout, outcome }) => {
   const conditions = [{ type: 'RolledOut', status: 'True', reason, message: '' }]
-  const status = { observedGeneration: 1, conditions, rollout, versions: [{ version: 9 }] }
-  expect(describeRollout({ metadata: { generation: 1 }, status } as EdgeModelResource).outcome).toBe(outcome)
+  const status: object = { observedGeneration: 1, conditions, rollout, versions: [{ version: 9 }] }
+  const model = { metadata: { generation: 1 }, status } as EdgeModelResource
+  expect(describeRollout(model).outcome).toBe(outcome)
 })
