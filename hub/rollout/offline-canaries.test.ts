@@ -319,16 +319,15 @@ describe('the progress deadline', () => {
     expect(reasons).toEqual(['Soaking', 'Soaking', STALLED])
   })
 
-  it('rewrites the record once a minute while it counts', async () => {
-    const { fleet } = await Fleet.start(MEASURED)
+  it('is persisted ten times, and not at all once it is exceeded', async () => {
+    const { fleet } = await Fleet.start({ ...MEASURED, progressDeadlineSeconds: 6000 })
     await fleet.load()
-    await fleet.wait(120)
     const records = new Set<RolloutRecord | undefined>()
-    for (let second = 0; second < 150; second++) {
-      await fleet.wait(1)
+    for (let minute = 0; minute < 200; minute++) {
+      await fleet.wait(60)
       records.add(fleet.hub.stored)
     }
-    expect(records.size).toBe(3)
+    expect(records.size).toBe(1 + 10)
   })
 })
 

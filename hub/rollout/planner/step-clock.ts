@@ -7,8 +7,12 @@ import type { Plan, PlannerInput } from './types.ts'
 type StepClock = NonNullable<Candidate['clock']>
 type Context = Pick<PlannerInput, 'spec' | 'nowMs' | 'startedMs'>
 
-/** The hub persists a running clock this often, so a crash loses at most this much counted time. */
-const CHECKPOINT_MS = 60_000
+/**
+ * A rollout that only waits should leave the disk alone. The hub persists a running clock this many times until the
+ * deadline, and at most once a minute. A restart loses the time since then, which only delays the report of a stall.
+ */
+const CHECKPOINTS = 10
+const MIN_CHECKPOINT_MS = 60_000
 /** A replacement canary soaks too. Further soaking counts, because restarting agents could otherwise soak forever. */
 const FREE_SOAKS = 2
 
@@ -41,8 +45,9 @@ function advanceClock(
   const clock = { ...before, ...counted, running, sinceMs: nowMs }
   const freeMs = FREE_SOAKS * (spec.steps[step]?.minReadyMs ?? 0) - clock.soakingMs
   const leftMs = spec.progressDeadlineMs - clock.waitingMs + Math.min(0, freeMs)
-  // Each change of the clock costs a write. The end of the deadline is stored at once, so that it outlasts a restart.
-  const isExpiring = leftMs <= 0 && leftMs + passedMs > 0
-  const isDue = running !== before.running || (running && (passedMs >= CHECKPOINT_MS || isExpiring))
+  // The end of the deadline is persisted at once, so that it outlasts a restart. The time after it is not.
+  const checkpointMs = Math.max(MIN_CHECKPOINT_MS, spec.progressDeadlineMs / CHECKPOINTS)
+  const isCheckpoint = leftMs > 0 ? passedMs >= checkpointMs : leftMs + passedMs > 0
+  const isDue = running !== before.running || (running && isCheckpoint)
   return { clock: isDue ? clock : before, leftMs, freeMs }
 }
