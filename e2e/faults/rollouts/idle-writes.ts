@@ -6,9 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ObjectStore } from '#local/kube/store.ts'
 
 const POLL_MS = 5_000
-/** The measurement starts after this long without a write. */
-const QUIET_MS = 30_000
-const TIMEOUT_MS = 300_000
+/**
+ * The measurement starts after this long without a write. The hub records once that a canary has survived its switch,
+ * with the agent's first report after a minute. That report may take another two minutes.
+ */
+const QUIET_MS = 190_000
+const TIMEOUT_MS = 600_000
 
 /** Starts recording this process's writes to the API server, including no-op writes. Returns the growing list. */
 export function countWrites(): readonly string[] {
