@@ -209,6 +209,19 @@ describe('a canary that leaves', () => {
     expect([(await fleet.wait(200)).step, fleet.canaries.length]).toEqual([2, 2])
   })
 
+  it('does not end its step by leaving before it has switched', async () => {
+    const steps = [{ nodes: 1, minReadySeconds: 0 }, { nodes: 2, minReadySeconds: DAY }, ALL]
+    const { fleet, canary } = await Fleet.start({ steps, requireConfirmation: true })
+    await fleet.load()
+    const second = fleet.canaries.find((node) => node !== canary) ?? ''
+    fleet.report(second, PREPARED)
+    await fleet.wait(DAY)
+    fleet.cut(second)
+    expect([(await fleet.wait(1)).step, (await fleet.wait(200)).step, fleet.canaries.length]).toEqual([
+      2, 2, 2,
+    ])
+  })
+
   it("completes its own soak if it returns, without waiting for its replacement's", async () => {
     const { fleet, canary } = await Fleet.start()
     await fleet.load()

@@ -28,6 +28,8 @@ export interface Canaries {
   readonly lost: readonly FleetNode[]
   /** So many nodes have left later that `lost` includes them too. */
   readonly isDwindling: boolean
+  /** The other offline nodes that left before their switch. Their places have not been tried yet. */
+  readonly unswitched: readonly FleetNode[]
   /** Nodes that may have the version, but whose places other nodes can take. */
   readonly replaceable: ReadonlySet<FleetNode>
 }
@@ -64,6 +66,9 @@ export function assessCanaries(
     risks: { High: listNames('High'), Low: listNames('Low') },
     lost: isDwindling ? [...suspects, ...gone] : suspects,
     isDwindling,
+    unswitched: offline.flatMap(({ node, risk }) =>
+      risk !== 'High' && getInstalledVersion(node) !== version ? node : [],
+    ),
     replaceable: new Set([...holders.map(({ node }) => node).filter(isFree), ...gone.slice(0, places)]),
   }
 }

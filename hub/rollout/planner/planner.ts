@@ -164,11 +164,11 @@ function observeStep(input: PlannerInput, entered: Candidate, nodes: readonly Fl
     return { spec, candidate, canaries, places, held, members, connected, gates }
   }
   const evidence = gather()
-  // A step that is complete needs no replacements. Nor does a version get further nodes while it is under suspicion.
+  // A complete step needs replacements only for untried places. A version under suspicion gets no further nodes.
   const isWorthReplacing =
     canaries.replaceable.size > 0 &&
     !isBlockedByLosses(evidence) &&
-    findStepWait(evidence, input) !== undefined
+    (canaries.unswitched.length > 0 || findStepWait(evidence, input) !== undefined)
   return isWorthReplacing ? gather(canaries.replaceable) : evidence
 }
 

@@ -54,6 +54,9 @@ function findNodeWait(evidence: StepEvidence, count: string, context: Context): 
     const message = [count, ...explainAbsence(evidence, lacking)].join('; ')
     return { reason: 'RollingOut', message, isExcused: isOrdered(evidence, lacking, context) }
   }
+  const returning = canaries.unswitched.filter(({ isExpected }) => isExpected)
+  if (returning.length > 0)
+    return { reason: 'RollingOut', message: `${count}; not connected: ${formatNodes(returning)}` }
   if (!isReconnecting(evidence)) return undefined
   return { reason: 'RollingOut', message: `${count}; waiting for most of the step's nodes to reconnect` }
 }
