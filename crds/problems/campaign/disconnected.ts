@@ -1,4 +1,5 @@
 // What the status and `why` say while a round waits for disconnected nodes. The reason stays RoundRunning.
+import { andMore } from '#util/text/shorten.ts'
 import { type Advice, info } from '../advice.ts'
 import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN } from '../commands.ts'
 import type { DisconnectedDetails } from '../details.ts'
@@ -38,8 +39,7 @@ function chooseRemedy({ areNeeded }: DisconnectedDetails, { completion, privacy 
 }
 
 function formatNodes({ nodes, count }: DisconnectedDetails): string {
-  const more = count > nodes.length ? ` and ${count - nodes.length} more` : ''
-  return `disconnected node${count === 1 ? '' : 's'} ${nodes.join(', ')}${more}`
+  return `disconnected node${count === 1 ? '' : 's'} ${nodes.join(', ')}${andMore(count - nodes.length)}`
 }
 
 /** Gives the end of the wait as a timestamp, so that the status does not change while the wait lasts. */
