@@ -115,7 +115,7 @@ export class Fleet {
     }
   }
 
-  /** Records which candidates have reached the node. It has none of its other models. */
+  /** Records which candidates have reached the node, and clears that record for its other models. */
   setReceived(node: string, candidates: readonly Desired[]): void {
     for (const model of this.#getModels(node)) {
       const found = candidates.find(({ namespace, name }) => isNamed(model, namespace, name))

@@ -225,7 +225,7 @@ export class Decider {
     })
     await this.#file.write({
       progress: plan.progress,
-      told: plan.progress.candidate && [...next.everNotified],
+      told: plan.progress.candidate && next.everNotified,
       back,
       baselines: this.#computeBaselines(next, nodes),
     })

@@ -17,7 +17,7 @@ export interface Decision {
   /** Nodes that are sent the candidate. */
   readonly notified: ReadonlySet<string>
   /** Nodes that may have received the candidate. */
-  readonly everNotified: readonly string[]
+  readonly everNotified: string[]
   /** Nodes below the stable version, e.g. after a pin or an outage. Windows and confirmations apply to them too. */
   readonly behind: ReadonlySet<string>
   /** The subset of `behind` that is sent the stable version now. The rest keep their current version. */
