@@ -207,7 +207,7 @@ describe.each(Object.entries(CAMPAIGNS))('%s', (name, spec) => {
     const campaign = await openRound(directory.path, plan, plan.round!.rounds)
     await compileModel(campaign)
     const decideNow = (published?: { round: number; version: number }): Decision => {
-      const hub: Observation['hub'] = { kind: 'known', state: buildCampaignState(campaign, published) }
+      const hub: Observation['hub'] = { kind: 'known', state: buildCampaignState(campaign, published, 0) }
       return decide(observe(spec, { hub, pods: NODES.map((node) => aPod(node)) }))
     }
     const running = decideNow()

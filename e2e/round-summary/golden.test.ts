@@ -37,7 +37,7 @@ it.each(Object.entries(ROUND_CASES))('the %s round keeps its form in every outpu
   const directory = await mkdtemp(join(tmpdir(), 'tributary-round-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   const { campaign: onHub, round } = await finishRound(directory, stored)
-  const state = buildCampaignState(onHub, undefined)
+  const state = buildCampaignState(onHub, undefined, 0)
   const written = summarizeForLog(onHub, round, undefined)
   const logged = LoggedRound.parse(JSON.parse(JSON.stringify(written)))
   const campaign = reconciled({ campaign: aCampaign(stored.spec), hub: { kind: 'known', state } })

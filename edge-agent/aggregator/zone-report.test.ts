@@ -59,7 +59,7 @@ async function replayMessages(from: Campaign, to: Campaign, nowMs: number): Prom
 }
 
 const getRejections = (hub: Campaign): Pick<CampaignState, 'conflicts'> & { dropped: unknown } => {
-  const { current, conflicts } = buildCampaignState(hub, undefined)
+  const { current, conflicts } = buildCampaignState(hub, undefined, 0)
   const rounds = [...hub.rounds.values()].map(({ number, dropped }) => [number, [...dropped.keys()]])
   return { conflicts, dropped: [current?.late?.dropped, ...rounds] }
 }
@@ -91,10 +91,10 @@ describe('permanently rejected updates', () => {
     const hub = await createCampaign('hub', 1)
     await recordLateUpdates(zone, zone.rounds.get(1)!, 'b')
     await replayMessages(zone, hub, 5_000)
-    expect(buildCampaignState(hub, undefined).current?.late).toEqual({ counted: 0, dropped: 1 })
+    expect(buildCampaignState(hub, undefined, 0).current?.late).toEqual({ counted: 0, dropped: 1 })
     const facts = { digest: base.digest, size: 16, samples: 3, steps: 2, loss: 0.5, acceptedMs: 9_000 }
     await hub.rounds.get(1)!.addUpdate({ participant: 'b', ...facts })
-    expect(buildCampaignState(hub, undefined).current?.late).toEqual({ counted: 0, dropped: 0 })
+    expect(buildCampaignState(hub, undefined, 0).current?.late).toEqual({ counted: 0, dropped: 0 })
   })
 })
 

@@ -57,7 +57,7 @@ async function failingCampaign(): Promise<Campaign> {
 
 describe('campaign state when the whole fleet fails', () => {
   it('stays below 3 MiB and includes only the first 50 failure messages', async () => {
-    const state = buildCampaignState(await failingCampaign(), undefined)
+    const state = buildCampaignState(await failingCampaign(), undefined, 0)
     expect(CampaignState.encode(state).finish().byteLength).toBeLessThan(3 * MIB)
     expect(state.participants.map(({ node }) => node)).toEqual(nodes)
     expect(state.participants.every(({ failureReason }) => failureReason === 'DatasetUnreadable')).toBe(true)
@@ -72,7 +72,7 @@ describe('idleRounds', () => {
     const participants = ['always', 'first', 'second', 'never'].map((node) => ({ node, pod: node }))
     const campaign = await Campaign.create(directory, validateCampaignPlan(campaignPlan({ participants })))
     const idle = () =>
-      buildCampaignState(campaign, undefined).participants.map(({ idleRounds }) => idleRounds)
+      buildCampaignState(campaign, undefined, 0).participants.map(({ idleRounds }) => idleRounds)
     expect(idle()).toEqual([0, 0, 0, 0])
     const asked = [['always', 'first'], ['always', 'second'], ['always']]
     for (const [index, nodes] of asked.entries()) {

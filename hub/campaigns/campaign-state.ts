@@ -47,11 +47,10 @@ interface Published {
   readonly version: number
 }
 
-/** @param nowMs without it, the state lists disconnected nodes even after the round has stopped waiting for them */
 export function buildCampaignState(
   campaign: Campaign,
   published: Published | undefined,
-  nowMs = 0,
+  nowMs: number,
 ): CampaignState {
   const finished = [...campaign.rounds.values()].filter((round) => round.closed)
   const { warnings: messages, podBytes, trainableCount, maxRounds } = campaign.start ?? {}

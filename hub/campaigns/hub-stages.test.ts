@@ -61,7 +61,7 @@ it("compiles for the pod's limit, and still reports the estimate after a restart
     Promise.resolve({ ...graphs, trainableCount: 1, tensors: [], podBytes: podLimitBytes - 1 }),
   ).prepare(limited)
   const loaded = await Campaign.load(path)
-  expect(loaded && buildCampaignState(loaded, undefined).podBytes).toBe(2 ** 33 - 1)
+  expect(loaded && buildCampaignState(loaded, undefined, 0).podBytes).toBe(2 ** 33 - 1)
 })
 
 it.each(['ENOSPC', 'EAGAIN'])('does not fail a campaign on the transient system error %s', async (code) => {
@@ -69,5 +69,5 @@ it.each(['ENOSPC', 'EAGAIN'])('does not fail a campaign on the transient system 
   await expect(failingWith(systemError).prepare(campaign)).rejects.toBe(systemError)
   expect(campaign.failure).toBeUndefined()
   campaign.blockers.setPassFailure({ reason: 'DiskFull', message: 'the disk has 0 bytes free' })
-  expect(buildCampaignState(campaign, undefined).problem).toBe('the disk has 0 bytes free')
+  expect(buildCampaignState(campaign, undefined, 0).problem).toBe('the disk has 0 bytes free')
 })

@@ -83,7 +83,7 @@ function campaign() {
 }
 
 const assignmentKind = (node: string) => computeAssignment(campaign(), node).kind?.$case
-const state = () => buildCampaignState(campaign(), undefined)
+const state = () => buildCampaignState(campaign(), undefined, 0)
 
 describe('survey phase', () => {
   it('surveys the nodes first and compiles with their statistics', async () => {

@@ -82,7 +82,7 @@ describe('a late update at the hub', () => {
     expect([...again.counted.get(2).values()]).toMatchObject([
       { participant: 'b', trainedFrom: 1, countsIn: 2 },
     ])
-    expect(buildCampaignState(again, undefined).current).toMatchObject({
+    expect(buildCampaignState(again, undefined, 0).current).toMatchObject({
       round: 2,
       received: 1,
       wanted: 2,
@@ -97,7 +97,7 @@ describe('a late update at the hub', () => {
     const again = (await Campaign.load(directory)) as Campaign
     for (const one of [campaign, again]) expect([...getRound(one, 1).dropped.keys()]).toEqual(['b'])
     await first.save('closed', { closedMs: 62_000 })
-    expect(buildCampaignState(campaign, undefined).history).toMatchObject([
+    expect(buildCampaignState(campaign, undefined, 0).history).toMatchObject([
       { round: 1, received: 1, late: { counted: 0, dropped: 1 } },
     ])
   })
@@ -171,7 +171,7 @@ describe('a late update at an edge controller', () => {
     const tiers = [tierNode('east', ['b'])]
     await campaign.applyPlan(validateCampaignPlan(campaignPlan({ lateUpdates: CARRY, tiers })), 0)
     expect(findTrainingRound(campaign, 'b')).toBeUndefined()
-    const { participants } = buildCampaignState(campaign, undefined)
+    const { participants } = buildCampaignState(campaign, undefined, 0)
     const states = participants.map((state) => ({ ...state, trainsFrom: state.node === 'b' ? 1 : 0 }))
     campaign.presence.controllers.report('east', {
       round: 2,
