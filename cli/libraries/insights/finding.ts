@@ -1,8 +1,9 @@
 // The output of the diagnosis. All strings are plain text, and may quote the cluster: escape them for display.
 
 import { SEVERITIES, type Severity } from '#crds/problems/advice.ts'
+import type { NodeGroup } from '#crds/problems/nodes/groups.ts'
 
-export { SEVERITIES, type Severity }
+export { type NodeGroup, SEVERITIES, type Severity }
 
 export type ObjectKind = 'FederatedRound' | 'EdgeModel' | 'DeviceProfile'
 
@@ -22,14 +23,6 @@ export interface Effect {
   detail?: string | undefined
   /** What remains to be done for this object once the cause is removed. */
   next?: string | undefined
-}
-
-/** Nodes with the same problem. Statuses name at most 50 nodes, so a larger fleet may have more. */
-export interface NodeGroup {
-  reason: string
-  nodes: string[]
-  /** The report of the first node. */
-  message: string
 }
 
 /** One root cause. It is reported once, however many objects it affects. */

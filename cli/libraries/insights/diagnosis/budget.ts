@@ -1,7 +1,7 @@
 // Diagnoses a PrivacyBudget.
 import { LIST_BUDGETS } from '#crds/problems/commands.ts'
 import type { Budget } from '../snapshot.ts'
-import { listProblems } from './conditions.ts'
+import { listProblems } from '#crds/problems/conditions.ts'
 import { type Context, createScope } from './context.ts'
 import { type Symptom, toSymptom } from './symptom.ts'
 

@@ -1,12 +1,11 @@
 // Follows a campaign's problem to its root: the hub, the model, a profile or the nodes.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { type Advice, critical } from '#crds/problems/advice.ts'
+import { getDetails, hasQuorum, TOO_FEW_UPDATES } from '#crds/problems/campaign/causes.ts'
 import { LIST_NODES } from '#crds/problems/commands.ts'
-import type { ProblemDetails } from '#crds/problems/details.ts'
-import { parseCampaignDetails, parseParticipantDetails } from '#crds/problems/released-messages.ts'
+import { parseParticipantDetails } from '#crds/problems/released-messages.ts'
 import { getTrees } from '#crds/federated-round/spec-access.ts'
 import type { Finding } from '../finding.ts'
-import { isShortageReason } from '../participation.ts'
 import type { Campaign, Profile } from '../snapshot.ts'
 import { type Context, escalate, findRoot, toNeighborKey } from './context.ts'
 import { MODEL_BLOCKERS } from './model.ts'
@@ -20,7 +19,6 @@ export interface Case {
 }
 
 const MODEL_REASONS = ['ModelNotReady', 'ModelRefused', 'WaitingForModel']
-const TOO_FEW_UPDATES = ['RetryingRound', 'QuorumNotReached']
 
 const SELECTOR_TOO_NARROW = critical(
   "The campaign's spec.participants.nodeSelector excludes every node of its profiles.",
@@ -59,9 +57,6 @@ export function findOuterCause(problem: Problem, { campaign, scope, context }: C
   return context.system.findHubCause(problem, scope) ?? (root && escalate(root, advice.severity))
 }
 
-const getDetails = ({ details, message = '' }: Problem): ProblemDetails =>
-  details ?? parseCampaignDetails(message)
-
 function findEmptyProfile(problem: Problem, { campaign, scope, context }: Case): Finding | undefined {
   const { matchingNodes = Infinity, requiredUpdates = 0 } = getDetails(problem)
   const { participants, evaluators } = campaign.spec
@@ -70,21 +65,6 @@ function findEmptyProfile(problem: Problem, { campaign, scope, context }: Case):
   return (lacksScores ? (evaluators?.profiles ?? []) : participants.profiles)
     .map((name) => findRoot(context, toNeighborKey(scope, 'DeviceProfile', name), ['NoNodesMatched']))
     .find((root) => root !== undefined)
-}
-
-/** Whether the nodes' own problems explain this one. They do not if too few nodes match at all. */
-export function isCausedByNodes(problem: Problem): boolean {
-  // These reasons are already the cause. In particular, nodes may be switched off outside the windows.
-  if (isShortageReason(problem.reason)) return false
-  const { matchingNodes, requiredUpdates = 0 } = getDetails(problem)
-  if (matchingNodes !== undefined) return matchingNodes >= requiredUpdates
-  return TOO_FEW_UPDATES.includes(problem.reason) && !hasQuorum(problem)
-}
-
-/** An attempt with enough updates fails only if the strategy cannot merge that number. */
-function hasQuorum(problem: Problem): boolean {
-  const { receivedUpdates = 0, requiredUpdates = Infinity } = getDetails(problem)
-  return receivedUpdates >= requiredUpdates
 }
 
 /** Replaces the advice where one reason covers different causes. */

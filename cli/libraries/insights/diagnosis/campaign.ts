@@ -2,21 +2,15 @@
 import { findCondition } from '#crds/common/find-condition.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import { warning } from '#crds/problems/advice.ts'
+import { isCausedByNodes, isExclusionReason, isShortageReason } from '#crds/problems/campaign/causes.ts'
 import { DESCRIBE_CAMPAIGN } from '#crds/problems/commands.ts'
 import { withoutPod } from '#crds/problems/nodes/reasons.ts'
 import type { Severity } from '../finding.ts'
-import { isExclusionReason, isShortageReason } from '../participation.ts'
 import type { Campaign } from '../snapshot.ts'
-import {
-  type Case,
-  findOuterCause,
-  findProfileCause,
-  isCausedByNodes,
-  refineAdvice,
-} from './campaign-causes.ts'
+import { type Case, findOuterCause, findProfileCause, refineAdvice } from './campaign-causes.ts'
 import { isSelected, listParticipantProblems, rateParticipantProblems } from './campaign-nodes.ts'
 import { checkDisconnected, checkProgress } from './campaign-progress.ts'
-import { type ConditionProblem, listProblems } from './conditions.ts'
+import { type ConditionProblem, listProblems } from '#crds/problems/conditions.ts'
 import { type Context, createScope } from './context.ts'
 import type { NodeProblem } from './node-groups.ts'
 import { countOf, type Problem, type Symptom, toFinding, toSymptom } from './symptom.ts'

@@ -1,35 +1,14 @@
-// Groups the problem nodes of a status by reason.
+// Turns the problem nodes of a status into one problem per reason.
 import { type Advice, findRow, warning } from '#crds/problems/advice.ts'
-import { listNodeReasons, atSite } from '#crds/problems/nodes/reasons.ts'
-import type { ParticipantDetails } from '#crds/problems/details.ts'
-import type { NodeGroup } from '../finding.ts'
+import { atSite } from '#crds/problems/nodes/reasons.ts'
+import { groupNodes, type NodeGroup, type NodeIssues } from '#crds/problems/nodes/groups.ts'
 import { countOf, type Problem } from './symptom.ts'
 
 /** The length at which the operator cuts off the lists. */
 export const MAX_LISTED = 50
-export const WEAK_REASONS = listNodeReasons('Weak')
 
 export interface NodeProblem extends Problem {
   nodes: [NodeGroup]
-}
-
-type NodeIssues = readonly {
-  node: string
-  reason: string
-  message: string
-  details?: ParticipantDetails | undefined
-}[]
-
-/** The most likely cause comes first. */
-export function groupNodes(issues: NodeIssues = []): NodeGroup[] {
-  const isWeak = ({ reason }: NodeGroup): number => Number(WEAK_REASONS.includes(reason))
-  return [...Map.groupBy(issues, ({ reason }) => reason)]
-    .map(([reason, members]) => ({
-      reason,
-      nodes: [...new Set(members.map(({ node }) => node))],
-      message: members[0]?.message ?? '',
-    }))
-    .sort((a, b) => isWeak(a) - isWeak(b) || b.nodes.length - a.nodes.length)
 }
 
 /** @param totals the number of nodes by reason in the whole fleet, where the status has it */

@@ -1,6 +1,6 @@
 // A symptom is one problem of one object, together with its root cause.
-import { type Advice, fillCommand, fillText, type Values } from '#crds/problems/advice.ts'
-import type { ProblemDetails } from '#crds/problems/details.ts'
+import { fillCommand, fillText, type Values } from '#crds/problems/advice.ts'
+import type { AdvisedProblem } from '#crds/problems/conditions.ts'
 import { type Effect, type Finding, type NodeGroup, type Subject, toSubjectKey } from '../finding.ts'
 
 export interface Symptom {
@@ -16,12 +16,7 @@ export interface Scope {
   values: Values
 }
 
-export interface Problem {
-  reason: string
-  advice: Advice
-  message?: string | undefined
-  details?: ProblemDetails | undefined
-  since?: string | undefined
+export interface Problem extends AdvisedProblem {
   nodes?: NodeGroup[] | undefined
 }
 

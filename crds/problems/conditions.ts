@@ -1,10 +1,18 @@
 // Finds the problems in an object's conditions, also those with reasons of a newer operator.
-import type { Condition } from '#crds/common/kubernetes.ts'
-import { type Advice, findRow } from '#crds/problems/advice.ts'
-import { findReason, type ReasonKind } from '#crds/problems/problems.ts'
-import type { Problem } from './symptom.ts'
+import type { Condition } from '../common/kubernetes.ts'
+import { type Advice, findRow } from './advice.ts'
+import type { ProblemDetails } from './details.ts'
+import { findReason, type ReasonKind } from './problems.ts'
 
-export interface ConditionProblem extends Problem {
+export interface AdvisedProblem {
+  reason: string
+  advice: Advice
+  message?: string | undefined
+  details?: ProblemDetails | undefined
+  since?: string | undefined
+}
+
+export interface ConditionProblem extends AdvisedProblem {
   type: string
 }
 
