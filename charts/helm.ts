@@ -1,5 +1,6 @@
 // Converts cdk8s manifests to Helm templates. Placeholder strings in a manifest become template actions.
 import { stringify } from 'yaml'
+import { PORTABLE_YAML } from '#crds/portable-yaml.ts'
 import type { ValuePath } from './values.ts'
 
 type Placeholder =
@@ -39,7 +40,7 @@ export const blockFrom = (helper: string): string => encode({ blockOf: `(include
 /** Emits the field or list item only if the condition is true. */
 export const onlyIf = (condition: string, then: unknown): string => encode({ onlyIf: condition, then })
 
-const scalar = (value: unknown): string => stringify(value, { lineWidth: 0 }).trimEnd()
+const scalar = (value: unknown): string => stringify(value, { ...PORTABLE_YAML, lineWidth: 0 }).trimEnd()
 
 const isCollection = (value: unknown): value is object => typeof value === 'object' && value !== null
 

@@ -104,6 +104,23 @@ describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind
     expect(parse(committed)).toEqual(customResourceDefinition(kind))
   })
 
+  it('stays well below the 262,144 bytes that kubectl apply can keep in its annotation', () => {
+    // Go escapes these characters in JSON, and CEL rules are full of them.
+    const json = JSON.stringify(customResourceDefinition(kind)).replaceAll(/[<>&]/g, String.raw`\u0000`)
+    expect(Buffer.byteLength(json)).toBeLessThan(230_000)
+  })
+
+  it.each(['yaml', '../charts/tributary/templates/crds'])(
+    'has no number in %s that YAML 1.1 reads as text',
+    (dir) => {
+      const text = readFileSync(
+        new URL(`${dir}/${customResourceDefinitionFile(kind)}`, import.meta.url),
+        'utf8',
+      )
+      expect(text.match(/^ *(\w+:|-) -?\d+e[-+]?\d+$/gm)).toBeNull()
+    },
+  )
+
   it('has printer columns that refer only to observed fields or the age', () => {
     // Like a ResourceQuota, a kind with an account shows its limit beside what is used.
     const shown = kind.account ? roots : roots.slice(-1)

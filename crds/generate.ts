@@ -6,13 +6,18 @@ import { customResourceDefinition } from './definition.ts'
 import { KINDS, type Kind } from './kinds.ts'
 import { GROUP } from './common/names.ts'
 import { manifestsJsonSchema } from './json-schema.ts'
+import { PORTABLE_YAML } from './portable-yaml.ts'
 import { REASONS } from './problems/problems.ts'
 import { withFields, withReasons } from './reference.ts'
 
 export const customResourceDefinitionFile = (kind: Kind): string => `${GROUP}_${kind.plural}.yaml`
 
 export function customResourceDefinitionYaml(kind: Kind): string {
-  const text = stringify(customResourceDefinition(kind), { lineWidth: 110, aliasDuplicateObjects: false })
+  const text = stringify(customResourceDefinition(kind), {
+    ...PORTABLE_YAML,
+    lineWidth: 110,
+    aliasDuplicateObjects: false,
+  })
   return `# Generated from crds/ by \`make generate\`. Do not edit.\n${text}`
 }
 

@@ -1,6 +1,7 @@
 // Renders a proposal as manifests, with each guess's reason as a comment.
 import { Document, isCollection, isMap, isNode, isScalar, type Node, stringify, visit } from 'yaml'
 import { API_VERSION, SITE_LABEL } from '#crds/common/names.ts'
+import { PORTABLE_YAML } from '#crds/portable-yaml.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { withOfflineSeconds } from './offline-nodes.ts'
 import type { Commented, Proposal } from './proposal.ts'
@@ -108,7 +109,11 @@ export function render(
   maps?: 'flow',
 ): string {
   const manifest = { apiVersion: API_VERSION, kind, metadata: { name }, spec: fields }
-  const document = new Document(manifest, { compat: 'yaml-1.1', aliasDuplicateObjects: false })
+  const document = new Document(manifest, {
+    ...PORTABLE_YAML,
+    compat: 'yaml-1.1',
+    aliasDuplicateObjects: false,
+  })
   visit(document, {
     Pair(_key, { key, value }) {
       if (!isCollection(value)) return

@@ -1305,7 +1305,7 @@ spec:
                               maximum: 1
                               exclusiveMaximum: true
                             epsilon:
-                              default: 1e-8
+                              default: 1.0e-8
                               description: "Added to the denominator. Default: 1e-8."
                               type: number
                               minimum: 0
@@ -1336,7 +1336,7 @@ spec:
                               maximum: 1
                               exclusiveMaximum: true
                             epsilon:
-                              default: 1e-8
+                              default: 1.0e-8
                               description: "Added to the denominator. Default: 1e-8."
                               type: number
                               minimum: 0
@@ -1353,7 +1353,7 @@ spec:
                           type: object
                           properties:
                             epsilon:
-                              default: 1e-10
+                              default: 1.0e-10
                               description: "Added to the denominator. Default: 1e-10."
                               type: number
                               minimum: 0
@@ -1383,7 +1383,7 @@ spec:
                               maximum: 1
                               exclusiveMaximum: true
                             epsilon:
-                              default: 1e-8
+                              default: 1.0e-8
                               description: "Added to the denominator. Default: 1e-8."
                               type: number
                               minimum: 0

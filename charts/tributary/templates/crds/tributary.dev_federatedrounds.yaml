@@ -940,7 +940,7 @@ spec:
                               maximum: 1
                               exclusiveMaximum: true
                             epsilon:
-                              default: 1e-8
+                              default: 1.0e-8
                               description: "Added to the denominator. Default: 1e-8."
                               type: number
                               minimum: 0
@@ -971,7 +971,7 @@ spec:
                               maximum: 1
                               exclusiveMaximum: true
                             epsilon:
-                              default: 1e-8
+                              default: 1.0e-8
                               description: "Added to the denominator. Default: 1e-8."
                               type: number
                               minimum: 0
@@ -988,7 +988,7 @@ spec:
                           type: object
                           properties:
                             epsilon:
-                              default: 1e-10
+                              default: 1.0e-10
                               description: "Added to the denominator. Default: 1e-10."
                               type: number
                               minimum: 0
@@ -1018,7 +1018,7 @@ spec:
                               maximum: 1
                               exclusiveMaximum: true
                             epsilon:
-                              default: 1e-8
+                              default: 1.0e-8
                               description: "Added to the denominator. Default: 1e-8."
                               type: number
                               minimum: 0
