@@ -205,9 +205,14 @@ describe('the CRDs on an API server', () => {
         metricName: 'accuracy',
         metricCoverage: '7/12',
         modelVersion: 'v4',
+        attention: 'pi-3 is offline',
       })
-      expect(line).toMatch(/^NAME +PHASE +ROUND +UPDATES +METRIC +MODEL +AGE +METRIC-NAME +COVERAGE\n/)
-      expect(line).toMatch(/\nshown +Training +3\/20 +7\/10 +0\.942 +v4 +\S+ +accuracy +7\/12\n$/)
+      expect(line).toMatch(
+        /^NAME +PHASE +ROUND +UPDATES +METRIC +MODEL +AGE +METRIC-NAME +COVERAGE +ATTENTION\n/,
+      )
+      expect(line).toMatch(
+        /\nshown +Training +3\/20 +7\/10 +0\.942 +v4 +\S+ +accuracy +7\/12 +pi-3 is offline\n$/,
+      )
     })
 
     it('shows the controller and state of each of fifty zones', async () => {
@@ -255,7 +260,7 @@ describe('the CRDs on an API server', () => {
       }
       await status('fr', 'waiting', { conditions: [{ ...condition, lastTransitionTime: now }] })
       expect(await kubectl(['get', 'fr', 'waiting', '--output=wide'])).toMatch(
-        /REASON +COVERAGE\n.*WaitingForNodes/s,
+        /ZONES +REASON +COVERAGE +ATTENTION\n.*WaitingForNodes/s,
       )
     })
 
@@ -271,10 +276,10 @@ describe('the CRDs on an API server', () => {
       expect(line).toMatch(/\nshown +v4 +RollingOut +9\/10 +0\.942 +\S+ +loss +\n$/)
       await status('em', 'shown', { rollout: { step: '2/3', heldNodes: 0 } })
       const wide = await kubectl(['get', 'em', 'shown', '--output=wide'])
-      expect(wide).toMatch(/ AGE +METRIC-NAME +STEP +REASON +COVERAGE\n.* 2\/3 +\n$/)
+      expect(wide).toMatch(/ AGE +METRIC-NAME +STEP +REASON +COVERAGE +ATTENTION\n.* 2\/3 +\n$/)
       await applyManifest(minimalProfile({}, 'shown'))
       const profile = await status('devprof', 'shown', { matchedNodes: 4, readyNodes: 3, devices: 12 })
-      expect(profile).toMatch(/^NAME +NODES +READY +DEVICES +AGE\nshown +4 +3 +12 +\S+\n$/)
+      expect(profile).toMatch(/^NAME +NODES +READY +DEVICES +AGE +ATTENTION\nshown +4 +3 +12 +\S+ +\n$/)
     })
 
     it('shows a CampaignRecord in one line', async () => {

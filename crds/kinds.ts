@@ -66,6 +66,13 @@ const coverage = (parent: string): PrinterColumn =>
     `${parent}.metricCoverage`,
     'Eligible nodes that METRIC covers, unless it covers all.',
   )
+/** It is the last column, also with `-o wide`, because its text has spaces. */
+export const ATTENTION_COLUMN = 'Attention'
+const attention = column(
+  ATTENTION_COLUMN,
+  '.status.attention',
+  'The most important problem, if there is one.',
+)
 
 function countColumn(...described: Parameters<typeof column>): PrinterColumn {
   return { ...column(...described), type: 'integer' }
@@ -112,6 +119,7 @@ export const KINDS: Kind[] = [
         1,
       ),
       coverage('.status'),
+      attention,
     ],
   },
   {
@@ -132,6 +140,7 @@ export const KINDS: Kind[] = [
       column('Step', '.status.rollout.step', 'Current and total rollout steps.', 1),
       column('Reason', '.status.conditions[?(@.type=="Ready")].reason', 'Reason of the Ready condition.', 1),
       coverage('.status'),
+      attention,
     ],
   },
   {
@@ -168,6 +177,7 @@ export const KINDS: Kind[] = [
         description: 'Devices that recently sent readings.',
       },
       age,
+      attention,
     ],
   },
   {

@@ -98,6 +98,26 @@ describe('reconcilers against a real API server', () => {
 
   it.each([...RECORD_SCENARIOS, ...SCENARIOS, ...RESTORE_SCENARIOS])('$name', ({ run }) => run(world))
 
+  it('shows an offline node in the last column of kubectl get, until it returns', () =>
+    withCampaign(world, {}, async (running) => {
+      const listCells = async (): Promise<string> => {
+        const table = await kubectl(['get', 'fr,devprof', '--no-headers', `--namespace=${running.namespace}`])
+        return (table.match(/edge-2 is offline$/gm) ?? []).join()
+      }
+      await waitForThreePods(running)
+      await setReady(world, 'edge-2', 'Unknown')
+      try {
+        await until(
+          'both kinds name the node',
+          async () => (await listCells()) === 'edge-2 is offline,edge-2 is offline',
+        )
+      } finally {
+        await setReady(world, 'edge-2', 'True')
+      }
+      await until('the column is empty again', async () => (await listCells()) === '')
+      expect((await getRound(running))?.status).not.toHaveProperty('attention')
+    }))
+
   it.each(BUDGET_SCENARIOS)('$name', ({ run }) => run(world, kubectl))
 
   it('has pods for a container trainer only while the chart allows it', async () => {

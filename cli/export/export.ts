@@ -1,8 +1,8 @@
 // Reads CampaignRecords with the user's kubeconfig or from a folder, and writes them to MLflow. The cluster never contacts MLflow.
+import { countOf } from '#util/text/count.ts'
 import { setTimeout } from 'node:timers/promises'
 import { createSend } from '#federation/storage/http/client.ts'
 import { type CampaignSource, identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
-import { countOf } from '#insights/diagnosis/symptom.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { campaignRecords, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { findCampaigns } from '../cluster/campaigns.ts'

@@ -1,6 +1,12 @@
 // Computes the cells that `kubectl get` shows for Tributary's kinds, from the printer columns of their CRDs.
 import { appendCoverage } from '#crds/common/coverage.ts'
-import { COVERAGE_COLUMN, KINDS, METRIC_NAME_COLUMN, type PrinterColumn } from '#crds/kinds.ts'
+import {
+  ATTENTION_COLUMN,
+  COVERAGE_COLUMN,
+  KINDS,
+  METRIC_NAME_COLUMN,
+  type PrinterColumn,
+} from '#crds/kinds.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { formatAge } from '#util/text/duration.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
@@ -9,6 +15,8 @@ export interface Cell {
   readonly column: string
   readonly text: string
 }
+
+const ADDED_COLUMNS = [METRIC_NAME_COLUMN, COVERAGE_COLUMN, ATTENTION_COLUMN]
 
 /** Returns the name and the default columns (those shown without `-o wide`). */
 export function getCells(object: KubeObject, now: number): Cell[] {
@@ -21,12 +29,15 @@ export function getCells(object: KubeObject, now: number): Cell[] {
   ]
 }
 
-/** For output whose lines scripts rely on: the metric's name and coverage get a line instead of columns. */
+/**
+ * For output whose lines scripts rely on: the metric's name and coverage get a line instead of columns. Such output
+ * describes problems in full, so it leaves out ATTENTION.
+ */
 export function splitMetricName(all: readonly Cell[]): { cells: Cell[]; legend: string | undefined } {
   const name = all.find(({ column }) => column === METRIC_NAME_COLUMN)?.text
   const coverage = all.find(({ column }) => column === COVERAGE_COLUMN)?.text
   return {
-    cells: all.filter(({ column }) => column !== METRIC_NAME_COLUMN && column !== COVERAGE_COLUMN),
+    cells: all.filter(({ column }) => !ADDED_COLUMNS.includes(column)),
     legend: name ? sanitize(`METRIC of ${all[0]?.text} is ${appendCoverage(name, coverage)}`) : undefined,
   }
 }

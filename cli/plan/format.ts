@@ -1,6 +1,6 @@
 // Formats plans as one table per campaign and profile.
+import { countOf } from '#util/text/count.ts'
 import { formatRate, formatSize } from '#crds/estimate/format.ts'
-import { countOf } from '#insights/diagnosis/symptom.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { formatDeadline, formatSeconds } from '#util/text/duration.ts'
 import { alignColumns } from '../output/table.ts'

@@ -1,7 +1,7 @@
 // Fits the state of the fleet on one screen, and counts what it leaves out.
+import { countOf } from '#util/text/count.ts'
 import { SHARED_NODES_LABEL } from '#crds/common/names.ts'
 import { refersToMessage } from '#crds/problems/advice.ts'
-import { countOf } from '#insights/diagnosis/symptom.ts'
 import { describeScores } from '#insights/evaluators.ts'
 import { type Finding, SEVERITIES } from '#insights/finding.ts'
 import { describeParticipation } from '#insights/participation.ts'

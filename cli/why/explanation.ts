@@ -1,9 +1,9 @@
 // The document that `why -o json` prints. The text is made from it too.
+import { countOf } from '#util/text/count.ts'
 import { findCondition } from '#crds/common/find-condition.ts'
 import { type CampaignSource, getFinalPhase, identifyCampaign } from '#insights/campaign-source.ts'
 import { indexFindings } from '#insights/diagnosis/diagnose.ts'
 import { diagnoseRecord } from '#insights/diagnosis/record.ts'
-import { countOf } from '#insights/diagnosis/symptom.ts'
 import { getSystemHealth } from '#insights/diagnosis/system.ts'
 import { type Finding, type ObjectKind, type Subject, toSubjectKey } from '#insights/finding.ts'
 import { describeParticipation } from '#insights/participation.ts'

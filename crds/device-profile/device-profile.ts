@@ -1,6 +1,6 @@
 // DeviceProfile: a class of edge nodes and the location of their training data.
 import * as z from 'zod'
-import { ProfileDetails } from '../problems/details.ts'
+import { Attention, ProfileDetails } from '../problems/details.ts'
 import { Actuators, actuatorRules } from './actuators.ts'
 import { Dataset } from './dataset.ts'
 import { LabelSelector, ObservedGeneration, withDetails } from '../common/kubernetes.ts'
@@ -129,6 +129,7 @@ const collectorFields = {
 export const DeviceProfileStatus = z
   .object({
     observedGeneration: ObservedGeneration,
+    attention: Attention,
     matchedNodes: z.int().min(0).optional().describe('Nodes that match the selector.'),
     readyNodes: z.int().min(0).optional().describe('Nodes that match and are Ready.'),
     collectors: z.int().min(0).optional().describe('Nodes whose collector is connected to the hub.'),

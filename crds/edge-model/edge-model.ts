@@ -13,7 +13,7 @@ import { Retraining, RetrainingStatus } from './retraining.ts'
 import { Rollout, RolloutStatus } from './rollout.ts'
 import { OriginStatus, Promotion, Source, SourceStatus } from './source.ts'
 import { validations } from '../common/rules.ts'
-import { ParticipantDetails } from '../problems/details.ts'
+import { Attention, ParticipantDetails } from '../problems/details.ts'
 
 /** Parses a configmap:// storageUri into name and key; undefined for any other URI. */
 export function parseConfigMapUri(storageUri: string): { name: string; key: string } | undefined {
@@ -148,6 +148,7 @@ export const EdgeModelStatus = z
   .object({
     observedGeneration: ObservedGeneration,
     phase: z.string().max(32).optional().describe('One-word summary of the conditions.'),
+    attention: Attention,
     latestVersion: z
       .string()
       .max(16)

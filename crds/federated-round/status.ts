@@ -1,7 +1,7 @@
 // The status of a FederatedRound. Lists of rounds and nodes are bounded; the CampaignRecord has the history.
 import * as z from 'zod'
 import { CoverageColumn } from '../common/coverage-fields.ts'
-import { CampaignDetails, ParticipantDetails } from '../problems/details.ts'
+import { Attention, CampaignDetails, ParticipantDetails } from '../problems/details.ts'
 import { DataStatus } from './data-status.ts'
 import { ObservedGeneration, withDetails } from '../common/kubernetes.ts'
 import { StatusRound } from '../round-summary/stored.ts'
@@ -89,6 +89,7 @@ export const FederatedRoundStatus = z
       .describe('Why the campaign restarted from round 1. Set only if it was restored before it ended.'),
     task: z.string().max(32).optional().describe('spec.task.type. Omitted for Training.'),
     phase: z.string().max(32).optional().describe('One-word summary of the conditions.'),
+    attention: Attention,
     round: z.int().min(0).optional().describe('Current or last round; 0 before the first.'),
     rounds: z.int().min(0).optional().describe('spec.rounds, for the ROUND column.'),
     roundProgress: z.string().max(32).optional().describe('ROUND column: current and total rounds.'),

@@ -1,4 +1,5 @@
 // What `tributary why` and the reference say about a problem. Texts may contain the placeholders of `Values`, such as {name}.
+import type { Brief } from './brief.ts'
 
 /** Most urgent first. Critical: work has stopped. Warning: it continues, but degraded. Info: an expected wait. */
 export const SEVERITIES = ['Critical', 'Warning', 'Info'] as const
@@ -9,6 +10,8 @@ export interface Advice {
   readonly cause: string
   readonly next: string
   readonly command?: string | undefined
+  /** For the ATTENTION column. */
+  readonly brief?: Brief | undefined
   /** The cause is in the hub, not in the object that reports it. */
   readonly isOfHub?: boolean
   /** Replaces the advice where the reason means something else, by condition type. */

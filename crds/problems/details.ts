@@ -11,11 +11,25 @@ const DisconnectedDetails = z.object({
 })
 export type DisconnectedDetails = z.infer<typeof DisconnectedDetails>
 
+export const MAX_ATTENTION = 120
+export const Attention = z
+  .string()
+  .max(MAX_ATTENTION)
+  .optional()
+  .describe(
+    'ATTENTION column: the most important problem, in a few words for people. Omitted if all is well.',
+  )
+
+const Cause = z.string().max(64).optional()
+
 export const CampaignDetails = z.object({
+  cause: Cause.describe("The EdgeModel's reason, or the reason of the wait that timed out."),
   matchingNodes: z.int().optional().describe('Nodes that the selectors match.'),
   receivedUpdates: z.int().optional().describe('Updates that the failed attempt received.'),
   requiredUpdates: z.int().optional().describe('Updates that a round needs.'),
-  disconnected: DisconnectedDetails.optional().describe('Disconnected nodes that the open round waits for.'),
+  disconnected: DisconnectedDetails.optional().describe(
+    'Disconnected nodes that the open round or the deletion waits for.',
+  ),
 })
 
 export const ProfileDetails = z.object({
@@ -23,6 +37,7 @@ export const ProfileDetails = z.object({
 })
 
 export const ParticipantDetails = z.object({
+  cause: Cause.describe('The reason of a pod that cannot run, such as ImagePullBackOff.'),
   isOffline: z.boolean().optional().describe('Whether the node is not Ready, rather than unschedulable.'),
   isSite: z.boolean().optional().describe('Whether the node is a Site, which has no pods.'),
   hasTrainerLog: z.boolean().optional().describe("Whether the message points to a container trainer's pod."),

@@ -56,6 +56,7 @@ export const hubRejected = (
   conditions: Row['conditions'],
 ): Omit<Row, 'message'> & { message: (cause: string) => string } => ({
   conditions,
+  brief: 'the hub rejects this object',
   message: (cause: string) =>
     `the hub rejects this object: ${cause}. Undo the last edit, or after a rollback apply the original manifest again`,
   advice: critical(

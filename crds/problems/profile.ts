@@ -17,6 +17,7 @@ export const PROFILE = {
   NoNodesMatched: {
     conditions: { Ready: 'Warning', Collecting: 'Warning', ModelsOffered: 'Warning', Reporting: 'Warning' },
     message: () => 'no node matches spec.nodeSelector',
+    brief: 'no node matches spec.nodeSelector',
     advice: warning(
       'No node has the labels that DeviceProfile {name} selects.',
       "Label the nodes, or correct the profile's spec.nodeSelector.",
@@ -26,6 +27,7 @@ export const PROFILE = {
   NamespaceTerminating: { conditions: { Ready: 'None' }, ...NAMESPACE_TERMINATING },
   SpecWarnings: {
     conditions: { Misconfigured: 'Warning' },
+    brief: 'part of the spec cannot work as written',
     advice: warning(
       'A sensor, actuator or report cannot work as written.',
       'Correct the fields that the message names.',
@@ -45,6 +47,7 @@ export const PROFILE = {
     conditions: { Collecting: 'Warning', ModelsOffered: 'Warning', Reporting: 'Warning' },
     message: (model: string, namespace: string, user?: string) =>
       `${user === undefined ? '' : `${user}: `}EdgeModel ${model} not found in namespace ${namespace}`,
+    brief: 'an EdgeModel that it names is not found',
     advice: critical(
       'The profile names an EdgeModel that does not exist in this namespace.',
       'Create it, or correct spec.actuators, spec.microcontrollers or the report in spec.datasets.',
@@ -53,6 +56,7 @@ export const PROFILE = {
   },
   ModelMismatch: {
     conditions: { Collecting: 'Warning', Reporting: 'Warning' },
+    brief: 'the model does not fit',
     advice: {
       ...critical(
         'An actuator gets no predictions, because its model is untrained or does not fit the sensor.',
@@ -89,6 +93,7 @@ export const PROFILE = {
   },
   SourceUnreachable: {
     conditions: { Collecting: 'Warning', ModelsOffered: 'Warning' },
+    brief: 'cannot connect to the device or broker',
     advice: critical(
       'A broker, PLC or camera does not respond, or rejects the collector. The collector retries.',
       'Check the device, and its address and credentials in spec.sensors.',
@@ -97,6 +102,7 @@ export const PROFILE = {
   },
   SecretNotFound: {
     conditions: { Collecting: 'Warning', ModelsOffered: 'Warning' },
+    brief: 'its Secret is missing',
     advice: critical(
       "A connection's Secret is missing or empty.",
       'Create the Secret that the message names. The collector resumes in a minute or two.',
@@ -146,6 +152,7 @@ export const PROFILE = {
   NoReadings: {
     conditions: { Collecting: 'Warning' },
     message: () => 'no device has sent readings recently',
+    brief: 'no device sends readings',
     advice: warning(
       'No device has sent readings recently.',
       'Check that the devices are on, and that they use the topics in spec.sensors.',
@@ -161,6 +168,7 @@ export const PROFILE = {
   },
   StoreFailed: {
     conditions: { Collecting: 'Warning' },
+    brief: 'cannot store readings',
     advice: critical(
       "Readings cannot be written to a node's disk.",
       'Check the disk and its permissions on the node that the message names.',
@@ -169,6 +177,7 @@ export const PROFILE = {
   },
   StoreReplaced: {
     conditions: { Collecting: 'Warning' },
+    brief: 'corrupt readings were set aside',
     advice: warning(
       "A sensor's database on a node was corrupt, and the collector started a new one.",
       'Check the disk and the power supply of the node that the message names.',
@@ -198,6 +207,7 @@ export const PROFILE = {
   },
   DownloadsNotAllowed: {
     conditions: { ModelsOffered: 'Warning' },
+    brief: 'agent.tfliteDownloads lacks the model',
     advice: warning(
       'The agents do not provide the model to microcontrollers.',
       "Add the model to the chart's agent.tfliteDownloads.",

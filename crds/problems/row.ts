@@ -1,6 +1,7 @@
 // One row holds all that is known about a reason of a condition. The operator's messages, events and warnings, the
-// advice of `tributary why` and the tables of docs/reference/api.md derive from the rows.
+// ATTENTION column, the advice of `tributary why` and the tables of docs/reference/api.md derive from the rows.
 import type { Advice } from './advice.ts'
+import type { Brief } from './brief.ts'
 
 export interface Row {
   /**
@@ -17,6 +18,8 @@ export interface Row {
   readonly phase?: string
   /** The severity, the meaning and the next step. A healthy state has none. */
   readonly advice?: Advice
+  /** What the ATTENTION column says, if the reason's own words would not lead to the cause. */
+  readonly brief?: Brief
   /** What the reference adds to the advice, in Markdown. */
   readonly note?: string
 }

@@ -38,6 +38,10 @@ spec:
           type: date
           jsonPath: .metadata.creationTimestamp
           description: Time since creation.
+        - name: Attention
+          type: string
+          jsonPath: .status.attention
+          description: The most important problem, if there is one.
       schema:
         openAPIV3Schema:
           type: object
@@ -1967,6 +1971,11 @@ spec:
                   description: metadata.generation that this status was computed for; -1 until first reconciled.
                   type: integer
                   minimum: -1
+                attention:
+                  description: "ATTENTION column: the most important problem, in a few words for people. Omitted if all is
+                    well."
+                  type: string
+                  maxLength: 120
                 matchedNodes:
                   description: Nodes that match the selector.
                   type: integer

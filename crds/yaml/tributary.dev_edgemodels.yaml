@@ -60,6 +60,10 @@ spec:
           type: string
           jsonPath: .status.metricCoverage
           description: Eligible nodes that METRIC covers, unless it covers all.
+        - name: Attention
+          type: string
+          jsonPath: .status.attention
+          description: The most important problem, if there is one.
       schema:
         openAPIV3Schema:
           type: object
@@ -1509,6 +1513,11 @@ spec:
                   description: One-word summary of the conditions.
                   type: string
                   maxLength: 32
+                attention:
+                  description: "ATTENTION column: the most important problem, in a few words for people. Omitted if all is
+                    well."
+                  type: string
+                  maxLength: 120
                 latestVersion:
                   description: "VERSION column, such as v4: the latest version or, with spec.rollout, the target of the fleet."
                   type: string

@@ -5,6 +5,7 @@ import { silentProgress } from '#build/common/progress.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
+import { watchAttention } from './attention.ts'
 import { deleteNamespace, EXAMPLE, startCampaign } from './campaign-namespace.ts'
 import { waitForCompletion, waitForRollout } from './campaign-status.ts'
 import { copyDataToNodes, type LabelledSample } from './example.ts'
@@ -31,6 +32,7 @@ afterAll(() => clusterDown(silentProgress, CLUSTER.name), 10 * MINUTE)
 
 it('trains from manifests, serves predictions on every edge node and leaves nothing behind when deleted', async () => {
   const ref = { namespace: 'e2e-main', name: EXAMPLE }
+  using attention = watchAttention(cluster, ref.namespace)
   await startCampaign(cluster, ref.namespace, deterministicSpec(cluster))
   const round = await waitForCompletion(cluster, ref, 10 * MINUTE)
   expect(round.status).toMatchObject({ roundProgress: '4/4', modelVersion: 'v2', baseVersion: 1 })
@@ -39,6 +41,7 @@ it('trains from manifests, serves predictions on every edge node and leaves noth
   expect(accuracies[0]).toBeGreaterThan(0.85)
   const model = await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
   expect(model.status?.updated).toBe('4/4')
+  expect(attention.texts).toEqual(new Set(['FederatedRound', 'EdgeModel', 'DeviceProfile']))
   const samples = test.slice(0, 200)
   for (const node of edgeNodes(cluster)) {
     const prediction = await predictClasses(

@@ -2,6 +2,8 @@ import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ensureObject } from '#operator/kube/apply.ts'
 import { daemonSets } from '#operator/kube/resources.ts'
+import { summarizeProfile } from '#crds/problems/attention/attention.ts'
+import { withAttention } from '../runtime/attention.ts'
 import type { Reconciler } from '../runtime/reconcile.ts'
 import { deviceProfiles } from '../runtime/custom-resources.ts'
 import { AgentAccess } from './agent-access.ts'
@@ -27,7 +29,7 @@ export function deviceProfileReconciler(
     type: deviceProfiles,
     observe: (ref) => observe(sources, collectors, ref),
     subject: (observed) => observed.profile,
-    decide,
+    decide: (observed) => withAttention(decide(observed), summarizeProfile),
     transitions: deriveEvents,
     // Collectors must still be deployed if a quota rejects the Secret, or the hub is down.
     isOptional: ({ kind }) => kind === 'syncAgentAccess' || kind === 'applyTwinPlan',

@@ -1,6 +1,8 @@
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
+import { summarizeModel } from '#crds/problems/attention/attention.ts'
+import { withAttention } from '../runtime/attention.ts'
 import type { Reconciler } from '../runtime/reconcile.ts'
 import { edgeModels } from '../runtime/custom-resources.ts'
 import { act } from './act.ts'
@@ -18,7 +20,8 @@ export function edgeModelReconciler(
     type: edgeModels,
     observe: (ref) => observe(sources, ref),
     subject: (observed) => observed.model,
-    decide,
+    decide: (observed) =>
+      withAttention(decide(observed), (status) => summarizeModel(observed.model.spec, status)),
     transitions: deriveEvents,
     act: (action, observed) => act(context, action, observed),
   }

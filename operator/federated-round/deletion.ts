@@ -2,6 +2,7 @@
 // nodes. Waits only briefly for the hub, because orphan cleanup removes any leftover hub data later.
 import { FINALIZER } from '#crds/common/names.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { MAX_NAMED_NODES } from '#crds/problems/details.ts'
 import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { buildCommonStatus, formatTimestamp } from '../runtime/conditions.ts'
@@ -39,10 +40,7 @@ export function decideDeletion(observed: Observation): Decision {
   }
   return {
     actions,
-    status: buildDeletingStatus(
-      observed,
-      campaignProblem('AwaitingPods', formatTimestamp(until), formatPods(observed)),
-    ),
+    status: buildDeletingStatus(observed, describePodWait(observed, formatTimestamp(until))),
     requeueAfterMs: Math.min(REQUEUE_MS, until - now),
   }
 }
@@ -82,6 +80,14 @@ function listAllPods({ pods, edgeControllers }: Observation): PodView[] {
 function describeHubWait(cause: string): Problem {
   const message = `deleting; waiting up to ${HUB_TIMEOUT_MS / 1000} s for the hub: ${cause}`
   return { reason: 'HubUnreachable', message }
+}
+
+function describePodWait(observed: Observation, until: string): Problem {
+  const problem = campaignProblem('AwaitingPods', until, formatPods(observed))
+  const all = new Set(listAllPods(observed).map(({ node }) => node))
+  const nodes = [...all].filter((name) => (findNode(observed, name)?.ready ?? 'True') !== 'True').sort()
+  const disconnected = { nodes: nodes.slice(0, MAX_NAMED_NODES), count: nodes.length, until, areNeeded: true }
+  return nodes.length > 0 ? { ...problem, details: { disconnected } } : problem
 }
 
 function formatPods(observed: Observation): string {

@@ -160,11 +160,18 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
   const { state } = response
   const recovery = describeRecovery(model, state)
   if (recovery !== undefined)
-    return { ...shared, admitted: 'NotYet', message: recovery, agents: state.agents }
+    return {
+      ...shared,
+      admitted: 'NotYet',
+      message: recovery,
+      blocker: state.history?.reason,
+      agents: state.agents,
+    }
   return {
     ...shared,
     admitted: toAdmission(state),
     message: describeAdmission(model, state),
+    blocker: findBlocker(state),
     agents: state.agents,
     parameterCount: state.parameterCount,
     // Agents store safetensors versions without loading them.
@@ -215,6 +222,11 @@ function describeRecovery({ status }: EdgeModelResource, { history }: ModelState
 function toAdmission(state: ModelState): ModelView['admitted'] {
   if (state.phase === Phase.READY) return 'Yes'
   return state.phase === Phase.REFUSED ? 'Refused' : 'NotYet'
+}
+
+function findBlocker({ phase, reason }: ModelState): string | undefined {
+  if (phase === Phase.UNREACHABLE) return 'SourceUnreachable'
+  return reason === 'AwaitingPush' ? reason : undefined
 }
 
 function describeAdmission({ status }: EdgeModelResource, state: ModelState): string {

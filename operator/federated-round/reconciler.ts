@@ -1,5 +1,7 @@
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { toKey } from '#operator/kube/types.ts'
+import { summarizeCampaign } from '#crds/problems/attention/attention.ts'
+import { withAttention } from '../runtime/attention.ts'
 import type { Reconciler } from '../runtime/reconcile.ts'
 import { federatedRounds } from '../runtime/custom-resources.ts'
 import { act } from './act.ts'
@@ -28,7 +30,8 @@ export function federatedRoundReconciler(
       return observed && { ...observed, rejectedPods: pods.get(key), rejectedAccounts: accounts.get(key) }
     },
     subject: (observed) => observed.campaign,
-    decide,
+    decide: (observed) =>
+      withAttention(decide(observed), (status) => summarizeCampaign(observed.campaign.spec, status)),
     transitions: deriveEvents,
     act: async (action, observed) => {
       if (action.kind === 'deleteCampaign' || action.kind === 'removeFinalizer')

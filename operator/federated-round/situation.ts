@@ -4,6 +4,7 @@
 //   hub unreachable → HubUnreachable       model missing / not admitted → Waiting
 //   round open → Running                   round done → Publishing → Completed, or the next round
 //   too few usable nodes → Waiting         attempt below quorum → retry, then Failed
+import { isCausedByNodes } from '#crds/problems/campaign/causes.ts'
 import { campaignProblem, type Problem, type Reason } from '#crds/problems/problems.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue } from '../runtime/conditions.ts'
@@ -26,7 +27,7 @@ import { findAugmentationMismatch } from './participants/data-mismatch.ts'
 import { getCampaignDataConfig } from './participants/participants.ts'
 import { findProfileError } from './participants/profile-errors.ts'
 import { findChartDenial, findDatasetDenial } from './participants/trainer-access.ts'
-import { formatNodeFailure, formatSuspect } from './status/node-failure.ts'
+import { formatFirstIssue, formatNodeFailure, formatSuspect } from './status/node-failure.ts'
 import { adviseOnDivergence } from './status/remedies.ts'
 import { listPlannedFields } from './planner/facts.ts'
 import { isHubTooOld, listUnsupported } from './hub-support.ts'
@@ -177,8 +178,13 @@ function checkModelAdmitted(observed: Observation): Situation | undefined {
   switch (observed.model.admitted) {
     case 'Refused':
       return toFailed(campaignProblem('ModelRefused', name, observed.model.message))
-    case 'NotYet':
-      return waitOrTimeOut(observed, campaignProblem('ModelNotReady', name, observed.model.message))
+    case 'NotYet': {
+      const { message, blocker: cause } = observed.model
+      return waitOrTimeOut(observed, {
+        ...campaignProblem('ModelNotReady', name, message),
+        ...(cause && { details: { cause } }),
+      })
+    }
     case 'Yes':
       return undefined
   }
@@ -275,7 +281,9 @@ function checkWindows(observed: Observation): Situation | undefined {
 
 function checkEnoughNodes(observed: Observation): Situation | undefined {
   const shortage = findProfileError(observed) ?? findShortage(observed, listCarriedNodes(observed))
-  return shortage && waitOrTimeOut(observed, shortage)
+  if (!shortage) return undefined
+  const cause = isCausedByNodes(shortage) ? formatFirstIssue(observed) : ''
+  return waitOrTimeOut(observed, { ...shortage, message: shortage.message + cause })
 }
 
 function checkSizes(observed: Observation): Situation | undefined {

@@ -19,6 +19,8 @@ export interface ModelView {
   uid: string
   admitted: 'Yes' | 'NotYet' | 'Refused'
   message: string
+  /** The model's reason, if it is not admitted and waiting alone may not help. */
+  blocker?: string | undefined
   /** State of the agents that serve the model; undefined while the hub is unreachable. */
   agents: AgentState[] | undefined
   /** The hub is an older release that would ignore spec.rollout and send a new version to all nodes at once. */

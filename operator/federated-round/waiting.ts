@@ -38,5 +38,10 @@ export function waitOrTimeOut(observed: Observation, shortage: Shortage): Waitin
       until,
     }
   const problem = campaignProblem('StartDeadlineExceeded', startDeadlineSeconds, shortage.message)
-  return { kind: 'ended', outcome: 'Failed', ...problem, details: shortage.details }
+  return {
+    kind: 'ended',
+    outcome: 'Failed',
+    ...problem,
+    details: { ...shortage.details, cause: shortage.details?.cause ?? shortage.reason },
+  }
 }

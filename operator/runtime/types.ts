@@ -70,6 +70,8 @@ export interface PodView {
   /** Why a container is not running (ImagePullBackOff, CrashLoopBackOff, Unschedulable, …); empty if healthy. */
   reason: string
   message: string
+  /** Training pods only: when the last of their running containers started, by the node's clock. */
+  startedAt?: number | undefined
   /** Training pods only: identifies the DeviceProfile settings that the pod was created with (profile-config.ts). */
   configKey?: string
   /** Training pods only; empty without a container trainer. The trainer's problems are not in `reason`. */

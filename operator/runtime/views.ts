@@ -168,10 +168,16 @@ export const toPodView = memoize((pod: Pod): PodView => {
 
 export const toTrainingPodView = memoize((pod: Pod): PodView => ({
   ...toPodView(pod),
+  startedAt: findStart(pod),
   configKey: actualConfigKey(pod),
   trainer: toTrainerView(pod),
   ...(pod.status?.containerStatuses?.some(requestsReplacement) && { needsReplacement: true }),
 }))
+
+function findStart({ status }: Pod): number | undefined {
+  const times = (status?.containerStatuses ?? []).flatMap(({ state }) => state?.running?.startedAt ?? [])
+  return times.length > 0 ? Math.max(...times.map((time) => Date.parse(time))) : undefined
+}
 
 function requestsReplacement({ state, lastState }: ContainerStatus): boolean {
   const exit = state?.waiting ? lastState?.terminated : state?.terminated

@@ -1,6 +1,6 @@
 // The messages of an export to MLflow.
+import { countOf } from '#util/text/count.ts'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
-import { countOf } from '#insights/diagnosis/symptom.ts'
 import { formatList, truncate } from '#util/text/shorten.ts'
 import type { Limits } from './limits.ts'
 import { CHANGED_PREFIX, type SyncReport } from './sync.ts'

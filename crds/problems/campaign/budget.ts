@@ -14,6 +14,7 @@ export const BUDGET = {
   },
   GuaranteeMissing: {
     conditions: { BudgetAvailable: 'Warning', Failed: 'Warning' },
+    brief: 'a PrivacyBudget requires a guarantee',
     advice: critical(
       'A PrivacyBudget protects the data, and the campaign has no guarantee that it admits.',
       'Recreate the campaign with the spec.privacy.guarantee.type that the message names, or with other data for its evaluators: see docs/kinds/privacybudget.md#which-campaigns-are-admitted.',
@@ -33,6 +34,7 @@ export const BUDGET = {
     conditions: { BudgetAvailable: 'Warning' },
     message: (budget: string, cause: string) =>
       `the API server rejected the reservation in PrivacyBudget ${budget}: ${cause}`,
+    brief: 'cannot reserve rounds in the PrivacyBudget',
     advice: critical(
       'The API server does not let the operator reserve rounds in the PrivacyBudget.',
       "Allow the operator to patch PrivacyBudgets: check admission policies and the operator's ClusterRole.",
@@ -42,6 +44,7 @@ export const BUDGET = {
   },
   WaitingForBudget: {
     conditions: { Progressing: 'None' },
+    brief: '',
     advice: critical(
       'The campaign is waiting for a PrivacyBudget.',
       'Read the condition BudgetAvailable.',

@@ -1,4 +1,5 @@
 // Decides whether the problems of a campaign's nodes explain a problem of the campaign.
+import type { FederatedRoundStatus } from '../../federated-round/status.ts'
 import type { ProblemDetails } from '../details.ts'
 import { listNodeReasons } from '../nodes/reasons.ts'
 import { parseCampaignDetails } from '../released-messages.ts'
@@ -11,6 +12,18 @@ interface Reported {
 
 const EXCLUSIONS = listNodeReasons('Excluded')
 export const TOO_FEW_UPDATES = ['RetryingRound', 'QuorumNotReached']
+/** With these reasons, the rest of the status is not updated. */
+export const IDLE_REASONS = ['Suspended', 'AwaitingPods', 'PodsGivenUp', 'NamespaceTerminating']
+
+/** Whether a further attempt is collecting updates. The conditions then say only that a round is running. */
+export function isRepeatingRound({
+  attempt = 1,
+  round,
+  history,
+  roundDeadline,
+}: FederatedRoundStatus = {}): boolean {
+  return attempt > 1 && history?.[0]?.round !== round && roundDeadline !== undefined
+}
 
 /** Whether a node with this reason is left out on purpose. */
 export const isExclusionReason = (reason: string): boolean => EXCLUSIONS.includes(reason)

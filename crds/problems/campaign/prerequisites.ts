@@ -1,5 +1,7 @@
 // The reasons for which a campaign has or lacks its model and its nodes.
+import { countOf } from '#util/text/count.ts'
 import { critical, info } from '../advice.ts'
+import { toWords } from '../brief.ts'
 import {
   DESCRIBE_CAMPAIGN,
   EDIT_PROFILE,
@@ -15,6 +17,7 @@ export const PREREQUISITES = {
     conditions: { ModelReady: 'Warning' },
     message: (model: string, namespace?: string) =>
       `EdgeModel ${model} not found in ${namespace === undefined ? 'this namespace' : `namespace ${namespace}`}`,
+    brief: ({ model }) => `EdgeModel ${model} not found`,
     advice: critical(
       'EdgeModel {model} does not exist in this namespace.',
       'Create it, or recreate the campaign with the right spec.modelRef.name.',
@@ -25,6 +28,7 @@ export const PREREQUISITES = {
     conditions: { ParticipantsAvailable: 'Warning' },
     message: (profiles: readonly string[], namespace: string) =>
       `DeviceProfile ${profiles.join(', ')} not found in namespace ${namespace}`,
+    brief: 'a DeviceProfile is not found',
     advice: critical(
       'A DeviceProfile that the campaign names does not exist in this namespace.',
       'Create it, or correct spec.participants.profiles or spec.evaluators.profiles.',
@@ -37,6 +41,7 @@ export const PREREQUISITES = {
       labels === undefined
         ? `data set ${dataset} not found in DeviceProfile ${profiles.join(', ')}`
         : `the EdgeModel's outputs.later reads labels from data set ${labels} of the same DeviceProfile: ${profiles.join(', ')} must have both ${dataset} and ${labels}`,
+    brief: ({ dataset }) => `no profile has data set ${dataset}`,
     advice: critical(
       'No DeviceProfile of the campaign declares data set {dataset}, or the data set of its labels.',
       "Add it to the profile's spec.datasets, or recreate the campaign with the right spec.dataset.",
@@ -45,6 +50,7 @@ export const PREREQUISITES = {
   },
   DataMismatch: {
     conditions: { ParticipantsAvailable: 'Warning', Failed: 'Warning' },
+    brief: 'data set and model do not fit together',
     advice: critical(
       'Data set {dataset}, the model and spec.training.augmentation do not fit together.',
       'Correct the field that the message names.',
@@ -69,6 +75,7 @@ export const PREREQUISITES = {
     conditions: { ParticipantsAvailable: 'Warning' },
     message: (profiles: readonly string[]) =>
       `transfer.linkFraction needs link.bandwidth of DeviceProfile ${profiles.join(', ')}`,
+    brief: 'a profile lacks link.bandwidth',
     advice: critical(
       'spec.transfer.linkFraction needs a bandwidth that a DeviceProfile does not state.',
       'Set spec.link.bandwidth in the profiles that the message names.',
@@ -78,6 +85,7 @@ export const PREREQUISITES = {
   ModelNotReady: {
     conditions: { ModelReady: 'None' },
     message: (model: string, cause: string) => `EdgeModel ${model} is not admitted yet: ${cause}`,
+    brief: ({ model, cause }) => (cause ? `waits for EdgeModel ${model} (${toWords(cause)})` : ''),
     advice: info('The hub has not admitted EdgeModel {model} yet.', 'Check the model.', WHY_MODEL),
   },
   ModelCompiling: {
@@ -94,6 +102,7 @@ export const PREREQUISITES = {
   ModelRefused: {
     conditions: { ModelReady: 'None', Failed: 'Warning' },
     message: (model: string, cause: string) => `EdgeModel ${model} was rejected: ${cause}`,
+    brief: ({ model }) => `EdgeModel ${model} was rejected`,
     advice: critical(
       'The hub rejected EdgeModel {model}.',
       "Correct the model's spec.source, or push another file.",
@@ -102,6 +111,7 @@ export const PREREQUISITES = {
   },
   TrainingNotPossible: {
     conditions: { ModelReady: 'None', Failed: 'Warning' },
+    brief: 'the model cannot be compiled for training',
     advice: critical(
       'The hub cannot compile the model for training with these settings.',
       'Change the field of spec.training or the memory limit that the message names. To change spec.training, create another FederatedRound.',
@@ -117,6 +127,10 @@ export const PREREQUISITES = {
   },
   NotEnoughNodes: {
     conditions: { ParticipantsAvailable: 'Warning' },
+    brief: ({ matchingNodes = 0, requiredUpdates = 0 }) =>
+      matchingNodes < requiredUpdates
+        ? `selectors match ${countOf(matchingNodes, 'node')}; a round needs ${requiredUpdates}`
+        : 'too few nodes can train',
     advice: critical(
       'Fewer nodes can take part than a round needs.',
       "Label more nodes to match the profile's spec.nodeSelector, or lower spec.completion.minUpdates.",
@@ -126,6 +140,7 @@ export const PREREQUISITES = {
   },
   TooSlow: {
     conditions: { ParticipantsAvailable: 'Warning' },
+    brief: "the nodes' links are too slow for the deadline",
     advice: critical(
       'Too few nodes have a link that can make the deadline.',
       'Raise spec.completion.deadlineSeconds, or recreate the campaign with the codec that the message names in spec.transfer.',
@@ -143,6 +158,7 @@ export const PREREQUISITES = {
   AwaitingApproval: {
     conditions: { ParticipantsAvailable: 'None', Progressing: 'Normal' },
     message: (sites: string, counts: string) => `${counts}; waiting for the answer of ${sites}`,
+    brief: 'waits for sites to accept it',
     advice: info(
       'The campaign is waiting for sites to accept it.',
       'Ask their owners to run tributary site pending.',
@@ -166,6 +182,7 @@ export const PREREQUISITES = {
   },
   TooManyRefusals: {
     conditions: { ParticipantsAvailable: 'Warning' },
+    brief: 'too many nodes had their updates rejected',
     advice: critical(
       'Too few nodes are left, because the updates of the others kept being rejected.',
       'Fix the cause that status.rejections names. Then raise spec.participants.maxRefusals, or list the nodes in spec.participants.readmit.',
@@ -175,6 +192,7 @@ export const PREREQUISITES = {
   LowCharge: {
     conditions: { ParticipantsAvailable: 'None', Progressing: 'Normal' },
     message: (counts: string) => `${counts}; waiting for nodes to charge`,
+    brief: 'waits for nodes to charge',
     advice: info(
       'The campaign is waiting for its nodes to charge.',
       'Connect the nodes to mains power, or lower spec.participants.minCharge.',
@@ -190,6 +208,7 @@ export const PREREQUISITES = {
     ),
   },
   WindowInvalid: {
+    brief: 'one of its windows can never open',
     conditions: { ParticipantsAvailable: 'Warning' },
     advice: critical(
       'A window of the campaign can never open.',
@@ -201,6 +220,7 @@ export const PREREQUISITES = {
     conditions: { ParticipantsAvailable: 'Warning', Failed: 'Warning' },
     message: (seconds: number, cause: string) =>
       `timed out after ${seconds} s (startDeadlineSeconds): ${cause}`,
+    brief: ({ cause }) => `timed out while waiting${cause ? ` (${toWords(cause)})` : ''}`,
     advice: critical(
       'The campaign waited too long for its model or its nodes.',
       'Provide what the message names, or raise spec.startDeadlineSeconds.',

@@ -1,11 +1,17 @@
 // The reasons that describe a campaign's rounds, edge controllers and end.
 import { critical, info, warning } from '../advice.ts'
+import type { BriefFacts } from '../brief.ts'
 import { DESCRIBE_CAMPAIGN, LIST_NODES, LIST_PODS, LIST_VERSIONS, PREFLIGHT, WHY_MODEL } from '../commands.ts'
 import { HUB_ADVICE, hubRejected } from '../hub.ts'
 import { NAMESPACE_TERMINATING } from '../namespace.ts'
 import type { Rows } from '../row.ts'
 
 type ShortRound = Readonly<Record<'round' | 'attempt' | 'received' | 'minimumUpdates', number>>
+
+const describeShortRound = ({ receivedUpdates = 0, requiredUpdates = Infinity }: BriefFacts): string =>
+  receivedUpdates < requiredUpdates
+    ? 'too few updates arrived in time'
+    : `the strategy cannot merge ${receivedUpdates} updates`
 
 export const PROGRESS = {
   HubUnreachable: {
@@ -20,9 +26,11 @@ export const PROGRESS = {
   },
   WaitingForModel: {
     conditions: { Progressing: 'None' },
+    brief: '',
     advice: warning('The campaign is waiting for EdgeModel {model}.', 'Check the model.', WHY_MODEL),
   },
   ModelReplaced: {
+    brief: 'its EdgeModel was deleted and recreated',
     conditions: { Failed: 'Warning' },
     message: (model: string) =>
       `EdgeModel ${model} was deleted and recreated after the campaign started: create a new FederatedRound`,
@@ -34,6 +42,7 @@ export const PROGRESS = {
   },
   WaitingForNodes: {
     conditions: { Progressing: 'None' },
+    brief: '',
     advice: warning(
       'The campaign is waiting for nodes or DeviceProfiles.',
       'Read the condition ParticipantsAvailable.',
@@ -43,6 +52,7 @@ export const PROGRESS = {
   DeadlineExceeded: {
     conditions: { Failed: 'Warning' },
     message: (seconds: number) => `the campaign did not complete within ${seconds} s (activeDeadlineSeconds)`,
+    brief: 'activeDeadlineSeconds has passed',
     advice: critical(
       'The campaign did not finish in the time allowed.',
       'Raise spec.activeDeadlineSeconds, or lower spec.rounds.',
@@ -52,6 +62,7 @@ export const PROGRESS = {
     conditions: { Progressing: 'None' },
     message: (short: ShortRound, blocker: string, time: string, failure: string) =>
       `round ${short.round}, attempt ${short.attempt} received ${short.received} of ${short.minimumUpdates} required updates${blocker}; retrying at ${time}${failure}`,
+    brief: (facts) => `${describeShortRound(facts)}; repeats the round`,
     advice: warning(
       'The round received too few updates and is being repeated.',
       'Check the training pods. If they are only slow, raise spec.completion.deadlineSeconds.',
@@ -63,6 +74,7 @@ export const PROGRESS = {
     conditions: { Failed: 'Warning' },
     message: (short: ShortRound, required: number, causes: string) =>
       `round ${short.round} received ${short.received} of ${required} required updates after ${short.attempt} attempt${short.attempt === 1 ? '' : 's'}${causes}`,
+    brief: describeShortRound,
     advice: critical(
       'No attempt at a round received enough updates.',
       'Raise spec.completion.deadlineSeconds, or lower spec.completion.minUpdates.',
@@ -72,6 +84,7 @@ export const PROGRESS = {
   },
   BaseReplaced: {
     conditions: { Failed: 'Warning' },
+    brief: 'an import replaced its base version',
     advice: critical(
       'An imported version replaced the one that the campaign started from, so its result was not published.',
       'Check that the imported version is the one to continue from.',
@@ -79,6 +92,7 @@ export const PROGRESS = {
     ),
   },
   MergeDiverged: {
+    brief: 'the merged model is NaN or infinite',
     conditions: { Failed: 'Warning' },
     advice: critical(
       'The merged parameters became infinite or NaN.',
@@ -98,6 +112,8 @@ export const PROGRESS = {
     conditions: { ControllersAvailable: 'Warning', Progressing: 'Warning' },
     message: (round: number, cause: string) =>
       `round ${round}: ${cause}; accepted updates are kept; free up disk space to resume the round`,
+    brief: ({ type }) =>
+      `${type === 'ControllersAvailable' ? "an edge controller's" : "the hub's"} disk is full`,
     advice: {
       ...HUB_ADVICE.DiskFull,
       byCondition: {
@@ -119,6 +135,7 @@ export const PROGRESS = {
   },
   ControllersMissing: {
     conditions: { ControllersAvailable: 'Warning' },
+    brief: 'a zone has no edge controller',
     advice: warning(
       'Some zones have no working edge controller. Their nodes wait, or use the hub directly.',
       'Check the controllers that status.tiers lists.',
@@ -129,6 +146,7 @@ export const PROGRESS = {
     conditions: { ControllersAvailable: 'Warning' },
     message: (label: string) =>
       `no matching node has the label ${label}; all nodes connect directly to the hub`,
+    brief: 'no node has the zone label',
     advice: warning(
       'No node has the zone label, so all nodes use the hub directly.',
       'Give the nodes the label that the message names.',
@@ -147,6 +165,7 @@ export const PROGRESS = {
   },
   NamespaceTerminating: { conditions: { Progressing: 'None' }, ...NAMESPACE_TERMINATING },
   PodsGivenUp: {
+    brief: 'its pods may still run on offline nodes',
     conditions: { Progressing: 'Warning' },
     message: (seconds: number, pods: string) =>
       `deletion timed out after ${seconds} s (maxOfflineSeconds); these pods may still be running: ${pods}`,
@@ -168,6 +187,7 @@ export const PROGRESS = {
   }),
   PodsRejected: {
     conditions: { Progressing: 'Warning' },
+    brief: 'the API server rejects its pods',
     advice: critical(
       "The API server rejects the campaign's pods.",
       "Change the namespace's quota, Pod Security level or annotation tributary.dev/host-paths, or spec.template.resources. The operator retries.",
@@ -177,6 +197,7 @@ export const PROGRESS = {
   Suspended: {
     conditions: { Progressing: 'Normal' },
     message: () => 'spec.suspend is true; accepted updates are kept',
+    brief: 'waits until spec.suspend is false',
     advice: info(
       'The campaign is suspended.',
       'To resume it, set spec.suspend to false.',
@@ -185,6 +206,7 @@ export const PROGRESS = {
   },
   Failed: {
     conditions: { Progressing: 'None' },
+    brief: '',
     advice: critical('The campaign has failed.', 'Read the condition Failed.', DESCRIBE_CAMPAIGN),
   },
   AllConnected: { conditions: { ControllersAvailable: 'None' } },

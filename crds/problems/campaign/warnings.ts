@@ -21,6 +21,7 @@ export function scaleColumns(columns: readonly string[], type: 'Standard' | 'Fix
 
 export const WARNINGS = {
   NoiseDrownsLearning: {
+    brief: "too few nodes for the guarantee's noise",
     conditions: { NoiseTolerable: 'Warning' },
     advice: warning(
       'A round has too few updates for the noise of the guarantee, so the model will hardly learn.',
@@ -30,6 +31,7 @@ export const WARNINGS = {
   },
   GroupsChange: {
     conditions: { UpdatesHidden: 'Warning' },
+    brief: 'changing groups weaken the masks',
     advice: warning(
       "The masked groups change between rounds, so the hub can estimate each node's update from their sums.",
       'Remove spec.participants.perRound, or recreate the campaign with a Rows guarantee (docs/guides/privacy.md#hide-updates-from-the-hub).',
@@ -40,6 +42,7 @@ export const WARNINGS = {
     conditions: { UpdatesHidden: 'Warning' },
     message: (round: number) =>
       `round ${round} summed the masked histograms of other nodes than the round before, so the hub can estimate those of a node that joined or left from the difference`,
+    brief: 'changing members weaken the masks',
     advice: warning(
       'Masks hide the histograms of a node only while its group keeps the same members.',
       'To keep the members, set spec.completion.minUpdates to the number of nodes, and remove spec.participants.perRound. Sums that were sent cannot be taken back.',
@@ -48,6 +51,7 @@ export const WARNINGS = {
   },
   RowsNotIndependent: {
     conditions: { GuaranteeApplies: 'Warning' },
+    brief: 'a setting weakens the guarantee',
     advice: warning(
       'A setting lets one row decide about others, so the campaign can reveal more than its epsilon states.',
       'Remove the setting that the message names, and recreate the campaign (docs/guides/privacy.md).',
@@ -56,6 +60,7 @@ export const WARNINGS = {
   },
   ModelNotFinite: {
     conditions: { Evaluated: 'Warning', Failed: 'Warning' },
+    brief: 'the model is NaN or infinite',
     advice: critical(
       'Nodes evaluate the merged model as NaN or infinite, so these rounds are not published.',
       "Lower the learning rates and check the nodes' data. For a container trainer, list BatchNormalization's statistics in spec.trainer.container.runningState. To change spec.trainer, create another FederatedRound.",
@@ -115,6 +120,7 @@ export const WARNINGS = {
   },
   GroupsDivided: {
     conditions: { SplitRepresentative: 'Warning' },
+    brief: 'groups are both trained on and held out',
     advice: warning(
       'Rows of one group are both trained on and held out, so the metrics may be too good for new groups.',
       'Train with spec.evaluation.split: Groups. To change spec.evaluation, create another FederatedRound.',
@@ -122,6 +128,7 @@ export const WARNINGS = {
   },
   OriginalSplitKept: {
     conditions: { SplitRepresentative: 'Warning' },
+    brief: "the retraining's split is unsuitable",
     advice: warning(
       'A retraining does not train on the newest rows, or may be scored on rows that earlier versions trained on.',
       'The message names the cause and the remedy (docs/kinds/edgemodel.md).',
@@ -129,16 +136,18 @@ export const WARNINGS = {
   },
   SortedByLabel: {
     conditions: { SplitRepresentative: 'Warning' },
+    brief: 'the data is sorted by label',
     advice: warning(
       'The data is sorted by label, so nodes evaluate other classes than they train on.',
       'Train with spec.evaluation.split: Stratified. To change spec.evaluation, create another FederatedRound.',
     ),
   },
   NodesNeverCounted: {
+    brief: "some nodes' updates never arrive in time",
     conditions: { NodesCounted: 'Warning' },
     advice: warning(
       'Some nodes were asked and never counted, so the metrics may be too good for the whole fleet.',
-      'If the nodes that the message names are slow, remove spec.participants.overProvision and raise spec.completion.deadlineSeconds (docs/guides/links.md). Otherwise, check that they are online and do not fail.',
+      'Check that the nodes that the message names are online and do not fail. For slow nodes, see docs/guides/links.md.',
       DESCRIBE_CAMPAIGN,
     ),
     note: 'A node is named after three such rounds (more with FedBuff), or if it missed every round of a shorter campaign.',
@@ -147,6 +156,7 @@ export const WARNINGS = {
     conditions: { RoundsComparable: 'Warning' },
     message: (cause: string, effects: readonly string[]) =>
       `${cause}, so the rounds are not comparable: ${effects.join(', and ')}`,
+    brief: 'held-out rows changed between rounds',
     advice: warning(
       'The rounds were evaluated on different samples, so none is the best.',
       'Remove spec.until.patience and spec.publish: BestRound, or train on files that do not change.',
@@ -164,6 +174,7 @@ export const WARNINGS = {
   },
   NotImproved: {
     conditions: { Improved: 'Warning' },
+    brief: 'not published: no better than its base',
     advice: warning(
       "The result does not beat the base version on the evaluators' data, so it was not published.",
       "Check the participants' newest data and the training settings. To publish such a result, create the campaign without spec.evaluators.mustImprove.",
@@ -172,6 +183,7 @@ export const WARNINGS = {
   },
   NotCompared: {
     conditions: { Improved: 'Warning' },
+    brief: 'not published: evaluators sent no scores',
     advice: warning(
       'The evaluators did not score both the result and the base version, so the result was not published.',
       'Repair the evaluators that the message names, and create the campaign again.',
@@ -188,6 +200,7 @@ export const WARNINGS = {
   },
   SamePartition: {
     conditions: { TrainerCompatible: 'Warning' },
+    brief: 'all nodes read the same partition',
     advice: warning(
       'The Flower app read its partition, which is the same on every node.',
       'Load the data from node_config["data-path"], or use --node-config (docs/guides/flower-nvflare.md).',
@@ -202,6 +215,7 @@ export const WARNINGS = {
   },
   KeyNotSent: {
     conditions: { TrainerCompatible: 'Warning' },
+    brief: 'the trainer asked for a missing config key',
     advice: warning(
       'The Flower app or NVFlare script asked for a key that was not sent, so it may have used a default.',
       'Set the key in trainer.container.config, or change the app (docs/guides/flower-nvflare.md).',
@@ -209,6 +223,7 @@ export const WARNINGS = {
   },
   UntestedVersion: {
     conditions: { TrainerCompatible: 'Warning' },
+    brief: 'untested Flower or NVFlare release',
     advice: warning(
       "The trainer's Flower or NVFlare is newer than the releases that its adapter is tested with.",
       "Check the results and pass --allow-untested-version, or install the release that the trainer's log names.",
@@ -231,6 +246,7 @@ export const WARNINGS = {
   },
   PodMemoryLow: {
     conditions: { FitsMemory: 'Warning' },
+    brief: "the pods' memory limit may be too low",
     advice: warning(
       'Training may need more memory than its pods have.',
       'Raise spec.template.resources.limits.memory to the estimate in the message.',
@@ -239,6 +255,7 @@ export const WARNINGS = {
   },
   AgentMemoryLow: {
     conditions: { FitsMemory: 'Warning' },
+    brief: "the agents' memory limit is too low",
     advice: warning(
       "The model's versions are too large for the agents' memory.",
       "Raise the chart's agent.resources.limits.memory to the value in the message.",

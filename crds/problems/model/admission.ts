@@ -20,6 +20,7 @@ export const ADMISSION = {
     conditions: { Admitted: 'Warning' },
     message: (reason: string, cause: string) => `${reason}: ${cause}`,
     phase: 'Refused',
+    brief: 'the hub rejected the model file',
     advice: critical(
       'The hub rejected the model file, so the model has no version.',
       "Correct spec.source, or push another file. If memory is the cause, raise the chart's hub.resources.limits.memory.",
@@ -36,6 +37,7 @@ export const ADMISSION = {
   AdoptionRequired: {
     conditions: { Admitted: 'Warning', RolledOut: 'None' },
     phase: 'Recovering',
+    brief: 'earlier versions exist; adopt or discard them',
     advice: critical(
       'The hub or the nodes have versions of an earlier EdgeModel with this name. Running agents keep serving them.',
       'Set spec.recovery.adopt to the UID in the message to keep them, or spec.recovery.discard to delete them.',
@@ -45,6 +47,7 @@ export const ADMISSION = {
   AwaitingPush: {
     conditions: { Admitted: 'None' },
     phase: 'AwaitingPush',
+    brief: 'has no model file; push one',
     advice: warning(
       'The model has no file yet.',
       'Push one, or set spec.source.',
@@ -54,6 +57,7 @@ export const ADMISSION = {
   SourceUnreachable: {
     conditions: { Admitted: 'Warning', SourceImported: 'Warning' },
     message: (reason: string, cause: string) => `${reason}: ${cause}; the hub will retry`,
+    brief: 'cannot fetch spec.source',
     advice: {
       ...critical('The hub cannot fetch the model file. It retries.', CHECK_SOURCE, EDIT_MODEL),
       byCondition: {
@@ -71,6 +75,7 @@ export const ADMISSION = {
   },
   SourceRejected: {
     conditions: { SourceImported: 'Warning' },
+    brief: 'the hub rejected the new spec.source',
     advice: warning(
       'The hub rejected the changed source. Existing versions keep serving.',
       'Set spec.source to a file that fits the current version (docs/guides/versions.md).',
@@ -79,6 +84,7 @@ export const ADMISSION = {
   },
   AlreadyInLineage: {
     conditions: { SourceImported: 'Normal' },
+    brief: 'spec.source is an old version; not imported',
     advice: info(
       'An earlier version already has the file of spec.source, so no version was made.',
       'To return to that version, set spec.rollout.version or spec.source.force.',

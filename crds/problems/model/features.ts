@@ -17,6 +17,7 @@ export const FEATURES = {
       oldest === undefined
         ? `nodes of this model also serve ${others}; clients must use qualified names, here ${name}`
         : `nodes of this model also serve ${others}; the older ${oldest} answers the short name there, so clients of this model must use ${name}`,
+    brief: 'another model on its nodes has this name',
     advice: warning(
       'Another EdgeModel on the same nodes has this name, so the short name does not reach this model there.',
       'Make clients request {namespace}.{name}, or separate the models with spec.serving.nodeSelector.',
@@ -29,6 +30,7 @@ export const FEATURES = {
   },
   AgentMemoryLow: {
     conditions: { FitsMemory: 'Warning' },
+    brief: "the agents' memory limit is too low",
     advice: warning(
       "The newest version is too large for the agents' memory.",
       "Raise the chart's agent.resources.limits.memory to the value in the message.",
@@ -46,6 +48,7 @@ export const FEATURES = {
     message: (consequence: string) =>
       `agents compute no predictions with a safetensors model, so ${consequence}`,
     phase: 'RollingOut',
+    brief: 'a safetensors model makes no predictions',
     advice: warning(
       'Agents do not run a safetensors model, so settings that need predictions cannot work.',
       'Remove the fields that the message names.',
@@ -60,6 +63,7 @@ export const FEATURES = {
   },
   VolumeAlmostFull: {
     conditions: { StorageAvailable: 'Warning' },
+    brief: "the hub's disk is almost full",
     advice: HUB_ADVICE.VolumeAlmostFull,
   },
   ThreadsDiffer: {
@@ -74,6 +78,7 @@ export const FEATURES = {
   Drifted: {
     conditions: { Drifted: 'None' },
     message: describeDrift,
+    brief: 'predictions have drifted',
     advice: warning(
       "Predictions have drifted since the version's first period. A campaign starts automatically.",
       'Check the sensors, and that status.retraining names a new campaign.',
@@ -83,6 +88,7 @@ export const FEATURES = {
   CampaignNotFound: {
     conditions: { RetrainingReady: 'Warning' },
     message: (name: string) => `FederatedRound "${name}" not found`,
+    brief: 'the campaign to repeat is not found',
     advice: warning(
       'The model is never retrained, because the campaign to repeat does not exist.',
       'Create it, or correct spec.retraining.federatedRoundRef.',
@@ -91,6 +97,7 @@ export const FEATURES = {
   },
   CampaignOfOtherModel: {
     conditions: { RetrainingReady: 'Warning' },
+    brief: 'the campaign to repeat trains another model',
     advice: warning(
       'The model is never retrained, because the campaign to repeat trains another model.',
       'Correct spec.retraining.federatedRoundRef.',
@@ -99,6 +106,7 @@ export const FEATURES = {
   },
   ScheduleUnusable: {
     conditions: { RetrainingReady: 'Warning' },
+    brief: 'the retraining schedule never fires',
     advice: warning(
       'The retraining schedule never fires.',
       'Correct the schedule or its time zone in spec.retraining.',
@@ -119,6 +127,7 @@ export const FEATURES = {
   CredentialsMissing: {
     conditions: { Published: 'Warning' },
     message: describeExportFailure,
+    brief: 'no credentials for spec.publishTo',
     advice: warning(
       'Versions are not exported, because the hub has no credentials for spec.publishTo.',
       'Add them to the Secret that the message names (docs/kinds/edgemodel.md#exports).',
@@ -127,6 +136,7 @@ export const FEATURES = {
   PublishDenied: {
     conditions: { Published: 'Warning' },
     message: describeExportFailure,
+    brief: 'spec.publishTo denies access',
     advice: warning(
       "Versions are not exported, because the server of spec.publishTo denies the hub's request.",
       'Renew the credentials, or let them write there (docs/kinds/edgemodel.md#exports).',
@@ -135,6 +145,7 @@ export const FEATURES = {
   VersionTaken: {
     conditions: { Published: 'Warning' },
     message: describeExportFailure,
+    brief: 'spec.publishTo has another file of this version',
     advice: warning(
       'The version is not exported, because the destination already has another file under its name.',
       'Delete that file, or change storageUri in spec.publishTo.',
@@ -145,6 +156,7 @@ export const FEATURES = {
   PublishFailed: {
     conditions: { Published: 'Warning' },
     message: describeExportFailure,
+    brief: 'cannot export to spec.publishTo',
     advice: warning(
       'Versions are not exported, because the server of spec.publishTo fails or is unreachable. The hub retries.',
       'Check the server, and that the hub can reach it.',
@@ -167,6 +179,7 @@ export const FEATURES = {
   },
   UnprotectedAncestors: {
     conditions: { OutsideGuarantee: 'Warning' },
+    brief: 'earlier training had no guarantee',
     advice: warning(
       'The guarantee of the current version does not cover all of its training.',
       'If the message names training on the same data, create another EdgeModel from the untrained file.',

@@ -1,8 +1,36 @@
 // The reasons that describe the rollout of an EdgeModel's version.
 import { critical, info, warning } from '../advice.ts'
+import { type BriefFacts, nameNodes } from '../brief.ts'
 import { DESCRIBE_MODEL, FOLLOW, HUB_LOG, LIST_NODES, SHOW_ROLLOUT, VERSIONS, rollout } from '../commands.ts'
 import { HUB_ADVICE } from '../hub.ts'
 import type { Rows } from '../row.ts'
+
+function describeLoss({ rollout }: BriefFacts): string {
+  const lost = rollout?.stepNodes?.filter(({ state }) => state === 'Disconnected') ?? []
+  return nameNodes(
+    `{node} was lost after it got v${rollout?.candidateVersion}`,
+    lost[0]?.name ?? 'a node',
+    lost.length,
+  )
+}
+
+function describeStall({ rollout }: BriefFacts): string {
+  const { candidateVersion, stepNodes, gates } = rollout ?? {}
+  const node = stepNodes?.find(({ state }) => state !== 'Serving')
+  const gate = gates?.find(({ verdict }) => verdict !== 'Passed')
+  const cause = node
+    ? `${node.name} is ${node.state.toLowerCase()}`
+    : gate && `too few measurements of ${gate.metric}`
+  return `v${candidateVersion} is stuck${cause ? `: ${cause}` : ''}`
+}
+
+const REJECTIONS: Partial<Record<string, string>> = { NodesFailed: 'failed on nodes', Aborted: 'was aborted' }
+
+function describeRejection({ rollout }: BriefFacts): string {
+  if (!rollout?.rejection) return 'the newest version was rejected'
+  const { version, reason, gate } = rollout.rejection
+  return `v${version} ${gate ? `failed the gate ${gate}` : (REJECTIONS[reason] ?? 'was rejected')}`
+}
 
 export const ROLLOUT = {
   RollingOut: {
@@ -13,6 +41,7 @@ export const ROLLOUT = {
   NoMatchingNodes: {
     conditions: { RolledOut: 'Warning' },
     phase: 'RollingOut',
+    brief: "the first step's selector matches no node",
     advice: warning(
       "The rollout cannot start, because its first step's selector matches no serving node.",
       'Label a node, or change spec.rollout.steps[0].nodeSelector.',
@@ -22,6 +51,7 @@ export const ROLLOUT = {
   CanariesLost: {
     conditions: { RolledOut: 'Warning' },
     phase: 'RollingOut',
+    brief: describeLoss,
     advice: critical(
       'Nodes disconnected after they received the version, which may have crashed them. The rollout waits.',
       'Check these nodes. If the version is the cause, use rollout abort. Otherwise label them tributary.dev/hold=yes, so that other nodes replace them, or use rollout promote.',
@@ -46,6 +76,7 @@ export const ROLLOUT = {
   AwaitingConfirmation: {
     conditions: { RolledOut: 'Normal' },
     phase: 'RollingOut',
+    brief: 'waits for confirmation on the nodes',
     advice: info(
       'Nodes wait for a local confirmation of the version.',
       'Confirm it on each node (docs/kinds/edgemodel.md#override-a-rollout-on-one-node), or unset spec.rollout.requireConfirmation.',
@@ -54,6 +85,7 @@ export const ROLLOUT = {
   AwaitingPin: {
     conditions: { RolledOut: 'Normal' },
     phase: 'RollingOut',
+    brief: ({ rollout }) => `v${rollout?.candidateVersion} waits to be promoted`,
     advice: info(
       'The last step has ended. The remaining nodes still serve the previous version.',
       'Promote the version to update them.',
@@ -63,12 +95,15 @@ export const ROLLOUT = {
   Paused: {
     conditions: { RolledOut: 'Normal' },
     phase: 'Paused',
+    brief: ({ rollout }) =>
+      `paused; v${rollout?.candidateVersion ?? Math.max(...(rollout?.waitingVersions ?? []))} waits`,
     advice: info('The rollout is paused.', 'Promote it to resume.', rollout('promote')),
     note: 'Nodes still roll back.',
   },
   ProgressDeadlineExceeded: {
     conditions: { RolledOut: 'Warning' },
     phase: 'RollingOut',
+    brief: describeStall,
     advice: warning(
       'The rollout is stuck: its step has taken longer than spec.rollout.progressDeadlineSeconds.',
       'See what the step waits for, then abort or promote it.',
@@ -79,10 +114,12 @@ export const ROLLOUT = {
   RollingBack: {
     conditions: { RolledOut: 'Warning' },
     phase: 'RollingBack',
+    brief: describeRejection,
     advice: warning('The version was rejected, and its nodes are rolling back.', ...FOLLOW),
   },
   RolledBack: {
     conditions: { RolledOut: 'Warning' },
+    brief: describeRejection,
     advice: warning(
       'The version was rejected, and the connected nodes have rolled back.',
       'Publish a corrected version. If the version was not at fault, use rollout retry.',
@@ -92,14 +129,17 @@ export const ROLLOUT = {
   },
   DiskFull: {
     conditions: { RolledOut: 'Warning' },
+    brief: "the hub's disk is full",
     advice: HUB_ADVICE.DiskFull,
   },
   InternalError: {
     conditions: { RolledOut: 'Warning' },
+    brief: 'internal error in the hub',
     advice: critical('The hub cannot continue the rollout. It retries.', "Read the hub's log.", HUB_LOG),
   },
   VersionNotFound: {
     conditions: { RolledOut: 'Warning' },
+    brief: 'the pinned version does not exist',
     advice: critical(
       'The pinned version does not exist, so the rollout has stopped.',
       'Set spec.rollout.version to a version that exists, or remove it.',

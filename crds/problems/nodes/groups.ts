@@ -1,8 +1,15 @@
 // Groups the problem nodes of a status by reason.
+import { findRow } from '../advice.ts'
 import type { ParticipantDetails } from '../details.ts'
-import { listNodeReasons } from './reasons.ts'
+import { listNodeReasons, PARTICIPANT_ADVICE } from './reasons.ts'
 
 export const WEAK_REASONS = listNodeReasons('Weak')
+
+/** A participant's failure explains more than its absence, and that more than a reason that healthy nodes have too. */
+export function rankCause(reason: string): number {
+  if (WEAK_REASONS.includes(reason)) return 2
+  return findRow(PARTICIPANT_ADVICE, reason)?.severity === 'Info' ? 1 : 0
+}
 
 export type NodeIssues = readonly {
   node: string

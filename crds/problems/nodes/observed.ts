@@ -2,6 +2,7 @@
 // classify.ts, and has the advice for status.participants and for status.agents. Rows without advice are the API's.
 import { HOLD_LABEL } from '../../common/names.ts'
 import { info, warning } from '../advice.ts'
+import type { Brief } from '../brief.ts'
 import { DESCRIBE_NODE, PREFLIGHT } from '../commands.ts'
 import { DESCRIBE_POD, FETCHER_LOG, needsPod, type NodeAdvice, ON_NODE, type Trait } from './row.ts'
 
@@ -11,6 +12,7 @@ export type Wording = 'Status' | 'Api'
 export interface ObservedRow {
   readonly message: (facts: never, wording: Wording) => string
   readonly traits?: readonly Trait[]
+  readonly brief?: Brief
   readonly participant?: NodeAdvice
   readonly agent?: NodeAdvice
 }
@@ -92,6 +94,7 @@ export const OBSERVED = {
     message: (facts: Offline, wording: Wording) =>
       `the node has been unreachable${formatSince(facts, wording)}`,
     traits: OFFLINE,
+    brief: '{node} is offline',
     participant: UNREACHABLE,
     agent: UNREACHABLE,
   },
@@ -101,6 +104,7 @@ export const OBSERVED = {
         ? `the node has not been Ready${formatSince(facts, wording)}`
         : describeObstacle(facts),
     traits: OFFLINE,
+    brief: ({ isOffline = true }) => `{node} is ${isOffline ? 'not Ready' : 'cordoned or tainted'}`,
     participant: info(
       'The node is not Ready, is cordoned, or has a taint that the campaign does not tolerate.',
       'Repair or uncordon the node, or add its taint to spec.template.tolerations.',
@@ -110,6 +114,7 @@ export const OBSERVED = {
   },
   NodeGone: {
     message: () => 'the node was deleted or no longer matches',
+    brief: '{node} was deleted or no longer matches',
     participant: info('The node was deleted, or no longer matches.', 'Check its labels.', DESCRIBE_NODE),
   },
   PodPending: {
@@ -118,6 +123,7 @@ export const OBSERVED = {
         ? [pod.reason, pod.message].filter(Boolean).join(': ') || 'the training pod is starting'
         : 'the training pod has not been created yet',
     traits: ['Quiet', 'Weak', 'WithoutHub'],
+    brief: ({ cause }) => (cause ? `pod on {node}: ${cause}` : ''),
     participant: {
       ...needsPod(
         'The training pod is not running yet.',
@@ -165,6 +171,7 @@ export const OBSERVED = {
         ? `${program} has been disconnected from the hub${formatSince(lastSeen, wording)}`
         : `${program} ${wording === 'Status' ? 'is running but ' : ''}is not connected to the hub`,
     traits: ['Quiet', 'Unreachable', 'Benign'],
+    brief: '{node} is not connected to the hub',
     participant: info(
       'The training pod is running, but is not connected to the hub.',
       "If the pod has just started, as after a resume, wait. Otherwise check that the node reaches the chart's hub.address, and that no proxy inspects TLS.",
@@ -190,6 +197,7 @@ export const OBSERVED = {
   ColumnsDiffer: {
     message: (_: unknown, wording: Wording) =>
       `its column names or order differ from those of most nodes${wording === 'Status' ? ": list the columns in the EdgeModel's spec.inputs, or correct the data" : ''}`,
+    brief: '{node} has other columns',
     participant: warning(
       "The node's columns differ from those of most nodes.",
       'Correct its data, or list the columns in spec.inputs of EdgeModel {model}. To change spec.inputs, create another EdgeModel.',
@@ -199,6 +207,7 @@ export const OBSERVED = {
     message: (facts: Pick<LastSeen, 'fetcher'>) =>
       `no agent has reported from this node${formatLastSeen(facts)}`,
     traits: ['Unreachable'],
+    brief: '{node} has no agent',
     agent: info(
       'No agent has reported from the node.',
       "If this lasts, check that the chart's agent.nodeSelector and agent.tolerations cover the node.",
@@ -223,6 +232,7 @@ export const OBSERVED = {
         ? `held by ${isOverridden ? `a local override since ${overriddenSince}` : `the label ${HOLD_LABEL}`}; serving version ${version}`
         : `held by ${isOverridden ? 'a local override' : "the node's hold label"}`,
     traits: ['Behind', 'Benign', 'Weak'],
+    brief: '{node} is held at its version',
     agent: info(
       'The node is held at its version.',
       'To release it, remove the label tributary.dev/hold or the local override (docs/kinds/edgemodel.md#override-a-rollout-on-one-node).',

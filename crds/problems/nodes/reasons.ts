@@ -8,7 +8,9 @@ import type { Advice } from '../advice.ts'
 function listObserved(role: 'participant' | 'agent'): Record<string, NodeAdvice> {
   const rows = Object.entries<ObservedRow>(OBSERVED)
   return Object.fromEntries(
-    rows.flatMap(([reason, { [role]: advice, traits }]) => (advice ? [[reason, { ...advice, traits }]] : [])),
+    rows.flatMap(([reason, { [role]: advice, traits, brief }]) =>
+      advice ? [[reason, { ...advice, traits, brief }]] : [],
+    ),
   )
 }
 

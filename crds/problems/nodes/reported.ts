@@ -12,16 +12,22 @@ import {
   POD_LOG,
 } from './row.ts'
 
-const DISK_UNUSABLE = warning(
-  "The node's disk is full or not writable.",
-  'Free space on the node, or repair its disk.',
-  DESCRIBE_NODE,
-)
-const OUTDATED_POD = needsPod(
-  'The pod runs an older release that cannot do this task.',
-  'Delete the pod, so that it is created again.',
-  DELETE_POD,
-)
+const DISK_UNUSABLE = {
+  brief: 'the disk of {node} is full or not writable',
+  ...warning(
+    "The node's disk is full or not writable.",
+    'Free space on the node, or repair its disk.',
+    DESCRIBE_NODE,
+  ),
+}
+const OUTDATED_POD = {
+  brief: 'the pod on {node} runs an older release',
+  ...needsPod(
+    'The pod runs an older release that cannot do this task.',
+    'Delete the pod, so that it is created again.',
+    DELETE_POD,
+  ),
+}
 const trainerProblem = (cause: string): NodeAdvice => ({
   ...needsPod(cause, "Read the trainer's log."),
   traits: ['Logged'],
@@ -115,6 +121,7 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     POD_LOG,
   ),
   TrainerNotAllowed: {
+    brief: '{node} does not allow the trainer',
     ...info(
       "The container trainer may not read the node's data set.",
       "Set allowTrainers on the profile's data set, and list the image in the chart's trainers.allowed.",
@@ -122,6 +129,7 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     traits: ['Unselected', 'WithoutHub'],
   },
   DatasetUnreadable: {
+    brief: '{node} has no data that it can read',
     ...warning(
       'Data set {dataset} cannot be read.',
       "On the node, check that the path in the profile's spec.datasets exists, is readable and has valid rows.",
@@ -130,6 +138,7 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     traits: ['Lasting'],
   },
   DatasetMismatch: {
+    brief: 'the data of {node} does not fit the model',
     ...warning(
       'Data set {dataset} does not fit the model.',
       "Make the columns and labels in the profile's spec.datasets agree with spec.inputs and spec.outputs of EdgeModel {model}. To change spec.inputs or spec.outputs, create another EdgeModel.",
@@ -150,6 +159,7 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     POD_LOG,
   ),
   DatasetTooSmall: {
+    brief: '{node} has too little data',
     ...warning(
       "The node has fewer training samples than the Rows guarantee or the site's policy requires.",
       "Add data, talk to the site's owner, or start a campaign with a lower spec.privacy.guarantee.rows.minRows. To change spec.privacy, create another FederatedRound.",
@@ -190,6 +200,7 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     POD_LOG,
   ),
   TrainerCrashed: {
+    brief: 'training crashed on {node}; check its memory',
     ...warning(
       'Training crashed, usually for lack of memory.',
       `Raise ${POD_MEMORY}, or that of spec.trainer.container. To change spec.trainer, create another FederatedRound.`,
@@ -202,6 +213,7 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
   TrainerUnresponsive: trainerProblem('The container trainer did not ask for its task in time.'),
   TrainerHung: trainerProblem('The container trainer stopped responding. Its pod is being replaced.'),
   TrainerKilled: {
+    brief: 'training crashed on {node}; check its memory',
     ...warning(
       'Training crashed the pod twice, usually for lack of memory, and the pod has given up.',
       `Raise ${POD_MEMORY} as the message says, then delete the pod.`,
@@ -218,11 +230,14 @@ const BAD_VERSION = [
 ] as const
 const agentProblem = (cause: string): NodeAdvice => warning(cause, "Read the agent's log.", AGENT_LOG)
 
-const NO_IMAGE = warning(
-  "The agent's pod cannot get its image.",
-  "Check the chart's image.edgeAgent, and that the node has that image or can pull it.",
-  DESCRIBE_AGENT,
-)
+const NO_IMAGE = {
+  brief: "{node} cannot get the agent's image",
+  ...warning(
+    "The agent's pod cannot get its image.",
+    "Check the chart's image.edgeAgent, and that the node has that image or can pull it.",
+    DESCRIBE_AGENT,
+  ),
+}
 
 export const OF_AGENTS: Readonly<Record<string, NodeAdvice>> = {
   HubDataLost: warning(
@@ -258,16 +273,28 @@ export const OF_AGENTS: Readonly<Record<string, NodeAdvice>> = {
   VersionRollback: agentProblem('The agent refuses a version that is older than its own.'),
   VersionConflict: agentProblem('The agent already has other bytes under this version number.'),
   DigestMismatch: agentProblem('The downloaded file does not match its signature.'),
-  ModelUnusable: warning('The agent cannot load or run the version.', ...BAD_VERSION),
+  ModelUnusable: {
+    brief: '{node} cannot run the version',
+    ...warning('The agent cannot load or run the version.', ...BAD_VERSION),
+  },
   WeightsInvalid: agentProblem("The version's safetensors header is invalid."),
-  ModelSetAside: warning('The version crashed the agent repeatedly.', ...BAD_VERSION),
-  ModelFailing: agentProblem('The version failed most requests, and the node rolled it back.'),
+  ModelSetAside: {
+    brief: 'the version crashes the agent on {node}',
+    ...warning('The version crashed the agent repeatedly.', ...BAD_VERSION),
+  },
+  ModelFailing: {
+    brief: 'the version fails requests on {node}',
+    ...agentProblem('The version failed most requests, and the node rolled it back.'),
+  },
   LoadInterrupted: agentProblem('Loading was interrupted. The agent retries.'),
   DiskUnusable: DISK_UNUSABLE,
   AgentSilent: agentProblem("The node's model server does not respond."),
   ErrImagePull: NO_IMAGE,
   ErrImageNeverPull: NO_IMAGE,
   ImagePullBackOff: NO_IMAGE,
-  CrashLoopBackOff: agentProblem("The agent's pod keeps crashing."),
+  CrashLoopBackOff: {
+    brief: 'the agent on {node} keeps crashing',
+    ...agentProblem("The agent's pod keeps crashing."),
+  },
   InternalError: agentProblem('The agent had an unexpected error.'),
 }

@@ -94,7 +94,9 @@ describe('node availability', () => {
     expect(status?.phase).toBe(why === undefined ? 'Training' : 'Waiting')
     expect(status?.participants?.map(({ reason }) => reason)).toEqual(why === undefined ? [] : [why])
     expect(status?.conditions?.find(({ type }) => type === 'ParticipantsAvailable')?.message).toMatch(
-      why === undefined ? /^3 of 3 / : /^2 of 3 matching nodes can train, a round needs 3; waiting until /,
+      why === undefined
+        ? /^3 of 3 /
+        : new RegExp(`^2 of 3 matching nodes can train, a round needs 3; a ${why}: .*; waiting until `),
     )
   })
 })

@@ -26,6 +26,7 @@ export function toSitePod(
     isAtSite: true,
     isBound: true,
     createdAt: Date.parse(since),
+    startedAt: Date.parse(since),
     phase: 'Running',
     deleting: false,
     reason: message && 'CrashLoopBackOff',

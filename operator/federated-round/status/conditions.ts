@@ -9,7 +9,7 @@ import type { Observation } from '../types.ts'
 import { buildBudgetConditions } from '../budget/situation.ts'
 import { isBuffered } from '../plan.ts'
 import { withDisconnectedNodes } from './disconnected.ts'
-import { formatNodeFailure } from './node-failure.ts'
+import { formatFirstIssue, formatNodeFailure } from './node-failure.ts'
 import { countFailingNodes } from './participant-issues.ts'
 import { formatBlocker } from '../situation.ts'
 import type { Situation } from '../situation.ts'
@@ -153,11 +153,12 @@ function describeCollecting(round: RoundState, observed: Observation): string {
   const { wanted, participants, minimumUpdates } = round
   const deadline = formatTimestamp(round.deadlineUnixMs)
   const failing = countFailingNodes(observed)
+  const end = `or at ${deadline} with at least ${minimumUpdates}${failing > 0 ? formatFirstIssue(observed) : ''}`
   const formatTraining = (asked: number): string =>
     `${failing > 0 ? `${Math.max(0, asked - failing)} of ` : ''}${asked} nodes training`
   return isBuffered(observed.campaign.spec) || round.enoughUpdates !== undefined
-    ? `${formatTraining(participants.length)}; the round closes after ${wanted} updates, or at ${deadline} with at least ${minimumUpdates}`
-    : `${formatTraining(wanted)}; the round closes when all updates arrive, or at ${deadline} with at least ${minimumUpdates}`
+    ? `${formatTraining(participants.length)}; the round closes after ${wanted} updates, ${end}`
+    : `${formatTraining(wanted)}; the round closes when all updates arrive, ${end}`
 }
 
 function evaluateReady(situation: Situation, progressing: ConditionState): ConditionState {
@@ -175,8 +176,9 @@ function evaluateModelReady(observed: Observation, situation: Situation, name: s
   if (observed.model && observed.hub.kind === 'unreachable') return hubUnreachable(observed.hub.message)
   if (!observed.model) return toState('False', campaignProblem('ModelNotFound', name))
   if (observed.model.admitted !== 'Yes') {
-    const reason = observed.model.admitted === 'Refused' ? 'ModelRefused' : 'ModelNotReady'
-    return { status: 'False', reason, message: observed.model.message }
+    const { admitted, message, blocker: cause } = observed.model
+    const reason = admitted === 'Refused' ? 'ModelRefused' : 'ModelNotReady'
+    return { status: 'False', reason, message, ...(cause && { details: { cause } }) }
   }
   return toState('True', campaignProblem('ModelReady', name))
 }

@@ -1,21 +1,25 @@
-import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { isExclusionReason } from '#crds/problems/campaign/causes.ts'
 import { classifyTrainer } from '#crds/problems/nodes/classify.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
+import { rankCause } from '#crds/problems/nodes/groups.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
-import { getParticipantStates } from '../progress.ts'
+import { findRoundBelowQuorum, getParticipantStates } from '../progress.ts'
 import { getReportedRejection } from '../training-pod/rejected-pods.ts'
 import type { Observation } from '../types.ts'
 import { listParticipantIssues } from './participant-issues.ts'
 import { adviseOnDivergence } from './remedies.ts'
 
-/** Formats the first node failure, or else a trainer's problem or the pod rejection, as a message suffix. */
+/** Formats the first node failure, or else a problem of a trainer, a pod or a node, as a message suffix. */
 export function formatNodeFailure(observed: Observation): string {
   const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
   const remedy = failing?.failureReason === 'TrainingDiverged' ? adviseOnDivergence(observed) : ''
   const cause = failing
     ? `${failing.node} ${failing.failureReason}: ${failing.failureMessage}${remedy}`
-    : (describeTrainerProblem(observed) ?? getReportedRejection(observed) ?? describeSilentTrainer(observed))
-  return cause === undefined ? '' : `; ${cause}`
+    : (describeTrainerProblem(observed) ?? getReportedRejection(observed))
+  if (cause !== undefined) return `; ${cause}`
+  // An attempt that has its quorum does not fail because of the missing nodes.
+  const { received = 0, minimumUpdates = Infinity } = findRoundBelowQuorum(observed) ?? {}
+  return received < minimumUpdates ? formatFirstIssue(observed) : ''
 }
 
 /** A pod whose trainer cannot start never reaches the hub. */
@@ -27,10 +31,11 @@ function describeTrainerProblem(observed: Observation): string | undefined {
   return undefined
 }
 
-/** A trainer that hangs, or whose pod is still starting, reports nothing. */
-function describeSilentTrainer(observed: Observation): string | undefined {
-  const [issue] = getCampaignType(observed.campaign.spec).runsUserCode ? listParticipantIssues(observed) : []
-  return issue && `${issue.node} ${issue.reason}: ${issue.message}`
+/** Formats the most telling entry of status.participants as a message suffix. */
+export function formatFirstIssue(observed: Observation): string {
+  const issues = listParticipantIssues(observed).filter(({ reason }) => !isExclusionReason(reason))
+  const [issue] = issues.toSorted((a, b) => rankCause(a.reason) - rankCause(b.reason))
+  return issue ? `; ${issue.node} ${issue.reason}: ${issue.message}` : ''
 }
 
 /** Names only an outlier of the round that diverged. Earlier ones may be unrelated. */

@@ -9,6 +9,8 @@ import type { ParticipantState, RoundState } from '#federation/wire/generated/tr
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
 import { markSite } from '#operator/runtime/sites.ts'
+import { truncate } from '#util/text/shorten.ts'
+import { memoize } from '#util/memoize.ts'
 import type { Observation } from '../types.ts'
 import { compareNames } from '../participants/participants.ts'
 import { isBuffered } from '../plan.ts'
@@ -19,12 +21,14 @@ import { findChartDenial, getDeniedNodes } from '../participants/trainer-access.
 
 type ParticipantIssue = NonNullable<FederatedRoundStatus['participants']>[number]
 
-const MAX_ISSUES = 50
+export const MAX_ISSUES = 50
+/** A training pod normally connects within this time after its container has started. */
+const CONNECT_MS = 30_000
 const OPERATOR_REASONS = listNodeReasons('WithoutHub')
 const LASTING_FAILURES = listNodeReasons('Lasting')
 const LOGGED_FAILURES = listNodeReasons('Logged')
 
-export function listParticipantIssues(observed: Observation): ParticipantIssue[] {
+export const listParticipantIssues = memoize((observed: Observation): ParticipantIssue[] => {
   const { current, participants = [] } = observed.hub.kind === 'known' ? observed.hub.state : {}
   const states = new Map(participants.map((state) => [state.node, state]))
   const pods = new Map(observed.pods.map((pod) => [pod.node, pod]))
@@ -45,6 +49,7 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
       round: selected.has(name) ? current : undefined,
       buffered: isBuffered(observed.campaign.spec),
       lastingFailure: lasting.get(name),
+      now: observed.now,
     }
     const cause =
       runsUserCode && !facts.pod?.isAtSite ? diagnoseTrainerNode(observed, name, facts) : diagnoseNode(facts)
@@ -52,7 +57,7 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
     if (found.length === MAX_ISSUES) break
   }
   return found.sort((a, b) => compareNames(a.node, b.node))
-}
+})
 
 /**
  * The hub forgets a node's failure when the next round or attempt opens. A participant's failure to use its data stays
@@ -78,6 +83,8 @@ export function countFailingNodes(observed: Observation): number {
 function pickDetails(problem: NodeProblem | ParticipantIssue): Pick<ParticipantIssue, 'details'> {
   if ('details' in problem) return { details: problem.details }
   if ('trainerPod' in problem) return { details: { hasTrainerLog: true } }
+  if (problem.reason === 'PodPending' && 'pod' in problem && problem.pod?.reason)
+    return { details: { cause: truncate(problem.pod.reason, 64) } }
   return problem.reason === 'NodeNotReady' ? { details: { isOffline: 'since' in problem } } : {}
 }
 
@@ -140,6 +147,7 @@ interface NodeFacts {
   buffered: boolean
   /** From an earlier round or attempt. */
   lastingFailure: Cause | undefined
+  now: number
 }
 
 function diagnoseNode(facts: NodeFacts): NodeProblem | undefined {
@@ -159,10 +167,16 @@ function diagnoseDelay(facts: NodeFacts, round: RoundState): NodeProblem | undef
   const { pod, state, buffered } = facts
   if (!pod) return { reason: 'PodPending', pod }
   const problem =
-    classifyTrainingPod(pod) ??
-    (state?.connected ? facts.lastingFailure : classifySilence('the training pod'))
+    classifyTrainingPod(pod) ?? (state?.connected ? facts.lastingFailure : classifySilentPod(pod, facts.now))
   if (problem || isOpen(round) || buffered || state?.cutOff) return problem
   return { reason: 'Late', round: round.round, hasClosedEarly: round.reason === 'QuorumOutOfReach' }
+}
+
+/** The start time comes from the node's clock, so the time of creation counts too. */
+function classifySilentPod(pod: PodView, now: number): NodeProblem {
+  const times = pod.startedAt === undefined ? [] : [pod.startedAt, pod.createdAt]
+  const isStarting = times.some((time) => Math.abs(now - time) < CONNECT_MS)
+  return isStarting ? { reason: 'PodPending', pod } : classifySilence('the training pod')
 }
 
 function isOpen({ phase }: RoundState): boolean {

@@ -75,6 +75,10 @@ spec:
           type: string
           jsonPath: .status.metricCoverage
           description: Eligible nodes that METRIC covers, unless it covers all.
+        - name: Attention
+          type: string
+          jsonPath: .status.attention
+          description: The most important problem, if there is one.
       schema:
         openAPIV3Schema:
           type: object
@@ -3041,6 +3045,10 @@ spec:
                   description: One-word summary of the conditions.
                   type: string
                   maxLength: 32
+                attention:
+                  description: "ATTENTION column: the most important problem, in a few words for people. Omitted if all is well."
+                  type: string
+                  maxLength: 120
                 round:
                   description: Current or last round; 0 before the first.
                   type: integer
@@ -4145,6 +4153,10 @@ spec:
                         description: Facts of the message, for programs.
                         type: object
                         properties:
+                          cause:
+                            description: The reason of a pod that cannot run, such as ImagePullBackOff.
+                            type: string
+                            maxLength: 64
                           isOffline:
                             description: Whether the node is not Ready, rather than unschedulable.
                             type: boolean
@@ -4517,6 +4529,10 @@ spec:
                         description: Facts of the message, for programs.
                         type: object
                         properties:
+                          cause:
+                            description: The EdgeModel's reason, or the reason of the wait that timed out.
+                            type: string
+                            maxLength: 64
                           matchingNodes:
                             description: Nodes that the selectors match.
                             type: integer
@@ -4527,7 +4543,7 @@ spec:
                             description: Updates that a round needs.
                             type: integer
                           disconnected:
-                            description: Disconnected nodes that the open round waits for.
+                            description: Disconnected nodes that the open round or the deletion waits for.
                             type: object
                             properties:
                               nodes:

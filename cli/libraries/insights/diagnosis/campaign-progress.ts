@@ -2,6 +2,7 @@
 import { findCondition } from '#crds/common/find-condition.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { critical } from '#crds/problems/advice.ts'
+import { isRepeatingRound } from '#crds/problems/campaign/causes.ts'
 import { adviseOnDisconnected } from '#crds/problems/campaign/disconnected.ts'
 import { OPERATOR_LOG } from '#crds/problems/commands.ts'
 import { REASONS } from '#crds/problems/problems.ts'
@@ -43,16 +44,13 @@ function checkPause(campaign: Campaign, now: number): Problem | undefined {
 }
 
 function checkRound(campaign: Campaign, now: number): Problem | undefined {
-  const { round = 0, attempt = 0 } = campaign.status ?? {}
   const progressing = findCondition(campaign, 'Progressing')
   if (progressing?.status !== 'True' || progressing.reason === 'RetryingRound') return undefined
   const { message } = progressing
   const since = getLastProgress(campaign)
   if (now > getDueTime(campaign) + GRACE_MS) return { reason: 'CampaignStuck', advice: STUCK, message, since }
   const { advice } = REASONS.FederatedRound.RetryingRound
-  const isRepeating = attempt > 1 && campaign.status?.history?.[0]?.round !== round
-  const isCollecting = campaign.status?.roundDeadline !== undefined
-  return isRepeating && isCollecting ? { reason: 'RetryingRound', advice, message, since } : undefined
+  return isRepeatingRound(campaign.status) ? { reason: 'RetryingRound', advice, message, since } : undefined
 }
 
 /** When the last round ended, or the campaign started or resumed. */

@@ -2,7 +2,13 @@
 import { findCondition } from '#crds/common/find-condition.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import { warning } from '#crds/problems/advice.ts'
-import { isCausedByNodes, isExclusionReason, isShortageReason } from '#crds/problems/campaign/causes.ts'
+import {
+  IDLE_REASONS,
+  isCausedByNodes,
+  isExclusionReason,
+  isShortageReason,
+} from '#crds/problems/campaign/causes.ts'
+import { listDoubts } from '#crds/problems/campaign/doubts.ts'
 import { DESCRIBE_CAMPAIGN } from '#crds/problems/commands.ts'
 import { withoutPod } from '#crds/problems/nodes/reasons.ts'
 import type { Severity } from '../finding.ts'
@@ -13,7 +19,7 @@ import { checkDisconnected, checkProgress } from './campaign-progress.ts'
 import { type ConditionProblem, listProblems } from '#crds/problems/conditions.ts'
 import { type Context, createScope } from './context.ts'
 import type { NodeProblem } from './node-groups.ts'
-import { countOf, type Problem, type Symptom, toFinding, toSymptom } from './symptom.ts'
+import { type Problem, type Symptom, toFinding, toSymptom } from './symptom.ts'
 
 const DAY_MS = 86_400_000
 
@@ -29,8 +35,6 @@ const STATE_TYPES = [
   'ControllersAvailable',
   'BudgetAvailable',
 ]
-/** With these reasons, the rest of the status is not updated. */
-const IDLE_REASONS = ['Suspended', 'AwaitingPods', 'PodsGivenUp', 'NamespaceTerminating']
 
 const describeRestart = ({ isLocal }: Context): string =>
   isLocal
@@ -42,18 +46,6 @@ const RECORD_DUE_MS = 120_000
 const RECORD_NOT_WRITTEN = warning(
   'The campaign has ended, but its CampaignRecord is not final. Deleting the campaign would lose rounds.',
   'Read its event RecordNotWritten, and check that the hub is up (docs/kinds/campaignrecord.md#when-a-record-is-missing).',
-  DESCRIBE_CAMPAIGN,
-)
-
-const CHANGES_CLAMPED = warning(
-  'Secure aggregation cut off changes that exceeded maxChange. If they are a large share, the model learns less.',
-  'If the metric suffers, recreate the campaign with a higher spec.privacy.secureAggregation.maxChange.',
-  DESCRIBE_CAMPAIGN,
-)
-
-const OUTLIER = warning(
-  'Some nodes differ greatly from the others, so the model may have learned from wrong data.',
-  'Check the data of the nodes in status.outliers (docs/guides/data.md).',
   DESCRIBE_CAMPAIGN,
 )
 
@@ -73,7 +65,7 @@ export function diagnoseCampaign(campaign: Campaign, context: Context, successor
     scope: createScope('FederatedRound', campaign.metadata, context, values),
   }
   const outcome = findOutcome(campaign)
-  const doubts = [...checkClamping(campaign), ...checkOutliers(campaign)]
+  const doubts = listDoubts(campaign.status)
   if (!outcome)
     return [...diagnoseUnfinished(subject), ...doubts.map((problem) => toSymptom(subject.scope, problem))]
   const endedMs = Date.parse(outcome.lastTransitionTime)
@@ -105,20 +97,6 @@ function diagnoseLeftOut({ campaign, scope, context }: Case, isCurrent: boolean)
 function checkRecord({ status }: Campaign, sinceEndMs: number): Problem[] {
   const isMissing = status?.record === undefined && sinceEndMs > RECORD_DUE_MS && sinceEndMs <= DAY_MS
   return isMissing ? [{ reason: 'RecordNotWritten', advice: RECORD_NOT_WRITTEN }] : []
-}
-
-function checkClamping({ status }: Campaign): Problem[] {
-  const groups = status?.privacy?.secureAggregation?.groups ?? []
-  const count = groups.reduce((sum, { clampedValues = 0 }) => sum + clampedValues, 0)
-  const message = `${countOf(count, 'change')} cut off in the latest round`
-  return count > 0 ? [{ reason: 'ChangesClamped', advice: CHANGES_CLAMPED, message }] : []
-}
-
-function checkOutliers({ status }: Campaign): Problem[] {
-  const [first, ...others] = status?.outliers ?? []
-  if (!first) return []
-  const more = others.length > 0 ? ` (and ${countOf(others.length, 'other node')})` : ''
-  return [{ reason: 'Outlier', advice: OUTLIER, message: `${first.node}${more}: ${first.message}` }]
 }
 
 function listConditionProblems({ status }: Campaign): ConditionProblem[] {

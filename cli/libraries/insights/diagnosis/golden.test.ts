@@ -25,8 +25,9 @@ function formatFinding({ severity, reason, object, cause, next, command, affecte
 }
 
 it('gives each scenario its recorded conditions, events and findings', async () => {
-  const lines = listOutcomes().flatMap(([name, { status, events, findings }]) => [
+  const lines = listOutcomes().flatMap(([name, { status, attention, events, findings }]) => [
     name,
+    ...(attention ? [`  ATTENTION ${attention}`] : []),
     ...(status.conditions ?? []).map(
       (each) => `  ${each.type} ${each.status} ${each.reason}: ${each.message}`,
     ),
@@ -34,6 +35,15 @@ it('gives each scenario its recorded conditions, events and findings', async () 
     ...findings.flatMap(formatFinding),
   ])
   await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('testdata/golden/scenarios.txt')
+})
+
+it('shows something in the ATTENTION column whenever why warns, and never when why finds nothing', () => {
+  const outcomes = listOutcomes()
+  const disagreeing = outcomes.filter(([, { attention, findings }]) =>
+    attention ? findings.length === 0 : findings.some(({ severity }) => severity !== 'Info'),
+  )
+  expect(outcomes.length).toBeGreaterThan(50)
+  expect(disagreeing.map(([name]) => name)).toEqual([])
 })
 
 const BUDGET = PrivacyBudgetSpec.parse({ dataset: 'digits', protects: 'Rows', epsilon: 1, delta: 1e-5 })

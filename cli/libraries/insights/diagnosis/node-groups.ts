@@ -1,8 +1,9 @@
 // Turns the problem nodes of a status into one problem per reason.
+import { countOf } from '#util/text/count.ts'
 import { type Advice, findRow, warning } from '#crds/problems/advice.ts'
 import { atSite } from '#crds/problems/nodes/reasons.ts'
 import { groupNodes, type NodeGroup, type NodeIssues } from '#crds/problems/nodes/groups.ts'
-import { countOf, type Problem } from './symptom.ts'
+import { type Problem } from './symptom.ts'
 
 /** The length at which the operator cuts off the lists. */
 export const MAX_LISTED = 50

@@ -1,4 +1,5 @@
 // Diagnoses a DeviceProfile.
+import { countOf } from '#util/text/count.ts'
 import { findCondition } from '#crds/common/find-condition.ts'
 import { listReports } from '#crds/device-profile/twins.ts'
 import { critical, info } from '#crds/problems/advice.ts'
@@ -11,7 +12,7 @@ import type { Profile } from '../snapshot.ts'
 import { type ConditionProblem, listProblems } from '#crds/problems/conditions.ts'
 import { type Context, createScope, escalate, findRoot, toHubOrOwnSymptom, toNeighborKey } from './context.ts'
 import { MODEL_BLOCKERS } from './model.ts'
-import { countOf, type Problem, type Scope, type Symptom, toFinding, toSymptom } from './symptom.ts'
+import { type Problem, type Scope, type Symptom, toFinding, toSymptom } from './symptom.ts'
 
 /** A large fleet always has some nodes offline. */
 const TOLERATED_OFFLINE_SHARE = 0.1

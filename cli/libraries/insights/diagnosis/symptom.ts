@@ -42,5 +42,3 @@ export function toFinding({ object, values }: Scope, problem: Problem): Finding 
 export function toSymptom(scope: Scope, problem: Problem, root = toFinding(scope, problem)): Symptom {
   return { effect: { object: scope.object, reason: problem.reason, detail: problem.message }, root }
 }
-
-export const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`

@@ -1,5 +1,6 @@
 // Runs a scenario through the operator and the diagnosis, and returns everything that a user or a decision depends on.
 import type { Condition } from '#crds/common/kubernetes.ts'
+import { summarizeCampaign, summarizeModel, summarizeProfile } from '#crds/problems/attention/attention.ts'
 import * as profiles from '#operator/device-profile/decide.ts'
 import { decide as decideModel } from '#operator/edge-model/decide.ts'
 import { deriveEvents as deriveModelEvents } from '#operator/edge-model/status.ts'
@@ -16,6 +17,7 @@ import { CAMPAIGNS, MODELS, PROFILES } from './scenarios.ts'
 
 export interface Outcome {
   status: { conditions?: Condition[] | undefined }
+  attention: string | undefined
   actions: unknown
   events: StatusEvent[]
   findings: Finding[]
@@ -35,21 +37,24 @@ export function listOutcomes(reword = (message: string): string => message): [na
       const matched = profiles.decide({ ...observed, profile: { ...observed.campaign, ...profile() } })
       const findings = diagnose(fleet({ campaigns: [object], profiles: [profile(matched.status)] }))
       const events = deriveCampaignEvents(undefined, status)
-      return { status, actions, events, findings, samples: listCampaignSamples(object as never) }
+      const attention = summarizeCampaign(object.spec, object.status)
+      return { status, attention, actions, events, findings, samples: listCampaignSamples(object as never) }
     }),
     ...run('EdgeModel', MODELS, (observed) => {
       const { status = {}, actions } = decideModel(observed)
       const object = { metadata: metadata('digits'), spec: observed.model.spec, status: store(status) }
       const findings = diagnose(fleet({ models: [object] }))
       const events = deriveModelEvents(undefined, status)
-      return { status, actions, events, findings, samples: listModelSamples(object as never) }
+      const attention = summarizeModel(object.spec, object.status)
+      return { status, attention, actions, events, findings, samples: listModelSamples(object as never) }
     }),
     ...run('DeviceProfile', PROFILES, (observed) => {
       const { status, actions } = profiles.decide(observed)
       const object = { metadata: metadata('gateway'), spec: observed.profile.spec, status: store(status) }
       const findings = diagnose(fleet({ profiles: [object] }))
       const events = profiles.deriveEvents(undefined, status)
-      return { status, actions, events, findings, samples: listProfileSamples(object as never) }
+      const attention = summarizeProfile(object.status)
+      return { status, attention, actions, events, findings, samples: listProfileSamples(object as never) }
     }),
   ]
 }

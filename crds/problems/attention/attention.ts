@@ -1,0 +1,110 @@
+// Chooses the most important matter of an object, from the same rows as its conditions and `tributary why`. Pure.
+import { countOf } from '#util/text/count.ts'
+import { findCondition } from '../../common/find-condition.ts'
+import type { DeviceProfileStatus } from '../../device-profile/device-profile.ts'
+import type { EdgeModelSpec, EdgeModelStatus } from '../../edge-model/edge-model.ts'
+import type { FederatedRoundSpec, FederatedRoundStatus } from '../../federated-round/federated-round.ts'
+import { nameNodes } from '../brief.ts'
+import { IDLE_REASONS, isCausedByNodes, isRepeatingRound } from '../campaign/causes.ts'
+import { listDoubts } from '../campaign/doubts.ts'
+import { PROGRESS } from '../campaign/progress.ts'
+import { listProblems } from '../conditions.ts'
+import { listRolloutNotes } from '../model/notes.ts'
+import { AGENT_ADVICE, listNodeReasons, PARTICIPANT_ADVICE } from '../nodes/reasons.ts'
+import { findMostUrgent, formatAttention, type Matter, toMatters, toNodeMatters } from './matters.ts'
+
+const OFFLINE_REASONS = listNodeReasons('Offline')
+/** These only say that some nodes have a problem. */
+const SUMS_OF_NODES = [
+  'NodesNeverCounted',
+  'AgentsFailing',
+  'AgentsNotConnected',
+  'NodesNotReady',
+  'NodesSilent',
+]
+
+/** Replaces the text of each problem that nodes cause by theirs. The problem keeps its urgency. */
+function nameCauses(matters: Matter[], nodes: Matter[], effects: readonly string[] = []): Matter[] {
+  const { text } = findMostUrgent(nodes) ?? {}
+  const isEffect = ({ reason }: Matter): boolean => SUMS_OF_NODES.includes(reason) || effects.includes(reason)
+  return [...matters.map((matter) => (text && isEffect(matter) ? { ...matter, text } : matter)), ...nodes]
+}
+
+export function summarizeCampaign(
+  spec: FederatedRoundSpec,
+  status: FederatedRoundStatus,
+): string | undefined {
+  const { conditions = [], phase } = status
+  const facts = { model: spec.modelRef?.name, dataset: spec.dataset }
+  const failed = conditions.filter(({ type }) => type === 'Failed')
+  const problems = [
+    ...listProblems([...failed, ...conditions], 'FederatedRound', ''),
+    ...(isRepeatingRound(status) ? [{ reason: 'RetryingRound', advice: PROGRESS.RetryingRound.advice }] : []),
+    ...listDoubts(status),
+  ]
+  const progressing = findCondition({ status }, 'Progressing')?.reason ?? ''
+  if (phase === 'Deleting' || IDLE_REASONS.includes(progressing)) {
+    const own = problems.filter(({ reason }) => reason === progressing)
+    return formatAttention([...listAwaited(status, []), ...toMatters('FederatedRound', own)])
+  }
+  const ofNodes = toNodeMatters(status.participants, PARTICIPANT_ADVICE)
+  // A completed campaign keeps the nodes' last state, in which only a failure still matters.
+  const nodes = ofNodes.filter(({ severity }) => phase !== 'Completed' || severity !== 'Info')
+  const effects = problems.filter((problem) => isCausedByNodes(problem)).map(({ reason }) => reason)
+  const awaited = listAwaited(status, status.participants)
+  return formatAttention(
+    nameCauses(toMatters('FederatedRound', problems, facts), [...nodes, ...awaited], effects),
+  )
+}
+
+/** The hub cannot tell a pod that is still starting from one that is cut off. */
+function listAwaited(
+  status: FederatedRoundStatus,
+  issues: FederatedRoundStatus['participants'] = [],
+): Matter[] {
+  const { nodes = [], count = 0 } = findCondition({ status }, 'Progressing')?.details?.disconnected ?? {}
+  const reasons = new Map(issues.map(({ node, reason }) => [node, reason]))
+  const lost = nodes.filter((node) => reasons.get(node) !== 'PodPending')
+  if (lost.length === 0) return []
+  const state = reasons.get(lost[0] ?? '') === 'NotConnected' ? 'not connected' : 'offline'
+  const text = nameNodes(`waits for {node} (${state})`, lost[0], count - nodes.length + lost.length)
+  return [{ reason: 'NodesDisconnected', severity: 'Warning', text, isOfNodes: true }]
+}
+
+export function summarizeModel(spec: EdgeModelSpec, status: EdgeModelStatus): string | undefined {
+  const problems = [...listProblems(status.conditions, 'EdgeModel', ''), ...listRolloutNotes(spec, status)]
+  const { rollout, unlistedAgents } = status
+  const facts = { rollout, unlistedAgents }
+  const nodes = toNodeMatters(status.agents, AGENT_ADVICE, facts)
+  return formatAttention(nameCauses(toMatters('EdgeModel', problems, facts), nodes))
+}
+
+export function summarizeProfile(status: DeviceProfileStatus): string | undefined {
+  const { problemNodes = [], failSafeDevices = 0, matchedNodes = 0, readyNodes = matchedNodes } = status
+  const matters = toMatters('DeviceProfile', listProblems(status.conditions, 'DeviceProfile', '')).map(
+    (matter) => locate(matter, problemNodes),
+  )
+  const offline = problemNodes.filter(({ reason }) => OFFLINE_REASONS.includes(reason))
+  const nodes = toNodeMatters(offline, AGENT_ADVICE)
+  const notReady = matchedNodes - readyNodes
+  if (notReady > 0) {
+    const text = `${notReady} of ${matchedNodes} nodes cordoned or not Ready`
+    nodes.push({ reason: 'NodesNotReady', severity: 'Info', text, isOfNodes: true })
+  }
+  const summary = formatAttention(nameCauses(matters, nodes))
+  if (failSafeDevices === 0) return summary
+  const text = `${countOf(failSafeDevices, 'device')} in fail-safe${summary ? `; ${summary}` : ''}`
+  return formatAttention([{ reason: 'ActuatorInFailSafe', severity: 'Critical', text }])
+}
+
+/** Adds the sensor or actuator, and the nodes that report the problem. */
+function locate(matter: Matter, problemNodes: NonNullable<DeviceProfileStatus['problemNodes']>): Matter {
+  const isOfPods = matter.reason === 'CollectorsFailing'
+  const reports = problemNodes.filter(({ reason, source }) =>
+    isOfPods ? source === undefined && !OFFLINE_REASONS.includes(reason) : reason === matter.reason,
+  )
+  const [first] = reports
+  if (!first) return matter
+  const text = isOfPods ? `collector on {node}: ${first.reason}` : `${first.source} on {node}: ${matter.text}`
+  return { ...matter, text: nameNodes(text, first.node, reports.length) }
+}

@@ -1,0 +1,71 @@
+// Ranks the problems of an object and words them for the ATTENTION column. The text depends only on the rest of the
+// object, so it causes no status write of its own.
+import { truncate } from '#util/text/shorten.ts'
+import { findRow, type Severity } from '../advice.ts'
+import { type Brief, type BriefFacts, nameNodes, toWords } from '../brief.ts'
+import type { AdvisedProblem } from '../conditions.ts'
+import { MAX_ATTENTION } from '../details.ts'
+import { groupNodes, type NodeGroup, type NodeIssues } from '../nodes/groups.ts'
+import type { NodeAdvice } from '../nodes/row.ts'
+import { findReason, type ReasonKind } from '../problems.ts'
+
+export interface Matter {
+  reason: string
+  text: string
+  severity: Severity
+  isOfNodes?: boolean
+}
+
+/** A failing node outranks a warning, which may be old. Some nodes of a fleet are always offline, so those come last. */
+const ORDER = ['Critical', 'Warning of nodes', 'Warning', 'Info', 'Info of nodes']
+
+function rank({ reason, severity, isOfNodes }: Matter): number {
+  // The rest of the status is stale without the hub, and changed keys are why it cannot be reached.
+  if (severity === 'Critical' && reason === 'KeysChanged') return -2
+  return reason === 'HubUnreachable' ? -1 : ORDER.indexOf(isOfNodes ? `${severity} of nodes` : severity)
+}
+
+/** Of equally urgent matters, the first wins. */
+export const findMostUrgent = (matters: readonly Matter[]): Matter | undefined =>
+  matters.toSorted((a, b) => rank(a) - rank(b))[0]
+
+export function formatAttention(matters: readonly Matter[]): string | undefined {
+  const first = findMostUrgent(matters)
+  return first && truncate(first.text, MAX_ATTENTION)
+}
+
+function applyBrief(brief: Brief | undefined, facts: BriefFacts, severity: Severity, words: string): string {
+  if (brief === undefined) return severity === 'Info' ? '' : words
+  return typeof brief === 'string' ? brief : brief(facts)
+}
+
+export function toMatters(
+  kind: ReasonKind,
+  problems: readonly (AdvisedProblem & { type?: string })[],
+  facts: BriefFacts = {},
+): Matter[] {
+  return problems.flatMap(({ reason, type, details, advice }) => {
+    const { severity, brief = findReason(kind, reason)?.brief } = advice
+    const text = applyBrief(brief, { ...facts, ...details, type }, severity, toWords(reason))
+    return text ? { reason, text, severity } : []
+  })
+}
+
+/** A reason without a row is a pod's, or comes from a newer program. */
+export function toNodeMatters(
+  issues: NodeIssues | undefined,
+  table: Readonly<Record<string, NodeAdvice>>,
+  facts: BriefFacts = {},
+): Matter[] {
+  const toMatter = ({ reason, nodes }: NodeGroup, details: object | undefined): Matter[] => {
+    const { severity = 'Warning', brief } = findRow(table, reason) ?? {}
+    const text = applyBrief(brief, { ...facts, ...details }, severity, `{node}: ${toWords(reason)}`)
+    const count = nodes.length + (findRow(facts.unlistedAgents ?? {}, reason) ?? 0)
+    return text ? [{ reason, severity, text: nameNodes(text, nodes[0], count), isOfNodes: true }] : []
+  }
+  // One reason may cover pods that are starting and pods that cannot start.
+  const byDetails = Map.groupBy(issues ?? [], ({ details }) => JSON.stringify(details))
+  return [...byDetails.values()].flatMap((same) =>
+    groupNodes(same).flatMap((group) => toMatter(group, same[0]?.details)),
+  )
+}

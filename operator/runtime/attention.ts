@@ -1,0 +1,11 @@
+// Adds the text of the ATTENTION column to each status that a reconciler decides on.
+export function withAttention<Decision extends { status?: { attention?: string | undefined } }>(
+  decision: Decision,
+  summarize: (status: NonNullable<Decision['status']>) => string | undefined,
+): Decision {
+  if (!decision.status) return decision
+  // A status may be copied from the previous one, with that one's text.
+  const { attention: _previous, ...status } = decision.status
+  const attention = summarize(decision.status)
+  return { ...decision, status: { ...status, ...(attention && { attention }) } }
+}
