@@ -79,3 +79,20 @@ it('fails instead of looping when a downloaded blob is still missing', async () 
   expect(await installing).toBe(false)
   expect(node.refused).toEqual([expect.stringContaining('check that both use the same state directory')])
 })
+
+it('downloads a file again, without a failure, if another model has taken it', async () => {
+  let waiting = 3
+  const downloads: string[] = []
+  const sync = async (failures: readonly unknown[]): Promise<SyncResult> => {
+    expect(failures).toEqual([])
+    const missing = Array.from({ length: waiting }, () => ({ digest: 'a', size: 1 }))
+    return await Promise.resolve({ complete: waiting === 0, missing })
+  }
+  const download = async ({ digest }: { digest: string }): Promise<string> => {
+    downloads.push(digest)
+    waiting -= 1
+    return await Promise.resolve(digest)
+  }
+  expect(await installWhileFetching(sync, download, never)).toBe(true)
+  expect(downloads).toEqual(['a', 'a', 'a'])
+})

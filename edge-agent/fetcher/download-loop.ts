@@ -22,6 +22,8 @@ export async function installWhileFetching(
 ): Promise<boolean> {
   const failures: Failures = []
   const fetched = new Set<string>()
+  /** How many models lacked each blob when its download began. */
+  const demand = new Map<string, number>()
   const transfers = new Map<string, Promise<void>>()
   const cancel = new AbortController()
   const fetch = async ({ mirror, ...blob }: Missing): Promise<void> => {
@@ -30,16 +32,24 @@ export async function installWhileFetching(
     fetched.add(blob.digest)
     transfers.delete(blob.digest)
   }
+  // An install takes the file away, so other models with the same file need it again.
+  const retryOrFail = (digest: string, models: number): void => {
+    if (models < (demand.get(digest) ?? 0)) fetched.delete(digest)
+    else failures.push({ digest, ...blobNotFoundFailure() })
+  }
   try {
     for (;;) {
       const before = new Set(fetched)
       const { complete, missing } = await sync(failures)
       if (missing.length === 0) return complete
-      const stillMissing = missing.filter(({ digest }) => before.has(digest))
-      failures.push(...stillMissing.map(({ digest }) => ({ digest, ...blobNotFoundFailure() })))
-      const pending = missing.filter(({ digest }) => !fetched.has(digest) && !transfers.has(digest))
-      for (const blob of pending.slice(0, MAX_TRANSFERS - transfers.size))
+      const blobs = countByDigest(missing)
+      const stillMissing = blobs.filter(({ blob }) => before.has(blob.digest))
+      for (const { blob, models } of stillMissing) retryOrFail(blob.digest, models)
+      const pending = blobs.filter(({ blob: { digest } }) => !fetched.has(digest) && !transfers.has(digest))
+      for (const { blob, models } of pending.slice(0, MAX_TRANSFERS - transfers.size)) {
+        demand.set(blob.digest, models)
         transfers.set(blob.digest, fetch(blob))
+      }
       if (transfers.size > 0) await waitForAnyTransfer([...transfers.values()], signal)
     }
   } finally {
@@ -47,6 +57,11 @@ export async function installWhileFetching(
     cancel.abort()
     await Promise.all(transfers.values())
   }
+}
+
+function countByDigest(missing: readonly Missing[]): { blob: Missing; models: number }[] {
+  const groups = [...Map.groupBy(missing, ({ digest }) => digest).values()]
+  return groups.flatMap((same) => same.slice(0, 1).map((blob) => ({ blob, models: same.length })))
 }
 
 /** Waits at most one poll interval, because a staged version's activation window may have opened. */
