@@ -64,3 +64,10 @@ it.each([
 ])('continues in a budget for %j an account for %j (folded: %s): %s', (live, saved, isFolded, want) => {
   expect(canContinue(live, saved, (isFolded ? { folded: {} } : {}) as Account)).toBe(want)
 })
+
+it('keeps the most rounds that either account knows of an unconfirmed campaign', () => {
+  const lost = account('old', 3, [{ ...entry('a', 20, 20), closed: 'Unconfirmed', knownSpent: 2 }])
+  const running = account('old', 9, [entry('a', 7, 20)])
+  for (const { entries } of [mergeAccounts(lost, running, getCost), mergeAccounts(running, lost, getCost)])
+    expect(entries).toMatchObject([{ spent: 20, closed: 'Unconfirmed', knownSpent: 7 }])
+})

@@ -1,6 +1,7 @@
 // Combines a PrivacyBudget's account with the one in a backup. Pure. The result never has less spent than either of
 // them: if it cannot tell whether both count the same rounds, it counts them twice.
 import type { Account, Entry } from '#crds/privacy-budget/privacy-budget.ts'
+import { countKnown } from '#crds/privacy-budget/unconfirmed.ts'
 import type { Curve } from '#federation/privacy/accountant.ts'
 import { isSameUnit, type PrivacyUnit } from '#federation/privacy/unit.ts'
 import { sumBy } from '#util/sum.ts'
@@ -55,8 +56,12 @@ function continues(live: Account, saved: Account): boolean {
 }
 
 function mergeEntries(live: Entry, saved: Entry | undefined): Entry {
-  if (!saved || saved.spent <= live.spent) return live
-  return { ...saved, reserved: Math.max(saved.reserved, live.reserved) }
+  if (!saved) return live
+  const merged =
+    saved.spent <= live.spent ? live : { ...saved, reserved: Math.max(saved.reserved, live.reserved) }
+  // Otherwise a correction would return rounds that the other account knows of.
+  const knownSpent = Math.max(countKnown(live), countKnown(saved))
+  return knownSpent > countKnown(merged) ? { ...merged, knownSpent } : merged
 }
 
 function addFolded(live: Account['folded'], saved: Account['folded']): Account['folded'] {

@@ -42,6 +42,7 @@ it.each([
   ],
   ['DeviceProfile', '0.4.0', ['spec.datasets[].where'], { spec: { datasets: [{}, { where: {} }] } }],
   ['PrivacyBudget', '0.3.0', [], { account: { formatVersion: 1 } }],
+  ['PrivacyBudget', '0.5.0', [], { account: { entries: [{ knownSpent: 3 }] } }],
   ['PrivacyBudget', '0.3.0', ['account.formatVersion: 2'], { account: { formatVersion: 2 } }],
   [
     'PrivacyBudget',

@@ -25,6 +25,9 @@ const KEEP_GROUPS =
 const KEEP_MANIFEST =
   'Recreate the EdgeModel without this. Or keep its manifest and apply it after the next upgrade; the older release cannot manage the model until then.'
 
+/** These only explain other fields, so an older CRD may drop them. */
+const EXPENDABLE = ['account.entries[].knownSpent']
+
 const KIND_REMEDIES: Record<string, string> = {
   PrivacyBudget:
     'The older operator does not obey it. Keep it for its account, and train no campaign on its data set.',
@@ -113,7 +116,7 @@ const USES: readonly Use[] = [
 
 export function listObstacles(kind: string, object: KubeObject, release: string): Obstacle[] {
   const added = listAdditions(kind)
-    .filter((addition) => isUsed(addition, object))
+    .filter((addition) => !EXPENDABLE.includes(addition.path) && isUsed(addition, object))
     .map((addition) => ({
       field: describeAddition(addition),
       since: addition.since,

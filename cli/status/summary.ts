@@ -3,7 +3,7 @@ import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
 import { diagnose, indexFindings } from '#insights/diagnosis/diagnose.ts'
 import { getSystemHealth, type Health } from '#insights/diagnosis/system.ts'
 import { type Finding, type Subject, toSubjectKey } from '#insights/finding.ts'
-import { describeProtection } from '#insights/protection.ts'
+import { describeCharges, describeProtection } from '#insights/protection.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import type { Fleet } from '../cluster/fleet.ts'
 import { getCells } from '../output/columns.ts'
@@ -39,9 +39,10 @@ export interface FleetSummary extends Partial<InstallationFacts> {
 export function summarizeFleet(fleet: Fleet, namespace: string | undefined): FleetSummary {
   const findings = diagnose(fleet)
   const index = indexFindings(findings)
-  const toRows = (
+  const toRows = <T extends KubeObject & { spec: object; status?: object | undefined }>(
     kind: Subject['kind'],
-    objects: readonly (KubeObject & { spec: object; status?: object | undefined })[],
+    objects: readonly T[],
+    describe: (object: T) => string[] = () => [],
   ): ObjectRow[] =>
     objects
       .toSorted((a, b) => getCreationMs(b) - getCreationMs(a))
@@ -50,8 +51,7 @@ export function summarizeFleet(fleet: Fleet, namespace: string | undefined): Fle
         const cells = getCells(object, fleet.now).slice(1)
         const [worst] = index.get(toSubjectKey({ kind, ...ref })) ?? []
         const { nextStart, excluded, evaluators }: Partial<ObjectRow> = object.status ?? {}
-        const protection =
-          kind === 'FederatedRound' ? describeProtection(object.status ?? {}, object.spec) : []
+        const protection = describe(object)
         return {
           ...ref,
           ...(protection.length > 0 && { protection }),
@@ -69,7 +69,10 @@ export function summarizeFleet(fleet: Fleet, namespace: string | undefined): Fle
     namespace: namespace ?? null,
     ...getSystemHealth(fleet, findings),
     findings,
-    campaigns: toRows('FederatedRound', fleet.campaigns),
+    campaigns: toRows('FederatedRound', fleet.campaigns, (campaign) => [
+      ...describeProtection(campaign.status ?? {}, campaign.spec),
+      ...describeCharges(campaign, fleet.budgets),
+    ]),
     models: toRows('EdgeModel', fleet.models),
     profiles: toRows('DeviceProfile', fleet.profiles),
     ...(fleet.budgets?.length ? { budgets: toRows('PrivacyBudget', fleet.budgets) } : {}),

@@ -10,7 +10,7 @@ export function createWhyCommand(dependencies: Dependencies): Command {
     .description("explain the root cause of an object's problems, and the next step")
     .argument(
       '[name]',
-      'a campaign, model or profile, as NAME or KIND/NAME; or hub, or operator; with --folder a campaign as NAME[@RUN] (default: the last run)',
+      'a campaign, model or profile, as NAME or KIND/NAME; a budget as pb/NAME; or hub, or operator; with --folder a campaign as NAME[@RUN] (default: the last run)',
     )
   addOutputOption(command, ['json'], 'print the findings as JSON')
   return addReaderOptions(addFolderOption(addFailOnOption(command))).action(

@@ -7,7 +7,7 @@ import { diagnoseRecord } from '#insights/diagnosis/record.ts'
 import { getSystemHealth } from '#insights/diagnosis/system.ts'
 import { type Finding, type ObjectKind, type Subject, toSubjectKey } from '#insights/finding.ts'
 import { describeParticipation } from '#insights/participation.ts'
-import { describeProtection } from '#insights/protection.ts'
+import { describeCharges, describeProtection } from '#insights/protection.ts'
 import { describeVerdict } from '#insights/verdict/describe.ts'
 import type { Fleet } from '../cluster/fleet.ts'
 import type { Target } from '../cluster/target.ts'
@@ -41,7 +41,7 @@ export interface Explanation {
   unselectedSites?: UnselectedSite[]
 }
 
-export function listObjects({ campaigns, models, profiles }: Fleet): ExplainedObject[] {
+export function listObjects({ campaigns, models, profiles, budgets }: Fleet): ExplainedObject[] {
   const describe = (
     kind: ObjectKind,
     object: Fleet['campaigns' | 'models' | 'profiles'][number],
@@ -63,6 +63,7 @@ export function listObjects({ campaigns, models, profiles }: Fleet): ExplainedOb
         describePhase(campaign),
         ...describeParticipation(status),
         ...describeProtection(status, campaign.spec),
+        ...describeCharges(campaign, budgets),
       ]
       return describe('FederatedRound', campaign, parts.join('; '))
     }),
@@ -76,11 +77,18 @@ export function listObjects({ campaigns, models, profiles }: Fleet): ExplainedOb
   ]
 }
 
+/** A budget often has the name of a campaign, so it is explained only as pb/NAME. */
+export function listBudgets({ budgets = [] }: Fleet): ExplainedObject[] {
+  return budgets.map(({ metadata: { namespace = '', name, uid }, spec, status }) => {
+    const state = status?.epsilon ? `epsilon ${status.epsilon} of ${spec.epsilon} charged` : 'Pending'
+    return { kind: 'PrivacyBudget', namespace, name, uid, state }
+  })
+}
+
 /** Returns no object if nothing has the name. */
 export function explainObjects(fleet: Fleet, findings: readonly Finding[], target: Target): Explanation {
-  const named = listObjects(fleet).filter(
-    ({ kind, name }) => name === target.name && kind === (target.kind ?? kind),
-  )
+  const isNamed = ({ kind, name }: Subject): boolean => name === target.name && kind === (target.kind ?? kind)
+  const named = (target.kind === 'PrivacyBudget' ? listBudgets(fleet) : listObjects(fleet)).filter(isNamed)
   return named.length === 0 && target.kind === undefined
     ? explainProgram(fleet, findings, target.name)
     : selectFindings(named, findings)

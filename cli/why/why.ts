@@ -7,7 +7,13 @@ import { getErrorMessage } from '#util/errors.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { nodes } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
-import { deviceProfiles, edgeModels, federatedRounds, sites } from '#operator/runtime/custom-resources.ts'
+import {
+  deviceProfiles,
+  edgeModels,
+  federatedRounds,
+  privacyBudgets,
+  sites,
+} from '#operator/runtime/custom-resources.ts'
 import { findCampaigns, listNamed } from '../cluster/campaigns.ts'
 import { suggestNames } from '#util/text/close-matches.ts'
 import { fillCommand } from '#crds/problems/advice.ts'
@@ -27,6 +33,7 @@ import {
   explainObjects,
   explainProgram,
   type Explanation,
+  listBudgets,
   listObjects,
 } from './explanation.ts'
 import { formatExplanation } from './format.ts'
@@ -74,13 +81,16 @@ async function explainOnCluster(
 ): Promise<Explained> {
   if (text === undefined) throw new Error('name the object to explain, or use --folder')
   const target = parseTarget(text)
-  if (target.kind === 'PrivacyBudget')
-    throw new Error(
-      `why explains the campaigns that wait for a budget; for the budget, run: kubectl describe pb ${target.name}`,
-    )
   if (target.kind === 'Site') throw new Error(describeSite(target.name))
   using reader = new ClusterReader(flags)
-  const fleet = await readFleet(reader, reader.namespace, now)
+  const { namespace } = reader
+  const objects = await readFleet(reader, namespace, now)
+  // Only a question about a budget fails if the user may not list them.
+  const budgets =
+    target.kind === 'PrivacyBudget'
+      ? await reader.list(privacyBudgets, { namespace })
+      : (await reader.listIfAvailable(privacyBudgets, { namespace })).items
+  const fleet = { ...objects, budgets }
   const findings = diagnose(fleet)
   const live = await widenForHub(reader, explainObjects(fleet, findings, target), now)
   const found = live.objects.length > 0 ? live : await explainRecord(reader, fleet, findings, target)
@@ -92,7 +102,7 @@ async function explainOnCluster(
     events: await readWarnings(reader, found),
     ...(unselectedSites.length > 0 && { unselectedSites }),
   }
-  return { explanation, now: fleet.now, namespace: reader.namespace }
+  return { explanation, now: fleet.now, namespace }
 }
 
 /** Some problems of the hub show only in the objects that they affect, which may be in any namespace. */
@@ -126,7 +136,7 @@ async function explainRecord(
   if (source?.campaign)
     return explainObjects(fleet, findings, { kind: 'FederatedRound', name: source.campaign.metadata.name })
   if (source) return explainDeleted(source)
-  const objects = listObjects(fleet)
+  const objects = [...listObjects(fleet), ...listBudgets(fleet)]
   const view = { now: fleet.now, namespace, width: Infinity }
   const otherKinds = objects
     .filter((object) => object.name === name)

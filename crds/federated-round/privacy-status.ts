@@ -73,7 +73,7 @@ export const formatMetricValue = (value: number, error: number | undefined): str
   error === undefined ? value.toFixed(3) : formatWithError(value, error)
 
 /** Such as "guarantee Nodes: epsilon 3.1 of 8 spent (delta 0.000001, noise multiplier 3.1)". */
-export function describeGuarantee(guarantee: GuaranteeStatus): string {
+export function describeGuarantee(guarantee: GuaranteeStatus, bound: '' | 'at least ' = ''): string {
   const { type, groupBy, spentEpsilon, epsilon, delta, noiseMultiplier } = guarantee
-  return `guarantee ${describeUnit({ protects: type, groupBy })}: epsilon ${spentEpsilon} of ${epsilon} spent (delta ${delta}, noise multiplier ${Number(noiseMultiplier.toPrecision(3))})`
+  return `guarantee ${describeUnit({ protects: type, groupBy })}: ${bound}epsilon ${spentEpsilon} of ${epsilon} spent (delta ${delta}, noise multiplier ${Number(noiseMultiplier.toPrecision(3))})`
 }

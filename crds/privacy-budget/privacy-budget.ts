@@ -80,6 +80,9 @@ const Entry = z.object({
     .describe(
       'Set once the campaign is over. Settled: unused rounds were returned. Unconfirmed: the hub could not confirm them, so all reserved rounds count as spent.',
     ),
+  knownSpent: count(
+    'Rounds that were known to be spent when the entry became Unconfirmed. More may have run, so this changes no epsilon.',
+  ).optional(),
 })
 export type Entry = z.output<typeof Entry>
 
@@ -143,7 +146,7 @@ export const PrivacyBudgetStatus = z
   .object({
     observedGeneration: ObservedGeneration,
     conditions: Conditions.optional().describe(
-      'Ready, Stalled while it is not, and AccountComplete while that is False.',
+      'Ready, Stalled while it is not, and AccountComplete and AccountConfirmed while they are False.',
     ),
     epsilon: z
       .string()

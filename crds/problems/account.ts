@@ -37,6 +37,15 @@ export const ACCOUNT = {
     ),
     note: 'The budget was created after those campaigns were deleted, or does not admit their guarantee.',
   },
+  RoundsUnconfirmed: {
+    conditions: { AccountConfirmed: 'Warning' },
+    advice: warning(
+      'A campaign lost its progress or vanished, so nothing proves how many of its rounds ran. The budget charges all that it had reserved.',
+      "The data's owner may lower the charge to the known rounds that the message names. If more rounds ran, as they can have after the last backup, the account then understates the privacy loss, and later campaigns can exceed the limit unnoticed. To keep the charge or to enter another number, see docs/kinds/privacybudget.md#correct-an-unconfirmed-charge.",
+      LIST_BUDGETS,
+    ),
+    note: '`tributary status` and `why` print the command that lowers the charge.',
+  },
   AccountTooNew: {
     conditions: { Ready: 'Warning' },
     message: (version: number | undefined) =>

@@ -20,7 +20,17 @@ export interface Advice {
 
 export type Values = Partial<
   Record<
-    'name' | 'namespace' | 'uid' | 'system' | 'model' | 'profile' | 'dataset' | 'node' | 'configmap' | 'key',
+    | 'name'
+    | 'namespace'
+    | 'uid'
+    | 'system'
+    | 'model'
+    | 'profile'
+    | 'dataset'
+    | 'node'
+    | 'configmap'
+    | 'key'
+    | 'patch',
     string | undefined
   >
 >

@@ -5,6 +5,7 @@ export const OPERATOR_LOG = 'kubectl logs -n {system} deployment/tributary-opera
 export const DESCRIBE_NODE = 'kubectl describe node {node}'
 export const LIST_NODES = 'kubectl get nodes --show-labels'
 export const LIST_BUDGETS = 'kubectl get pb -n {namespace} -o wide'
+export const CORRECT_ACCOUNT = 'kubectl patch pb -n {namespace} {name} --type=json -p {patch}'
 
 export const DESCRIBE_CAMPAIGN = 'kubectl describe fr -n {namespace} {name}'
 export const EDIT_CAMPAIGN = 'kubectl edit fr -n {namespace} {name}'

@@ -38,7 +38,7 @@ export const HUB_ADVICE = {
   HubDataLost: ofHub(
     critical(
       'The hub has lost data: its volume was emptied, or restored from an older backup. Running agents keep serving, and upload their versions.',
-      'Recreate the campaigns that failed. If a model does not recover, restore the volume or set spec.recovery.skipVersions (docs/guides/backup.md).',
+      'Recreate the campaigns that failed; a PrivacyBudget still charges all their rounds, unless its owner corrects that. If a model does not recover, restore the volume or set spec.recovery.skipVersions (docs/guides/backup.md).',
       HUB_LOG,
     ),
   ),

@@ -273,6 +273,11 @@ spec:
                         enum:
                           - Settled
                           - Unconfirmed
+                      knownSpent:
+                        type: integer
+                        minimum: 0
+                        description: Rounds that were known to be spent when the entry became Unconfirmed. More may have run, so this
+                          changes no epsilon.
                     required:
                       - campaign
                       - uid
@@ -325,7 +330,7 @@ spec:
                   type: integer
                   minimum: -1
                 conditions:
-                  description: Ready, Stalled while it is not, and AccountComplete while that is False.
+                  description: Ready, Stalled while it is not, and AccountComplete and AccountConfirmed while they are False.
                   maxItems: 32
                   type: array
                   items:

@@ -2,6 +2,7 @@
 // and return their own rounds (federated-round/budget).
 import { accountEpsilon, formatEpsilon } from '#crds/privacy-budget/account.ts'
 import type { PrivacyBudgetStatus } from '#crds/privacy-budget/privacy-budget.ts'
+import { describeUnconfirmed } from '#crds/privacy-budget/unconfirmed.ts'
 import { budgetProblem } from '#crds/problems/problems.ts'
 import {
   buildCommonStatus,
@@ -55,10 +56,16 @@ export function decideBudget(observed: BudgetObservation): Outcome<PrivacyBudget
   }
 }
 
-/** The condition exists only while it is False. It is a warning, so it changes neither Ready nor any reservation. */
+/** These exist only while they are False. They are warnings, so they change neither Ready nor any reservation. */
 function buildGapConditions({ budget, models }: BudgetObservation): ConditionInput[] {
-  const message = isTooNew(budget) ? undefined : describeUncounted(budget, models)
-  return message ? [{ type: 'AccountComplete', status: 'False', reason: 'RoundsUncounted', message }] : []
+  if (isTooNew(budget)) return []
+  const gaps = [
+    ['AccountComplete', 'RoundsUncounted', describeUncounted(budget, models)],
+    ['AccountConfirmed', 'RoundsUnconfirmed', describeUnconfirmed(budget.spec, budget.ledger)],
+  ] as const
+  return gaps.flatMap(([type, reason, message]) =>
+    message ? { type, status: 'False', reason, message } : [],
+  )
 }
 
 function evaluateReady({ budget, isDatasetKnown }: BudgetObservation, epsilon: number): ConditionState {

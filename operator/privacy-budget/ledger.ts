@@ -82,8 +82,9 @@ export function catchUp(entry: Entry, round: number): Entry {
 
 /** The account may be from a backup that lacks later rounds, so without the hub's word nothing is returned. */
 export function closeEntry(entry: Entry, closed: NonNullable<Entry['closed']>): Entry {
-  const rounds = closed === 'Settled' ? entry.spent : Math.max(entry.reserved, entry.spent)
-  return { ...entry, reserved: rounds, spent: rounds, closed }
+  if (closed === 'Settled') return { ...entry, reserved: entry.spent, closed }
+  const rounds = Math.max(entry.reserved, entry.spent)
+  return { ...entry, reserved: rounds, spent: rounds, closed, knownSpent: entry.spent }
 }
 
 /** Like a ResourceQuota, a budget counts the objects that already exist. */

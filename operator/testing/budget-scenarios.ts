@@ -1,7 +1,11 @@
 // PrivacyBudgets on a real API server: its rules for the account, kubectl, and an operator that wakes by itself.
+import { execFileSync } from 'node:child_process'
 import { expect } from 'vitest'
 import { findCondition } from '#crds/common/find-condition.ts'
 import { API_VERSION } from '#crds/common/names.ts'
+import { buildCorrection } from '#crds/privacy-budget/unconfirmed.ts'
+import { fillCommand } from '#crds/problems/advice.ts'
+import { CORRECT_ACCOUNT } from '#crds/problems/commands.ts'
 import { captureRejection, installCrds, type Kubectl } from '#crds/testing/cluster.ts'
 import { PROTECTIONS } from '#crds/testing/invalid-privacy.ts'
 import { minimalRound, type Manifest } from '#crds/testing/manifests.ts'
@@ -13,6 +17,7 @@ import {
   ref,
   startCampaign,
   startOperator,
+  waitForDeletion,
   waitForEvent,
   waitForRound,
   type RunningOperator,
@@ -131,6 +136,36 @@ async function warnOfUncounted(context: Context): Promise<void> {
   })
 }
 
+async function correctCharge(context: Context): Promise<void> {
+  const { apply, client, hub, namespace, kubectl } = context
+  await apply(aBudget(namespace, { epsilon: 9 }))
+  await startCampaign(context, NODES)
+  await waitForRound(context)
+  await finishRound(context, 1)
+  const { uid } = hub.requireCampaign(namespace).plan
+  await waitForEntries(context, '1/20 open')
+  hub.campaigns.delete(uid)
+  hub.recover()
+  await waitForEntries(context, '20/20 Unconfirmed')
+  await client.delete(federatedRounds, ref(namespace))
+  await waitForDeletion(context)
+  await startCampaign(context, NODES)
+  await waitForEvent(context, 'PrivacyBudgetExceeded')
+  const budget = (await getBudget(context))!
+  const { message = '' } = findCondition(budget, 'AccountConfirmed') ?? {}
+  expect(message).toMatch(/all 20 reserved rounds, .* only the 1 known .* instead of (7\.9\d|8\.00)$/)
+  expect(findCondition((await getRound(context)) ?? {}, 'Ready')?.message).toContain(message)
+
+  const command = fillCommand(CORRECT_ACCOUNT, { ...ref(namespace), patch: buildCorrection(budget.account!) })
+  const [, ...args] = execFileSync('sh', ['-fc', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
+    .trim()
+    .split('\n')
+  await kubectl(args)
+  await waitForEntries(context, '1/1 Settled,0/20 open')
+  await until('the new campaign runs', async () => (await getRound(context))?.status?.round === 1)
+  expect(findCondition((await getBudget(context)) ?? {}, 'AccountConfirmed')).toBeUndefined()
+}
+
 async function installLate(context: Context, kubectl: Kubectl): Promise<void> {
   await startCampaign(context, NODES)
   await waitForRound(context)
@@ -156,6 +191,10 @@ export const BUDGET_SCENARIOS: {
   {
     name: 'warn that a budget lacks the rounds that a published version states',
     run: (cluster, kubectl) => withHub(cluster, kubectl, warnOfUncounted),
+  },
+  {
+    name: 'explain the full charge after the hub has lost its data, and keep the printed correction',
+    run: (cluster, kubectl) => withHub(cluster, kubectl, correctCharge),
   },
   {
     name: 'train without the CRD of budgets, and obey a budget once it is installed',

@@ -3,24 +3,46 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { describeGuarantee, type PrivacyStatus } from '#crds/federated-round/privacy-status.ts'
 import { getTrees } from '#crds/federated-round/spec-access.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
+import { accountEpsilon, formatEpsilon } from '#crds/privacy-budget/account.ts'
+import type { Entry } from '#crds/privacy-budget/privacy-budget.ts'
+import { countKnown, listUnconfirmed } from '#crds/privacy-budget/unconfirmed.ts'
 import type { StatusRound } from '#crds/round-summary/stored.ts'
+import type { Budget, Campaign } from './snapshot.ts'
 
 /** Two standard deviations to either side then span all possible accuracies. */
 const USELESS_ACCURACY_ERROR = 0.25
 
 /** One phrase for each protection that the campaign has. */
 export function describeProtection(
-  { privacy, history }: FederatedRoundStatus,
+  { privacy, history, conditions }: FederatedRoundStatus,
   spec: Pick<FederatedRoundSpec, 'trainer'> = {},
 ): string[] {
   const { guarantee, secureAggregation } = privacy ?? {}
+  const isLost = conditions?.some(({ reason }) => reason === 'HubDataLost')
   return [
-    guarantee && describeGuarantee(guarantee),
+    guarantee && describeGuarantee(guarantee, isLost ? 'at least ' : ''),
     secureAggregation &&
       describeGroups(secureAggregation, getTrees(spec) ? 'masked histograms' : 'secure aggregation'),
     history?.[0] && describeClipping(history[0]),
     history?.[0] && describeMetricNoise(history[0]),
   ].filter((part) => part !== undefined)
+}
+
+/** A restored status describes the rounds of the earlier UID. */
+export const findUnconfirmedEntry = (
+  { metadata, status }: Campaign,
+  { account }: Budget,
+): Entry | undefined =>
+  listUnconfirmed(account).find(({ uid }) => uid === (status?.observedUid ?? metadata.uid))
+
+/** One phrase for each budget that charges more rounds than the campaign's status shows. */
+export function describeCharges(campaign: Campaign, budgets: readonly Budget[] = []): string[] {
+  return budgets.flatMap((budget) => {
+    const entry = findUnconfirmedEntry(campaign, budget)
+    if (!entry) return []
+    const epsilon = formatEpsilon(accountEpsilon(budget.spec, { entries: [entry] }, 'spent'), 2)
+    return `PrivacyBudget ${budget.metadata.name} charges all ${entry.spent} reserved rounds (epsilon ${epsilon}), not only the ${countKnown(entry)} known to have run`
+  })
 }
 
 function describeGroups({ groups }: NonNullable<PrivacyStatus['secureAggregation']>, name: string): string {

@@ -3,7 +3,7 @@
 import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import type { PrivacyBudgetSpec, PrivacyBudgetStatus } from '#crds/privacy-budget/privacy-budget.ts'
+import type { Account, PrivacyBudgetSpec, PrivacyBudgetStatus } from '#crds/privacy-budget/privacy-budget.ts'
 
 export interface Metadata {
   name: string
@@ -24,7 +24,7 @@ interface Resource<Spec, Status> {
 }
 
 export type Campaign = Resource<FederatedRoundSpec, FederatedRoundStatus>
-export type Budget = Resource<PrivacyBudgetSpec, PrivacyBudgetStatus>
+export type Budget = Resource<PrivacyBudgetSpec, PrivacyBudgetStatus> & { account?: Account | undefined }
 export type Model = Resource<EdgeModelSpec, EdgeModelStatus>
 export type Profile = Resource<DeviceProfileSpec, DeviceProfileStatus>
 

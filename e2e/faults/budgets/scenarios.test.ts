@@ -175,6 +175,7 @@ describe.each(['Nodes', 'Rows'] as const)('a campaign with a %s guarantee', (typ
     await run()
     expect(findCondition(getCampaign()!, 'Failed')?.reason).toBe('HubDataLost')
     expect([listEntries(), releases.length]).toEqual([['a 6/6 Unconfirmed'], 3 + open])
+    expect(getBudget().account?.entries[0]?.knownSpent).toBe(releases.length)
   })
 
   it('pays again when a restore gives it a new UID', async () => {

@@ -10,6 +10,7 @@ import {
   isAdmitted,
 } from '#crds/privacy-budget/account.ts'
 import { MAX_ENTRIES, type Entry } from '#crds/privacy-budget/privacy-budget.ts'
+import { describeUnconfirmed } from '#crds/privacy-budget/unconfirmed.ts'
 import { campaignProblem } from '#crds/problems/problems.ts'
 import { compose, epsilonOf } from '#federation/privacy/accountant.ts'
 import { getUnit } from '#federation/privacy/unit.ts'
@@ -197,5 +198,7 @@ function describeExcess(demand: Demand, state: CampaignState): ConditionState {
   const last = getWorkingRound(state) - (isPaid(entry, state) ? 0 : 1) + fitting - entry.spent
   const remedy = entry.spent > 0 && last > 0 ? `: set spec.rounds to ${last} to finish` : ''
   const message = `${countRounds(wanted - entry.spent, more)} would raise data set ${dataset} from epsilon ${from} to ${to}; the limit is ${epsilon}; ${fit} would fit${remedy}`
-  return { status: 'False', reason, message }
+  const unconfirmed = describeUnconfirmed(budget.spec, budget.ledger)
+  const cause = unconfirmed ? `; in PrivacyBudget ${budget.name}, ${unconfirmed}` : ''
+  return { status: 'False', reason, message: message + cause }
 }

@@ -46,7 +46,7 @@ export function diagnose(snapshot: FleetSnapshot): Finding[] {
   const outages = [system.operatorDown, system.hubDown].flatMap((root) =>
     root ? { root, effect: { object: root.object, reason: root.reason } } : [],
   )
-  const ofBudgets = (snapshot.budgets ?? []).flatMap((budget) => diagnoseBudget(budget, context))
+  const ofBudgets = (snapshot.budgets ?? []).flatMap((budget) => diagnoseBudget(budget, campaigns, context))
   const findings = mergeSymptoms([...outages, ...[...symptoms.values()].flat(), ...ofBudgets])
   return isLocal ? findings.map((finding) => ({ ...finding, command: undefined })) : findings
 }

@@ -1,0 +1,47 @@
+// Explains the rounds that an account charges although they are not known to have run, and builds the correction. Pure.
+import { andMore } from '#util/text/shorten.ts'
+import { accountEpsilon, formatEpsilon } from './account.ts'
+import type { Account, Entry, PrivacyBudgetSpec } from './privacy-budget.ts'
+
+type Entries = Pick<Account, 'entries' | 'folded'>
+
+/** Running campaigns raise the revision with every round. This margin keeps a printed correction valid meanwhile. */
+const REVISION_MARGIN = 1000
+
+/** A lower bound. Releases up to 0.5.0 stored no `knownSpent`, and `lastRound` omits only repeated merges. */
+export const countKnown = ({ closed, spent, knownSpent, lastRound }: Entry): number =>
+  closed === 'Unconfirmed' ? Math.min(spent, knownSpent ?? lastRound) : spent
+
+export const listUnconfirmed = (account: Entries | undefined): Entry[] =>
+  account?.entries.filter((entry) => countKnown(entry) < entry.spent) ?? []
+
+/** Describes the oldest such entry. The owner decides on one campaign at a time. */
+export function describeUnconfirmed(spec: PrivacyBudgetSpec, account: Entries): string | undefined {
+  const [entry, ...others] = listUnconfirmed(account)
+  if (!entry) return undefined
+  const known = countKnown(entry)
+  const entries = account.entries.map((each) =>
+    each === entry ? { ...each, spent: known, reserved: known } : each,
+  )
+  const [charged, corrected] = [account, { ...account, entries }].map((each) =>
+    formatEpsilon(accountEpsilon(spec, each, 'reserved'), 2),
+  )
+  const more =
+    others.length > 0 ? `; the same applies to ${others[0]?.campaign}${andMore(others.length - 1)}` : ''
+  return `campaign ${entry.campaign} is charged all ${entry.spent} reserved rounds, because the hub could not confirm how many ran; with only the ${known} known to have run, the account would be at epsilon ${corrected} instead of ${charged}${more}`
+}
+
+/** Returns a JSON patch that charges only the known rounds. It fails if the entry has moved since. */
+export function buildCorrection(account: Account): string | undefined {
+  const [entry] = listUnconfirmed(account)
+  if (!entry) return undefined
+  const at = `/account/entries/${account.entries.indexOf(entry)}`
+  const known = countKnown(entry)
+  return JSON.stringify([
+    { op: 'test', path: `${at}/uid`, value: entry.uid },
+    { op: 'replace', path: `${at}/spent`, value: known },
+    { op: 'replace', path: `${at}/reserved`, value: known },
+    { op: 'replace', path: `${at}/closed`, value: 'Settled' },
+    { op: 'replace', path: '/account/revision', value: account.revision + REVISION_MARGIN },
+  ])
+}
