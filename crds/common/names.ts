@@ -16,6 +16,7 @@ export const LABELS = {
   zone: `${GROUP}/zone`,
   epoch: `${GROUP}/epoch`,
   replacedIn: `${GROUP}/replaced-in`,
+  settingsHash: `${GROUP}/settings-hash`,
   origin: `${GROUP}/origin`,
 } as const
 

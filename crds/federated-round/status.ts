@@ -156,6 +156,13 @@ export const FederatedRoundStatus = z
       .max(253)
       .optional()
       .describe('Name of the CampaignRecord. Set once the campaign has ended and the record is final.'),
+    finalSpec: z
+      .record(z.string().max(64), z.string().max(16))
+      .meta({ maxProperties: 64, 'x-kubernetes-map-type': 'atomic' })
+      .optional()
+      .describe(
+        'A hash of each field of the spec when the campaign ended, by which later edits are reported.',
+      ),
     privacy: PrivacyStatus.optional(),
     evaluation: EvaluationStatus.optional(),
     evaluators: EvaluatorsStatus.optional(),

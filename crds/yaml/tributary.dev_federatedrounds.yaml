@@ -4029,6 +4029,14 @@ spec:
                   description: Name of the CampaignRecord. Set once the campaign has ended and the record is final.
                   type: string
                   maxLength: 253
+                finalSpec:
+                  description: A hash of each field of the spec when the campaign ended, by which later edits are reported.
+                  type: object
+                  additionalProperties:
+                    type: string
+                    maxLength: 16
+                  maxProperties: 64
+                  x-kubernetes-map-type: atomic
                 privacy:
                   type: object
                   properties:

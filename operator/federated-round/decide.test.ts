@@ -437,7 +437,7 @@ describe('campaign that cannot continue', () => {
       anObservation({ campaign: aCampaign({ publish: 'Never' }), hub: aHubState({ current: done(3) }) }),
     ).status
     const later = anObservation({
-      campaign: aCampaign({}, { status: ended }),
+      campaign: aCampaign({ publish: 'Never' }, { status: ended }),
       nodes: [],
       model: undefined,
       hub: aHubState({ known: false }),

@@ -34,6 +34,7 @@ import { getRequeueDelay } from './requeue.ts'
 import type { Situation } from './situation.ts'
 import type { Waiting } from './waiting.ts'
 import { assessSituation } from './situation.ts'
+import { withIgnoredEdits } from './status/edits.ts'
 import { buildStatus } from './status/status.ts'
 import { getRetentionDeadline } from './edge-controllers/retention.ts'
 import { buildZonePlans } from './edge-controllers/plan.ts'
@@ -66,7 +67,8 @@ export function decide(rawObservation: Observation): Decision {
   const rejection = isBetweenRounds
     ? getReportedRejection(observation)
     : describeRejection(observation, actions)
-  const status = buildStatus(observation, situation, placed, rejection)
+  const built = buildStatus(observation, situation, placed, rejection)
+  const status = situation.kind === 'ended' ? withIgnoredEdits(observation, built) : built
   const retained = findRetainedPods(observation, status)
   const requeueMs = getRequeueDelay(observation, situation, retainUntil ?? retained.until)
   const isRetained = (action: Action): boolean =>

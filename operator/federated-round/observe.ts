@@ -192,6 +192,7 @@ export function describeModel({ spec, status }: EdgeModelResource): Partial<Mode
     columnCount: countColumns(spec),
     unscaledColumns: listUnscaledColumns(spec),
     ...(status?.history && { signedUid: status.history.uid }),
+    ...(spec.retraining && { retrainsFrom: spec.retraining.federatedRoundRef.name }),
     ...(classes && { classNames: classes }),
     ...(reconstruct && { anomalyQuantile }),
   }

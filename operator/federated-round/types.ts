@@ -27,6 +27,8 @@ export interface ModelView {
   ignoresRollout?: boolean
   /** The UID that versions are signed for, if the EdgeModel's status has one. It differs after an adoption. */
   signedUid?: string | undefined
+  /** The campaign that spec.retraining copies. */
+  retrainsFrom?: string
   data?: ModelDataConfig
   /** The numeric columns without a scale; empty if the model names no columns. Absent if there is nothing to scale. */
   unscaledColumns?: readonly string[] | undefined

@@ -74,6 +74,8 @@ export interface PodView {
   startedAt?: number | undefined
   /** Training pods only: identifies the DeviceProfile settings that the pod was created with (profile-config.ts). */
   configKey?: string
+  /** Identifies the campaign's settings that the pod was created with (spec-hashes.ts). */
+  settingsHash?: string | undefined
   /** Training pods only; empty without a container trainer. The trainer's problems are not in `reason`. */
   trainer?: TrainerView
   /** Training pods only: Tributary's container keeps exiting until a new pod prepares its directory. */

@@ -163,6 +163,7 @@ export const toPodView = memoize((pod: Pod): PodView => {
     deleting: pod.metadata.deletionTimestamp !== undefined,
     reason: problem?.reason ?? pod.status?.reason ?? '',
     message: problem?.message ?? pod.status?.message ?? '',
+    settingsHash: pod.metadata.labels?.[LABELS.settingsHash],
   }
 })
 

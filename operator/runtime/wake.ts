@@ -1,4 +1,5 @@
 // Enqueues the objects that a change affects. Finished campaigns ignore node and model changes.
+import { findCondition } from '#crds/common/find-condition.ts'
 import { listModelNames } from '#crds/device-profile/device-profile.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { LABELS } from '#crds/common/names.ts'
@@ -53,6 +54,10 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       if (change.type === 'deleted') queues.orphans.add(orphanKey('model', change.object.metadata))
       wakeNameConflicts(caches, queues, { namespace, name })
       wakeCampaigns(caches, queues, (each) => usesModel(each, { namespace, name }))
+      // spec.retraining decides whether an edit of an ended campaign has an effect.
+      for (const each of caches.campaigns.values())
+        if (usesModel(each, { namespace, name }) && findCondition(each, 'SpecApplied'))
+          queues.campaigns.add(toKey(each.metadata))
       for (const { metadata, spec } of caches.profiles.values())
         if (metadata.namespace === namespace && listModelNames(spec).includes(name))
           queues.profiles.add(toKey(metadata))

@@ -1,5 +1,6 @@
 // Reconciler scenarios in which Kubernetes objects or the hub are restored from a backup.
 import { expect } from 'vitest'
+import { findCondition } from '#crds/common/find-condition.ts'
 import { LABELS } from '#crds/common/names.ts'
 import { HistoryState, ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { pods } from '#operator/kube/resources.ts'
@@ -71,8 +72,22 @@ async function expectStillCompleted(running: RunningOperator): Promise<void> {
   const { status } = (await getRound(running)) ?? {}
   expect(status).toMatchObject({ modelVersion: 'v2', metric: '0.900' })
   expect(status?.conditions?.find(({ type }) => type === 'Complete')?.reason).toBe('Restored')
+  expect(findCondition({ status }, 'SpecApplied')).toBeUndefined()
   expect((await listPods(running)).filter(isNotDeleted)).toEqual([])
 }
+
+/** Edits the campaign, and returns the reason of SpecApplied once the operator has seen the edit. */
+async function edit(running: RunningOperator, patch: object): Promise<string | undefined> {
+  const { metadata } = await running.client.mergePatch(federatedRounds, ref(running.namespace), patch)
+  await until(
+    'the edit is observed',
+    async () => (await getRound(running))?.status?.observedGeneration === metadata.generation,
+  )
+  return getEditReason(running)
+}
+
+const getEditReason = async (running: RunningOperator): Promise<string | undefined> =>
+  findCondition((await getRound(running)) ?? {}, 'SpecApplied')?.reason
 
 async function deleteAndCreate(running: RunningOperator): Promise<void> {
   await running.client.delete(federatedRounds, ref(running.namespace))
@@ -107,6 +122,27 @@ export const RESTORE_SCENARIOS: readonly Scenario[] = [
             expect((await getRound(third))?.status?.restarted).toBeUndefined()
           })
         })
+      }),
+  },
+  {
+    name: 'report edits that miss the pods or follow the end, but not those of a restore',
+    run: (cluster) =>
+      withCampaign(cluster, ONE_ROUND, async (running) => {
+        await waitForThreePods(running)
+        await waitForRound(running)
+        await edit(running, { spec: { maxOfflineSeconds: 600 } })
+        await waitForEvent(running, 'PodsOutdated')
+        await completeCampaign(running)
+        expect(
+          await edit(running, { metadata: { labels: { a: 'b' } }, spec: { suspend: true } }),
+        ).toBeUndefined()
+        expect(await edit(running, { spec: { rounds: 2 } })).toBe('EditIgnored')
+        expect(await edit(running, { spec: { rounds: 1 } })).toBeUndefined()
+        expect(await edit(running, { spec: { evaluators: { profiles: ['lab'] } } })).toBe('EditIgnored')
+        expect((await getRound(running))?.status).toMatchObject({ phase: 'Completed', round: 1 })
+        const retraining = { federatedRoundRef: { name: 'digits' }, schedule: '0 0 29 2 *' }
+        await running.client.mergePatch(edgeModels, ref(running.namespace), { spec: { retraining } })
+        await until('the edit has a use', async () => (await getEditReason(running)) === 'EditForRetraining')
       }),
   },
   {

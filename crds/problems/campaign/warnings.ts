@@ -1,7 +1,7 @@
 // The reasons that warn about a campaign's results. Their conditions exist only while they are False.
 import { formatList } from '#util/text/shorten.ts'
 import { critical, info, warning } from '../advice.ts'
-import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN, LIST_VERSIONS } from '../commands.ts'
+import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN, LIST_PODS, LIST_VERSIONS } from '../commands.ts'
 import type { Rows } from '../row.ts'
 
 export const lowerLearningRate = (rate: number): string =>
@@ -259,6 +259,34 @@ export const WARNINGS = {
     advice: warning(
       "The model's versions are too large for the agents' memory.",
       "Raise the chart's agent.resources.limits.memory to the value in the message.",
+    ),
+  },
+  EditIgnored: {
+    conditions: { SpecApplied: 'Warning' },
+    message: (fields: readonly string[]) => `${fields.join(', ')} changed after the campaign had ended`,
+    advice: warning(
+      'The campaign was edited after it had ended. An ended campaign never runs again, so the edit has no effect.',
+      'To run with the fields that the message names, delete the FederatedRound and apply it again, or apply it under another name. Otherwise, undo the edit.',
+      EDIT_CAMPAIGN,
+    ),
+  },
+  EditForRetraining: {
+    conditions: { SpecApplied: 'Normal' },
+    message: (fields: readonly string[]) =>
+      `${fields.join(', ')} changed after the campaign had ended, which affects only later retrainings`,
+    advice: info(
+      'The campaign was edited after it had ended. It does not run again, but EdgeModel {model} copies it for each retraining.',
+      'No action is needed: the next copy has the edit.',
+    ),
+  },
+  PodsOutdated: {
+    conditions: { SpecApplied: 'Warning' },
+    message: (pods: readonly string[]) =>
+      `an edit of the pods' settings, such as spec.template, has not reached ${formatList(pods, 3)}`,
+    advice: warning(
+      'An edit applies only to new pods, and some pods are older.',
+      'Delete the pods that the message names. To let the open round finish first, suspend the campaign until its pods are gone.',
+      LIST_PODS,
     ),
   },
   CompilerWarning: {

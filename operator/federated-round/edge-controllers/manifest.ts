@@ -7,6 +7,7 @@ import { buildTrustAnnotations, containerSecurity, podSecurity, TOKEN_DIR } from
 import type { Container, EnvironmentVariable, Pod, Volume } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
+import { hashControllerSettings } from '../spec-hashes.ts'
 import type { EdgeControllerPod } from '../types.ts'
 import {
   buildCampaignEnv,
@@ -38,7 +39,12 @@ export function buildEdgeControllerPod(
       name,
       ...metadata,
       annotations: buildTrustAnnotations(settings),
-      labels: { ...labels, [LABELS.zone]: pod.zone, [LABELS.epoch]: String(pod.epoch) },
+      labels: {
+        ...labels,
+        [LABELS.zone]: pod.zone,
+        [LABELS.epoch]: String(pod.epoch),
+        [LABELS.settingsHash]: hashControllerSettings(campaign.spec),
+      },
     },
     spec: {
       restartPolicy: 'OnFailure',

@@ -37,6 +37,7 @@ import { checkReleasedMetric } from '../privacy-warnings.ts'
 import { describeDivergence, findBestRound, findLastDoneRound, getParticipantStates } from '../progress.ts'
 import type { Observation } from '../types.ts'
 import { checkPrivateGroups } from './divided-groups.ts'
+import { checkOutdatedPods } from './edits.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
 import { checkHeldOut } from './held-out.ts'
 import { checkCoverage, checkGroups, checkNoiseLevel } from './privacy.ts'
@@ -85,6 +86,7 @@ export function buildWarnings(
     UpdatesHidden: checkGroups(observed),
     GuaranteeApplies: checkCoverage(observed),
     FitsMemory: checkLimits(observed, isComplete),
+    SpecApplied: checkOutdatedPods(observed),
     StatisticsComplete:
       isComplete && getCampaignType(observed.campaign.spec).collects === 'Statistics'
         ? checkStatistics(statistics)

@@ -26,6 +26,7 @@ import type {
 } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import { getOperatorType } from '../campaign-types/index.ts'
+import { hashPodSettings } from '../spec-hashes.ts'
 import type { TrainingPod } from '../types.ts'
 import { buildProfileEnv, listDataVolumes, toDataMount } from './profile-config.ts'
 
@@ -84,7 +85,11 @@ export function buildTrainingPod(
     metadata: {
       ...metadata,
       annotations: buildTrustAnnotations(settings),
-      labels: { ...metadata.labels, ...(replacedIn && { [LABELS.replacedIn]: replacedIn }) },
+      labels: {
+        ...metadata.labels,
+        [LABELS.settingsHash]: hashPodSettings(campaign.spec),
+        ...(replacedIn && { [LABELS.replacedIn]: replacedIn }),
+      },
     },
     spec: getOperatorType(campaign.spec).completePod(spec, campaign, target),
   }

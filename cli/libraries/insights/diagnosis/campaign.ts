@@ -75,7 +75,10 @@ export function diagnoseCampaign(campaign: Campaign, context: Context, successor
   const warnings = listConditionProblems(campaign).filter(({ type }) => !STATE_TYPES.includes(type))
   const isCurrent = outcome.type === 'Complete' && !isSuperseded && !isOld
   const symptoms = [
-    ...[...warnings, ...doubts].map((each) => (isCurrent ? each : withSeverity(each, 'Info'))),
+    // An edit is news, however long ago the campaign ended.
+    ...[...warnings, ...doubts].map((each) =>
+      isCurrent || each.reason === 'EditIgnored' ? each : withSeverity(each, 'Info'),
+    ),
     ...checkRecord(campaign, context.now - endedMs),
   ].map((problem) => toSymptom(subject.scope, problem))
   if (outcome.type === 'Complete') return [...symptoms, ...diagnoseLeftOut(subject, isCurrent)]

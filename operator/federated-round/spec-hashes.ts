@@ -1,0 +1,44 @@
+// Short hashes of the parts of a spec, by which a later edit is recognized. Pure. They are stored in statuses and pods,
+// so a change of their input would report edits that nobody made.
+import { hash } from 'node:crypto'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { servesPersonalized } from '#crds/federated-round/personalization.ts'
+import { memoize } from '#util/memoize.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
+
+const hashValue = (value: unknown): string => hash('sha256', toSortedJson(value)).slice(0, 8)
+
+/** Omits `suspend`: a restore sets it on ended campaigns, and their manifests then reset it. */
+export const hashFields = memoize((spec: FederatedRoundSpec): Record<string, string> => {
+  const fields = Object.entries<unknown>(spec).filter(
+    ([name, value]) => name !== 'suspend' && value !== undefined,
+  )
+  return Object.fromEntries(fields.map(([name, value]) => [name, hashValue(value)]))
+})
+
+/** Covers the mutable fields that a training pod gets only when it is created. */
+export const hashPodSettings = memoize((spec: FederatedRoundSpec): string => {
+  const { template, maxOfflineSeconds, publish } = spec
+  const handsOverEachRound = servesPersonalized(spec) ? publish === 'EveryRound' : undefined
+  return hashValue({ template, maxOfflineSeconds, handsOverEachRound })
+})
+
+/** The same for an edge controller. */
+export function hashControllerSettings({
+  template,
+  hierarchy,
+  maxOfflineSeconds,
+}: FederatedRoundSpec): string {
+  const { nodeSelector, port, resources, priorityClassName } = getZoneSettings(hierarchy)?.controller ?? {}
+  const { tolerations, imagePullSecrets } = template
+  return hashValue({
+    nodeSelector,
+    port,
+    resources,
+    priorityClassName,
+    tolerations,
+    imagePullSecrets,
+    maxOfflineSeconds,
+  })
+}

@@ -1,0 +1,44 @@
+// Reports the edits of a spec that have no effect, in the condition SpecApplied. Pure.
+import { findCondition } from '#crds/common/find-condition.ts'
+import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
+import { buildConditions } from '#operator/runtime/conditions.ts'
+import type { PodView } from '#operator/runtime/types.ts'
+import { hashControllerSettings, hashFields, hashPodSettings } from '../spec-hashes.ts'
+import type { Observation } from '../types.ts'
+
+const TYPE = 'SpecApplied'
+
+/** Pods of releases up to 0.5.0 have no hash, and are never named. */
+export function checkOutdatedPods({ campaign, pods, edgeControllers }: Observation): Problem | undefined {
+  const select = (all: readonly PodView[], hash: (spec: FederatedRoundSpec) => string): string[] => {
+    const wanted = hash(campaign.spec)
+    return all
+      .filter(({ deleting, settingsHash = wanted }) => !deleting && settingsHash !== wanted)
+      .map(({ name }) => name)
+  }
+  const names = [...select(pods, hashPodSettings), ...select(edgeControllers, hashControllerSettings)]
+  return names.length === 0 ? undefined : campaignProblem('PodsOutdated', names.sort())
+}
+
+/** Adds to the status of an ended campaign the hashes of its last spec, and a warning if the spec now differs. */
+export function withIgnoredEdits(observed: Observation, status: FederatedRoundStatus): FederatedRoundStatus {
+  const { campaign, model, now } = observed
+  const { generation, spec, name } = campaign
+  const current = hashFields(spec)
+  const { finalSpec: stored = current, observedGeneration = generation } = campaign.status ?? {}
+  // Without a new generation, only an upgraded CRD or a restore can have changed the spec, by adding defaults.
+  const mayBeEdited = generation > observedGeneration || findCondition(campaign, TYPE) !== undefined
+  const finalSpec = mayBeEdited ? stored : current
+  const fields = Object.keys({ ...finalSpec, ...current })
+    .filter((field) => finalSpec[field] !== current[field])
+    .map((field) => `spec.${field}`)
+    .sort()
+  const problem = campaignProblem(model?.retrainsFrom === name ? 'EditForRetraining' : 'EditIgnored', fields)
+  const warnings = fields.length === 0 ? [] : [{ type: TYPE, status: 'False' as const, ...problem }]
+  const conditions = [
+    ...(status.conditions ?? []).filter(({ type }) => type !== TYPE),
+    ...buildConditions(warnings, campaign.status?.conditions, { now, generation }),
+  ]
+  return { ...status, finalSpec, conditions }
+}
