@@ -41,7 +41,9 @@ it('trains from manifests, serves predictions on every edge node and leaves noth
   expect(accuracies[0]).toBeGreaterThan(0.85)
   const model = await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
   expect(model.status?.updated).toBe('4/4')
-  expect(attention.texts).toEqual(new Set(['FederatedRound', 'EdgeModel', 'DeviceProfile']))
+  // The agents of a fresh installation may not have connected when the test begins.
+  const texts = [...attention.texts].filter((text) => !text.includes('has no agent'))
+  expect(texts.sort()).toEqual(['DeviceProfile', 'EdgeModel', 'FederatedRound'])
   const samples = test.slice(0, 200)
   for (const node of edgeNodes(cluster)) {
     const prediction = await predictClasses(

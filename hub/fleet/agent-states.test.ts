@@ -45,3 +45,11 @@ it('treats a switch to or from a personalized model as a state change, and persi
   expect(restarted.all()).toMatchObject([{ personal: { round: 4, reason: '' } }])
   await rm(folder, { recursive: true })
 })
+
+it('lists a connected agent that has not reported yet, so that it does not look absent', () => {
+  const agents = new AgentStates('/nowhere')
+  for (const node of ['loading', 'serving', 'left']) agents.setConnected(node, true, 0)
+  agents.report(loaded('serving'))
+  agents.setConnected('left', false, 1)
+  expect(agents.listUnreported()).toMatchObject([{ node: 'loading', version: 0, connected: true }])
+})

@@ -2,7 +2,7 @@
 // of reports, and older hubs ignore the file. Both are harmless, because agents report again on reconnect.
 import { join } from 'node:path'
 import * as z from 'zod'
-import type { AgentState, DriftState, ServedDetails } from '#federation/wire/generated/tributary.ts'
+import { AgentState, type DriftState, type ServedDetails } from '#federation/wire/generated/tributary.ts'
 import { listDirectory, readRecord, removeTree, writeFileDurably } from '#util/files/records.ts'
 import { formatVersion } from '#util/files/format-version.ts'
 
@@ -208,6 +208,12 @@ export class AgentStates {
       if (record.threads) state.threads = record.threads
       return state
     })
+  }
+
+  /** An agent reports a model only once it has tried to load it. Until then, it must not look like a missing agent. */
+  listUnreported(): AgentState[] {
+    const nodes = [...this.#connected].filter((node) => !this.#records.has(node))
+    return nodes.map((node) => AgentState.fromPartial({ node, connected: true }))
   }
 
   /** Counts the nodes that report drift since this version's first period, and how many are above the limit. */

@@ -41,6 +41,15 @@ describe('Fleet', () => {
     ])
   })
 
+  it('knows at once which nodes of a new model are connected', async () => {
+    const fleet = createFleet()
+    const model = await createModel()
+    for (const node of ['a', 'b']) fleet.setConnected(node, true)
+    fleet.setConnected('b', false)
+    fleet.setServingNodes(model, [], ['a', 'b', 'c'])
+    expect(model.agents.listUnreported().map(({ node }) => node)).toEqual(['a'])
+  })
+
   it('tells nodes to prefetch the next version from their edge controller and to keep that version afterwards', async () => {
     let mirrored = ['a']
     const controller = { tier: 'zone', epoch: 1, address: '', certificate: '' }

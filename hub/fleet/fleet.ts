@@ -34,6 +34,7 @@ const isNamed = ({ plan }: Model, namespace: string, name: string): boolean =>
 
 export class Fleet {
   readonly #context: FleetContext
+  readonly #connected = new Set<string>()
   readonly #modelsByNode = new Map<string, Set<Model>>()
   readonly #unsaved = new Set<Model>()
   readonly #prefetches = new Prefetches()
@@ -55,7 +56,11 @@ export class Fleet {
     const current = new Set(now)
     const added = now.filter((node) => !old.has(node))
     const removed = before.filter((node) => !current.has(node))
-    for (const node of added) this.#modelsByNode.set(node, new Set(this.#modelsByNode.get(node)).add(model))
+    for (const node of added) {
+      this.#modelsByNode.set(node, new Set(this.#modelsByNode.get(node)).add(model))
+      // In a large fleet, the node's stream may not get its turn for a while.
+      if (this.#connected.has(node)) model.agents.setConnected(node, true, this.#context.clock.now())
+    }
     for (const node of removed) {
       const models = this.#modelsByNode.get(node)
       models?.delete(model)
@@ -124,6 +129,8 @@ export class Fleet {
   }
 
   setConnected(node: string, connected: boolean): void {
+    if (connected) this.#connected.add(node)
+    else this.#connected.delete(node)
     for (const model of this.#getModels(node)) {
       if (!model.agents.setConnected(node, connected, this.#context.clock.now())) continue
       model.rollout?.queueReconcile()

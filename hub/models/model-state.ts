@@ -30,7 +30,10 @@ export function buildModelState(model: Model): ModelState {
     uid: model.plan.uid,
     ...getPhase(model),
     versions: model.versions.slice(-MAX_VERSIONS_SHOWN).reverse().map(toModelVersion),
-    agents: limitFailureMessages(agents.all().map((agent) => explainIfStranded(model, agent))),
+    agents: [
+      ...limitFailureMessages(agents.all().map((agent) => explainIfStranded(model, agent))),
+      ...agents.listUnreported(),
+    ],
     parameterCount: countParameters(model),
     rollout: model.rollout?.state,
     places: model.exportQueue?.states ?? [],

@@ -1953,7 +1953,7 @@ export interface ModelState {
   message: string;
   /** newest first, at most 20 */
   versions: ModelVersion[];
-  /** one per serving node that has ever reported */
+  /** one per serving node that has ever reported or, since 0.6.0, is connected */
   agents: AgentState[];
   parameterCount: number;
   /** absent: a hub of an older release, or no rollout in the plan */
