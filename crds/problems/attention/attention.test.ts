@@ -85,6 +85,11 @@ describe('a campaign', () => {
       'sum overflow',
     ],
     [
+      'a failed campaign is edited',
+      { conditions: [aCondition('Failed', 'SumOverflow'), aCondition('SpecApplied', 'EditIgnored')] },
+      'edit has no effect; recreate the campaign',
+    ],
+    [
       'the model cannot be admitted',
       { conditions: [aCondition('ModelReady', 'ModelNotReady', { cause: 'AwaitingPush' })] },
       'waits for EdgeModel digits (awaiting push)',

@@ -19,10 +19,15 @@ export interface Matter {
 /** A failing node outranks a warning, which may be old. Some nodes of a fleet are always offline, so those come last. */
 const ORDER = ['Critical', 'Warning of nodes', 'Warning', 'Info', 'Info of nodes']
 
+/**
+ * Changed keys are why the hub cannot be reached, and without the hub the rest of a status is stale. Whoever edits a
+ * failed campaign already knows why it failed.
+ */
+const FIRST = ['KeysChanged', 'HubUnreachable', 'EditIgnored']
+
 function rank({ reason, severity, isOfNodes }: Matter): number {
-  // The rest of the status is stale without the hub, and changed keys are why it cannot be reached.
-  if (severity === 'Critical' && reason === 'KeysChanged') return -2
-  return reason === 'HubUnreachable' ? -1 : ORDER.indexOf(isOfNodes ? `${severity} of nodes` : severity)
+  if (!isOfNodes && FIRST.includes(reason)) return FIRST.indexOf(reason) - FIRST.length
+  return ORDER.indexOf(isOfNodes ? `${severity} of nodes` : severity)
 }
 
 /** Of equally urgent matters, the first wins. */

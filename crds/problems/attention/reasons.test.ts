@@ -75,6 +75,8 @@ const CAMPAIGN: Texts = {
   StatisticsOmitted: 'statistics omitted',
   PodMemoryLow: "the pods' memory limit may be too low",
   AgentMemoryLow: "the agents' memory limit is too low",
+  EditIgnored: 'edit has no effect; recreate the campaign',
+  PodsOutdated: 'pods lack the last edit; delete them',
   CompilerWarning: 'compiler warning',
 }
 

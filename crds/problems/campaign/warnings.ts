@@ -262,6 +262,7 @@ export const WARNINGS = {
     ),
   },
   EditIgnored: {
+    brief: 'edit has no effect; recreate the campaign',
     conditions: { SpecApplied: 'Warning' },
     message: (fields: readonly string[]) => `${fields.join(', ')} changed after the campaign had ended`,
     advice: warning(
@@ -280,6 +281,7 @@ export const WARNINGS = {
     ),
   },
   PodsOutdated: {
+    brief: 'pods lack the last edit; delete them',
     conditions: { SpecApplied: 'Warning' },
     message: (pods: readonly string[]) =>
       `an edit of the pods' settings, such as spec.template, has not reached ${formatList(pods, 3)}`,
