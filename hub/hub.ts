@@ -16,6 +16,7 @@ import { hubMetrics, type HubMetrics } from '#federation/coordinator/server/metr
 import { NodeLedger } from './fleet/node-ledger.ts'
 import { Mirrors } from './fleet/mirrors.ts'
 import { getModelStage } from './models/model-state.ts'
+import { startSourceChecks } from './models/imports/changed-file.ts'
 import { Models } from './models/models.ts'
 import type { Model } from './models/stored-model.ts'
 import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
@@ -91,6 +92,7 @@ class Hub {
   readonly #pushes: Pushes
   readonly #mirrors = new Mirrors(() => this.#campaigns.all())
   #roundExport: RoundExport | undefined
+  #stopSourceChecks: (() => Promise<void>) | undefined
   #stopRetention: (() => Promise<void>) | undefined
 
   static async open(options: HubOptions): Promise<Hub> {
@@ -112,6 +114,10 @@ class Hub {
     const sources = { campaigns: hub.#campaigns, models: hub.#models }
     hub.#roundExport = table && (await RoundExport.start({ ...options, ...sources, table }))
     hub.#sweep()
+    hub.#stopSourceChecks = startSourceChecks(options, {
+      models: hub.#models,
+      onChange: (model) => hub.#notifyModelChange(model),
+    })
     hub.#stopRetention = startRetention(options, {
       models: hub.#models,
       campaigns: hub.#campaigns,
@@ -226,6 +232,7 @@ class Hub {
     this.#changes.stop()
     this.#agents.stop()
     this.#sites.stop()
+    await this.#stopSourceChecks?.()
     await this.#stopRetention?.()
     await this.#roundExport?.stop()
     await this.#pushes.stop()

@@ -8,6 +8,7 @@ import type { TokenReviewer } from '#federation/coordinator/server/identity.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import type { WallClock } from '#util/clock.ts'
 import type { HubMemory } from './memory.ts'
+import type { SourceCheckOptions } from './models/imports/changed-file.ts'
 import type { SigningKeys } from './models/signing-keys.ts'
 import type { ModelSource } from './models/source.ts'
 import type { Exporter } from './export/exported-version.ts'
@@ -22,7 +23,10 @@ export const DEFAULT_IDLE_MS = 30_000
 export const DEFAULT_ORPHAN_GRACE_MS = 3_600_000
 
 export interface HubOptions
-  extends SigningKeys, Pick<RetentionOptions, 'retentionIntervalMs' | 'measureVolume'> {
+  extends
+    SigningKeys,
+    Pick<RetentionOptions, 'retentionIntervalMs' | 'measureVolume'>,
+    Pick<SourceCheckOptions, 'sourceCheckIntervalMs'> {
   /** Unique ID of this hub process; must differ after every restart. */
   readonly instance: string
   /** Root directory of all persistent state, on the hub's volume. */

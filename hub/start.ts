@@ -33,7 +33,7 @@ import type { KubeClient, TokenReviewStatus } from '#operator/kube/api.ts'
 import { loadKubeConfig } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { secrets } from '#operator/kube/resources.ts'
-import { readConfigMap } from '#operator/kube/config-map.ts'
+import { inspectConfigMap, readConfigMap } from '#operator/kube/config-map.ts'
 
 const TWINS_REVIEW_TIMEOUT_MS = 5_000
 
@@ -140,7 +140,7 @@ async function configureModelSource(
 ): Promise<ModelSource> {
   const readSecret: ReadSecret = async (namespace, name) =>
     (await client.get(secrets, { namespace, name }))?.data
-  return createModelSource({
+  const source = createModelSource({
     readConfigMap: (...names) => readConfigMap(client, ...names),
     remote: createRemoteSource({
       directory: await DownloadDirectory.open(join(environment.TRIBUTARY_DATA_FOLDER, 'source-downloads')),
@@ -150,6 +150,7 @@ async function configureModelSource(
       allowedSources: environment.TRIBUTARY_ALLOWED_SOURCES,
     }),
   })
+  return { ...source, inspect: (...query) => inspectConfigMap(client, ...query) }
 }
 
 function configureExporter(dir: string | undefined, { send, clock, log }: HubProcess): Exporter | undefined {

@@ -15,7 +15,7 @@ export const Source = z
       .max(2147483647)
       .optional()
       .describe(
-        'Set a number that you have not used before to read the source again, after its tag has moved or its content has changed.',
+        'Set a number that you have not used before to read the source again, after its tag has moved or its content has changed. Only a changed ConfigMap is reported, in the condition SourceCurrent.',
       ),
     force: z
       .boolean()

@@ -266,7 +266,8 @@ spec:
                           messageExpression: "'\"' + self + '\": must be sha256: followed by 64 lower-case hexadecimal digits'"
                     revision:
                       description: Set a number that you have not used before to read the source again, after its tag has moved or
-                        its content has changed.
+                        its content has changed. Only a changed ConfigMap is reported, in the condition
+                        SourceCurrent.
                       type: integer
                       minimum: 0
                       maximum: 2147483647

@@ -43,6 +43,7 @@ const api = await startFakeApiServer({
       metadata: { name: 'tributary-operator', namespace: SYSTEM, uid: 'deployment' },
     },
     '/api/v1/namespaces/city/configmaps/model': {
+      metadata: { name: 'model', namespace: 'city', resourceVersion: '1' },
       binaryData: { 'model.onnx': await readFile(MODEL_FILE, 'base64') },
     },
   },

@@ -8,5 +8,7 @@ export const AdmissionRecord = z.object({
   parameterCount: z.number(),
   /** The memory limit that was too low, if that caused the rejection. */
   memoryBytes: z.number().optional(),
+  /** The digest of the rejected file. */
+  digest: z.string().optional(),
 })
 export type AdmissionRecord = z.infer<typeof AdmissionRecord>

@@ -7,7 +7,7 @@ import { raceAbort, sleepUnlessAborted } from '#util/sleep.ts'
 import type { WallClock } from '#util/clock.ts'
 import type { ManifestsContext } from './version-manifests.ts'
 import { SourceUnreachableError } from './source.ts'
-import { type ReadContext, withSourceFile } from './imports/read-source.ts'
+import { FileRejectedError, type ReadContext, withSourceFile } from './imports/read-source.ts'
 import type { AdmittedSource } from '../recovery/history-file.ts'
 import type { Model } from './stored-model.ts'
 
@@ -71,11 +71,19 @@ async function recordAdmissionError(
 ): Promise<void> {
   if (error instanceof ModelRejectedError) {
     const { reason, message, memoryBytes } = error
+    const digest = error instanceof FileRejectedError ? error.digest : undefined
     model.admissionError = { reason, message }
     await commit(async () => {
       // Recovery may have restored versions in the meantime. Restored versions do not depend on the source file.
       if (model.admission) return
-      await model.saveAdmission({ outcome: 'Refused', reason, message, parameterCount: 0, memoryBytes })
+      await model.saveAdmission({
+        outcome: 'Refused',
+        reason,
+        message,
+        parameterCount: 0,
+        memoryBytes,
+        digest,
+      })
     })
   } else if (error instanceof SourceUnreachableError) {
     model.admissionError = { reason: error.reason, message: error.message }

@@ -13,6 +13,7 @@ import {
   type RetentionState,
 } from '#federation/wire/generated/tributary.ts'
 import { getHighestVersion } from '../recovery/lost-versions.ts'
+import { getChangedFile } from './imports/changed-file.ts'
 import { limitImports, listImports } from './imports/lineage.ts'
 import { getSourceState } from './imports/source-state.ts'
 import type { Model } from './stored-model.ts'
@@ -40,6 +41,7 @@ export function buildModelState(model: Model): ModelState {
     drift: base && { version: base.version, ...agents.drift(base.digest, model.plan.driftLimit) },
     history: buildHistoryState(model),
     source: getSourceState(model),
+    changedFile: getChangedFile(model),
     retention: getRetentionState(model),
     createdUnixMs: model.createdUnixMs,
     ...SUPPORTED,
@@ -151,6 +153,7 @@ export function getModelStage(model: Model): string {
     exportQueue?.states,
     recovery,
     getSourceState(model),
+    getChangedFile(model),
     getRetentionState(model),
   ])
 }

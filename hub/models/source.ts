@@ -13,9 +13,21 @@ export interface SourceRequest {
   readonly signal: AbortSignal
 }
 
+export interface InspectedFile {
+  /** That of the ConfigMap. */
+  readonly resourceVersion: string | undefined
+  /** Undefined if the key is missing. */
+  readonly digest: string | undefined
+}
+
 export interface ModelSource {
   /** Streams the file. Throws ModelRejectedError if the failure is permanent, otherwise SourceUnreachableError. */
   load(request: SourceRequest): AsyncIterable<Uint8Array>
+  /** Describes the current file of a ConfigMap. Absent in local runs, whose ConfigMaps do not change. */
+  readonly inspect?: (
+    file: { namespace: string; name: string; key: string },
+    known: InspectedFile | undefined,
+  ) => Promise<InspectedFile | undefined>
 }
 
 export class SourceUnreachableError extends ReasonedError {

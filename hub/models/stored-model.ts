@@ -14,6 +14,7 @@ import { ModelPlanSchema, type CheckedModelPlan } from '#federation/coordinator/
 import { fsyncPath } from '#util/files/durable.ts'
 import { listDirectory, makeDirectory, readRecord, removeTree, writeRecord } from '#util/files/records.ts'
 import { VersionRecord } from '#federation/coordinator/store/records.ts'
+import type { InspectedFile } from './source.ts'
 import { AdmissionRecord } from './admission-record.ts'
 
 export interface PendingRecovery {
@@ -29,6 +30,10 @@ export class Model {
   admissionError: { reason: string; message: string } | undefined
   /** Why the last attempt to import a changed source failed. */
   sourceProblem: { sourceId: string; message: string } | undefined
+  /** What this process found in the source's ConfigMap at its last check, and at its first. */
+  checkedFile:
+    | { sourceId: string; current: InspectedFile | undefined; firstDigest: string | undefined }
+    | undefined
   /** Oldest first. */
   readonly versions: VersionRecord[] = []
   /** The records of versions whose files were deleted, oldest first. */

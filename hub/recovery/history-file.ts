@@ -46,7 +46,12 @@ const HistoryRecord = z.object({
   imports: z.array(ImportEntry).optional(),
   /** The last spec.source, if it was rejected although the model has versions. */
   rejectedSource: z
-    .object({ sourceId: z.string(), message: z.string(), memoryBytes: z.number().optional() })
+    .object({
+      sourceId: z.string(),
+      message: z.string(),
+      memoryBytes: z.number().optional(),
+      digest: z.string().optional(),
+    })
     .optional(),
   /** UID of an earlier EdgeModel whose trained versions are on nodes. Cleared when the user adopts or discards them. */
   disputedUid: z.string().optional(),

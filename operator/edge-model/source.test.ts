@@ -114,3 +114,38 @@ describe('a hub that takes only one source', () => {
     expect(run(spec, READY, status).plan).toBeDefined()
   })
 })
+
+describe('the condition SourceCurrent', () => {
+  const OTHER = `sha256:${'b'.repeat(64)}`
+  const changed = (source: typeof FIRST): Partial<ModelState> => ({
+    ...withSource('Imported', source),
+    changedFile: { sourceId: getSourceId(source), digest: OTHER, unusedRevision: 3 },
+  })
+
+  it.each([
+    [undefined, 'revision to 3'],
+    [DIGEST, `digest to ${OTHER}`],
+    [OTHER, 'revision to 3'],
+  ])('names the edit that imports the file if the digest is %s', (digest, step) => {
+    const source = { ...FIRST, ...(digest && { digest }) }
+    const result = run({ source }, changed(source), settled)
+    expect(result.condition('SourceCurrent')).toMatchObject({
+      status: 'False',
+      reason: 'ConfigMapChanged',
+      message: `model.onnx in ConfigMap digits differs from the file that the hub read; to import it, set spec.source.${step}`,
+    })
+    expect([result.status.phase, result.events]).toEqual(['Ready', ['Warning ConfigMapChanged']])
+    expect(result.requeueAfterMs).toBeUndefined()
+    expect(run({ source }, changed(source), result.status).status).toEqual(result.status)
+  })
+
+  it('stays while the hub is away, and ends with the difference or the source', () => {
+    const { status, condition } = run({ source: FIRST }, changed(FIRST), settled)
+    const later = [
+      run({ source: FIRST }, undefined, status),
+      run({ source: FIRST }, withSource('Imported', FIRST), status),
+      run({ source: NEXT }, changed(FIRST), status),
+    ].map((result) => result.condition('SourceCurrent'))
+    expect(later).toEqual([condition('SourceCurrent'), undefined, undefined])
+  })
+})

@@ -1,5 +1,6 @@
 // Reports what became of spec.source once the model has versions. None of this affects Ready. Pure.
-import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import { type EdgeModelStatus, parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
+import { modelProblem } from '#crds/problems/problems.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import { getSourceId } from '#federation/artifact/origin.ts'
 import { ModelState_Phase as Phase, type SourceState } from '#federation/wire/generated/tributary.ts'
@@ -68,6 +69,26 @@ export function buildSourceConditions(observed: ModelView, hasState: boolean): C
   if (!CAPABILITIES.imports.hub.has(hub.state) || hub.state.versions.length === 0) return []
   const state = findSourceState(observed)
   return [{ ...(state ? toCondition(state) : IMPORTING), type: TYPE }]
+}
+
+/** The condition is omitted unless the ConfigMap has another file. It is kept while the hub's state is missing. */
+export function buildChangedFileConditions({ hub, model }: ModelView, hasState: boolean): ConditionInput[] {
+  const { source } = model.spec
+  const configMap = source && parseConfigMapUri(source.storageUri)
+  if (!configMap) return []
+  const condition = { type: 'SourceCurrent', status: 'False', reason: 'ConfigMapChanged' } as const
+  if (hub.kind !== 'known' || !hasState) {
+    const last = model.status?.conditions?.find(({ type }) => type === condition.type)
+    return last ? [{ ...condition, message: last.message }] : []
+  }
+  const file = hub.state.changedFile
+  if (file?.sourceId !== getSourceId(source)) return []
+  // With only a new revision, the hub would reject a file that does not have the expected digest.
+  const [field, value] =
+    (source.digest ?? file.digest) === file.digest
+      ? (['revision', file.unusedRevision] as const)
+      : (['digest', file.digest] as const)
+  return [{ ...condition, ...modelProblem('ConfigMapChanged', configMap.name, configMap.key, field, value) }]
 }
 
 export function findRejectedSource({ source, conditions }: EdgeModelStatus): ModelHistory['rejectedSource'] {

@@ -28,7 +28,12 @@ import { retrainingEvents } from './retraining.ts'
 import type { Retraining } from './retraining.ts'
 import { listHeldNodes } from './rollout-plan.ts'
 import { buildThreadsConditions } from './serving-threads.ts'
-import { buildSourceConditions, buildSourceStatus, sourceEvents } from './source.ts'
+import {
+  buildChangedFileConditions,
+  buildSourceConditions,
+  buildSourceStatus,
+  sourceEvents,
+} from './source.ts'
 import { listAgentIssues, summarizeAgents } from './agent-summary.ts'
 import type { AgentSummary, RolloutTarget } from './agent-summary.ts'
 import {
@@ -64,6 +69,7 @@ export function buildStatus(
     ...buildConditions(observed, rollout),
     ...buildTrustConditions(observed),
     ...buildSourceConditions(observed, state !== undefined),
+    ...buildChangedFileConditions(observed, state !== undefined),
     ...buildNameConflictConditions(observed, serving),
     ...buildThreadsConditions(observed, serving),
     ...buildSettingsConditions(observed),

@@ -2,7 +2,9 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { KubeConfig } from '@kubernetes/client-node'
 import { run } from '#build/common/run.ts'
 import { toolPath } from '#build/tools/tools.ts'
+import { computeDigest } from '#util/digest.ts'
 import { createKubeClient } from './client.ts'
+import { inspectConfigMap } from './config-map.ts'
 import { ApiError } from './errors.ts'
 import { configMaps, pods } from './resources.ts'
 import type { ConfigMap } from './resources.ts'
@@ -52,6 +54,25 @@ describe('KubeClient against a real API server', () => {
     expect(await client.delete(configMaps, applied.metadata)).toBe(true)
     expect(await client.get(configMaps, applied.metadata)).toBeUndefined()
     expect(await client.delete(configMaps, applied.metadata)).toBe(false)
+  })
+
+  it("follows the digest of a ConfigMap's key, and downloads only a changed ConfigMap", async () => {
+    const { client } = cluster
+    const { metadata } = await client.create(configMaps, aMap('model', { file: 'a' }))
+    const file = { namespace, name: 'model', key: 'file' }
+    const known = await inspectConfigMap(client, file, undefined)
+    expect(known).toEqual({
+      resourceVersion: metadata.resourceVersion,
+      digest: computeDigest(Buffer.from('a')),
+    })
+    await expect.poll(async () => inspectConfigMap(client, file, known)).toBe(known)
+    const readDigest = async () => (await inspectConfigMap(client, file, known))?.digest
+    await client.mergePatch(configMaps, metadata, { data: { file: 'b' } })
+    await expect.poll(readDigest).toBe(computeDigest(Buffer.from('b')))
+    await client.mergePatch(configMaps, metadata, { data: { file: null } })
+    expect(await readDigest()).toBeUndefined()
+    await client.delete(configMaps, metadata)
+    expect(await inspectConfigMap(client, file, known)).toBeUndefined()
   })
 
   it('fetches the issuer and public keys of service account tokens', async () => {

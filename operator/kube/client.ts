@@ -29,6 +29,7 @@ export const PAGE_SIZE = 500
 const JSON_TYPE = 'application/json'
 const APPLY_TYPE = 'application/apply-patch+yaml'
 const MERGE_TYPE = 'application/merge-patch+json'
+const TABLE_TYPE = 'application/json;as=Table;g=meta.k8s.io;v=v1'
 
 export interface KubeClientOptions {
   metrics: KubeMetrics
@@ -62,6 +63,7 @@ type Request = Omit<TransportRequest, 'timeoutMs'>
 function buildClient(context: Context): KubeClient {
   return {
     get: (type, ref) => getObject(context, type, ref),
+    getResourceVersion: (type, ref) => getResourceVersion(context, type, ref),
     list: (type, options) => listPage(context, type, options ?? {}),
     listAll: (type, options) => listAll(context, type, options ?? {}),
     watch: (type, options) =>
@@ -141,14 +143,26 @@ async function getObject<T extends KubeObject>(
   context: Context,
   type: ResourceType<T>,
   ref: ObjectRef,
+  form: Partial<Request> = {},
 ): Promise<T | undefined> {
-  const request = { method: 'GET', path: objectPath(type, ref) }
+  const request = { method: 'GET', path: objectPath(type, ref), ...form }
   try {
     return (await withMetrics(context, 'get', type.plural, () => requestJson(context, request))) as T
   } catch (error) {
     if (error instanceof ApiError && error.isNotFound) return undefined
     throw error
   }
+}
+
+/** Requests a table, because even the metadata has a copy of the whole object after `kubectl apply`. */
+async function getResourceVersion(
+  context: Context,
+  type: ResourceType<KubeObject>,
+  ref: ObjectRef,
+): Promise<string | undefined> {
+  // With resourceVersion 0, the API server responds from its cache instead of reading etcd.
+  const path = withQuery(objectPath(type, ref), { includeObject: 'None', resourceVersion: '0' })
+  return (await getObject(context, type, ref, { path, accept: TABLE_TYPE }))?.metadata.resourceVersion
 }
 
 async function listPage<T extends KubeObject>(

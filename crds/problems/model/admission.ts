@@ -99,6 +99,16 @@ export const ADMISSION = {
       EDIT_MODEL,
     ),
   },
+  ConfigMapChanged: {
+    conditions: { SourceCurrent: 'Warning' },
+    message: (name: string, key: string, field: 'revision' | 'digest', value: number | string) =>
+      `${key} in ConfigMap ${name} differs from the file that the hub read; to import it, set spec.source.${field} to ${value}`,
+    advice: warning(
+      'The ConfigMap of spec.source has another file. The hub does not import it by itself, because it would replace a trained model.',
+      'To import the file, set spec.source.revision or spec.source.digest to the value that the message names. Otherwise put the earlier file back.',
+      EDIT_MODEL,
+    ),
+  },
   Imported: { conditions: { SourceImported: 'None' } },
   HubUnreachable: {
     conditions: { Admitted: 'None', RolledOut: 'None', Published: 'None', Drifted: 'None' },

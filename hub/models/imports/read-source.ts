@@ -20,6 +20,16 @@ export interface ReadContext {
 
 type SourceFile = Pick<ImportRequest, 'file' | 'origin' | 'provenance'>
 
+/** The rejection of a file that was read completely. */
+export class FileRejectedError extends ModelRejectedError {
+  readonly digest: string
+
+  constructor({ reason, message, memoryBytes }: ModelRejectedError, digest: string) {
+    super(reason, message, memoryBytes)
+    this.digest = digest
+  }
+}
+
 /** The file is pinned while `use` runs. Neither pauses blob garbage collection, since both can be slow. */
 export async function withSourceFile<T>(
   plan: CheckedModelPlan,
@@ -33,9 +43,11 @@ export async function withSourceFile<T>(
     if (plan.digest !== '' && digest !== plan.digest) {
       const found = `the file at ${toPublicUri(plan.storageUri)} has digest ${digest}`
       const message = `${found}; expected ${plan.digest}, which spec.source.digest names`
-      throw new ModelRejectedError('DigestMismatch', message)
+      throw new FileRejectedError(new ModelRejectedError('DigestMismatch', message), digest)
     }
-    return await use(source)
+    return await use(source).catch((error: unknown) => {
+      throw error instanceof ModelRejectedError ? new FileRejectedError(error, digest) : error
+    })
   } finally {
     release()
   }

@@ -50,4 +50,5 @@ export async function prepareForSource(model: Model, plan: CheckedModelPlan): Pr
   if (!model.latest) await model.removeAdmission()
   await model.history.save()
   model.sourceProblem = undefined
+  model.checkedFile = undefined
 }

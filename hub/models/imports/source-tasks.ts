@@ -13,7 +13,7 @@ import type { Model } from '../stored-model.ts'
 import type { PublisherContext } from '../version-publisher.ts'
 import { importVersion, LostDuplicateError } from './importer.ts'
 import { findSourceEntry, getPlannedSourceId } from './lineage.ts'
-import { withSourceFile } from './read-source.ts'
+import { FileRejectedError, withSourceFile } from './read-source.ts'
 
 export interface SourceTasksContext extends PublisherContext, Pick<AdmissionContext, 'source' | 'logger'> {
   readonly recovery: Pick<Recovery, 'reconcile' | 'getActiveModel'>
@@ -151,6 +151,7 @@ async function importOnce(
   } catch (error) {
     if (!(error instanceof ModelRejectedError)) throw error
     const { reason, message, memoryBytes } = error
-    await commit(async () => save({ sourceId, message: `${reason}: ${message}`, memoryBytes }))
+    const digest = error instanceof FileRejectedError ? error.digest : undefined
+    await commit(async () => save({ sourceId, message: `${reason}: ${message}`, memoryBytes, digest }))
   }
 }

@@ -135,7 +135,7 @@ spec:
                           message: "must be sha256: followed by 64 lower-case hexadecimal digits"
                           messageExpression: "'\"' + self + '\": must be sha256: followed by 64 lower-case hexadecimal digits'"
                     revision:
-                      description: Set a number that you have not used before to read the source again, after its tag has moved or its content has changed.
+                      description: Set a number that you have not used before to read the source again, after its tag has moved or its content has changed. Only a changed ConfigMap is reported, in the condition SourceCurrent.
                       type: integer
                       minimum: 0
                       maximum: 2147483647

@@ -25,6 +25,7 @@ export function createLocalKubeClient(store: ObjectStore, guard?: WriteGuard): K
   const client: KubeClient = {
     get: <T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef) =>
       toPromise(() => store.get(type, ref) as T | undefined),
+    getResourceVersion: (type, ref) => toPromise(() => store.get(type, ref)?.metadata.resourceVersion),
     list: <T extends KubeObject>(type: ResourceType<T>, options: ListOptions = {}) =>
       toPromise(() => listPage(store, type, options) as ListPage<T>),
     listAll: <T extends KubeObject>(type: ResourceType<T>, options: ListOptions = {}) =>

@@ -2007,7 +2007,11 @@ export interface ModelState {
     | number
     | undefined;
   /** absent from hubs of 0.4.0 and older, which ignore the period and the limit */
-  supportsDriftSettings?: boolean | undefined;
+  supportsDriftSettings?:
+    | boolean
+    | undefined;
+  /** absent: no change is known; hubs of 0.5.0 and older do not check */
+  changedFile?: ChangedFile | undefined;
 }
 
 export const ModelState_Phase = {
@@ -2072,6 +2076,16 @@ export function modelState_PhaseToNumber(object: ModelState_Phase): number {
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum ModelState_Phase");
   }
+}
+
+/** The ConfigMap of the plan's source has another file than the one that the hub imported or rejected. */
+export interface ChangedFile {
+  /** getSourceId() of that source */
+  sourceId: string;
+  /** of the file that the ConfigMap has now */
+  digest: string;
+  /** a value of spec.source.revision that makes the hub read the file */
+  unusedRevision: number;
 }
 
 export interface RetentionState {
@@ -18526,6 +18540,7 @@ function createBaseModelState(): ModelState {
     supportsOutputKinds: undefined,
     createdUnixMs: undefined,
     supportsDriftSettings: undefined,
+    changedFile: undefined,
   };
 }
 
@@ -18593,6 +18608,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.supportsDriftSettings !== undefined) {
       writer.uint32(176).bool(message.supportsDriftSettings);
+    }
+    if (message.changedFile !== undefined) {
+      ChangedFile.encode(message.changedFile, writer.uint32(186).fork()).join();
     }
     return writer;
   },
@@ -18778,6 +18796,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.supportsDriftSettings = reader.bool();
             continue;
           }
+          case 23: {
+            if (tag !== 186) {
+              break;
+            }
+
+            message.changedFile = ChangedFile.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18826,6 +18852,88 @@ export const ModelState: MessageFns<ModelState> = {
     message.supportsOutputKinds = object.supportsOutputKinds ?? undefined;
     message.createdUnixMs = object.createdUnixMs ?? undefined;
     message.supportsDriftSettings = object.supportsDriftSettings ?? undefined;
+    message.changedFile = (object.changedFile !== undefined && object.changedFile !== null)
+      ? ChangedFile.fromPartial(object.changedFile)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseChangedFile(): ChangedFile {
+  return { sourceId: "", digest: "", unusedRevision: 0 };
+}
+
+export const ChangedFile: MessageFns<ChangedFile> = {
+  encode(message: ChangedFile, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.sourceId !== "") {
+      writer.uint32(10).string(message.sourceId);
+    }
+    if (message.digest !== "") {
+      writer.uint32(18).string(message.digest);
+    }
+    if (message.unusedRevision !== 0) {
+      writer.uint32(24).uint32(message.unusedRevision);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ChangedFile {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseChangedFile();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.sourceId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.digest = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.unusedRevision = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ChangedFile>): ChangedFile {
+    return ChangedFile.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ChangedFile>): ChangedFile {
+    const message = createBaseChangedFile();
+    message.sourceId = object.sourceId ?? "";
+    message.digest = object.digest ?? "";
+    message.unusedRevision = object.unusedRevision ?? 0;
     return message;
   },
 };
