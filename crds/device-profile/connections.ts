@@ -9,7 +9,7 @@ export const HOST = String.raw`([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-
 export const SecretRef = z
   .object({ name: ObjectName.describe('Name of the Secret.') })
   .describe(
-    "Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors.",
+    "Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when it changes.",
   )
   .optional()
 

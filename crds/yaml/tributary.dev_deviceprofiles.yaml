@@ -1015,7 +1015,8 @@ spec:
                             required:
                               - name
                             description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                              cameras, tls.crt and tls.key. Mounted only into collectors.
+                              cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when
+                              it changes.
                         required:
                           - address
                           - topic
@@ -1087,7 +1088,8 @@ spec:
                             required:
                               - name
                             description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                              cameras, tls.crt and tls.key. Mounted only into collectors.
+                              cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when
+                              it changes.
                         required:
                           - address
                         description: Reads from a PLC or other OPC UA server. The field of each property is a node ID, such as
@@ -1121,7 +1123,8 @@ spec:
                             required:
                               - name
                             description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                              cameras, tls.crt and tls.key. Mounted only into collectors.
+                              cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when
+                              it changes.
                         required:
                           - address
                         x-kubernetes-validations:
@@ -1534,7 +1537,8 @@ spec:
                             required:
                               - name
                             description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                              cameras, tls.crt and tls.key. Mounted only into collectors.
+                              cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when
+                              it changes.
                         required:
                           - address
                           - topic
@@ -1594,7 +1598,8 @@ spec:
                             required:
                               - name
                             description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                              cameras, tls.crt and tls.key. Mounted only into collectors.
+                              cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when
+                              it changes.
                           nodeId:
                             type: string
                             maxLength: 256
@@ -1825,7 +1830,8 @@ spec:
                                 required:
                                   - name
                                 description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                                  cameras, tls.crt and tls.key. Mounted only into collectors.
+                                  cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect
+                                  when it changes.
                             required:
                               - address
                               - topic

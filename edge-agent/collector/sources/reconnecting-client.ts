@@ -1,11 +1,13 @@
 // Base class for clients that reconnect with backoff until aborted. `problem` says why a client is offline.
+import { isDeepStrictEqual } from 'node:util'
+
 import type { Logger } from 'pino'
 
 import { Backoff } from '#util/backoff.ts'
 import { STABLE_STREAM_MS } from '#federation/wire/stream.ts'
 
 import { describeDataFreeError } from '#util/redact-errors.ts'
-import { sleep } from '#util/sleep.ts'
+import { sleep, sleepUnlessAborted } from '#util/sleep.ts'
 import type { Problem } from '../problems.ts'
 import { SECRET_KEYS, type Secret, readSecret } from './secret.ts'
 
@@ -13,10 +15,15 @@ export interface ReconnectOptions {
   readonly address: string
   /** The Secret's mount point. Omit it to connect without credentials. */
   readonly secretFolder?: string | undefined
+  /** Time between checks of the Secret for changes. */
+  readonly secretIntervalMs?: number | undefined
   readonly log: Logger
   /** Uniform in [0, 1). */
   readonly random: () => number
 }
+
+/** The kubelet takes about a minute to update a mounted Secret, so more frequent checks would gain little. */
+const SECRET_INTERVAL_MS = 10_000
 
 export abstract class ReconnectingClient<Options extends ReconnectOptions = ReconnectOptions> {
   protected readonly options: Options
@@ -60,13 +67,36 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     const { address, secretFolder } = this.options
     const secret = secretFolder === undefined ? {} : await readSecret(secretFolder)
     if (secret) {
-      // A library may quote an invalid certificate or key in its error. Redact the error, then retry.
-      const cause = await this.connectOnce(secret, signal).catch(describeDataFreeError)
+      const cause = await this.#connectUntilEdited(secret, signal)
       return { reason: 'SourceUnreachable', message: `${address}: ${cause}` }
     }
     return {
       reason: 'SecretNotFound',
       message: `${address}: its Secret is missing or has none of the expected keys: ${SECRET_KEYS.join(', ')}`,
+    }
+  }
+
+  /** Ends the connection when the Secret changes. Otherwise a working connection could ignore an edit for months. */
+  async #connectUntilEdited(secret: Secret, stopped: AbortSignal): Promise<string> {
+    const ended = new AbortController()
+    const signal = AbortSignal.any([stopped, ended.signal])
+    const watching = this.#watchSecret(secret, signal, () => ended.abort())
+    // A library may quote an invalid certificate or key in its error. Redact the error, then retry.
+    const cause = await this.connectOnce(secret, signal).catch(describeDataFreeError)
+    const isEdited = ended.signal.aborted
+    ended.abort()
+    await watching
+    return isEdited ? 'reconnecting, because its Secret has changed' : cause
+  }
+
+  /** Runs until the signal aborts. A deleted Secret is no edit, because no new connection could replace this one. */
+  async #watchSecret(secret: Secret, signal: AbortSignal, onEdit: () => void): Promise<void> {
+    const { secretFolder, secretIntervalMs = SECRET_INTERVAL_MS } = this.options
+    if (secretFolder === undefined) return
+    for (;;) {
+      await sleepUnlessAborted(secretIntervalMs, signal)
+      if (signal.aborted) return
+      if (!isDeepStrictEqual((await readSecret(secretFolder)) ?? secret, secret)) onEdit()
     }
   }
 }

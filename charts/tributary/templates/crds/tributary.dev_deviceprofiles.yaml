@@ -914,7 +914,7 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when it changes.
                         required:
                           - address
                           - topic
@@ -972,7 +972,7 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when it changes.
                         required:
                           - address
                         description: Reads from a PLC or other OPC UA server. The field of each property is a node ID, such as ns=2;s=Speed or nsu=urn:press;s=Speed.
@@ -1002,7 +1002,7 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when it changes.
                         required:
                           - address
                         x-kubernetes-validations:
@@ -1381,7 +1381,7 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when it changes.
                         required:
                           - address
                           - topic
@@ -1431,7 +1431,7 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when it changes.
                           nodeId:
                             type: string
                             maxLength: 256
@@ -1644,7 +1644,7 @@ spec:
                                     description: Name of the Secret.
                                 required:
                                   - name
-                                description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors.
+                                description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when it changes.
                             required:
                               - address
                               - topic

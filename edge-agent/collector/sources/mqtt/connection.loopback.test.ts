@@ -120,6 +120,17 @@ it("authenticates with the Secret's current contents over verified TLS", async (
   await expectRoundTrip(connection, 'one')
 })
 
+it('replaces a working connection when the Secret is edited', async () => {
+  const { port } = await startBroker({ user: { name: 'edge', password: 'good' } })
+  await writeSecret({ username: 'edge', password: 'good' })
+  const connection = connectTo(port, { secretFolder: folder, secretIntervalMs: 5 })
+  await expectRoundTrip(connection, 'one')
+  await writeSecret({ password: 'bad' })
+  await expect.poll(() => connection.problem?.message).toMatch(/not authorized/i)
+  await writeSecret({ password: 'good' })
+  await expectRoundTrip(connection, 'two')
+})
+
 it('retries a connection that failed because of invalid certificates in the Secret', async () => {
   const authority = await CertificateAuthority.create('authority of the plant')
   const server = await authority.server('broker', { dns: [], addresses: ['127.0.0.1'] })
