@@ -45,3 +45,10 @@ it.each([{}, { tflite }])('says that spec.quantization has no effect on the vers
   const [condition] = buildTfliteConditions({ model }, ModelState.fromPartial({ versions: [version] }))
   expect(condition?.message).toContain('spec.quantization has no effect')
 })
+
+it('says that an edit of spec.quantization does not change the verdict on a version', () => {
+  const model = { spec: { quantization: { offerUnevaluated: true } }, status: undefined }
+  const versions = [{ tflite, quantization: '{"state":"Unevaluated","offered":false}' }]
+  const [condition] = buildTfliteConditions({ model }, ModelState.fromPartial({ versions }))
+  expect(condition?.message).toMatch(/withheld: .*spec.quantization applies only to new versions$/)
+})

@@ -13,8 +13,8 @@ export function buildTfliteConditions(
   { model }: { readonly model: Pick<Observation['model'], 'spec' | 'status'> },
   state: ModelState | undefined,
 ): ConditionInput[] {
-  if (state)
-    return describeQuantized(state) ?? describeLatest(state.versions, model.spec.quantization !== undefined)
+  const hasSettings = model.spec.quantization !== undefined
+  if (state) return describeQuantized(state, hasSettings) ?? describeLatest(state.versions, hasSettings)
   const last = model.status?.conditions?.find(({ type }) => type === TYPE)
   return last ? report(REASONS.find((reason) => reason === last.reason) ?? 'TfliteOmitted', last.message) : []
 }
@@ -25,14 +25,20 @@ export function toQuantizationStatus({ quantization }: ModelVersion): { quantiza
 }
 
 /** Describes the version that the fleet is to serve, because that decides what devices get. */
-function describeQuantized({ versions, rollout }: ModelState): ConditionInput[] | undefined {
+function describeQuantized(
+  { versions, rollout }: ModelState,
+  hasSettings: boolean,
+): ConditionInput[] | undefined {
   const find = (number: number | undefined) => versions.find(({ version }) => version === number)
   const target = find(rollout?.candidate) ?? find(rollout?.stable) ?? versions[0]
   const verdict = target && toQuantizationStatus(target).quantization
-  return (
-    verdict &&
-    report(verdict.offered ? TYPE : 'TfliteWithheld', describeVerdict(verdict, `version ${target.version}`))
-  )
+  if (!verdict) return undefined
+  const finding = describeVerdict(verdict, `version ${target.version}`)
+  const note =
+    hasSettings && verdict.state !== 'Imported'
+      ? '; a change of spec.quantization applies only to new versions'
+      : ''
+  return report(verdict.offered ? TYPE : 'TfliteWithheld', `${finding}${note}`)
 }
 
 function describeLatest(versions: readonly ModelVersion[], hasSettings: boolean): ConditionInput[] {
