@@ -88,6 +88,7 @@ const MODEL: Texts = {
   SourceUnreachable: 'cannot fetch spec.source',
   SourceRejected: 'the hub rejected the new spec.source',
   AlreadyInLineage: 'spec.source is an old version; not imported',
+  ConfigMapChanged: 'its ConfigMap has changed; not imported',
   HubUnreachable: 'hub unreachable',
   HubRejected: 'the hub rejects this object',
   HubOutdated: 'hub outdated',

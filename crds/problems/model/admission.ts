@@ -100,6 +100,7 @@ export const ADMISSION = {
     ),
   },
   ConfigMapChanged: {
+    brief: 'its ConfigMap has changed; not imported',
     conditions: { SourceCurrent: 'Warning' },
     message: (name: string, key: string, field: 'revision' | 'digest', value: number | string) =>
       `${key} in ConfigMap ${name} differs from the file that the hub read; to import it, set spec.source.${field} to ${value}`,
