@@ -31,14 +31,19 @@ export function describeUnconfirmed(spec: PrivacyBudgetSpec, account: Entries): 
   return `campaign ${entry.campaign} is charged all ${entry.spent} reserved rounds, because the hub could not confirm how many ran; with only the ${known} known to have run, the account would be at epsilon ${corrected} instead of ${charged}${more}`
 }
 
-/** Returns a JSON patch that charges only the known rounds. It fails if the entry has moved since. */
+/** Returns a JSON patch that charges only the known rounds. It fails if the entry has moved or changed since. */
 export function buildCorrection(account: Account): string | undefined {
   const [entry] = listUnconfirmed(account)
   if (!entry) return undefined
   const at = `/account/entries/${account.entries.indexOf(entry)}`
   const known = countKnown(entry)
   return JSON.stringify([
-    { op: 'test', path: `${at}/uid`, value: entry.uid },
+    // Null matches a field that is absent.
+    ...(['uid', 'closed', 'knownSpent', 'lastRound'] as const).map((field) => ({
+      op: 'test',
+      path: `${at}/${field}`,
+      value: entry[field] ?? null,
+    })),
     { op: 'replace', path: `${at}/spent`, value: known },
     { op: 'replace', path: `${at}/reserved`, value: known },
     { op: 'replace', path: `${at}/closed`, value: 'Settled' },

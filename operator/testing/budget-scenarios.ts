@@ -160,6 +160,14 @@ async function correctCharge(context: Context): Promise<void> {
   const [, ...args] = execFileSync('sh', ['-fc', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
     .trim()
     .split('\n')
+  // A correction that was printed before a restore taught the account of more rounds must fail.
+  for (const knownSpent of [0, undefined]) {
+    const entries = budget.account!.entries.map((entry) => ({ ...entry, knownSpent }))
+    const stale = `--patch=${buildCorrection({ ...budget.account!, entries })}`
+    await expect(
+      kubectl(['patch', 'pb', 'digits', `--namespace=${namespace}`, '--type=json', stale]),
+    ).rejects.toThrow(/rejected|invalid/)
+  }
   await kubectl(args)
   await waitForEntries(context, '1/1 Settled,0/20 open')
   await until('the new campaign runs', async () => (await getRound(context))?.status?.round === 1)
