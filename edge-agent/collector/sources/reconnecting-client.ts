@@ -45,7 +45,9 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     for (;;) {
       signal.throwIfAborted()
       const startMs = performance.now()
-      this.#problem = await this.#runAttempt(signal)
+      const problem = await this.#runAttempt(signal)
+      if (!problem) continue
+      this.#problem = problem
       signal.throwIfAborted()
       if (performance.now() - startMs > STABLE_STREAM_MS) backoff.reset()
       const waitMs = backoff.next()
@@ -63,12 +65,15 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     this.options.log.info({ address: this.options.address }, 'connected')
   }
 
-  async #runAttempt(signal: AbortSignal): Promise<Problem> {
+  /** Returns no problem if the Secret was edited, so that the client reconnects at once. */
+  async #runAttempt(signal: AbortSignal): Promise<Problem | undefined> {
     const { address, secretFolder } = this.options
     const secret = secretFolder === undefined ? {} : await readSecret(secretFolder)
     if (secret) {
       const cause = await this.#connectUntilEdited(secret, signal)
-      return { reason: 'SourceUnreachable', message: `${address}: ${cause}` }
+      return cause === undefined
+        ? undefined
+        : { reason: 'SourceUnreachable', message: `${address}: ${cause}` }
     }
     return {
       reason: 'SecretNotFound',
@@ -77,7 +82,7 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
   }
 
   /** Ends the connection when the Secret changes. Otherwise a working connection could ignore an edit for months. */
-  async #connectUntilEdited(secret: Secret, stopped: AbortSignal): Promise<string> {
+  async #connectUntilEdited(secret: Secret, stopped: AbortSignal): Promise<string | undefined> {
     const ended = new AbortController()
     const signal = AbortSignal.any([stopped, ended.signal])
     const watching = this.#watchSecret(secret, signal, () => ended.abort())
@@ -86,7 +91,7 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     const isEdited = ended.signal.aborted
     ended.abort()
     await watching
-    return isEdited ? 'reconnecting, because its Secret has changed' : cause
+    return isEdited ? undefined : cause
   }
 
   /** Runs until the signal aborts. A deleted Secret is no edit, because no new connection could replace this one. */
