@@ -139,6 +139,14 @@ describe('the condition SourceCurrent', () => {
     expect(run({ source }, changed(source), result.status).status).toEqual(result.status)
   })
 
+  it('also names force if an earlier version has the file', () => {
+    const changedFile = { sourceId: getSourceId(FIRST), digest: OTHER, unusedRevision: 3, needsForce: true }
+    const result = run({ source: FIRST }, { ...changed(FIRST), changedFile }, settled)
+    expect(result.condition('SourceCurrent')?.message).toMatch(
+      /revision to 3 and spec\.source\.force to true$/,
+    )
+  })
+
   it('stays while the hub is away, and ends with the difference or the source', () => {
     const { status, condition } = run({ source: FIRST }, changed(FIRST), settled)
     const later = [

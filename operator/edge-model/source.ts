@@ -84,11 +84,12 @@ export function buildChangedFileConditions({ hub, model }: ModelView, hasState: 
   const file = hub.state.changedFile
   if (file?.sourceId !== getSourceId(source)) return []
   // With only a new revision, the hub would reject a file that does not have the expected digest.
-  const [field, value] =
+  const edit =
     (source.digest ?? file.digest) === file.digest
-      ? (['revision', file.unusedRevision] as const)
-      : (['digest', file.digest] as const)
-  return [{ ...condition, ...modelProblem('ConfigMapChanged', configMap.name, configMap.key, field, value) }]
+      ? `revision to ${file.unusedRevision}`
+      : `digest to ${file.digest}`
+  const edits = [edit, ...(file.needsForce && !source.force ? ['force to true'] : [])]
+  return [{ ...condition, ...modelProblem('ConfigMapChanged', configMap.name, configMap.key, edits) }]
 }
 
 export function findRejectedSource({ source, conditions }: EdgeModelStatus): ModelHistory['rejectedSource'] {

@@ -100,6 +100,13 @@ it('names a revision that was never used, and accepts a file that became a later
   expect((await edit(file(8))).changedFile?.unusedRevision).toBe(2)
 })
 
+it('says that the file of an earlier version needs force', async () => {
+  await apply()
+  await edit(file(7))
+  await apply({ sourceRevision: 1 })
+  expect((await edit(file(0))).changedFile).toMatchObject({ unusedRevision: 2, needsForce: true })
+})
+
 it.each([
   { name: 'first file', earlier: [], plan: {}, bytes: INVALID },
   { name: 'later file', earlier: [{}], plan: { sourceRevision: 1 }, bytes: INVALID },

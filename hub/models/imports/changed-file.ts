@@ -67,8 +67,14 @@ export function getChangedFile(model: Model): ChangedFile | undefined {
   // Older releases did not always record the digest of the file.
   if (!read || current.digest === (read.digest ?? firstDigest)) return undefined
   // The user may have pushed the file instead.
-  if ((findVersionWithFile(model, current.digest) ?? 0) > (read.version ?? Infinity)) return undefined
-  return { sourceId, digest: current.digest, unusedRevision: findUnusedRevision(model) }
+  const version = findVersionWithFile(model, current.digest)
+  if ((version ?? 0) > (read.version ?? Infinity)) return undefined
+  return {
+    sourceId,
+    digest: current.digest,
+    unusedRevision: findUnusedRevision(model),
+    ...(version !== undefined && { needsForce: true }),
+  }
 }
 
 /** Returns the file that the hub imported or rejected for this source, or undefined if it has read none. */

@@ -2086,6 +2086,8 @@ export interface ChangedFile {
   digest: string;
   /** a value of spec.source.revision that makes the hub read the file */
   unusedRevision: number;
+  /** an earlier version has this file */
+  needsForce?: boolean | undefined;
 }
 
 export interface RetentionState {
@@ -18860,7 +18862,7 @@ export const ModelState: MessageFns<ModelState> = {
 };
 
 function createBaseChangedFile(): ChangedFile {
-  return { sourceId: "", digest: "", unusedRevision: 0 };
+  return { sourceId: "", digest: "", unusedRevision: 0, needsForce: undefined };
 }
 
 export const ChangedFile: MessageFns<ChangedFile> = {
@@ -18873,6 +18875,9 @@ export const ChangedFile: MessageFns<ChangedFile> = {
     }
     if (message.unusedRevision !== 0) {
       writer.uint32(24).uint32(message.unusedRevision);
+    }
+    if (message.needsForce !== undefined) {
+      writer.uint32(32).bool(message.needsForce);
     }
     return writer;
   },
@@ -18914,6 +18919,14 @@ export const ChangedFile: MessageFns<ChangedFile> = {
             message.unusedRevision = reader.uint32();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.needsForce = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18934,6 +18947,7 @@ export const ChangedFile: MessageFns<ChangedFile> = {
     message.sourceId = object.sourceId ?? "";
     message.digest = object.digest ?? "";
     message.unusedRevision = object.unusedRevision ?? 0;
+    message.needsForce = object.needsForce ?? undefined;
     return message;
   },
 };
