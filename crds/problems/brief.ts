@@ -9,6 +9,8 @@ export interface BriefFacts
   extends ProblemDetails, ParticipantDetails, Pick<EdgeModelStatus, 'rollout' | 'unlistedAgents'> {
   /** The type of the condition. */
   type?: string | undefined
+  /** Whether the status may omit nodes without counting them. */
+  isCutOff?: boolean
   model?: string | undefined
   dataset?: string | undefined
 }
@@ -28,7 +30,7 @@ export const toWords = (reason: string): string =>
     .replaceAll(/[A-Z](?=[a-z])/g, (letter) => letter.toLowerCase())
 
 /** Puts the first of `count` nodes in place of {node}. */
-export function nameNodes(text: string, first = '', count = 1): string {
-  const more = count > 1 ? ` (+${countOf(count - 1, 'node')})` : ''
+export function nameNodes(text: string, first = '', count = 1, isCutOff = false): string {
+  const more = count > 1 ? ` (+${countOf(count - 1, 'node')}${isCutOff ? ' or more' : ''})` : ''
   return text.replace('{node}', () => truncateMiddle(first, MAX_NAME_LENGTH)) + more
 }

@@ -24,6 +24,7 @@ const Cause = z.string().max(64).optional()
 
 export const CampaignDetails = z.object({
   cause: Cause.describe("The EdgeModel's reason, or the reason of the wait that timed out."),
+  node: z.string().max(253).optional().describe('The first node that the message blames.'),
   matchingNodes: z.int().optional().describe('Nodes that the selectors match.'),
   receivedUpdates: z.int().optional().describe('Updates that the failed attempt received.'),
   requiredUpdates: z.int().optional().describe('Updates that a round needs.'),

@@ -5297,6 +5297,10 @@ spec:
                             description: The EdgeModel's reason, or the reason of the wait that timed out.
                             type: string
                             maxLength: 64
+                          node:
+                            description: The first node that the message blames.
+                            type: string
+                            maxLength: 253
                           matchingNodes:
                             description: Nodes that the selectors match.
                             type: integer

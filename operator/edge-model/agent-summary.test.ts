@@ -238,6 +238,17 @@ describe('many failing agents', () => {
         'ModelNotLoadable, 10 NotConnected',
     )
   })
+
+  it('lists a failure before the many agents that are only disconnected', () => {
+    const names = Array.from({ length: 60 }, (_, i) => `node-${100 + i}`)
+    const failure = { failureReason: 'ModelUnusable', failureMessage: 'x', failedVersion: 2 }
+    const agents = [
+      ...names.map((node) => disconnectedAgent(node, { version: 1 })),
+      { ...connectedAgent('z'), version: 1, ...failure },
+    ]
+    const { unlistedAgents } = summarize(agents, { nodes: [...names, 'z'].map((name) => aNode(name)) })
+    expect(unlistedAgents).toEqual({ NotConnected: 11 })
+  })
 })
 
 describe('kstatus', () => {

@@ -9,7 +9,9 @@ import {
   KEYS_CHANGED,
 } from '#crds/problems/nodes/classify.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
+import { MAX_LISTED } from '#crds/problems/nodes/groups.ts'
 import type { NodeProblem } from '#crds/problems/nodes/observed.ts'
+import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { AgentState, ModelState, ModelVersion } from '#federation/wire/generated/tributary.ts'
 import { formatTimestamp } from '../runtime/conditions.ts'
 import type { AgentPods } from '../runtime/system-pods.ts'
@@ -46,6 +48,8 @@ export interface RolloutTarget {
   serving: readonly NodeView[]
   heldByLabel: readonly string[]
 }
+
+export const BENIGN_REASONS = listNodeReasons('Benign')
 
 /** Wait this long before reporting a disconnected agent, so that a hub or node has time to restart. */
 const DISCONNECT_GRACE_MS = 120_000
@@ -87,11 +91,13 @@ export function summarizeAgents(
 }
 
 /** The agents that need attention, in the order of status.agents. */
-export const listAgentIssues = ({ behind, disconnected, blocked }: AgentSummary): AgentIssue[] => [
-  ...behind,
-  ...disconnected,
-  ...blocked,
-]
+export function listAgentIssues({ behind, disconnected, blocked }: AgentSummary): AgentIssue[] {
+  const all = [...behind, ...disconnected, ...blocked]
+  if (all.length <= MAX_LISTED) return all
+  // Many offline or loading nodes would otherwise push every failure out of the list.
+  const isBenign = ({ reason }: AgentIssue): number => Number(BENIGN_REASONS.includes(reason))
+  return all.sort((a, b) => isBenign(a) - isBenign(b))
+}
 
 /** A fetcher reports version 0 if no server answers, so any other version shows that the old pod still serves. */
 function findBlockedPod(

@@ -1,5 +1,6 @@
 // Computes an EdgeModel's conditions and phase from the hub's state and the state of the agent pods.
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
+import { MAX_LISTED } from '#crds/problems/nodes/groups.ts'
 import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
@@ -10,7 +11,7 @@ import type { Observation } from './types.ts'
 import { listUnsupportedSettings } from './data-spec.ts'
 import { buildPublishedConditions } from './export.ts'
 import { evaluateRecovery } from './recovery.ts'
-import { type AgentIssue, type AgentSummary, listAgentIssues } from './agent-summary.ts'
+import { type AgentIssue, type AgentSummary, BENIGN_REASONS, listAgentIssues } from './agent-summary.ts'
 import {
   buildGateConditions,
   isHubOutdated,
@@ -19,10 +20,7 @@ import {
 } from './staged-rollout.ts'
 import { evaluateBlockedStep, hasWeightsOnly, needsPredictions } from './weights-only.ts'
 
-export const MAX_AGENTS = 50
-
 const OFFLINE_REASONS = listNodeReasons('Offline')
-export const BENIGN_REASONS = listNodeReasons('Benign')
 
 export function buildConditions(observed: Observation, rollout: AgentSummary | undefined): ConditionInput[] {
   const recovery = evaluateRecovery(observed)
@@ -54,7 +52,7 @@ function evaluateGates(observed: Observation): ConditionInput[] {
 /** Counts the agents that do not fit in status.agents by reason, most frequent first. */
 export function countUnlistedAgents(rollout: AgentSummary): [string, number][] {
   const counts = new Map<string, number>()
-  for (const { reason } of listAgentIssues(rollout).slice(MAX_AGENTS))
+  for (const { reason } of listAgentIssues(rollout).slice(MAX_LISTED))
     counts.set(reason, (counts.get(reason) ?? 0) + 1)
   return [...counts].sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
 }

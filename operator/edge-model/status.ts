@@ -2,6 +2,7 @@
 import { withCoverage, withCoverageColumn } from '#crds/common/coverage.ts'
 import { type EdgeModelStatus, MAX_UNLISTED_REASONS } from '#crds/edge-model/edge-model.ts'
 import { formatMetricValue } from '#crds/federated-round/privacy-status.ts'
+import { MAX_LISTED } from '#crds/problems/nodes/groups.ts'
 import type { ModelState, ModelVersion, RolloutState } from '#federation/wire/generated/tributary.ts'
 import { truncate } from '#util/text/shorten.ts'
 import { checkAgentMemory } from '../runtime/agent-memory.ts'
@@ -11,13 +12,7 @@ import { conditionEvents, nodeEvents } from '../runtime/status-events.ts'
 import type { NodeView } from '../runtime/types.ts'
 import { findMetric } from '#federation/metrics/settings.ts'
 import { toStatusMetrics } from '#crds/round-summary/rounding.ts'
-import {
-  buildConditions,
-  countUnlistedAgents,
-  MAX_AGENTS,
-  BENIGN_REASONS,
-  derivePhase,
-} from './conditions.ts'
+import { buildConditions, countUnlistedAgents, derivePhase } from './conditions.ts'
 import type { Observation } from './types.ts'
 import { buildNameConflictConditions } from './name-conflict.ts'
 import { buildPersonalizationStatus } from './personalization.ts'
@@ -34,7 +29,7 @@ import {
   buildSourceStatus,
   sourceEvents,
 } from './source.ts'
-import { listAgentIssues, summarizeAgents } from './agent-summary.ts'
+import { BENIGN_REASONS, listAgentIssues, summarizeAgents } from './agent-summary.ts'
 import type { AgentSummary, RolloutTarget } from './agent-summary.ts'
 import {
   isRolloutStarting,
@@ -223,7 +218,7 @@ function buildHubFields(
     ...(latest && formatMetric(latest)),
     ...(state.parameterCount > 0 ? { parameterCount: state.parameterCount } : {}),
     versions: state.versions.slice(0, 10).map(toVersionStatus),
-    agents: listAgentIssues(rollout).slice(0, MAX_AGENTS),
+    agents: listAgentIssues(rollout).slice(0, MAX_LISTED),
     ...(unlisted.length > 0 && { unlistedAgents: Object.fromEntries(unlisted) }),
     ...buildHistoryStatus(state.history),
     ...(staged && { rollout: buildRolloutStatus(staged, held) }),

@@ -4,7 +4,6 @@
 //   hub unreachable → HubUnreachable       model missing / not admitted → Waiting
 //   round open → Running                   round done → Publishing → Completed, or the next round
 //   too few usable nodes → Waiting         attempt below quorum → retry, then Failed
-import { isCausedByNodes } from '#crds/problems/campaign/causes.ts'
 import { campaignProblem, type Problem, type Reason } from '#crds/problems/problems.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue } from '../runtime/conditions.ts'
@@ -27,7 +26,7 @@ import { findAugmentationMismatch } from './participants/data-mismatch.ts'
 import { getCampaignDataConfig } from './participants/participants.ts'
 import { findProfileError } from './participants/profile-errors.ts'
 import { findChartDenial, findDatasetDenial } from './participants/trainer-access.ts'
-import { formatFirstIssue, formatNodeFailure, formatSuspect } from './status/node-failure.ts'
+import { formatSuspect, withFirstIssue, withNodeFailure } from './status/node-failure.ts'
 import { adviseOnDivergence } from './status/remedies.ts'
 import { listPlannedFields } from './planner/facts.ts'
 import { isHubTooOld, listUnsupported } from './hub-support.ts'
@@ -260,9 +259,13 @@ function checkAttemptsExhausted(observed: Observation): Situation | undefined {
   // Late updates may complete the quorum after the attempt has closed. Allow one extra attempt to merge them.
   const attempts = short.received < minUpdates ? maxAttempts : maxAttempts + 1
   if (short.attempt < attempts) return undefined
-  const causes = formatBlocker(short) + formatNodeFailure(observed)
   const details = { receivedUpdates: short.received, requiredUpdates: minUpdates }
-  return toFailed({ ...campaignProblem('QuorumNotReached', short, minUpdates, causes), details })
+  return toFailed(
+    withNodeFailure(observed, {
+      ...campaignProblem('QuorumNotReached', short, minUpdates, formatBlocker(short)),
+      details,
+    }),
+  )
 }
 
 /** Without backoff, a brief outage could exhaust all attempts within a second. */
@@ -281,9 +284,7 @@ function checkWindows(observed: Observation): Situation | undefined {
 
 function checkEnoughNodes(observed: Observation): Situation | undefined {
   const shortage = findProfileError(observed) ?? findShortage(observed, listCarriedNodes(observed))
-  if (!shortage) return undefined
-  const cause = isCausedByNodes(shortage) ? formatFirstIssue(observed) : ''
-  return waitOrTimeOut(observed, { ...shortage, message: shortage.message + cause })
+  return shortage && waitOrTimeOut(observed, withFirstIssue(observed, shortage))
 }
 
 function checkSizes(observed: Observation): Situation | undefined {

@@ -16,7 +16,7 @@ const issue = (node: string, reason: string, more: object = {}) => ({
 const awaiting = (reason: string, nodes: string[], count = nodes.length) =>
   aCondition('Progressing', reason, { disconnected: { nodes, count, until: '', areNeeded: false } })
 const shortOf = (matchingNodes: number) =>
-  aCondition('ParticipantsAvailable', 'NotEnoughNodes', { matchingNodes, requiredUpdates: 3 })
+  aCondition('ParticipantsAvailable', 'NotEnoughNodes', { matchingNodes, requiredUpdates: 3, node: 'pi-3' })
 const OFFLINE = issue('pi-3', 'NodeUnreachable')
 const NO_DATA = issue('pi-2', 'DatasetUnreadable')
 const NO_DATA_TEXT = 'pi-2 has no data that it can read'
@@ -121,6 +121,11 @@ describe('a campaign', () => {
       },
       'pi-1 drops part of its data (+2 nodes)',
     ],
+    [
+      'the list of nodes is full',
+      { participants: Array.from({ length: 50 }, (_, k) => issue(`n${k}`, 'NodeUnreachable')) },
+      'n0 is offline (+49 nodes or more)',
+    ],
     ['a node was offline at the end', { phase: 'Completed', participants: [OFFLINE] }, undefined],
     ['a node failed until the end', { phase: 'Completed', participants: [NO_DATA] }, NO_DATA_TEXT],
     [
@@ -184,6 +189,35 @@ describe('a model', () => {
       },
       undefined,
       'pi-2 cannot run the version (+70 nodes)',
+    ],
+    [
+      'only offline nodes are listed',
+      { agents: [OFFLINE], conditions: [aCondition('RolledOut', 'AgentsFailing')] },
+      undefined,
+      'agents failing',
+    ],
+    [
+      'a pause holds back no new version',
+      { rollout: { heldNodes: 0, stableVersion: 2 }, conditions: [aCondition('RolledOut', 'Paused')] },
+      undefined,
+      'paused; some nodes lack v2',
+    ],
+    [
+      'a gate stalls beside an offline canary',
+      {
+        rollout: {
+          heldNodes: 0,
+          candidateVersion: 2,
+          stepNodes: [
+            { name: 'a', state: 'Disconnected' },
+            { name: 'b', state: 'Serving' },
+          ],
+          gates: [{ metric: 'errorRate', verdict: 'Undecided', low: 0, high: 1, count: 0 }],
+        },
+        conditions: [aCondition('RolledOut', 'ProgressDeadlineExceeded')],
+      },
+      undefined,
+      'v2 is stuck: too few measurements of errorRate',
     ],
     [
       'the keys have changed',

@@ -8,27 +8,20 @@ import { nameNodes } from '../brief.ts'
 import { IDLE_REASONS, isCausedByNodes, isRepeatingRound } from '../campaign/causes.ts'
 import { listDoubts } from '../campaign/doubts.ts'
 import { PROGRESS } from '../campaign/progress.ts'
-import { listProblems } from '../conditions.ts'
+import { type AdvisedProblem, listProblems } from '../conditions.ts'
 import { listRolloutNotes } from '../model/notes.ts'
+import { MAX_LISTED } from '../nodes/groups.ts'
 import { AGENT_ADVICE, listNodeReasons, PARTICIPANT_ADVICE } from '../nodes/reasons.ts'
 import { findMostUrgent, formatAttention, type Matter, toMatters, toNodeMatters } from './matters.ts'
 
 const OFFLINE_REASONS = listNodeReasons('Offline')
-/** These only say that some nodes have a problem. */
-const SUMS_OF_NODES = [
-  'NodesNeverCounted',
-  'AgentsFailing',
-  'AgentsNotConnected',
-  'NodesNotReady',
-  'NodesSilent',
-]
 
-/** Replaces the text of each problem that nodes cause by theirs. The problem keeps its urgency. */
-function nameCauses(matters: Matter[], nodes: Matter[], effects: readonly string[] = []): Matter[] {
-  const { text } = findMostUrgent(nodes) ?? {}
-  const isEffect = ({ reason }: Matter): boolean => SUMS_OF_NODES.includes(reason) || effects.includes(reason)
-  return [...matters.map((matter) => (text && isEffect(matter) ? { ...matter, text } : matter)), ...nodes]
+/** Gives a problem the text of the nodes that cause it. The problem keeps its urgency. */
+function nameCause(matter: Matter, causes: readonly Matter[]): Matter {
+  return { ...matter, text: findMostUrgent(causes)?.text ?? matter.text }
 }
+
+const isFailure = ({ severity }: Matter): boolean => severity !== 'Info'
 
 export function summarizeCampaign(
   spec: FederatedRoundSpec,
@@ -37,7 +30,7 @@ export function summarizeCampaign(
   const { conditions = [], phase } = status
   const facts = { model: spec.modelRef?.name, dataset: spec.dataset }
   const failed = conditions.filter(({ type }) => type === 'Failed')
-  const problems = [
+  const problems: AdvisedProblem[] = [
     ...listProblems([...failed, ...conditions], 'FederatedRound', ''),
     ...(isRepeatingRound(status) ? [{ reason: 'RetryingRound', advice: PROGRESS.RetryingRound.advice }] : []),
     ...listDoubts(status),
@@ -47,14 +40,21 @@ export function summarizeCampaign(
     const own = problems.filter(({ reason }) => reason === progressing)
     return formatAttention([...listAwaited(status, []), ...toMatters('FederatedRound', own)])
   }
-  const ofNodes = toNodeMatters(status.participants, PARTICIPANT_ADVICE)
+  const { participants = [] } = status
+  const nodes = [
+    ...toNodeMatters(participants, PARTICIPANT_ADVICE, { isCutOff: participants.length >= MAX_LISTED }),
+    ...listAwaited(status, participants),
+  ]
+  const matters = problems.flatMap((problem) => {
+    const own = toMatters('FederatedRound', [problem], facts)
+    if (!isCausedByNodes(problem)) return own
+    // The status also lists offline nodes that were not asked, so only the condition can blame one.
+    const blamed = participants.find(({ node }) => node === problem.details?.node)
+    const causes = nodes.filter((each) => isFailure(each) || each.reason === blamed?.reason)
+    return own.map((matter) => nameCause(matter, causes))
+  })
   // A completed campaign keeps the nodes' last state, in which only a failure still matters.
-  const nodes = ofNodes.filter(({ severity }) => phase !== 'Completed' || severity !== 'Info')
-  const effects = problems.filter((problem) => isCausedByNodes(problem)).map(({ reason }) => reason)
-  const awaited = listAwaited(status, status.participants)
-  return formatAttention(
-    nameCauses(toMatters('FederatedRound', problems, facts), [...nodes, ...awaited], effects),
-  )
+  return formatAttention([...matters, ...(phase === 'Completed' ? nodes.filter(isFailure) : nodes)])
 }
 
 /** The hub cannot tell a pod that is still starting from one that is cut off. */
@@ -76,7 +76,12 @@ export function summarizeModel(spec: EdgeModelSpec, status: EdgeModelStatus): st
   const { rollout, unlistedAgents } = status
   const facts = { rollout, unlistedAgents }
   const nodes = toNodeMatters(status.agents, AGENT_ADVICE, facts)
-  return formatAttention(nameCauses(toMatters('EdgeModel', problems, facts), nodes))
+  const matters = toMatters('EdgeModel', problems, facts).map((matter) => {
+    if (matter.reason === 'AgentsFailing') return nameCause(matter, nodes.filter(isFailure))
+    const absent = nodes.filter(({ reason }) => !OFFLINE_REASONS.includes(reason))
+    return matter.reason === 'AgentsNotConnected' ? nameCause(matter, absent) : matter
+  })
+  return formatAttention([...matters, ...nodes])
 }
 
 export function summarizeProfile(status: DeviceProfileStatus): string | undefined {
@@ -85,13 +90,15 @@ export function summarizeProfile(status: DeviceProfileStatus): string | undefine
     (matter) => locate(matter, problemNodes),
   )
   const offline = problemNodes.filter(({ reason }) => OFFLINE_REASONS.includes(reason))
-  const nodes = toNodeMatters(offline, AGENT_ADVICE)
+  const nodes = toNodeMatters(offline, AGENT_ADVICE, { isCutOff: problemNodes.length >= MAX_LISTED })
   const notReady = matchedNodes - readyNodes
   if (notReady > 0) {
     const text = `${notReady} of ${matchedNodes} nodes cordoned or not Ready`
     nodes.push({ reason: 'NodesNotReady', severity: 'Info', text, isOfNodes: true })
   }
-  const summary = formatAttention(nameCauses(matters, nodes))
+  const isExplained = ({ reason }: Matter): boolean =>
+    reason === 'NodesSilent' && (status.twins?.silentNodes ?? Infinity) <= notReady
+  const summary = formatAttention([...matters.filter((matter) => !isExplained(matter)), ...nodes])
   if (failSafeDevices === 0) return summary
   const text = `${countOf(failSafeDevices, 'device')} in fail-safe${summary ? `; ${summary}` : ''}`
   return formatAttention([{ reason: 'ActuatorInFailSafe', severity: 'Critical', text }])
@@ -106,5 +113,5 @@ function locate(matter: Matter, problemNodes: NonNullable<DeviceProfileStatus['p
   const [first] = reports
   if (!first) return matter
   const text = isOfPods ? `collector on {node}: ${first.reason}` : `${first.source} on {node}: ${matter.text}`
-  return { ...matter, text: nameNodes(text, first.node, reports.length) }
+  return { ...matter, text: nameNodes(text, first.node, reports.length, problemNodes.length >= MAX_LISTED) }
 }

@@ -66,7 +66,9 @@ export function toNodeMatters(
     const { severity = 'Warning', brief } = findRow(table, reason) ?? {}
     const text = applyBrief(brief, { ...facts, ...details }, severity, `{node}: ${toWords(reason)}`)
     const count = nodes.length + (findRow(facts.unlistedAgents ?? {}, reason) ?? 0)
-    return text ? [{ reason, severity, text: nameNodes(text, nodes[0], count), isOfNodes: true }] : []
+    return text
+      ? [{ reason, severity, text: nameNodes(text, nodes[0], count, facts.isCutOff), isOfNodes: true }]
+      : []
   }
   // One reason may cover pods that are starting and pods that cannot start.
   const byDetails = Map.groupBy(issues ?? [], ({ details }) => JSON.stringify(details))

@@ -60,8 +60,8 @@ export const PROGRESS = {
   },
   RetryingRound: {
     conditions: { Progressing: 'None' },
-    message: (short: ShortRound, blocker: string, time: string, failure: string) =>
-      `round ${short.round}, attempt ${short.attempt} received ${short.received} of ${short.minimumUpdates} required updates${blocker}; retrying at ${time}${failure}`,
+    message: (short: ShortRound, blocker: string, time: string) =>
+      `round ${short.round}, attempt ${short.attempt} received ${short.received} of ${short.minimumUpdates} required updates${blocker}; retrying at ${time}`,
     brief: (facts) => `${describeShortRound(facts)}; repeats the round`,
     advice: warning(
       'The round received too few updates and is being repeated.',

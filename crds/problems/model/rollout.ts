@@ -8,20 +8,30 @@ import type { Rows } from '../row.ts'
 function describeLoss({ rollout }: BriefFacts): string {
   const lost = rollout?.stepNodes?.filter(({ state }) => state === 'Disconnected') ?? []
   return nameNodes(
-    `{node} was lost after it got v${rollout?.candidateVersion}`,
-    lost[0]?.name ?? 'a node',
+    `v${rollout?.candidateVersion} has lost its canary {node}`,
+    lost[0]?.name,
     lost.length,
-  )
+  ).trim()
 }
 
+/** A step can complete without its offline nodes, so they are the cause only if no node serves the version. */
 function describeStall({ rollout }: BriefFacts): string {
-  const { candidateVersion, stepNodes, gates } = rollout ?? {}
-  const node = stepNodes?.find(({ state }) => state !== 'Serving')
+  const { candidateVersion, stepNodes = [], gates } = rollout ?? {}
+  const isServed = stepNodes.some(({ state }) => state === 'Serving')
+  const node = stepNodes.find(({ state }) => !isServed || state === 'Pending' || state === 'Failed')
   const gate = gates?.find(({ verdict }) => verdict !== 'Passed')
   const cause = node
     ? `${node.name} is ${node.state.toLowerCase()}`
     : gate && `too few measurements of ${gate.metric}`
   return `v${candidateVersion} is stuck${cause ? `: ${cause}` : ''}`
+}
+
+/** A pause also keeps the stable version from a node that has missed its rollout. */
+function describePause({ rollout }: BriefFacts): string {
+  const version = rollout?.candidateVersion ?? rollout?.waitingVersions?.at(-1)
+  return version === undefined
+    ? `paused; some nodes lack v${rollout?.stableVersion}`
+    : `paused; v${version} waits`
 }
 
 const REJECTIONS: Partial<Record<string, string>> = { NodesFailed: 'failed on nodes', Aborted: 'was aborted' }
@@ -95,8 +105,7 @@ export const ROLLOUT = {
   Paused: {
     conditions: { RolledOut: 'Normal' },
     phase: 'Paused',
-    brief: ({ rollout }) =>
-      `paused; v${rollout?.candidateVersion ?? Math.max(...(rollout?.waitingVersions ?? []))} waits`,
+    brief: describePause,
     advice: info('The rollout is paused.', 'Promote it to resume.', rollout('promote')),
     note: 'Nodes still roll back.',
   },

@@ -3,6 +3,8 @@ import { findRow } from '../advice.ts'
 import type { ParticipantDetails } from '../details.ts'
 import { listNodeReasons, PARTICIPANT_ADVICE } from './reasons.ts'
 
+/** The length at which the operator cuts off the lists. */
+export const MAX_LISTED = 50
 export const WEAK_REASONS = listNodeReasons('Weak')
 
 /** A participant's failure explains more than its absence, and that more than a reason that healthy nodes have too. */

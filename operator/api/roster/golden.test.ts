@@ -18,7 +18,7 @@ import {
   settings,
 } from '#operator/device-profile/testing/builders.ts'
 import { hasAgentInGracePeriod, summarizeAgents } from '#operator/edge-model/agent-summary.ts'
-import { formatNodeFailure } from '#operator/federated-round/status/node-failure.ts'
+import { withNodeFailure } from '#operator/federated-round/status/node-failure.ts'
 import { listParticipantIssues } from '#operator/federated-round/status/participant-issues.ts'
 import { findRetainedPods } from '#operator/federated-round/training-pod/retained-logs.ts'
 import { DATA_VOLUME } from '#operator/federated-round/training-pod/profile-config.ts'
@@ -260,7 +260,10 @@ it('records the status of a campaign with a container trainer, and whether it ke
     }
     const participants = listParticipantIssues(observed)
     const { names } = findRetainedPods(observed, { participants, conditions: [ended] })
-    const suffix = c.report === axes.report.connected ? formatNodeFailure(observed) : undefined
+    const suffix =
+      c.report === axes.report.connected
+        ? withNodeFailure(observed, { reason: 'RetryingRound', message: '' }).message
+        : undefined
     return { participants, retained: names.size, suffix }
   })
 })

@@ -9,7 +9,7 @@ import type { Observation } from '../types.ts'
 import { buildBudgetConditions } from '../budget/situation.ts'
 import { isBuffered } from '../plan.ts'
 import { withDisconnectedNodes } from './disconnected.ts'
-import { formatFirstIssue, formatNodeFailure } from './node-failure.ts'
+import { findFirstIssue, formatIssue, withFirstIssue, withNodeFailure } from './node-failure.ts'
 import { countFailingNodes } from './participant-issues.ts'
 import { formatBlocker } from '../situation.ts'
 import type { Situation } from '../situation.ts'
@@ -72,17 +72,9 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
       return toState('False', campaignProblem('Suspended'))
     case 'backingOff': {
       const { round, until } = situation
-      return {
-        status: 'True',
-        ...campaignProblem(
-          'RetryingRound',
-          round,
-          formatBlocker(round),
-          formatTimestamp(until),
-          formatNodeFailure(observed),
-        ),
-        details: { receivedUpdates: round.received, requiredUpdates: round.minimumUpdates },
-      }
+      const problem = campaignProblem('RetryingRound', round, formatBlocker(round), formatTimestamp(until))
+      const details = { receivedUpdates: round.received, requiredUpdates: round.minimumUpdates }
+      return toState('True', withNodeFailure(observed, { ...problem, details }))
     }
     case 'running':
       if (situation.round.reason === 'DiskFull')
@@ -153,7 +145,7 @@ function describeCollecting(round: RoundState, observed: Observation): string {
   const { wanted, participants, minimumUpdates } = round
   const deadline = formatTimestamp(round.deadlineUnixMs)
   const failing = countFailingNodes(observed)
-  const end = `or at ${deadline} with at least ${minimumUpdates}${failing > 0 ? formatFirstIssue(observed) : ''}`
+  const end = `or at ${deadline} with at least ${minimumUpdates}${failing > 0 ? formatIssue(findFirstIssue(observed, participants)) : ''}`
   const formatTraining = (asked: number): string =>
     `${failing > 0 ? `${Math.max(0, asked - failing)} of ` : ''}${asked} nodes training`
   return isBuffered(observed.campaign.spec) || round.enoughUpdates !== undefined
@@ -193,7 +185,9 @@ function evaluateParticipants(observed: Observation, situation: Situation): Cond
   if (situation.kind === 'hubUnreachable' && listPlannedFields(observed).length > 0)
     return hubUnreachable(situation.message)
   const { shortage, message } = countNodes(observed, listWorkingNodes(observed, situation))
-  return shortage ? toState('False', shortage) : { status: 'True', reason: 'EnoughNodes', message }
+  return shortage
+    ? toState('False', withFirstIssue(observed, shortage))
+    : { status: 'True', reason: 'EnoughNodes', message }
 }
 
 /** A round uses up charge and allowance, and finds nodes slow. That is no shortage until another round is due. */

@@ -52,6 +52,17 @@ describe('a node without data', () => {
     )
   })
 
+  it('stays named in a round that does not ask it', () => {
+    const { status } = show({ hub: hubWith(NO_DATA) })
+    const current = aRoundState({ round: 2, participants: ['a', 'b'] })
+    const next = show({
+      campaign: aCampaign({}, { status }),
+      hub: hubWith({}, { current, ...uncounted(['c']) }),
+    })
+    expect(next.message('NodesCounted')).toMatch(/; c DatasetUnreadable: no file$/)
+    expect(next.attention).toBe('c has no data that it can read')
+  })
+
   it('leaves the advice for another node that may be slow', () => {
     expect(show({ hub: hubWith(NO_DATA, uncounted(['b', 'c'])) }).message('NodesCounted')).toContain(
       'c DatasetUnreadable: no file; if the others are slow, give them time',
@@ -65,6 +76,14 @@ it('names the offline node that a failed attempt lacked', () => {
   const { message, attention } = show({ hub: hubWith({ connected: false }, { current }), nodes })
   expect(message('Ready')).toContain('; c NodeUnreachable: ')
   expect(attention).toBe('c is offline')
+})
+
+it('does not blame an offline node that was not asked', () => {
+  const current = aRoundState({ phase: Phase.SHORT, closedUnixMs: T0 + 9000 })
+  const nodes = [...NODES.map((node) => aNode(node)), aNode('spare', { ready: 'Unknown' })]
+  const { message, attention } = show({ hub: hubWith({}, { current }), nodes })
+  expect(message('Ready')).toContain('; a Late: ')
+  expect(attention).toBe('too few updates arrived in time; repeats the round')
 })
 
 it.each<[string, number, Partial<PodView>, string | undefined]>([

@@ -1,7 +1,8 @@
-import { isExclusionReason } from '#crds/problems/campaign/causes.ts'
+import { isCausedByNodes, isExclusionReason } from '#crds/problems/campaign/causes.ts'
 import { classifyTrainer } from '#crds/problems/nodes/classify.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
-import { rankCause } from '#crds/problems/nodes/groups.ts'
+import { type NodeIssues, rankCause } from '#crds/problems/nodes/groups.ts'
+import type { Problem } from '#crds/problems/problems.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
 import { findRoundBelowQuorum, getParticipantStates } from '../progress.ts'
 import { getReportedRejection } from '../training-pod/rejected-pods.ts'
@@ -9,17 +10,15 @@ import type { Observation } from '../types.ts'
 import { listParticipantIssues } from './participant-issues.ts'
 import { adviseOnDivergence } from './remedies.ts'
 
-/** Formats the first node failure, or else a problem of a trainer, a pod or a node, as a message suffix. */
-export function formatNodeFailure(observed: Observation): string {
+/** Adds to the problem of an attempt the first node failure, or else a problem of a trainer, a pod or a node. */
+export function withNodeFailure(observed: Observation, problem: Problem): Problem {
   const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
   const remedy = failing?.failureReason === 'TrainingDiverged' ? adviseOnDivergence(observed) : ''
   const cause = failing
     ? `${failing.node} ${failing.failureReason}: ${failing.failureMessage}${remedy}`
     : (describeTrainerProblem(observed) ?? getReportedRejection(observed))
-  if (cause !== undefined) return `; ${cause}`
-  // An attempt that has its quorum does not fail because of the missing nodes.
-  const { received = 0, minimumUpdates = Infinity } = findRoundBelowQuorum(observed) ?? {}
-  return received < minimumUpdates ? formatFirstIssue(observed) : ''
+  if (cause !== undefined) return { ...problem, message: `${problem.message}; ${cause}` }
+  return withFirstIssue(observed, problem, findRoundBelowQuorum(observed)?.participants)
 }
 
 /** A pod whose trainer cannot start never reaches the hub. */
@@ -31,12 +30,34 @@ function describeTrainerProblem(observed: Observation): string | undefined {
   return undefined
 }
 
-/** Formats the most telling entry of status.participants as a message suffix. */
-export function formatFirstIssue(observed: Observation): string {
-  const issues = listParticipantIssues(observed).filter(({ reason }) => !isExclusionReason(reason))
-  const [issue] = issues.toSorted((a, b) => rankCause(a.reason) - rankCause(b.reason))
-  return issue ? `; ${issue.node} ${issue.reason}: ${issue.message}` : ''
+/** Adds the most telling entry of status.participants, if the nodes' problems explain this one. */
+export function withFirstIssue<P extends Problem>(
+  observed: Observation,
+  problem: P,
+  among?: readonly string[],
+): P {
+  const issue = isCausedByNodes(problem) ? findFirstIssue(observed, among) : undefined
+  if (!issue) return problem
+  return {
+    ...problem,
+    message: problem.message + formatIssue(issue),
+    details: { ...problem.details, node: issue.node },
+  }
 }
+
+export function findFirstIssue(
+  observed: Observation,
+  among?: readonly string[],
+): NodeIssues[number] | undefined {
+  const asked = among && new Set(among)
+  return listParticipantIssues(observed)
+    .filter(({ node, reason }) => !isExclusionReason(reason) && (asked?.has(node) ?? true))
+    .sort((a, b) => rankCause(a.reason) - rankCause(b.reason))[0]
+}
+
+/** Returns a message suffix. */
+export const formatIssue = (issue: NodeIssues[number] | undefined): string =>
+  issue ? `; ${issue.node} ${issue.reason}: ${issue.message}` : ''
 
 /** Names only an outlier of the round that diverged. Earlier ones may be unrelated. */
 export function formatSuspect({ outliers, current }: CampaignState): string {

@@ -3,6 +3,7 @@ import type { FederatedRoundStatus } from '#crds/federated-round/federated-round
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { classifySilence, classifyTrainer, classifyTrainingPod } from '#crds/problems/nodes/classify.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
+import { MAX_LISTED } from '#crds/problems/nodes/groups.ts'
 import type { Cause, NodeProblem } from '#crds/problems/nodes/observed.ts'
 import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import type { ParticipantState, RoundState } from '#federation/wire/generated/tributary.ts'
@@ -21,7 +22,6 @@ import { findChartDenial, getDeniedNodes } from '../participants/trainer-access.
 
 type ParticipantIssue = NonNullable<FederatedRoundStatus['participants']>[number]
 
-export const MAX_ISSUES = 50
 /** A training pod normally connects within this time after its container has started. */
 const CONNECT_MS = 30_000
 const OPERATOR_REASONS = listNodeReasons('WithoutHub')
@@ -54,7 +54,7 @@ export const listParticipantIssues = memoize((observed: Observation): Participan
     const cause =
       runsUserCode && !facts.pod?.isAtSite ? diagnoseTrainerNode(observed, name, facts) : diagnoseNode(facts)
     if (cause) found.push({ node: name, ...toStatusCause(cause), ...pickDetails(cause), ...markSite(node) })
-    if (found.length === MAX_ISSUES) break
+    if (found.length === MAX_LISTED) break
   }
   return found.sort((a, b) => compareNames(a.node, b.node))
 })
@@ -106,6 +106,7 @@ function listNodesToCheck(
   // In this order, because many slow, offline or denied nodes would otherwise hide every failure.
   const groups = [
     failed.map(({ node }) => node),
+    [...findLastingFailures(observed).keys()].filter((node) => pool.has(node)),
     [...selected, ...reported],
     blocked,
     denied,
@@ -131,7 +132,7 @@ export function mergePreviousIssues(
   const retained = previous.filter(
     ({ node, reason }) => !names.has(node) && !OPERATOR_REASONS.includes(reason),
   )
-  return [...found, ...retained].sort((a, b) => compareNames(a.node, b.node)).slice(0, MAX_ISSUES)
+  return [...found, ...retained].sort((a, b) => compareNames(a.node, b.node)).slice(0, MAX_LISTED)
 }
 
 interface NodeFacts {
@@ -155,7 +156,7 @@ function diagnoseNode(facts: NodeFacts): NodeProblem | undefined {
   const { round, state, exclusion } = facts
   const roundState = state?.round === round?.round ? state : undefined
   if (!round || roundState?.updateAccepted)
-    return state?.otherColumns ? { reason: 'ColumnsDiffer' } : exclusion
+    return state?.otherColumns ? { reason: 'ColumnsDiffer' } : (exclusion ?? facts.lastingFailure)
   if (!facts.node) return { reason: 'NodeGone' }
   if (roundState?.failureReason)
     return { reason: roundState.failureReason, message: roundState.failureMessage }

@@ -1,10 +1,10 @@
 // Warns of nodes that were asked and never counted, because the metrics do not show how the model does on them. Pure.
-import { rankCause } from '#crds/problems/nodes/groups.ts'
+import { MAX_LISTED, rankCause } from '#crds/problems/nodes/groups.ts'
 import type { Problem } from '#crds/problems/problems.ts'
 import { andMore } from '#util/text/shorten.ts'
 import { getOperatorType } from '../campaign-types/index.ts'
 import type { Observation } from '../types.ts'
-import { listParticipantIssues, MAX_ISSUES } from './participant-issues.ts'
+import { listParticipantIssues } from './participant-issues.ts'
 
 export function checkUncounted(observed: Observation, isComplete: boolean): Problem | undefined {
   const {
@@ -25,7 +25,7 @@ export function checkUncounted(observed: Observation, isComplete: boolean): Prob
     ...(others > 0 ? [`${others} more never counted in fewer rounds`] : []),
     ...explain(observed, nodes, count),
   ]
-  return { reason: 'NodesNeverCounted', message: clauses.join('; ') }
+  return { reason: 'NodesNeverCounted', message: clauses.join('; '), details: { node: nodes[0] } }
 }
 
 /** More time does not help a node that fails, so the advice is only for the others. */
@@ -33,7 +33,7 @@ function explain(observed: Observation, nodes: readonly string[], count: number)
   const failing = listParticipantIssues(observed).filter(({ reason }) => rankCause(reason) === 0)
   const named = failing.filter(({ node }) => nodes.includes(node))
   const causes = named.slice(0, 1).map(({ node, reason, message }) => `${node} ${reason}: ${message}`)
-  if (named.length === nodes.length && failing.length >= Math.min(count, MAX_ISSUES)) return causes
+  if (named.length === nodes.length && failing.length >= Math.min(count, MAX_LISTED)) return causes
   const { overProvision } = observed.campaign.spec.participants
   const cutOff = overProvision === undefined ? '' : 'remove participants.overProvision, and '
   return [

@@ -54,11 +54,12 @@ export const listWarnings = (status: FederatedRoundStatus | undefined): Conditio
 
 /** For use while the hub's state is missing, so that warnings neither disappear nor repeat their events. */
 export function keepWarnings({ campaign }: Observation): ConditionInput[] {
-  return listWarnings(campaign.status).map(({ type, status, reason, message }) => ({
+  return listWarnings(campaign.status).map(({ type, status, reason, message, details }) => ({
     type,
     status,
     reason: reason as Reason,
     message,
+    ...(details && { details }),
   }))
 }
 

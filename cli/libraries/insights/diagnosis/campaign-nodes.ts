@@ -1,13 +1,13 @@
 // Ranks and rates the problem nodes of a campaign. The status also lists offline nodes that the round did not select.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { isExclusionReason, isShortageReason } from '#crds/problems/campaign/causes.ts'
-import { WEAK_REASONS } from '#crds/problems/nodes/groups.ts'
+import { MAX_LISTED, WEAK_REASONS } from '#crds/problems/nodes/groups.ts'
 import { listNodeReasons, PARTICIPANT_ADVICE } from '#crds/problems/nodes/reasons.ts'
 import { DESCRIBE_POD } from '#crds/problems/nodes/row.ts'
 import type { Severity } from '../finding.ts'
 import type { Campaign } from '../snapshot.ts'
 import { getLastProgress } from './campaign-progress.ts'
-import { listNodeProblems, MAX_LISTED, type NodeProblem } from './node-groups.ts'
+import { listNodeProblems, type NodeProblem } from './node-groups.ts'
 
 /** Pods normally start and connect within this time. */
 const POD_START_MS = 120_000

@@ -2,11 +2,8 @@
 import { countOf } from '#util/text/count.ts'
 import { type Advice, findRow, warning } from '#crds/problems/advice.ts'
 import { atSite } from '#crds/problems/nodes/reasons.ts'
-import { groupNodes, type NodeGroup, type NodeIssues } from '#crds/problems/nodes/groups.ts'
+import { groupNodes, MAX_LISTED, type NodeGroup, type NodeIssues } from '#crds/problems/nodes/groups.ts'
 import { type Problem } from './symptom.ts'
-
-/** The length at which the operator cuts off the lists. */
-export const MAX_LISTED = 50
 
 export interface NodeProblem extends Problem {
   nodes: [NodeGroup]
