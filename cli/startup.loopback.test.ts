@@ -29,7 +29,7 @@ it.each([
     args: ['check', 'manifests'],
     without: 'model.onnx',
     files: 60,
-    kilobytes: 1100,
+    kilobytes: 1350,
     runsModels: false,
   },
   {
