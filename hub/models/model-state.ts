@@ -35,6 +35,7 @@ export function buildModelState(model: Model): ModelState {
       ...limitFailureMessages(agents.all().map((agent) => explainIfStranded(model, agent))),
       ...agents.listUnreported(),
     ],
+    servingNodeCount: model.plan.servingNodes.length,
     parameterCount: countParameters(model),
     rollout: model.rollout?.state,
     places: model.exportQueue?.states ?? [],

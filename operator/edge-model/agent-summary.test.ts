@@ -251,6 +251,21 @@ describe('many failing agents', () => {
   })
 })
 
+it.each([
+  [1, 'NotLoadedYet'],
+  [2, 'NoAgent'],
+  [undefined, 'NoAgent'],
+])(
+  "reports a second node without a report, if the hub's plan has %s nodes, as %s",
+  (servingNodeCount, reason) => {
+    const agents = [connectedAgent('a')]
+    const state = ModelState.fromPartial({ phase: Phase.READY, versions: [V2], agents, servingNodeCount })
+    expect(summarize([], { hub: { kind: 'known', state } }).agents).toEqual([
+      expect.stringContaining(`b ${reason}:`),
+    ])
+  },
+)
+
 describe('kstatus', () => {
   it.each([
     { name: 'a rejected model', phase: Phase.REFUSED, want: 'Failed' },

@@ -12,7 +12,7 @@ import { toStatusCause } from '#crds/problems/nodes/describe.ts'
 import { MAX_LISTED } from '#crds/problems/nodes/groups.ts'
 import type { NodeProblem } from '#crds/problems/nodes/observed.ts'
 import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
-import type { AgentState, ModelState, ModelVersion } from '#federation/wire/generated/tributary.ts'
+import { AgentState, type ModelState, type ModelVersion } from '#federation/wire/generated/tributary.ts'
 import { formatTimestamp } from '../runtime/conditions.ts'
 import type { AgentPods } from '../runtime/system-pods.ts'
 import { nodesByName } from '../runtime/nodes.ts'
@@ -47,6 +47,8 @@ export interface RolloutTarget {
   versions: readonly ModelVersion[]
   serving: readonly NodeView[]
   heldByLabel: readonly string[]
+  /** Whether the hub's plan may lack the node so far, so that the hub says nothing about its agent. */
+  isUnplanned?: (node: string) => boolean
 }
 
 export const BENIGN_REASONS = listNodeReasons('Benign')
@@ -56,11 +58,14 @@ const DISCONNECT_GRACE_MS = 120_000
 
 export function summarizeAgents(
   state: ModelState,
-  { versions, serving, heldByLabel }: RolloutTarget,
+  { versions, serving, heldByLabel, isUnplanned }: RolloutTarget,
   context: AgentContext,
 ): AgentSummary {
   const [latest] = versions
   const agents = new Map(state.agents.map((agent) => [agent.node, agent]))
+  const findAgent = ({ name: node, ready }: NodeView): AgentState | undefined =>
+    agents.get(node) ??
+    (ready === 'True' && isUnplanned?.(node) ? AgentState.fromPartial({ node, connected: true }) : undefined)
   const behind: AgentIssue[] = []
   const disconnected: AgentIssue[] = []
   const blocked: AgentIssue[] = []
@@ -68,7 +73,7 @@ export function summarizeAgents(
   let updated = 0
   let held = 0
   for (const node of serving) {
-    const agent = agents.get(node.name)
+    const agent = findAgent(node)
     if (agent?.heldSinceUnixMs || byLabel.has(node.name)) held++
     const cause =
       latest &&

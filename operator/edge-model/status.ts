@@ -122,7 +122,10 @@ function getRolloutTarget(
   state: ModelState,
   serving: readonly NodeView[],
 ): RolloutTarget {
+  const lacksNodes = (state.servingNodeCount ?? Infinity) < serving.length
+  const listed = new Set(observed.model.status?.agents?.map(({ node }) => node))
   return {
+    isUnplanned: (node) => lacksNodes && !listed.has(node),
     versions: listAllowedVersions(state, getStagedRollout(observed)),
     serving,
     heldByLabel: listHeldNodes(observed.model, serving),

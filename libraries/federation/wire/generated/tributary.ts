@@ -2011,7 +2011,11 @@ export interface ModelState {
     | boolean
     | undefined;
   /** absent: no change is known; hubs of 0.5.0 and older do not check */
-  changedFile?: ChangedFile | undefined;
+  changedFile?:
+    | ChangedFile
+    | undefined;
+  /** in the hub's plan; absent from hubs of 0.5.0 and older */
+  servingNodeCount?: number | undefined;
 }
 
 export const ModelState_Phase = {
@@ -18543,6 +18547,7 @@ function createBaseModelState(): ModelState {
     createdUnixMs: undefined,
     supportsDriftSettings: undefined,
     changedFile: undefined,
+    servingNodeCount: undefined,
   };
 }
 
@@ -18613,6 +18618,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.changedFile !== undefined) {
       ChangedFile.encode(message.changedFile, writer.uint32(186).fork()).join();
+    }
+    if (message.servingNodeCount !== undefined) {
+      writer.uint32(192).uint32(message.servingNodeCount);
     }
     return writer;
   },
@@ -18806,6 +18814,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.changedFile = ChangedFile.decode(reader, reader.uint32());
             continue;
           }
+          case 24: {
+            if (tag !== 192) {
+              break;
+            }
+
+            message.servingNodeCount = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18857,6 +18873,7 @@ export const ModelState: MessageFns<ModelState> = {
     message.changedFile = (object.changedFile !== undefined && object.changedFile !== null)
       ? ChangedFile.fromPartial(object.changedFile)
       : undefined;
+    message.servingNodeCount = object.servingNodeCount ?? undefined;
     return message;
   },
 };
