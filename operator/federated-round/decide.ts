@@ -34,7 +34,7 @@ import { getRequeueDelay } from './requeue.ts'
 import type { Situation } from './situation.ts'
 import type { Waiting } from './waiting.ts'
 import { assessSituation } from './situation.ts'
-import { withIgnoredEdits } from './status/edits.ts'
+import { findRepairablePods, withIgnoredEdits } from './status/edits.ts'
 import { buildStatus } from './status/status.ts'
 import { getRetentionDeadline } from './edge-controllers/retention.ts'
 import { buildZonePlans } from './edge-controllers/plan.ts'
@@ -128,7 +128,7 @@ function planWaiting(observation: Observation, placed: Placement[], waiting: Wai
   const compiles = awaitsSizes(observation) && (reason === 'ModelCompiling' || isPauseReason(reason))
   const withdrawal = isPauseReason(reason) ? withdrawFirstRound(observation, placed) : []
   const freesPods = isPauseReason(reason) && nextStart - observation.now > LONG_PAUSE_MS
-  const stopping = new Set(findTrainersToStop(observation))
+  const stopping = new Set([...findTrainersToStop(observation), ...findRepairablePods(observation)])
   // A straggler has already spent the bytes, and its update counts in the next round.
   const stragglers = new Set(
     freesPods && reason === 'DataAllowanceUsed' ? listStillTraining(observation) : [],
@@ -191,7 +191,7 @@ function planRoundActions(
     placed,
     round.participants.filter((node) => !probes.has(node)),
   )
-  const stopping = new Set([...findTrainersToStop(observation), ...hung])
+  const stopping = new Set([...findTrainersToStop(observation), ...findRepairablePods(observation), ...hung])
   const shouldDelete = (pod: PodView): boolean =>
     stopping.has(pod) ||
     !isEligible(pod.node) ||

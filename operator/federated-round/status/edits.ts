@@ -1,6 +1,6 @@
-// Reports the edits of a spec that have no effect, in the condition SpecApplied. Pure.
+// Finds the edits of a spec that have had no effect, and reports them in the condition SpecApplied. Pure.
 import { findCondition } from '#crds/common/find-condition.ts'
-import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { campaignProblem, type Problem } from '#crds/problems/problems.ts'
 import { buildConditions } from '#operator/runtime/conditions.ts'
 import type { PodView } from '#operator/runtime/types.ts'
@@ -9,17 +9,23 @@ import type { Observation } from '../types.ts'
 
 const TYPE = 'SpecApplied'
 
-/** Pods of releases up to 0.5.0 have no hash, and are never named. */
+/** Pods of releases up to 0.5.0 have no hash, and never count. */
+const lacksEdit = ({ deleting, settingsHash }: PodView, wanted: string): boolean =>
+  !deleting && (settingsHash ?? wanted) !== wanted
+
 export function checkOutdatedPods({ campaign, pods, edgeControllers }: Observation): Problem | undefined {
-  const select = (all: readonly PodView[], hash: (spec: FederatedRoundSpec) => string): string[] => {
-    const wanted = hash(campaign.spec)
-    return all
-      .filter(({ deleting, settingsHash = wanted }) => !deleting && settingsHash !== wanted)
-      .map(({ name }) => name)
-  }
-  const names = [...select(pods, hashPodSettings), ...select(edgeControllers, hashControllerSettings)]
+  const select = (all: readonly PodView[], hash: string): string[] =>
+    all.filter((pod) => lacksEdit(pod, hash)).map(({ name }) => name)
+  const names = [
+    ...select(pods, hashPodSettings(campaign.spec)),
+    ...select(edgeControllers, hashControllerSettings(campaign.spec)),
+  ]
   return names.length === 0 ? undefined : campaignProblem('PodsOutdated', names.sort())
 }
+
+/** A pod that cannot run has no work to lose, and the edit is probably meant to repair it. */
+export const findRepairablePods = ({ campaign, pods }: Observation): PodView[] =>
+  pods.filter((pod) => pod.reason !== '' && lacksEdit(pod, hashPodSettings(campaign.spec)))
 
 /** Adds to the status of an ended campaign the hashes of its last spec, and a warning if the spec now differs. */
 export function withIgnoredEdits(observed: Observation, status: FederatedRoundStatus): FederatedRoundStatus {
