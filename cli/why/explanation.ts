@@ -16,6 +16,8 @@ export interface ExplainedObject extends Subject {
   uid?: string | undefined
   /** One line on its state. */
   state: string
+  /** The text of the column in `kubectl get`. */
+  attention?: string
 }
 
 export interface Warning {
@@ -48,7 +50,8 @@ export function listObjects({ campaigns, models, profiles, budgets }: Fleet): Ex
     state: string,
   ) => {
     const { namespace = '', name, uid } = object.metadata
-    return { kind, namespace, name, uid, state }
+    const { attention } = object.status ?? {}
+    return { kind, namespace, name, uid, state, ...(attention && { attention }) }
   }
   const describePhase = (object: Fleet['campaigns' | 'models'][number]): string => {
     const ready = findCondition(object, 'Ready')

@@ -13,10 +13,12 @@ export function formatExplanation(explanation: Explanation, view: View): string 
   const { objects, findings, events, unselectedSites = [] } = explanation
   const asked = new Set(objects.map(toSubjectKey))
   const isHealthy = findings.every(({ severity }) => severity === 'Info')
+  const notes = objects.flatMap(({ attention }) => attention ?? []).join('; ')
+  const headline = notes ? sanitize(`Attention: ${notes}`) : 'Nothing needs attention'
   const sections = [
     [
       ...objects.map((object) => sanitize(`${formatSubject(object, view)}: ${object.state}`)),
-      ...(isHealthy ? [`Nothing needs attention.${findings.length > 0 ? ' For information:' : ''}`] : []),
+      ...(isHealthy ? [`${headline}.${findings.length > 0 ? ' For information:' : ''}`] : []),
     ],
     ...findings.map((finding) => formatFinding(finding, asked, view)),
     ...(unselectedSites.length > 0 ? [formatSites(unselectedSites, view)] : []),

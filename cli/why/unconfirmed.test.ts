@@ -23,7 +23,7 @@ const LOST: Entry = {
 it.each<[string, Partial<Entry>[], RegExp]>([
   ['a repeated merge', [{ knownSpent: 5 }], /only the 5 known to have run, .* instead of [\d.]+$/],
   ['an entry of an older release', [{}], /only the 4 known/],
-  ['three campaigns', [{}, { campaign: 'b' }, {}], /^campaign lost .* applies to b and 1 more$/],
+  ['three campaigns', [{}, { campaign: 'b' }, {}], /^the ended campaign lost .* applies to b and 1 more$/],
   ['a campaign that was lost in its last round', [{ knownSpent: 20 }], /^none$/],
   ['a charge that the owner has accepted', [{ closed: 'Settled' }], /^none$/],
 ])('describes the charge of %s', (_, changes, text) => {

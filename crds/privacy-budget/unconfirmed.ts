@@ -28,7 +28,7 @@ export function describeUnconfirmed(spec: PrivacyBudgetSpec, account: Entries): 
   )
   const more =
     others.length > 0 ? `; the same applies to ${others[0]?.campaign}${andMore(others.length - 1)}` : ''
-  return `campaign ${entry.campaign} is charged all ${entry.spent} reserved rounds, because the hub could not confirm how many ran; with only the ${known} known to have run, the account would be at epsilon ${corrected} instead of ${charged}${more}`
+  return `the ended campaign ${entry.campaign} is charged all ${entry.spent} reserved rounds, because the hub could not confirm how many ran; with only the ${known} known to have run, the account would be at epsilon ${corrected} instead of ${charged}${more}`
 }
 
 /** Returns a JSON patch that charges only the known rounds. It fails if the entry has moved or changed since. */

@@ -105,7 +105,7 @@ export const PROFILE = {
     brief: 'its Secret is missing',
     advice: critical(
       "A connection's Secret is missing or empty.",
-      'Create the Secret that the message names. The collector resumes in a minute or two.',
+      'Create the Secret in the secretRef of the sensor or actuator that the message names. The collector resumes in a minute or two.',
       'kubectl get secrets -n {namespace}',
     ),
   },

@@ -14,6 +14,6 @@ export const showCampaign = (status: FederatedRoundStatus): string | undefined =
   summarizeCampaign(FederatedRoundSpec.parse(minimalRound().spec), status)
 
 export const showModel = (status: EdgeModelStatus, spec: object = {}): string | undefined =>
-  summarizeModel({ ...EdgeModelSpec.parse({}), ...spec }, status)
+  summarizeModel({ ...EdgeModelSpec.parse({}), ...spec }, status, Date.parse('2026-01-01T00:01:00Z'))
 
 export const showProfile = (status: DeviceProfileStatus): string | undefined => summarizeProfile(status)

@@ -42,7 +42,7 @@ it('trains from manifests, serves predictions on every edge node and leaves noth
   const model = await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
   expect(model.status?.updated).toBe('4/4')
   // The agents of a fresh installation may not have connected when the test begins.
-  const texts = [...attention.texts].filter((text) => !text.includes('has no agent'))
+  const texts = [...attention.texts].filter((text) => !text.includes('no agent has connected'))
   expect(texts.sort()).toEqual(['DeviceProfile', 'EdgeModel', 'FederatedRound'])
   const samples = test.slice(0, 200)
   for (const node of edgeNodes(cluster)) {

@@ -21,7 +21,7 @@ export function edgeModelReconciler(
     observe: (ref) => observe(sources, ref),
     subject: (observed) => observed.model,
     decide: (observed) =>
-      withAttention(decide(observed), (status) => summarizeModel(observed.model.spec, status)),
+      withAttention(decide(observed), (status) => summarizeModel(observed.model.spec, status, observed.now)),
     transitions: deriveEvents,
     act: (action, observed) => act(context, action, observed),
   }

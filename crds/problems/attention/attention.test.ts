@@ -19,7 +19,7 @@ const shortOf = (matchingNodes: number) =>
   aCondition('ParticipantsAvailable', 'NotEnoughNodes', { matchingNodes, requiredUpdates: 3, node: 'pi-3' })
 const OFFLINE = issue('pi-3', 'NodeUnreachable')
 const NO_DATA = issue('pi-2', 'DatasetUnreadable')
-const NO_DATA_TEXT = 'pi-2 has no data that it can read'
+const NO_DATA_TEXT = 'pi-2 has no data, or it is invalid'
 
 describe('a campaign', () => {
   it.each<[string, FederatedRoundStatus, string | undefined]>([
@@ -104,11 +104,7 @@ describe('a campaign', () => {
       { conditions: [aCondition('ControllersAvailable', 'DiskFull')] },
       "an edge controller's disk is full",
     ],
-    [
-      'a round is being repeated',
-      { round: 2, attempt: 2, roundDeadline: '' },
-      'too few updates arrived in time; repeats the round',
-    ],
+    ['a round is being repeated', { round: 2, attempt: 2, roundDeadline: '' }, 'repeats round 2'],
     [
       'a node stands out',
       { outliers: [{ node: 'pi-1', round: 1, message: '' }] },
@@ -125,6 +121,11 @@ describe('a campaign', () => {
       'the list of nodes is full',
       { participants: Array.from({ length: 50 }, (_, k) => issue(`n${k}`, 'NodeUnreachable')) },
       'n0 is offline (+49 nodes or more)',
+    ],
+    [
+      'a trainer has no image',
+      { participants: [issue('pi-1', 'TrainerNotStarted', { details: { cause: 'ErrImagePull' } })] },
+      'the trainer cannot start on pi-1: ErrImagePull',
     ],
     ['a node was offline at the end', { phase: 'Completed', participants: [OFFLINE] }, undefined],
     ['a node failed until the end', { phase: 'Completed', participants: [NO_DATA] }, NO_DATA_TEXT],
@@ -163,6 +164,17 @@ describe('a campaign', () => {
 describe('a model', () => {
   const queued = { heldNodes: 0, waitingVersions: [4, 5] }
   const failing = issue('pi-2', 'ModelUnusable')
+  const measuring = (since: string, state = 'Serving'): EdgeModelStatus => ({
+    conditions: [aCondition('RolledOut', 'Measuring')],
+    rollout: {
+      heldNodes: 0,
+      candidateVersion: 2,
+      step: '1/3',
+      stepStartedAt: `2026-01-01T${since}Z`,
+      stepNodes: [{ name: 'a', state }],
+      gates: [{ metric: 'errorRate', verdict: 'Undecided', low: 0, high: 1, count: 0 }],
+    },
+  })
 
   it.each<[string, EdgeModelStatus, number | undefined, string | undefined]>([
     ['versions wait behind a pin', { rollout: queued, agents: [OFFLINE] }, 3, 'pinned; v5 waits'],
@@ -220,13 +232,40 @@ describe('a model', () => {
       'v2 is stuck: too few measurements of errorRate',
     ],
     [
+      'no node serves it',
+      { updated: '0/0', conditions: [{ ...aCondition('Ready', 'AllAgentsUpdated'), status: 'True' }] },
+      undefined,
+      'no node matches spec.serving.nodeSelector',
+    ],
+    [
+      'a canary is offline',
+      { ...measuring('00:00:00', 'Disconnected'), agents: [OFFLINE] },
+      undefined,
+      'v2, step 1/3: a is offline',
+    ],
+    ['a gate has just started', measuring('00:00:30'), undefined, undefined],
+    [
+      'a gate gets no requests',
+      measuring('00:00:10'),
+      undefined,
+      'v2, step 1/3: the gate errorRate has no requests or labels',
+    ],
+    [
+      'a rejected file was corrected',
+      {
+        conditions: [aCondition('Admitted', 'ModelRefused'), aCondition('SourceCurrent', 'ConfigMapChanged')],
+      },
+      undefined,
+      'ConfigMap changed; raise spec.source.revision to import',
+    ],
+    [
       'the keys have changed',
       { conditions: [aCondition('Admitted', 'HubUnreachable'), aCondition('HubTrusted', 'KeysChanged')] },
       undefined,
       'keys changed',
     ],
   ])('shows what matters most if %s', (_name, status, version, text) => {
-    expect(showModel(status, { rollout: { version } })).toBe(text)
+    expect(showModel(status, { rollout: { version }, serving: {} })).toBe(text)
   })
 })
 

@@ -1,4 +1,5 @@
 // Chooses the most important matter of an object, from the same rows as its conditions and `tributary why`. Pure.
+// The text changes only with the rest of the status, and once when a gate's first counts become overdue.
 import { countOf } from '#util/text/count.ts'
 import { findCondition } from '../../common/find-condition.ts'
 import type { DeviceProfileStatus } from '../../device-profile/device-profile.ts'
@@ -9,12 +10,14 @@ import { IDLE_REASONS, isCausedByNodes, isRepeatingRound } from '../campaign/cau
 import { listDoubts } from '../campaign/doubts.ts'
 import { PROGRESS } from '../campaign/progress.ts'
 import { type AdvisedProblem, listProblems } from '../conditions.ts'
-import { listRolloutNotes } from '../model/notes.ts'
+import { listModelNotes } from '../model/notes.ts'
 import { MAX_LISTED } from '../nodes/groups.ts'
 import { AGENT_ADVICE, listNodeReasons, PARTICIPANT_ADVICE } from '../nodes/reasons.ts'
 import { findMostUrgent, formatAttention, type Matter, toMatters, toNodeMatters } from './matters.ts'
 
 const OFFLINE_REASONS = listNodeReasons('Offline')
+/** Nodes that get requests normally report their first counts within this time after a step has begun. */
+const FIRST_COUNTS_MS = 40_000
 
 /** Gives a problem the text of the nodes that cause it. The problem keeps its urgency. */
 function nameCause(matter: Matter, causes: readonly Matter[]): Matter {
@@ -32,7 +35,14 @@ export function summarizeCampaign(
   const failed = conditions.filter(({ type }) => type === 'Failed')
   const problems: AdvisedProblem[] = [
     ...listProblems([...failed, ...conditions], 'FederatedRound', ''),
-    ...(isRepeatingRound(status) ? [{ reason: 'RetryingRound', advice: PROGRESS.RetryingRound.advice }] : []),
+    ...(isRepeatingRound(status)
+      ? [
+          {
+            reason: 'RetryingRound',
+            advice: { ...PROGRESS.RetryingRound.advice, brief: `repeats round ${status.round}` },
+          },
+        ]
+      : []),
     ...listDoubts(status),
   ]
   const progressing = findCondition({ status }, 'Progressing')?.reason ?? ''
@@ -71,17 +81,44 @@ function listAwaited(
   return [{ reason: 'NodesDisconnected', severity: 'Warning', text, isOfNodes: true }]
 }
 
-export function summarizeModel(spec: EdgeModelSpec, status: EdgeModelStatus): string | undefined {
-  const problems = [...listProblems(status.conditions, 'EdgeModel', ''), ...listRolloutNotes(spec, status)]
+export function summarizeModel(
+  spec: EdgeModelSpec,
+  status: EdgeModelStatus,
+  nowMs: number,
+): string | undefined {
+  const all = [...listProblems(status.conditions, 'EdgeModel', ''), ...listModelNotes(spec, status)]
+  // The rejected file is no longer the one in the ConfigMap.
+  const isCorrected = all.some(({ reason }) => reason === 'ConfigMapChanged')
+  const problems = all.filter(
+    ({ reason }) => !isCorrected || !['ModelRefused', 'SourceRejected'].includes(reason),
+  )
   const { rollout, unlistedAgents } = status
   const facts = { rollout, unlistedAgents }
-  const nodes = toNodeMatters(status.agents, AGENT_ADVICE, facts)
+  const nodes = toNodeMatters(status.agents ?? [], AGENT_ADVICE, facts)
   const matters = toMatters('EdgeModel', problems, facts).map((matter) => {
     if (matter.reason === 'AgentsFailing') return nameCause(matter, nodes.filter(isFailure))
     const absent = nodes.filter(({ reason }) => !OFFLINE_REASONS.includes(reason))
     return matter.reason === 'AgentsNotConnected' ? nameCause(matter, absent) : matter
   })
-  return formatAttention([...matters, ...nodes])
+  return formatAttention([...matters, ...listStepWaits(status, nowMs), ...nodes])
+}
+
+/** What keeps a step from ending, long before the hub calls it stuck. */
+function listStepWaits(status: EdgeModelStatus, nowMs: number): Matter[] {
+  const { candidateVersion, step, stepNodes = [], stepStartedAt = '', gates = [] } = status.rollout ?? {}
+  const { reason = '' } = findCondition({ status }, 'RolledOut') ?? {}
+  const offline = stepNodes.filter(({ state }) => state === 'Disconnected')
+  const gate = gates.find(({ verdict, count }) => verdict !== 'Passed' && count === 0)
+  const isOverdue =
+    ['Soaking', 'Measuring'].includes(reason) && nowMs - Date.parse(stepStartedAt) > FIRST_COUNTS_MS
+  const waits = [
+    offline.length > 0 &&
+      nameNodes('{node} is offline', offline[0]?.name, offline.length, stepNodes.length >= MAX_LISTED),
+    gate && isOverdue && `the gate ${gate.metric} has no requests or labels`,
+  ]
+  return waits.flatMap((wait) =>
+    wait ? { reason, severity: 'Info', text: `v${candidateVersion}, step ${step}: ${wait}` } : [],
+  )
 }
 
 export function summarizeProfile(status: DeviceProfileStatus): string | undefined {

@@ -1,11 +1,10 @@
-// Ranks the problems of an object and words them for the ATTENTION column. The text depends only on the rest of the
-// object, so it causes no status write of its own.
+// Ranks the problems of an object and words them for the ATTENTION column.
 import { truncate } from '#util/text/shorten.ts'
 import { findRow, type Severity } from '../advice.ts'
 import { type Brief, type BriefFacts, nameNodes, toWords } from '../brief.ts'
 import type { AdvisedProblem } from '../conditions.ts'
 import { MAX_ATTENTION } from '../details.ts'
-import { groupNodes, type NodeGroup, type NodeIssues } from '../nodes/groups.ts'
+import { findNodeAdvice, groupNodes, type NodeIssues, withoutStartingPods } from '../nodes/groups.ts'
 import type { NodeAdvice } from '../nodes/row.ts'
 import { findReason, type ReasonKind } from '../problems.ts'
 
@@ -56,23 +55,19 @@ export function toMatters(
   })
 }
 
-/** A reason without a row is a pod's, or comes from a newer program. */
 export function toNodeMatters(
-  issues: NodeIssues | undefined,
+  issues: NodeIssues,
   table: Readonly<Record<string, NodeAdvice>>,
   facts: BriefFacts = {},
 ): Matter[] {
-  const toMatter = ({ reason, nodes }: NodeGroup, details: object | undefined): Matter[] => {
-    const { severity = 'Warning', brief } = findRow(table, reason) ?? {}
-    const text = applyBrief(brief, { ...facts, ...details }, severity, `{node}: ${toWords(reason)}`)
+  const listed = withoutStartingPods(issues)
+  return groupNodes(listed).flatMap(({ reason, nodes }) => {
+    const first = listed.find((issue) => issue.reason === reason)
+    const { severity = 'Warning', brief } = findNodeAdvice(table, first) ?? {}
+    const text = applyBrief(brief, { ...facts, ...first?.details }, severity, `{node}: ${toWords(reason)}`)
     const count = nodes.length + (findRow(facts.unlistedAgents ?? {}, reason) ?? 0)
     return text
-      ? [{ reason, severity, text: nameNodes(text, nodes[0], count, facts.isCutOff), isOfNodes: true }]
+      ? { reason, severity, text: nameNodes(text, nodes[0], count, facts.isCutOff), isOfNodes: true }
       : []
-  }
-  // One reason may cover pods that are starting and pods that cannot start.
-  const byDetails = Map.groupBy(issues ?? [], ({ details }) => JSON.stringify(details))
-  return [...byDetails.values()].flatMap((same) =>
-    groupNodes(same).flatMap((group) => toMatter(group, same[0]?.details)),
-  )
+  })
 }

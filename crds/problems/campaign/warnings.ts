@@ -143,7 +143,7 @@ export const WARNINGS = {
     ),
   },
   NodesNeverCounted: {
-    brief: ({ node = 'some nodes' }) => `no update of ${node} has arrived in time`,
+    brief: ({ node = 'a node' }) => `${node} was asked, but never counted`,
     conditions: { NodesCounted: 'Warning' },
     advice: warning(
       'Some nodes were asked and never counted, so the metrics may be too good for the whole fleet.',

@@ -100,12 +100,12 @@ export const ADMISSION = {
     ),
   },
   ConfigMapChanged: {
-    brief: 'its ConfigMap has changed; not imported',
+    brief: 'ConfigMap changed; raise spec.source.revision to import',
     conditions: { SourceCurrent: 'Warning' },
     message: (name: string, key: string, edits: readonly string[]) =>
       `${key} in ConfigMap ${name} differs from the file that the hub read; to import it, set spec.source.${edits.join(' and spec.source.')}`,
     advice: warning(
-      'The ConfigMap of spec.source has another file. The hub does not import it by itself, because it would replace a trained model.',
+      'The ConfigMap of spec.source has another file. The hub does not import it by itself, because it could replace a trained model.',
       'To import the file, set the fields of spec.source that the message names, usually spec.source.revision. Otherwise put the earlier file back.',
       EDIT_MODEL,
     ),

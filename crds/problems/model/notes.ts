@@ -1,30 +1,41 @@
-// What a rollout's status states beside its reason: RolledOut has both in its message.
+// The problems of a model that its conditions state only in their messages, because their reasons are healthy ones.
+import { findCondition } from '../../common/find-condition.ts'
 import type { EdgeModelSpec, EdgeModelStatus } from '../../edge-model/edge-model.ts'
-import { info } from '../advice.ts'
-import { EDIT_MODEL, VERSIONS } from '../commands.ts'
+import { info, warning } from '../advice.ts'
+import { EDIT_MODEL, LIST_NODES, VERSIONS } from '../commands.ts'
 import type { AdvisedProblem } from '../conditions.ts'
 
-export function listRolloutNotes(spec: EdgeModelSpec, { rollout }: EdgeModelStatus = {}): AdvisedProblem[] {
-  const { waitingVersions = [], warnings = [] } = rollout ?? {}
+const NO_SERVING_NODES = {
+  ...warning(
+    'No node serves the model.',
+    'Label the nodes, or correct spec.serving.nodeSelector.',
+    LIST_NODES,
+  ),
+  brief: 'no node matches spec.serving.nodeSelector',
+}
+
+const IGNORED_FIELDS = {
+  ...info('A part of spec.rollout has no effect.', 'Correct or remove what the message names.', EDIT_MODEL),
+  brief: 'part of spec.rollout has no effect',
+}
+
+export function listModelNotes(spec: EdgeModelSpec, status: EdgeModelStatus = {}): AdvisedProblem[] {
+  const { waitingVersions = [], warnings = [] } = status.rollout ?? {}
   const pin = spec.rollout?.version
-  const notes: AdvisedProblem[] = []
-  if (pin !== undefined && waitingVersions.length > 0) {
-    const newest = Math.max(...waitingVersions)
-    const advice = info(
-      `The model is pinned to version ${pin}, so version ${newest} waits.`,
-      'To roll it out, remove spec.rollout.version.',
-      VERSIONS,
-    )
-    notes.push({ reason: 'Pinned', advice: { ...advice, brief: `pinned; v${newest} waits` } })
-  }
-  if (warnings.length > 0) {
-    const advice = info(
-      'A part of spec.rollout has no effect.',
-      'Correct or remove what the message names.',
-      EDIT_MODEL,
-    )
-    const brief = 'part of spec.rollout has no effect'
-    notes.push({ reason: 'RolloutWarnings', advice: { ...advice, brief }, message: warnings.join('; ') })
-  }
-  return notes
+  const waiting = waitingVersions.at(-1)
+  const isUnserved =
+    spec.serving && status.updated === '0/0' && findCondition({ status }, 'Ready')?.status === 'True'
+  return [
+    ...(isUnserved ? [{ reason: 'NoServingNodes', advice: NO_SERVING_NODES }] : []),
+    ...(pin === undefined || waiting === undefined ? [] : [describePin(pin, waiting)]),
+    ...(warnings.length > 0
+      ? [{ reason: 'RolloutWarnings', advice: IGNORED_FIELDS, message: warnings.join('; ') }]
+      : []),
+  ]
+}
+
+function describePin(pin: number, waiting: number): AdvisedProblem {
+  const cause = `The model is pinned to version ${pin}, so version ${waiting} waits.`
+  const advice = info(cause, 'To roll it out, remove spec.rollout.version.', VERSIONS)
+  return { reason: 'Pinned', advice: { ...advice, brief: `pinned; v${waiting} waits` } }
 }

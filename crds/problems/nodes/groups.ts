@@ -2,16 +2,11 @@
 import { findRow } from '../advice.ts'
 import type { ParticipantDetails } from '../details.ts'
 import { listNodeReasons, PARTICIPANT_ADVICE } from './reasons.ts'
+import { DESCRIBE_POD, needsPod, type NodeAdvice } from './row.ts'
 
 /** The length at which the operator cuts off the lists. */
 export const MAX_LISTED = 50
 export const WEAK_REASONS = listNodeReasons('Weak')
-
-/** A participant's failure explains more than its absence, and that more than a reason that healthy nodes have too. */
-export function rankCause(reason: string): number {
-  if (WEAK_REASONS.includes(reason)) return 2
-  return findRow(PARTICIPANT_ADVICE, reason)?.severity === 'Info' ? 1 : 0
-}
 
 export type NodeIssues = readonly {
   node: string
@@ -26,6 +21,37 @@ export interface NodeGroup {
   nodes: string[]
   /** The report of the first node. */
   message: string
+}
+
+const POD_STUCK: NodeAdvice = {
+  ...needsPod(
+    'The training pod cannot run.',
+    "Read the pod's events. If it lacks memory or CPU, edit spec.template.resources.",
+    DESCRIBE_POD,
+  ),
+  brief: ({ cause }) => `pod on {node}: ${cause}`,
+}
+
+const isStuck = ({ reason, details }: NodeIssues[number]): boolean =>
+  reason === 'PodPending' && !!details?.cause
+
+/** Returns undefined for the reason of a pod, or of a newer program. */
+export const findNodeAdvice = (
+  table: Readonly<Record<string, NodeAdvice>>,
+  issue: NodeIssues[number] | undefined,
+): NodeAdvice | undefined => issue && (isStuck(issue) ? POD_STUCK : findRow(table, issue.reason))
+
+/** A participant's failure explains more than its absence, and that more than a reason that healthy nodes have too. */
+export function rankCause(issue: NodeIssues[number]): number {
+  if (findNodeAdvice(PARTICIPANT_ADVICE, issue)?.severity !== 'Info') return 0
+  return WEAK_REASONS.includes(issue.reason) ? 2 : 1
+}
+
+/** A pod that is only starting has no problem, so it must not stand for those that cannot run. */
+export function withoutStartingPods(issues: NodeIssues): NodeIssues {
+  return issues.some(isStuck)
+    ? issues.filter((each) => each.reason !== 'PodPending' || isStuck(each))
+    : issues
 }
 
 /** The most likely cause comes first. */

@@ -123,7 +123,6 @@ export const OBSERVED = {
         ? [pod.reason, pod.message].filter(Boolean).join(': ') || 'the training pod is starting'
         : 'the training pod has not been created yet',
     traits: ['Quiet', 'Weak', 'WithoutHub'],
-    brief: ({ cause }) => (cause ? `pod on {node}: ${cause}` : ''),
     participant: {
       ...needsPod(
         'The training pod is not running yet.',
@@ -142,6 +141,7 @@ export const OBSERVED = {
     ),
   },
   TrainerNotStarted: {
+    brief: ({ cause }) => `the trainer cannot start on {node}${cause ? `: ${cause}` : ''}`,
     message: (facts: Exit | { awaitedFile: string }) =>
       'code' in facts
         ? `the trainer cannot start (${facts.code}): check ${facts.code.includes('Image') ? 'its image and template.imagePullSecrets' : 'its command'}`
@@ -207,7 +207,7 @@ export const OBSERVED = {
     message: (facts: Pick<LastSeen, 'fetcher'>) =>
       `no agent has reported from this node${formatLastSeen(facts)}`,
     traits: ['Unreachable'],
-    brief: '{node} has no agent',
+    brief: 'no agent has connected from {node}',
     agent: info(
       'No agent has reported from the node.',
       "If this lasts, check that the chart's agent.nodeSelector and agent.tolerations cover the node.",

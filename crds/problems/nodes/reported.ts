@@ -12,7 +12,7 @@ import {
   POD_LOG,
 } from './row.ts'
 
-const DISK_UNUSABLE = {
+const DISK_UNUSABLE: NodeAdvice = {
   brief: 'the disk of {node} is full or not writable',
   ...warning(
     "The node's disk is full or not writable.",
@@ -129,7 +129,7 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     traits: ['Unselected', 'WithoutHub'],
   },
   DatasetUnreadable: {
-    brief: '{node} has no data that it can read',
+    brief: '{node} has no data, or it is invalid',
     ...warning(
       'Data set {dataset} cannot be read.',
       "On the node, check that the path in the profile's spec.datasets exists, is readable and has valid rows.",
@@ -192,7 +192,7 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     "Read the hub's log.",
     HUB_LOG,
   ),
-  DiskUnusable: DISK_UNUSABLE,
+  DiskUnusable: { ...DISK_UNUSABLE, traits: ['Lasting'] },
   UpdateRefused: needsPod('The hub rejected the update.'),
   MaskingRejected: warning(
     'The pod rejected a step of secure aggregation.',

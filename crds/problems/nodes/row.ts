@@ -11,7 +11,7 @@ export type Trait =
   | 'WithoutHub' // The operator detects it without the hub.
   | 'Unselected' // The status lists the node whether or not it takes part in the round.
   | 'Excluded' // The campaign does not ask the node, on purpose.
-  | 'Lasting' // The node's data causes it, so it is expected to recur in the next round.
+  | 'Lasting' // The node's data or disk causes it, so it is expected to recur in the next round.
   | 'Logged' // A container trainer's log explains it.
 
 export interface NodeAdvice extends Advice {

@@ -43,7 +43,7 @@ describe('a node without data', () => {
     const nodes = [aNode('a'), aNode('b'), aNode('c'), aNode('aa', { ready: 'Unknown' })]
     const { message, attention } = show({ hub: hubWith(NO_DATA), nodes })
     expect(message('Ready')).toMatch(/2 of 3 nodes training.*; c DatasetUnreadable: no file$/)
-    expect(attention).toBe('c has no data that it can read')
+    expect(attention).toBe('c has no data, or it is invalid')
   })
 
   it('is not told to take more time', () => {
@@ -60,7 +60,7 @@ describe('a node without data', () => {
       hub: hubWith({}, { current, ...uncounted(['c']) }),
     })
     expect(next.message('NodesCounted')).toMatch(/; c DatasetUnreadable: no file$/)
-    expect(next.attention).toBe('c has no data that it can read')
+    expect(next.attention).toBe('c has no data, or it is invalid')
   })
 
   it('leaves the advice for another node that may be slow', () => {
@@ -119,4 +119,14 @@ it.each([
 ] as const)('shows whether a deletion waits for a node whose Ready is %s', (ready, text) => {
   const campaign = { ...aCampaign(), deleting: true, deletedAt: T0 }
   expect(show({ campaign, nodes: [aNode('a'), aNode('b'), aNode('c', { ready })] }).attention).toBe(text)
+})
+
+it.each([
+  ['cannot be scheduled', { phase: 'Pending', reason: 'Unschedulable', isBound: false }, true],
+  ['keeps crashing', { reason: 'CrashLoopBackOff' }, true],
+  ['runs', {}, false],
+] as const)('replaces a pod that lacks an edit and %s', (_name, state, isReplaced) => {
+  const pod = aPod('c', { ...state, settingsHash: 'earlier' })
+  const { actions } = decide(anObservation({ hub: hubWith({}), pods: [aPod('a'), aPod('b'), pod] }))
+  expect(actions.some((action) => action.kind === 'deletePod' && action.name === pod.name)).toBe(isReplaced)
 })

@@ -52,7 +52,7 @@ export function findFirstIssue(
   const asked = among && new Set(among)
   return listParticipantIssues(observed)
     .filter(({ node, reason }) => !isExclusionReason(reason) && (asked?.has(node) ?? true))
-    .sort((a, b) => rankCause(a.reason) - rankCause(b.reason))[0]
+    .sort((a, b) => rankCause(a) - rankCause(b))[0]
 }
 
 /** Returns a message suffix. */

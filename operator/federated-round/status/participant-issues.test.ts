@@ -21,6 +21,8 @@ describe('status.participants', () => {
     ['has not reported yet', 'DatasetUnreadable', {}, ['a DatasetUnreadable']],
     ['trains again', 'DatasetUnreadable', { steps: 1 }, []],
     ['has delivered', 'DatasetUnreadable', { updateAccepted: true }, []],
+    ['trains, but may again fail to store its update', 'DiskUnusable', { steps: 1 }, ['a DiskUnusable']],
+    ['has stored its update', 'DiskUnusable', { updateAccepted: true }, []],
     ['may not fail again', 'TrainingDiverged', {}, []],
     ['fails otherwise', 'DatasetUnreadable', { failureReason: 'DiskFull' }, ['a DiskFull']],
   ])('follows a failed node into the next round, where it %s', (_, reason, state, want) => {

@@ -60,14 +60,18 @@ export const listParticipantIssues = memoize((observed: Observation): Participan
 })
 
 /**
- * The hub forgets a node's failure when the next round or attempt opens. A participant's failure to use its data stays
+ * The hub forgets a node's failure when the next round or attempt opens. A participant's failure to use its data or disk stays
  * in the status until it trains again. Otherwise it would show only between the node's report and the end of each round.
  */
 function findLastingFailures({ campaign, hub }: Observation): Map<string, Cause> {
   const previous = campaign.status?.participants?.filter(({ reason }) => LASTING_FAILURES.includes(reason))
   const failures = new Map(previous?.map(({ node, reason, message }) => [node, { reason, message }]))
   const states = hub.kind === 'known' && failures.size > 0 ? hub.state.participants : []
-  for (const { node, steps, updateAccepted } of states) if (steps > 0 || updateAccepted) failures.delete(node)
+  for (const { node, steps, updateAccepted } of states) {
+    // A node with a full disk may train, and then fail to store its update.
+    const hasTrained = steps > 0 && failures.get(node)?.reason !== 'DiskUnusable'
+    if (hasTrained || updateAccepted) failures.delete(node)
+  }
   return failures
 }
 
@@ -82,7 +86,10 @@ export function countFailingNodes(observed: Observation): number {
 
 function pickDetails(problem: NodeProblem | ParticipantIssue): Pick<ParticipantIssue, 'details'> {
   if ('details' in problem) return { details: problem.details }
-  if ('trainerPod' in problem) return { details: { hasTrainerLog: true } }
+  if ('trainerPod' in problem)
+    return {
+      details: { hasTrainerLog: true, ...('code' in problem && { cause: truncate(problem.code, 64) }) },
+    }
   if (problem.reason === 'PodPending' && 'pod' in problem && problem.pod?.reason)
     return { details: { cause: truncate(problem.pod.reason, 64) } }
   return problem.reason === 'NodeNotReady' ? { details: { isOffline: 'since' in problem } } : {}

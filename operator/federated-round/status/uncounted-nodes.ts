@@ -30,7 +30,7 @@ export function checkUncounted(observed: Observation, isComplete: boolean): Prob
 
 /** More time does not help a node that fails, so the advice is only for the others. */
 function explain(observed: Observation, nodes: readonly string[], count: number): string[] {
-  const failing = listParticipantIssues(observed).filter(({ reason }) => rankCause(reason) === 0)
+  const failing = listParticipantIssues(observed).filter((issue) => rankCause(issue) === 0)
   const named = failing.filter(({ node }) => nodes.includes(node))
   const causes = named.slice(0, 1).map(({ node, reason, message }) => `${node} ${reason}: ${message}`)
   if (named.length === nodes.length && failing.length >= Math.min(count, MAX_LISTED)) return causes

@@ -2,7 +2,7 @@
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import { type Advice, findRow, info } from '#crds/problems/advice.ts'
 import { DESCRIBE_MODEL, SHOW_ROLLOUT, DESCRIBE_SITE } from '#crds/problems/commands.ts'
-import { listRolloutNotes } from '#crds/problems/model/notes.ts'
+import { listModelNotes } from '#crds/problems/model/notes.ts'
 import { AGENT_ADVICE, atSite } from '#crds/problems/nodes/reasons.ts'
 import { DESCRIBE_AGENT } from '#crds/problems/nodes/row.ts'
 import { parseRejection } from '#crds/problems/released-messages.ts'
@@ -40,7 +40,7 @@ export function diagnoseModel(model: Model, context: Context): Symptom[] {
   const isAdmitted = !problems.some(({ type }) => type === 'Admitted')
   // Until admission, what the status says of rollouts and agents is a consequence, or stale.
   const shown = isAdmitted
-    ? [...combineRollout(model, problems), ...listRolloutNotes(model.spec, model.status)]
+    ? [...combineRollout(model, problems), ...listModelNotes(model.spec, model.status)]
     : problems.filter(({ type }) => !['RolledOut', 'Ready', 'Published', 'GatesPassed'].includes(type))
   return shown.map((problem) => toHubOrOwnSymptom(scope, problem, context))
 }

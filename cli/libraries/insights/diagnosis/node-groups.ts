@@ -1,9 +1,16 @@
 // Turns the problem nodes of a status into one problem per reason.
 import { countOf } from '#util/text/count.ts'
-import { type Advice, findRow, warning } from '#crds/problems/advice.ts'
+import { type Advice, warning } from '#crds/problems/advice.ts'
 import { atSite } from '#crds/problems/nodes/reasons.ts'
-import { groupNodes, MAX_LISTED, type NodeGroup, type NodeIssues } from '#crds/problems/nodes/groups.ts'
-import { type Problem } from './symptom.ts'
+import {
+  findNodeAdvice,
+  groupNodes,
+  MAX_LISTED,
+  type NodeGroup,
+  type NodeIssues,
+  withoutStartingPods,
+} from '#crds/problems/nodes/groups.ts'
+import type { Problem } from './symptom.ts'
 
 export interface NodeProblem extends Problem {
   nodes: [NodeGroup]
@@ -16,11 +23,13 @@ export function listNodeProblems(
   fallbackCommand: string,
   totals: Readonly<Partial<Record<string, number>>> = {},
 ): NodeProblem[] {
-  return groupNodes(issues).map((group) => {
+  return groupNodes(withoutStartingPods(issues)).map((group) => {
     const { reason, nodes } = group
+    const first = issues.find(({ node }) => node === nodes[0])
     const general =
-      findRow(table, reason) ?? warning('The pod reports a problem.', 'Follow the message.', fallbackCommand)
-    const advice = issues.find(({ node }) => node === nodes[0])?.details?.isSite ? atSite(general) : general
+      findNodeAdvice(table, first) ??
+      warning('The pod reports a problem.', 'Follow the message.', fallbackCommand)
+    const advice = first?.details?.isSite ? atSite(general) : general
     const total = Object.hasOwn(totals, reason) ? totals[reason] : undefined
     const isCutOff = total === undefined && issues.length >= MAX_LISTED
     const count = `${isCutOff ? 'at least ' : ''}${countOf(total ?? nodes.length, 'node')}`

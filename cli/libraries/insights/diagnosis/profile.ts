@@ -104,7 +104,7 @@ function checkOfflineNodes(profile: Profile): Problem | undefined {
   if (offline <= 0) return undefined
   const advice = info(
     `${offline} of the ${countOf(matchedNodes, 'node')} of DeviceProfile {name} ${offline === 1 ? 'is' : 'are'} unreachable, not Ready or cordoned.`,
-    'Check power, network and kubelet there. Nodes rejoin by themselves.',
+    'Check power, network and kubelet there, or uncordon them. Nodes rejoin by themselves.',
     'kubectl get nodes',
   )
   const isMany = offline > matchedNodes * TOLERATED_OFFLINE_SHARE

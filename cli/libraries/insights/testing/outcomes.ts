@@ -45,7 +45,7 @@ export function listOutcomes(reword = (message: string): string => message): [na
       const object = { metadata: metadata('digits'), spec: observed.model.spec, status: store(status) }
       const findings = diagnose(fleet({ models: [object] }))
       const events = deriveModelEvents(undefined, status)
-      const attention = summarizeModel(object.spec, object.status)
+      const attention = summarizeModel(object.spec, object.status, observed.now)
       return { status, attention, actions, events, findings, samples: listModelSamples(object as never) }
     }),
     ...run('DeviceProfile', PROFILES, (observed) => {
