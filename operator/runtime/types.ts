@@ -72,6 +72,8 @@ export interface PodView {
   message: string
   /** Training pods only: when the last of their running containers started, by the node's clock. */
   startedAt?: number | undefined
+  /** Training pods only: how a container failed before its last restart. */
+  lastCrash?: { reason: string; message: string } | undefined
   /** Training pods only: identifies the DeviceProfile settings that the pod was created with (profile-config.ts). */
   configKey?: string
   /** Identifies the campaign's settings that the pod was created with (spec-hashes.ts). */

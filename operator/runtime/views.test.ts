@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { ContainerStatus, Node, Pod } from '../kube/resources.ts'
-import { toNodeView, toPodView, trimNode, trimResource } from './views.ts'
+import { toNodeView, toPodView, toTrainingPodView, trimNode, trimResource } from './views.ts'
 
 const waiting = (name: string, reason: string, message?: string): ContainerStatus => ({
   name,
@@ -139,4 +139,24 @@ describe('trimNode', () => {
   it('omits an empty taint list', () => {
     expect(trimNode(node(['nicer-elsewhere', 'PreferNoSchedule'])).spec?.taints).toBeUndefined()
   })
+})
+
+it.each([
+  ['OOMKilled', 137, 'OOMKilled'],
+  ['Unknown', 255, undefined],
+  ['Completed', 0, undefined],
+])('tells whether a running training pod has crashed, after an exit with %s', (reason, exitCode, crash) => {
+  const startedAt = '2026-01-01T00:00:00Z'
+  const container = {
+    name: 'train',
+    state: { running: { startedAt } },
+    lastState: { terminated: { reason, exitCode } },
+  }
+  const view = toTrainingPodView({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'a' },
+    status: { containerStatuses: [container] },
+  })
+  expect([view.startedAt, view.reason, view.lastCrash?.reason]).toEqual([Date.parse(startedAt), '', crash])
 })

@@ -170,6 +170,7 @@ export const toPodView = memoize((pod: Pod): PodView => {
 export const toTrainingPodView = memoize((pod: Pod): PodView => ({
   ...toPodView(pod),
   startedAt: findStart(pod),
+  lastCrash: findLastCrash(pod),
   configKey: actualConfigKey(pod),
   trainer: toTrainerView(pod),
   ...(pod.status?.containerStatuses?.some(requestsReplacement) && { needsReplacement: true }),
@@ -178,6 +179,13 @@ export const toTrainingPodView = memoize((pod: Pod): PodView => ({
 function findStart({ status }: Pod): number | undefined {
   const times = (status?.containerStatuses ?? []).flatMap(({ state }) => state?.running?.startedAt ?? [])
   return times.length > 0 ? Math.max(...times.map((time) => Date.parse(time))) : undefined
+}
+
+/** After a reboot of its node, a container has ended with the reason Unknown. */
+function findLastCrash({ status }: Pod): PodProblem | undefined {
+  const own = (status?.containerStatuses ?? []).filter((each) => !isTrainer(each))
+  const exits = own.map((each) => toProblem({ ...each, state: each.lastState }))
+  return exits.find((exit) => exit && exit.reason !== 'Unknown')
 }
 
 function requestsReplacement({ state, lastState }: ContainerStatus): boolean {

@@ -241,7 +241,7 @@ describe('a model', () => {
       'a canary is offline',
       { ...measuring('00:00:00', 'Disconnected'), agents: [OFFLINE] },
       undefined,
-      'v2, step 1/3: a is offline',
+      'v2, step 1/3: a is disconnected',
     ],
     ['a gate has just started', measuring('00:00:30'), undefined, undefined],
     [

@@ -33,16 +33,10 @@ export function summarizeCampaign(
   const { conditions = [], phase } = status
   const facts = { model: spec.modelRef?.name, dataset: spec.dataset }
   const failed = conditions.filter(({ type }) => type === 'Failed')
+  const repeating = { ...PROGRESS.RetryingRound.advice, brief: `repeats round ${status.round}` }
   const problems: AdvisedProblem[] = [
     ...listProblems([...failed, ...conditions], 'FederatedRound', ''),
-    ...(isRepeatingRound(status)
-      ? [
-          {
-            reason: 'RetryingRound',
-            advice: { ...PROGRESS.RetryingRound.advice, brief: `repeats round ${status.round}` },
-          },
-        ]
-      : []),
+    ...(isRepeatingRound(status) ? [{ reason: 'RetryingRound', advice: repeating }] : []),
     ...listDoubts(status),
   ]
   const progressing = findCondition({ status }, 'Progressing')?.reason ?? ''
@@ -76,7 +70,8 @@ function listAwaited(
   const reasons = new Map(issues.map(({ node, reason }) => [node, reason]))
   const lost = nodes.filter((node) => reasons.get(node) !== 'PodPending')
   if (lost.length === 0) return []
-  const state = reasons.get(lost[0] ?? '') === 'NotConnected' ? 'not connected' : 'offline'
+  const isOffline = status.phase === 'Deleting' || OFFLINE_REASONS.includes(reasons.get(lost[0] ?? '') ?? '')
+  const state = isOffline ? 'offline' : 'not connected'
   const text = nameNodes(`waits for {node} (${state})`, lost[0], count - nodes.length + lost.length)
   return [{ reason: 'NodesDisconnected', severity: 'Warning', text, isOfNodes: true }]
 }
@@ -113,7 +108,7 @@ function listStepWaits(status: EdgeModelStatus, nowMs: number): Matter[] {
     ['Soaking', 'Measuring'].includes(reason) && nowMs - Date.parse(stepStartedAt) > FIRST_COUNTS_MS
   const waits = [
     offline.length > 0 &&
-      nameNodes('{node} is offline', offline[0]?.name, offline.length, stepNodes.length >= MAX_LISTED),
+      nameNodes('{node} is disconnected', offline[0]?.name, offline.length, stepNodes.length >= MAX_LISTED),
     gate && isOverdue && `the gate ${gate.metric} has no requests or labels`,
   ]
   return waits.flatMap((wait) =>

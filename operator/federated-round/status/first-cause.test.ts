@@ -90,6 +90,12 @@ it.each<[string, number, Partial<PodView>, string | undefined]>([
   ['has just started', 29, { startedAt: T0 }, undefined],
   ['has started after a long pull', 300, { startedAt: T0 + 290_000 }, undefined],
   ["has just started, and its node's clock is wrong", 10, { startedAt: 0 }, undefined],
+  [
+    'starts again after a crash',
+    5,
+    { startedAt: T0, lastCrash: { reason: 'OOMKilled', message: '' } },
+    'pod on c: OOMKilled',
+  ],
   ['has run for 30 s', 30, { startedAt: T0 }, 'c is not connected to the hub'],
   ['is pulling its image', 300, { phase: 'Pending' }, undefined],
   ['cannot pull its image', 5, { phase: 'Pending', reason: 'ErrImagePull' }, 'pod on c: ErrImagePull'],

@@ -180,11 +180,16 @@ function diagnoseDelay(facts: NodeFacts, round: RoundState): NodeProblem | undef
   return { reason: 'Late', round: round.round, hasClosedEarly: round.reason === 'QuorumOutOfReach' }
 }
 
-/** The start time comes from the node's clock, so the time of creation counts too. */
+/**
+ * The start time comes from the node's clock, so the time of creation counts too. A crashing pod keeps starting, and
+ * must not look healthy each time.
+ */
 function classifySilentPod(pod: PodView, now: number): NodeProblem {
   const times = pod.startedAt === undefined ? [] : [pod.startedAt, pod.createdAt]
   const isStarting = times.some((time) => Math.abs(now - time) < CONNECT_MS)
-  return isStarting ? { reason: 'PodPending', pod } : classifySilence('the training pod')
+  return isStarting
+    ? { reason: 'PodPending', pod: pod.lastCrash ?? pod }
+    : classifySilence('the training pod')
 }
 
 function isOpen({ phase }: RoundState): boolean {
