@@ -81,28 +81,19 @@ const CAMPAIGN: Texts = {
 }
 
 const MODEL: Texts = {
-  Admitting: 'v5, step undefined: pi-2 is offline',
   ModelRefused: 'the hub rejected the model file',
   HubDataLost: 'hub data lost',
   AdoptionRequired: 'earlier versions exist; adopt or discard them',
   AwaitingPush: 'has no model file; push one',
   SourceUnreachable: 'cannot fetch spec.source',
-  Importing: 'v5, step undefined: pi-2 is offline',
   SourceRejected: 'the hub rejected the new spec.source',
   AlreadyInLineage: 'spec.source is an old version; not imported',
-  SourceNotRead: 'v5, step undefined: pi-2 is offline',
   ConfigMapChanged: 'ConfigMap changed; raise spec.source.revision to import',
-  Imported: 'v5, step undefined: pi-2 is offline',
   HubUnreachable: 'hub unreachable',
   HubRejected: 'the hub rejects this object',
   HubOutdated: 'hub outdated',
-  Admitted: 'v5, step undefined: pi-2 is offline',
-  RollingOut: 'v5, step undefined: pi-2 is offline',
   NoMatchingNodes: "the first step's selector matches no node",
   CanariesLost: 'v5 has lost its canary pi-2',
-  Soaking: 'v5, step undefined: pi-2 is offline',
-  Measuring: 'v5, step undefined: pi-2 is offline',
-  WaitingForWindow: 'v5, step undefined: pi-2 is offline',
   AwaitingConfirmation: 'waits for confirmation on the nodes',
   AwaitingPin: 'v5 waits to be promoted',
   Paused: 'paused; v5 waits',
@@ -112,30 +103,17 @@ const MODEL: Texts = {
   DiskFull: "the hub's disk is full",
   InternalError: 'internal error in the hub',
   VersionNotFound: 'the pinned version does not exist',
-  GateFailed: 'v5, step undefined: pi-2 is offline',
-  NotEnoughData: 'v5, step undefined: pi-2 is offline',
-  NoMeasurements: 'v5, step undefined: pi-2 is offline',
-  NodesNotReady: 'v5, step undefined: pi-2 is offline',
   AgentsNotConnected: 'agents not connected',
   AgentsFailing: 'agents failing',
-  AllAgentsUpdated: 'v5, step undefined: pi-2 is offline',
-  Pinned: 'v5, step undefined: pi-2 is offline',
-  GatesPassed: 'v5, step undefined: pi-2 is offline',
-  NotServed: 'v5, step undefined: pi-2 is offline',
   NameConflict: 'another model on its nodes has this name',
   KeysChanged: 'keys changed',
   AgentMemoryLow: "the agents' memory limit is too low",
   NoPredictions: 'a safetensors model makes no predictions',
-  HistoryLimited: 'v5, step undefined: pi-2 is offline',
   VolumeAlmostFull: "the hub's disk is almost full",
-  ThreadsDiffer: 'v5, step undefined: pi-2 is offline',
-  ThreadsApplied: 'v5, step undefined: pi-2 is offline',
   Drifted: 'predictions have drifted',
   CampaignNotFound: 'the campaign to repeat is not found',
   CampaignOfOtherModel: 'the campaign to repeat trains another model',
   ScheduleUnusable: 'the retraining schedule never fires',
-  AwaitingRollout: 'v5, step undefined: pi-2 is offline',
-  Publishing: 'v5, step undefined: pi-2 is offline',
   CredentialsMissing: 'no credentials for spec.publishTo',
   PublishDenied: 'spec.publishTo denies access',
   VersionTaken: 'spec.publishTo has another file of this version',
@@ -143,11 +121,6 @@ const MODEL: Texts = {
   TfliteOmitted: 'tflite omitted',
   TfliteWithheld: 'tflite withheld',
   UnprotectedAncestors: 'earlier training had no guarantee',
-  UnprotectedReleases: 'v5, step undefined: pi-2 is offline',
-  TfliteAvailable: 'v5, step undefined: pi-2 is offline',
-  RetrainingReady: 'v5, step undefined: pi-2 is offline',
-  NotDrifted: 'v5, step undefined: pi-2 is offline',
-  Published: 'v5, step undefined: pi-2 is offline',
 }
 
 const PROFILE: Texts = {
@@ -261,7 +234,6 @@ const AGENT: Texts = {
 const rollout = {
   heldNodes: 0,
   candidateVersion: 5,
-  stepNodes: [{ name: 'pi-2', state: 'Disconnected' }],
   rejection: { version: 5, reason: 'GateFailed', gate: 'errorRate' },
 }
 
@@ -274,7 +246,10 @@ describe.each([
 
   it.each(Object.entries(rows))('with the reason %s has the text of the table', (reason, { conditions }) => {
     const type = Object.keys(conditions).at(-1) ?? ''
-    expect(show({ conditions: [aCondition(type, reason)], rollout })).toBe(texts[reason])
+    const isBlocked = ['CanariesLost', 'ProgressDeadlineExceeded'].includes(reason)
+    const stepNodes = [{ name: 'pi-2', state: isBlocked ? 'Disconnected' : 'Serving' }]
+    const status = { conditions: [aCondition(type, reason)], rollout: { ...rollout, stepNodes } }
+    expect(show(status)).toBe(texts[reason])
   })
 
   it('has a text for every warning, unless it only points to another condition', () => {
