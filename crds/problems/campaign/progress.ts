@@ -1,4 +1,5 @@
 // The reasons that describe a campaign's rounds, edge controllers and end.
+import { countOf } from '#util/text/count.ts'
 import { critical, info, warning } from '../advice.ts'
 import type { BriefFacts } from '../brief.ts'
 import { DESCRIBE_CAMPAIGN, LIST_NODES, LIST_PODS, LIST_VERSIONS, PREFLIGHT, WHY_MODEL } from '../commands.ts'
@@ -73,7 +74,7 @@ export const PROGRESS = {
   QuorumNotReached: {
     conditions: { Failed: 'Warning' },
     message: (short: ShortRound, required: number, causes: string) =>
-      `round ${short.round} received ${short.received} of ${required} required updates after ${short.attempt} attempt${short.attempt === 1 ? '' : 's'}${causes}`,
+      `round ${short.round} received ${short.received} of ${required} required updates after ${countOf(short.attempt, 'attempt')}${causes}`,
     brief: describeShortRound,
     advice: critical(
       'No attempt at a round received enough updates.',

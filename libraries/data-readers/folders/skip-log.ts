@@ -36,9 +36,6 @@ export class SkipLog {
 export const suggestReadAccess = (): string =>
   `let user ${process.getuid?.() ?? 'of this process'} read the files and enter their directories`
 
-export const formatCount = (count: number, noun: string): string =>
-  `${count} ${noun}${count === 1 ? '' : 's'}`
-
 /** Formats a note as `text: count`. There is none for a count of 0. */
 export const noteCount = (count: number, text: string, remedy?: string): string[] =>
   count === 0 ? [] : [`${text}: ${count}${remedy === undefined ? '' : `; ${remedy}`}`]

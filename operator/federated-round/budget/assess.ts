@@ -11,6 +11,7 @@ import {
 } from '#crds/privacy-budget/account.ts'
 import { MAX_ENTRIES, type Entry } from '#crds/privacy-budget/privacy-budget.ts'
 import { describeUnconfirmed } from '#crds/privacy-budget/unconfirmed.ts'
+import { countOf } from '#util/text/count.ts'
 import { campaignProblem } from '#crds/problems/problems.ts'
 import { compose, epsilonOf } from '#federation/privacy/accountant.ts'
 import { getUnit } from '#federation/privacy/unit.ts'
@@ -182,8 +183,6 @@ function describeFit(budgets: readonly Budget[], isTemplate: boolean): Condition
   return isTemplate ? undefined : { status: 'True', ...campaignProblem('Reserved', names) }
 }
 
-const countRounds = (count: number, more = ''): string => `${count} ${more}round${count === 1 ? '' : 's'}`
-
 function describeExcess(demand: Demand, state: CampaignState): ConditionState {
   const { budget, entry, wanted, fitting, epsilonWith } = demand
   const { dataset, epsilon } = budget.spec
@@ -194,10 +193,10 @@ function describeExcess(demand: Demand, state: CampaignState): ConditionState {
   }
   const more = entry.spent > 0 ? 'more ' : ''
   const [from, to] = [entry.spent, wanted].map((rounds) => formatEpsilon(epsilonWith(rounds), 1))
-  const fit = fitting === entry.spent ? `no ${more}round` : countRounds(fitting - entry.spent, more)
+  const fit = fitting === entry.spent ? `no ${more}round` : countOf(fitting - entry.spent, `${more}round`)
   const last = getWorkingRound(state) - (isPaid(entry, state) ? 0 : 1) + fitting - entry.spent
   const remedy = entry.spent > 0 && last > 0 ? `: set spec.rounds to ${last} to finish` : ''
-  const message = `${countRounds(wanted - entry.spent, more)} would raise data set ${dataset} from epsilon ${from} to ${to}; the limit is ${epsilon}; ${fit} would fit${remedy}`
+  const message = `${countOf(wanted - entry.spent, `${more}round`)} would raise data set ${dataset} from epsilon ${from} to ${to}; the limit is ${epsilon}; ${fit} would fit${remedy}`
   const unconfirmed = describeUnconfirmed(budget.spec, budget.ledger)
   const cause = unconfirmed ? `; in PrivacyBudget ${budget.name}, ${unconfirmed}` : ''
   return { status: 'False', reason, message: message + cause }

@@ -1,4 +1,5 @@
 // Labels each file with the name of one of its directories. Names that are not classes are counted, never quoted.
+import { countOf } from '#util/text/count.ts'
 import { formatList } from '#util/text/shorten.ts'
 import type { DatasetConfiguration } from '../../configuration.ts'
 import { Classes } from '../../table/classes.ts'
@@ -7,7 +8,7 @@ import { MismatchError } from '../../table/errors.ts'
 import { listIndices, pickRows } from '../../windows/select.ts'
 import { hashText } from '../hash.ts'
 import type { Folder, LabeledFiles } from './labeled-files.ts'
-import { formatCount, noteCount } from '../skip-log.ts'
+import { noteCount } from '../skip-log.ts'
 
 const MAX_QUOTED_CLASSES = 5
 const LIST_CLASSES = "list the directories' names as classes in the EdgeModel's outputs"
@@ -87,6 +88,6 @@ function noClassesError({ files, configuration }: Folder, level: number, hint?: 
   const { labelClasses = [] } = configuration
   const expected = `a class (${formatList(labelClasses.map(quote), MAX_QUOTED_CLASSES, '…')})`
   return new MismatchError(
-    `it has ${formatCount(files.count, 'file')}, but none in a directory at level ${level} whose name is ${expected}; ${hint ?? LIST_CLASSES}`,
+    `it has ${countOf(files.count, 'file')}, but none in a directory at level ${level} whose name is ${expected}; ${hint ?? LIST_CLASSES}`,
   )
 }

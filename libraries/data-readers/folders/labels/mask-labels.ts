@@ -1,4 +1,5 @@
 // Pairs each image with its mask: a PNG with the same name, in another directory or with a suffix.
+import { countOf } from '#util/text/count.ts'
 import { noteGap } from '#data-readers/table/notes.ts'
 
 import type { DatasetConfiguration } from '../../configuration.ts'
@@ -8,7 +9,7 @@ import type { FileList } from '../file-list.ts'
 import { removeMediaExtension } from '../file-names.ts'
 import { HashMap, hashText } from '../hash.ts'
 import type { Folder, LabeledFiles } from './labeled-files.ts'
-import { SkipLog, formatCount, noteCount } from '../skip-log.ts'
+import { SkipLog, noteCount } from '../skip-log.ts'
 import { walkFolder } from '../walk.ts'
 import { findColors } from './mask-colors.ts'
 
@@ -45,7 +46,7 @@ export async function labelByMasks(folder: Folder): Promise<LabeledFiles> {
   if (indices.length === 0 && !configuration.protectedUnit) {
     const example = `${directory ?? 'images'}/a${suffix}.png`
     throw new MismatchError(
-      `it has ${formatCount(files.count, 'file')} and ${formatCount(masks.count, 'mask')}, but no pair; the mask of images/a.jpg must be ${example}: check labels.directory and labels.suffix`,
+      `it has ${countOf(files.count, 'file')} and ${countOf(masks.count, 'mask')}, but no pair; the mask of images/a.jpg must be ${example}: check labels.directory and labels.suffix`,
     )
   }
   const paired = indices.map((index) => partners[index] as number)

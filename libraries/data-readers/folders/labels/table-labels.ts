@@ -1,4 +1,5 @@
 // Reads a table of file names and labels, in any format that data sets may have.
+import { countOf } from '#util/text/count.ts'
 import { join } from 'node:path'
 
 import { toDetailed } from '#data-readers/table/notes.ts'
@@ -18,7 +19,6 @@ import { hashGroupIds } from '../../windows/group-spelling.ts'
 import { listIndices, pickRows } from '../../windows/select.ts'
 import { type Folder, type LabeledFiles, rethrowFor } from './labeled-files.ts'
 import { NO_FILE, NameMatcher, SEVERAL_FILES } from './name-matcher.ts'
-import { formatCount } from '../skip-log.ts'
 import type { TableSettings } from '../../table/settings.ts'
 import { getRow, labelByRows, type LabelTable, NO_NAME } from './assign-rows.ts'
 
@@ -97,7 +97,7 @@ async function readLabelTable(folder: Source, matcher: LabelFile['matcher']): Pr
     ? 'its names fit several files: list paths'
     : `check ${configuration.labels?.fileColumn ? '' : 'or set '}labels.fileColumn, and files`
   throw new MismatchError(
-    `column ${quote(columns.file)} has ${formatCount(table.rows, 'row')}, but names none of the ${files.count} files; ${remedy}`,
+    `column ${quote(columns.file)} has ${countOf(table.rows, 'row')}, but names none of the ${files.count} files; ${remedy}`,
   )
 }
 
