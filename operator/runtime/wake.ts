@@ -1,4 +1,4 @@
-// Enqueues the objects that a change affects. Finished campaigns ignore node and model changes.
+// Enqueues the objects that a change affects. Finished campaigns ignore nodes, and their model unless they were edited.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { listModelNames } from '#crds/device-profile/device-profile.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
@@ -53,10 +53,9 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       // The cached object does not show whether our finalizer ran, so check every deletion for orphans.
       if (change.type === 'deleted') queues.orphans.add(orphanKey('model', change.object.metadata))
       wakeNameConflicts(caches, queues, { namespace, name })
-      wakeCampaigns(caches, queues, (each) => usesModel(each, { namespace, name }))
       // spec.retraining decides whether an edit of an ended campaign has an effect.
       for (const each of caches.campaigns.values())
-        if (usesModel(each, { namespace, name }) && findCondition(each, 'SpecApplied'))
+        if (usesModel(each, { namespace, name }) && (!hasEnded(each) || findCondition(each, 'SpecApplied')))
           queues.campaigns.add(toKey(each.metadata))
       for (const { metadata, spec } of caches.profiles.values())
         if (metadata.namespace === namespace && listModelNames(spec).includes(name))

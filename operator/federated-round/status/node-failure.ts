@@ -7,7 +7,7 @@ import type { CampaignState } from '#federation/wire/generated/tributary.ts'
 import { findRoundBelowQuorum, getParticipantStates } from '../progress.ts'
 import { getReportedRejection } from '../training-pod/rejected-pods.ts'
 import type { Observation } from '../types.ts'
-import { listParticipantIssues } from './participant-issues.ts'
+import { describeIssue, listParticipantIssues } from './participant-issues.ts'
 import { adviseOnDivergence } from './remedies.ts'
 
 /** Adds to the problem of an attempt the first node failure, or else a problem of a trainer, a pod or a node. */
@@ -15,7 +15,11 @@ export function withNodeFailure(observed: Observation, problem: Problem): Proble
   const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
   const remedy = failing?.failureReason === 'TrainingDiverged' ? adviseOnDivergence(observed) : ''
   const cause = failing
-    ? `${failing.node} ${failing.failureReason}: ${failing.failureMessage}${remedy}`
+    ? describeIssue({
+        node: failing.node,
+        reason: failing.failureReason,
+        message: failing.failureMessage + remedy,
+      })
     : (describeTrainerProblem(observed) ?? getReportedRejection(observed))
   if (cause !== undefined) return { ...problem, message: `${problem.message}; ${cause}` }
   return withFirstIssue(observed, problem, findRoundBelowQuorum(observed)?.participants)
@@ -25,7 +29,7 @@ export function withNodeFailure(observed: Observation, problem: Problem): Proble
 function describeTrainerProblem(observed: Observation): string | undefined {
   for (const pod of observed.pods) {
     const cause = classifyTrainer(observed.campaign.namespace, pod, observed.now)
-    if (cause) return `${pod.node} ${cause.reason}: ${toStatusCause(cause).message}`
+    if (cause) return describeIssue({ node: pod.node, ...toStatusCause(cause) })
   }
   return undefined
 }
@@ -57,7 +61,7 @@ export function findFirstIssue(
 
 /** Returns a message suffix. */
 export const formatIssue = (issue: NodeIssues[number] | undefined): string =>
-  issue ? `; ${issue.node} ${issue.reason}: ${issue.message}` : ''
+  issue ? `; ${describeIssue(issue)}` : ''
 
 /** Names only an outlier of the round that diverged. Earlier ones may be unrelated. */
 export function formatSuspect({ outliers, current }: CampaignState): string {

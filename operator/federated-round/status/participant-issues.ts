@@ -60,10 +60,11 @@ export const listParticipantIssues = memoize((observed: Observation): Participan
 })
 
 /**
- * The hub forgets a node's failure when the next round or attempt opens. A participant's failure to use its data or disk stays
- * in the status until it trains again. Otherwise it would show only between the node's report and the end of each round.
+ * The hub forgets a node's failure when the next round or attempt opens. A participant's failure to use its data or disk
+ * stays in the status until it trains again. Otherwise it would show only between the node's report and the end of
+ * each round.
  */
-function findLastingFailures({ campaign, hub }: Observation): Map<string, Cause> {
+const findLastingFailures = memoize(({ campaign, hub }: Observation): ReadonlyMap<string, Cause> => {
   const previous = campaign.status?.participants?.filter(({ reason }) => LASTING_FAILURES.includes(reason))
   const failures = new Map(previous?.map(({ node, reason, message }) => [node, { reason, message }]))
   const states = hub.kind === 'known' && failures.size > 0 ? hub.state.participants : []
@@ -73,7 +74,10 @@ function findLastingFailures({ campaign, hub }: Observation): Map<string, Cause>
     if (hasTrained || updateAccepted) failures.delete(node)
   }
   return failures
-}
+})
+
+export const describeIssue = ({ node, reason, message }: ParticipantIssue): string =>
+  `${node} ${reason}: ${message}`
 
 /** Counts the participants of the current round that have failed in it, or are expected to. */
 export function countFailingNodes(observed: Observation): number {

@@ -4,7 +4,7 @@ import type { Problem } from '#crds/problems/problems.ts'
 import { andMore } from '#util/text/shorten.ts'
 import { getOperatorType } from '../campaign-types/index.ts'
 import type { Observation } from '../types.ts'
-import { listParticipantIssues } from './participant-issues.ts'
+import { describeIssue, listParticipantIssues } from './participant-issues.ts'
 
 export function checkUncounted(observed: Observation, isComplete: boolean): Problem | undefined {
   const {
@@ -32,7 +32,7 @@ export function checkUncounted(observed: Observation, isComplete: boolean): Prob
 function explain(observed: Observation, nodes: readonly string[], count: number): string[] {
   const failing = listParticipantIssues(observed).filter((issue) => rankCause(issue) === 0)
   const named = failing.filter(({ node }) => nodes.includes(node))
-  const causes = named.slice(0, 1).map(({ node, reason, message }) => `${node} ${reason}: ${message}`)
+  const causes = named.slice(0, 1).map(describeIssue)
   if (named.length === nodes.length && failing.length >= Math.min(count, MAX_LISTED)) return causes
   const { overProvision } = observed.campaign.spec.participants
   const cutOff = overProvision === undefined ? '' : 'remove participants.overProvision, and '
